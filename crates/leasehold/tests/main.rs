@@ -1,6 +1,8 @@
 //! The library's tests on real servers. `leasehold-contract` has those that are the same for every
 //! store.
 
+#[cfg(any(feature = "redis", feature = "postgres"))]
+mod batches;
 mod blocking;
 mod errors;
 #[cfg(feature = "etcd")]

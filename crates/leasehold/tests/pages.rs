@@ -201,7 +201,7 @@ async fn postgres() {
     let command =
         [psql.to_str().unwrap(), "-h", &host, "-p", &port, "-U", "postgres", "-d", database];
     shell.tool("psql", &words(command));
-    for part in ["tables.sql", "life.sql", "functions.sql", "records.sql"] {
+    for part in ["tables.sql", "life.sql", "functions.sql", "batches.sql", "records.sql"] {
         let beside = concat!(env!("CARGO_MANIFEST_DIR"), "/src/stores/postgres");
         fs::copy(Path::new(beside).join(part), shell.path().join(part)).unwrap();
     }

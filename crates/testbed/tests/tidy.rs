@@ -55,8 +55,10 @@ const OTHER_DRIVERS: &[(&str, &str)] =
 const MADE_OF: &[(&str, &str)] = &[("redlock", "redis"), ("shard", "Memory"), ("shard", "Sqlite")];
 
 /// The modules that all stores share, besides the contract.
-const SHARED_BY_STORES: &[&str] =
-    &["block", "dial", "failure", "flight", "mailbox", "majority", "reach", "text", "tls", "url"];
+const SHARED_BY_STORES: &[&str] = &[
+    "batch", "block", "dial", "failure", "flight", "mailbox", "majority", "reach", "text", "tls",
+    "url",
+];
 
 const LONGEST_FILE: usize = 600;
 

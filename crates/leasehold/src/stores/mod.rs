@@ -26,6 +26,8 @@
 //! `redis://localhost?prefix=locks/` the key `jobs/42` is `locks/jobs/42` in Redis. So the key
 //! cannot collide with other data of the server, or with the locks of another application.
 
+#[cfg(any(feature = "redis", feature = "postgres"))]
+pub(crate) mod batch;
 #[cfg(any(feature = "zookeeper", feature = "etcd"))]
 pub(crate) mod block;
 #[cfg(any(feature = "redis", feature = "zookeeper"))]

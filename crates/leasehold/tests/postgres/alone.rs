@@ -61,7 +61,7 @@ async fn vacant(server: &Server) -> Node {
 }
 
 /// A key with the same lock as `k`.
-fn neighbour(server: &Server) -> String {
+pub(super) fn neighbour(server: &Server) -> String {
     server.psql(
         "SELECT 'n' || n FROM generate_series(1, 100000) n \
          WHERE leasehold.lock_of('n' || n) = leasehold.lock_of('k') LIMIT 1",

@@ -122,6 +122,25 @@ async fn only_a_busy_client_has_a_second_connection() {
     assert_eq!(connections(), "3");
 }
 
+/// The first two requests go alone, because the handle is not busy yet.
+#[tokio::test]
+async fn thirty_claims_are_three_requests_and_so_are_their_ends() {
+    let server = Server::start();
+    let (port, requests) = counting(&server).await;
+    let url = format!("{}?sslmode=disable", server.url_on(port));
+    let node = Node::with_ttl(&url, Duration::from_mins(1)).await;
+    let spent = async || {
+        let claims: Vec<Claim> = (0..30).map(|n| claim(&format!("k{n}"))).collect();
+        let before = requests.load(Ordering::SeqCst);
+        futures::future::join_all(claims.iter().map(|claim| node.acquire(claim))).await;
+        futures::future::join_all(claims.iter().map(|claim| node.leave(claim))).await;
+        requests.load(Ordering::SeqCst) - before
+    };
+    // The first releases make the locks vacant. The second connection is made then, or later. On a
+    // slow machine, connections may also be made anew.
+    soon(async { while spent().await != 6 {} }).await;
+}
+
 #[tokio::test]
 async fn many_locks_are_one_round_trip() {
     let server = Server::start();

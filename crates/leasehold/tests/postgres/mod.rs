@@ -2,6 +2,7 @@
 
 mod access;
 mod alone;
+mod batches;
 mod clock;
 mod connect;
 mod copies;
@@ -26,7 +27,7 @@ use leasehold::Client;
 use leasehold::store::Store;
 use leasehold::stores::Postgres;
 use leasehold_core::{
-    Claim, Enter, Fence, Key, Left, Place, Renewed, SessionId, Terms, Together, Waiting,
+    Claim, Enter, Key, Left, Place, Renewed, SessionId, Terms, Together, Waiting,
 };
 use leasehold_testbed::Postgres as Server;
 use tokio_postgres::NoTls;

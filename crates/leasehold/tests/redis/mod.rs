@@ -1,6 +1,7 @@
 //! The Redis store against a real `redis-server`.
 
 mod access;
+mod batches;
 mod cluster;
 mod cost;
 mod counting;

@@ -113,6 +113,11 @@ impl Holds {
         }
     }
 
+    /// Whether this handle opened the session, and its holds are not written to the disk.
+    pub(super) fn has(&self, session: SessionUuid) -> bool {
+        self.0.lock().contains_key(&session)
+    }
+
     /// Whether the session has ended, even if the server still has it.
     pub(super) fn is_over(&self, session: SessionUuid) -> bool {
         self.0.lock().get(&session).is_some_and(|known| known.state == SessionStatus::Over)

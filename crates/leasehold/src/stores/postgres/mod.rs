@@ -12,7 +12,7 @@ use std::time::Duration;
 
 use self::config::Config;
 use self::holds::Holds;
-use self::wire::Wire;
+use self::wire::{PostgresBatches, Wire};
 use crate::error::Result;
 use crate::property::{Properties, Property};
 use crate::random;
@@ -57,6 +57,8 @@ pub const SCHEMA_SQL: &str = concat!(
     "\n",
     include_str!("functions.sql"),
     "\n",
+    include_str!("batches.sql"),
+    "\n",
     include_str!("records.sql")
 );
 
@@ -77,7 +79,8 @@ pub fn schema_sql(schema: &str) -> String {
 /// # Ok(()) });
 /// ```
 pub struct Postgres {
-    wire: Wire,
+    wire: Arc<Wire>,
+    batches: PostgresBatches,
     mailbox: Arc<Mailbox>,
     holds: Arc<Holds>,
 }
@@ -96,7 +99,7 @@ impl Postgres {
         let holds = Arc::new(Holds::default());
         let secret = random::token()?;
         let wire = Wire::new(config, Arc::clone(&mailbox), Arc::clone(&holds), &secret);
-        Ok(Self { wire, mailbox, holds })
+        Ok(Self { wire: Arc::new(wire), batches: PostgresBatches::default(), mailbox, holds })
     }
 }
 

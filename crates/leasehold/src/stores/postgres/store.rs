@@ -60,6 +60,37 @@ impl Postgres {
         Ok(renewed)
     }
 
+    /// Enters a claim, in a batch if the handle is busy. A batch writes no hold to the disk.
+    async fn ask_to_enter(
+        &self,
+        session: SessionUuid,
+        claim: &Claim,
+        enter: Enter,
+    ) -> Result<Entered, Failure> {
+        let under_way = self.batches.entering.begin();
+        if under_way.is_among_many
+            && enter != Enter::Stay
+            && self.holds.has(session)
+            && let Some(fence) = self.batches.enter(&self.wire, session, claim).await?
+        {
+            return Ok(Entered::Held(fence));
+        }
+        self.wire.enter(session, claim, enter).await
+    }
+
+    /// The same for the end of a claim.
+    async fn ask_to_leave(&self, session: SessionUuid, claim: &Claim) -> Result<Left, Failure> {
+        self.batches.entering.outwait(claim.id).await;
+        let under_way = self.batches.leaving.begin();
+        if under_way.is_among_many
+            && self.holds.has(session)
+            && self.batches.leave(&self.wire, session, claim).await?
+        {
+            return Ok(Left::Released);
+        }
+        self.wire.leave(session, claim).await
+    }
+
     fn place(&self, claim: &Claim, entered: Entered) -> Result<Place> {
         let place = match entered {
             Entered::Held(fence) => Ok(Place::Held(fence)),
@@ -132,7 +163,7 @@ impl Store for Postgres {
         };
         // The message about the grant may arrive before the answer.
         self.mailbox.expect(claim.id);
-        let entered = self.wire.enter(uuid, claim, enter).await;
+        let entered = self.ask_to_enter(uuid, claim, enter).await;
         let entered = entered.map_err(self.failed_on(ENTER, &claim.key))?;
         match entered {
             Entered::Held(fence) => self.holds.held(uuid, claim, fence),
@@ -187,7 +218,7 @@ impl Store for Postgres {
             return Ok(Left::Gone);
         };
         let _leaving = self.mailbox.leaving(claim.id);
-        let left = self.wire.leave(uuid, claim).await;
+        let left = self.ask_to_leave(uuid, claim).await;
         let left = left.map_err(self.failed_on("release", &claim.key))?;
         // Until the answer, a new connection may have to put the hold back. Otherwise a release
         // after a crash would report a loss.

@@ -161,6 +161,13 @@ impl Redis {
         claim: &Claim,
         enter: Enter,
     ) -> Result<Entered, Failure> {
+        let under_way = self.batches.entering.begin();
+        if under_way.is_among_many
+            && enter != Enter::Stay
+            && let Some(fence) = self.batches.enter(&self.servers, terms, claim).await?
+        {
+            return Ok(Entered::Held(fence));
+        }
         let names = keys::names(&claim.key);
         let (token, ttl) = (claim.id.to_hex(), terms.millis());
         let memory = terms.memory().as_millis().to_string();

@@ -1,5 +1,6 @@
 #![doc = include_str!("../redis.md")]
 
+mod batches;
 mod cluster;
 pub(in crate::stores) mod config;
 pub(in crate::stores) mod enter;
@@ -16,6 +17,7 @@ use std::fmt;
 use std::sync::Arc;
 use std::time::Duration;
 
+use self::batches::RedisBatches;
 use self::config::Config;
 use self::inbox::Inbox;
 use self::servers::Servers;
@@ -74,6 +76,7 @@ const GUARANTEES: Guarantees = Guarantees {
 pub struct Redis {
     servers: Arc<Servers>,
     inbox: Arc<Inbox>,
+    batches: Arc<RedisBatches>,
 }
 
 impl Redis {
@@ -83,7 +86,8 @@ impl Redis {
     /// Fails with [`ErrorKind::Invalid`](crate::ErrorKind::Invalid) for a URL that cannot be read.
     pub fn new(url: &str) -> Result<Self> {
         let inbox = Arc::new(Inbox::default());
-        Ok(Self { servers: Arc::new(Servers::new(Config::parse(url)?, &inbox)), inbox })
+        let servers = Arc::new(Servers::new(Config::parse(url)?, &inbox));
+        Ok(Self { servers, inbox, batches: Arc::default() })
     }
 }
 

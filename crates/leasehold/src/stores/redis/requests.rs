@@ -35,6 +35,17 @@ impl Redis {
         }
     }
 
+    /// Ends a claim, in a batch if the handle is busy.
+    pub(super) async fn leave_line(&self, claim: &Claim) -> Result<Left, Failure> {
+        self.batches.entering.outwait(claim.id).await;
+        let under_way = self.batches.leaving.begin();
+        if under_way.is_among_many && self.batches.leave(&self.servers, claim).await? {
+            self.forget(claim.id);
+            return Ok(Left::Released);
+        }
+        self.ask_to_leave(claim.id, &claim.key).await
+    }
+
     pub(super) async fn ask_to_leave(&self, claim: ClaimId, key: &Key) -> Result<Left, Failure> {
         let found = self.ask_until_settled(&scripts::LEAVE, key, &[&claim.to_hex()]).await?;
         let left = answers::left(&found)?;
@@ -185,7 +196,7 @@ impl Redis {
         let sent = clock::now();
         let answer = self.servers.request(first.key.as_str(), async |visit| {
             let beat = (&*scripts::BEAT, &names[..], &arguments[..]);
-            let read = |answer| answers::beaten(answer, roll.len());
+            let read = |answer| answers::flags(answer, roll.len());
             let mut goes_on = visit.run_for_certain(beat, read, |_| true).await?;
             if !visit.quarantine().is_zero() {
                 // The hold may have been put back after its deadline.

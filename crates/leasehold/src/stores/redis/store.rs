@@ -101,6 +101,7 @@ impl Store for Redis {
         let heard = self.inbox.close(session, &terms);
         let closed = stream::iter(self.inbox.claims_of(session))
             .map(async |(claim, key)| {
+                self.batches.entering.outwait(claim).await;
                 let Err(failure) = self.ask_to_leave(claim, &key).await else { return Ok(None) };
                 // If the only server is away, no other claim can be released either. In a cluster,
                 // the other claims may be at other nodes.
@@ -148,7 +149,7 @@ impl Store for Redis {
     }
 
     async fn leave(&self, _session: &SessionId, claim: &Claim) -> Result<Left> {
-        self.about(&claim.key, "release", || self.ask_to_leave(claim.id, &claim.key)).await
+        self.about(&claim.key, "release", || self.leave_line(claim)).await
     }
 
     async fn amend(&self, session: &SessionId, claim: &Claim) -> Result<bool> {

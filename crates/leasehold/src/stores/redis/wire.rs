@@ -42,7 +42,7 @@ use crate::stores::url::Member;
 pub(super) use self::connection::Visit;
 pub(in crate::stores) use self::connection::{Connection, Listener, Live};
 pub(in crate::stores) use self::failure::Failure;
-pub(super) use self::failure::{Redirect, within};
+pub(super) use self::failure::{Redirect, Sign, within};
 pub(super) use self::pulse::LEAST;
 pub(in crate::stores) use self::pulse::Stake;
 pub(super) use self::reclaim::ForgottenHold;

@@ -23,6 +23,11 @@ impl Failure {
         Self::new(ErrorKind::Unavailable, detail).outcome_unknown()
     }
 
+    /// The caller read an answer late.
+    pub(super) fn of_past_life() -> Self {
+        Self::silent("the server may have crashed since it answered".to_owned())
+    }
+
     /// Another statement waits for the same lock.
     pub(super) fn locked() -> Self {
         Self::coded(&SqlState::LOCK_NOT_AVAILABLE, "")

@@ -220,6 +220,17 @@ impl Wire {
         *self.life.lock() != link.life
     }
 
+    /// Waits for an answer that another task gets, and fails if a link has found the server in
+    /// another life meanwhile. That link has put the holds back as they were before the answer.
+    pub(super) async fn in_one_life<T>(
+        &self,
+        answer: impl Future<Output = Result<T, Failure>>,
+    ) -> Result<T, Failure> {
+        let life = self.life.lock().clone();
+        let answer = answer.await?;
+        if *self.life.lock() == life { Ok(answer) } else { Err(Failure::of_past_life()) }
+    }
+
     /// The connections. Makes them if there are no working ones.
     pub(super) async fn link(&self) -> Result<Arc<ServerLink>, Failure> {
         let attempt = {

@@ -1,5 +1,6 @@
 //! The SQL: one statement for each method of the contract. Only this folder uses the driver.
 
+mod batches;
 mod drive;
 mod facts;
 mod failure;
@@ -29,6 +30,7 @@ use tokio_postgres::types::FromSql;
 
 use super::holds::SessionUuid;
 use crate::clock;
+pub(super) use batches::PostgresBatches;
 pub(super) use facts::{Blocker, Facts, Life, Standby};
 pub(super) use failure::Failure;
 use lane::Lane;
@@ -305,8 +307,7 @@ impl Wire {
         // A caller may read its answer late. If the server has crashed since, the next link has put
         // the holds back as they were before this answer.
         if self.is_of_past_life(link) {
-            let detail = "the server may have crashed since it answered";
-            return Err(Failure::silent(detail.to_owned()));
+            return Err(Failure::of_past_life());
         }
         rows.into_iter().next().ok_or_else(Failure::strange_answer)
     }

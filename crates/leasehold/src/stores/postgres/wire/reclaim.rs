@@ -1,5 +1,6 @@
 //! Puts back the sessions that the server forgot in a crash, before any other request.
 
+use std::sync::Arc;
 use std::time::Duration;
 
 use parking_lot::Mutex;
@@ -12,7 +13,7 @@ use crate::{clock, metrics};
 
 /// The life of a server (`life.sql`). A crash ends it, and another server has another one.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub(super) struct ServerLife(Option<String>);
+pub(super) struct ServerLife(Option<Arc<str>>);
 
 /// Reads the life of the server, and how long its quarantine still lasts.
 pub(super) async fn read_life(lane: &Lane) -> Result<(ServerLife, Duration), Failure> {
@@ -25,7 +26,7 @@ pub(super) async fn read_life(lane: &Lane) -> Result<(ServerLife, Duration), Fai
     let column = |at: usize| rows.first().and_then(|row| row.get(at));
     // After the end, the number is negative.
     let left = column(1).and_then(|micros| micros.parse().ok()).unwrap_or_default();
-    Ok((ServerLife(column(0).map(str::to_owned)), Duration::from_micros(left)))
+    Ok((ServerLife(column(0).map(Arc::from)), Duration::from_micros(left)))
 }
 
 /// Puts back the sessions of `holds`, if the server may have forgotten them. Returns the life of

@@ -157,8 +157,20 @@ pub(in super::super) fn left(found: &[u8]) -> Result<Left, Failure> {
     }
 }
 
-/// Which claims of a renewal still hold or wait, in their order.
-pub(in super::super) fn beaten(value: Value, claims: usize) -> Result<Vec<bool>, Failure> {
+/// The fence of each claim of a batch that holds, in their order.
+pub(in super::super) fn entered_each(
+    value: Value,
+    claims: usize,
+) -> Result<Vec<Option<Fence>>, Failure> {
+    let Value::BulkString(mut fence) = value else { return Err(Failure::strange_answer()) };
+    let held = fence.split_off(fence.len().saturating_sub(claims));
+    let fence = keys::number(&fence).map(Fence::new).ok_or_else(Failure::strange_answer)?;
+    let held = flags(Value::BulkString(held), claims)?;
+    Ok(held.into_iter().map(|holds| holds.then_some(fence)).collect())
+}
+
+/// For which claims of a renewal or a batch the script did its work, in their order.
+pub(in super::super) fn flags(value: Value, claims: usize) -> Result<Vec<bool>, Failure> {
     match value {
         Value::BulkString(outcome) if outcome.len() == claims => {
             Ok(outcome.into_iter().map(|outcome| outcome == b'1').collect())

@@ -55,7 +55,8 @@ proptest! {
             let _ = answers::entered_all(answer.clone(), 2, quarantine);
         }
         let _ = answers::settled(answer.clone()).map(|(found, _)| answers::left(&found));
-        let _ = answers::beaten(answer.clone(), 2);
+        let _ = answers::flags(answer.clone(), 2);
+        let _ = answers::entered_each(answer.clone(), 2);
         let _ = answers::reserved(answer.clone());
         let _ = answers::written(answer.clone());
         let _ = answers::awaited(answer.clone());

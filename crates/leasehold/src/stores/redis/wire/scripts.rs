@@ -42,6 +42,8 @@ pub(in crate::stores) static ENTER_ALL: LazyLock<Script> =
     script!("common", "line", "ask", "enter_all");
 pub(in crate::stores) static LEAVE: LazyLock<Script> =
     script!("leave", "common", "line", "leave_contended");
+pub(in crate::stores) static ENTER_EACH: LazyLock<Script> = script!("enter_each");
+pub(in crate::stores) static LEAVE_EACH: LazyLock<Script> = script!("leave_each");
 pub(in crate::stores) static AMEND: LazyLock<Script> = script!("common", "line", "amend");
 pub(in crate::stores) static RESERVE: LazyLock<Script> = script!("common", "line", "reserve");
 pub(in crate::stores) static BEAT: LazyLock<Script> = script!("common", "line", "beat");
@@ -56,11 +58,13 @@ pub(in crate::stores) static TAKE: LazyLock<Script> = script!("common", "record"
 pub(in crate::stores) static LIFE: LazyLock<Script> = script!("life");
 pub(in crate::stores) static RECLAIM: LazyLock<Script> = script!("common", "line", "reclaim");
 
-pub(in crate::stores) fn all() -> [&'static Script; 12] {
+pub(in crate::stores) fn all() -> [&'static Script; 14] {
     [
         &*ENTER,
         &*ENTER_ALL,
         &*LEAVE,
+        &*ENTER_EACH,
+        &*LEAVE_EACH,
         &*AMEND,
         &*RESERVE,
         &*BEAT,

@@ -1,0 +1,140 @@
+//! The batches of a busy handle, over Redis and PostgreSQL. The grants of a batch have one fence.
+
+use std::time::Duration;
+
+use futures::FutureExt as _;
+use futures::future::join_all;
+use leasehold::{ErrorKind, Result};
+use leasehold_core::{Claim, Enter, Fence, Left, Place};
+use leasehold_testbed::{Postgres, Redis};
+
+use crate::node::{Node, claim, fence, share};
+
+/// With a longer TTL, PostgreSQL writes each hold to the disk, and makes no batches.
+pub(crate) const BATCHED: Duration = Duration::from_mins(1);
+
+/// So many requests make a handle busy, and fill a batch besides.
+const OTHERS: usize = 8;
+
+fn others() -> Vec<Claim> {
+    (0..OTHERS).map(|number| claim(&format!("other/{number}"))).collect()
+}
+
+impl Node {
+    /// A session that has used these keys and those of the other requests. PostgreSQL grants a key
+    /// in a batch only after a first release. Returns the last fence too.
+    pub(crate) async fn after_using(url: &str, keys: &[&str]) -> (Self, Fence) {
+        let (node, mut last) = (Self::with_ttl(url, BATCHED).await, Fence::new(0));
+        for used in keys.iter().map(|key| claim(key)).chain(others()) {
+            last = node.acquire(&used).await;
+            node.leave(&used).await;
+        }
+        (node, last)
+    }
+
+    /// Enters the claims in one batch. The other claims of the batch are left again.
+    pub(crate) async fn enter_among_many<const N: usize>(
+        &self,
+        claims: [&Claim; N],
+        enter: Enter,
+    ) -> [Result<Place>; N] {
+        let others = others();
+        let all = others.iter().map(|other| (other, Enter::Try));
+        let all = all.chain(claims.map(|claim| (claim, enter)));
+        let mut places = join_all(all.map(|(claim, enter)| self.try_enter(claim, enter))).await;
+        for other in &others {
+            self.leave(other).await;
+        }
+        places.split_off(OTHERS).try_into().unwrap()
+    }
+
+    /// Leaves for the claims in one batch.
+    pub(crate) async fn leave_among_many<const N: usize>(&self, claims: [&Claim; N]) -> [Left; N] {
+        let others = others();
+        let mut left = join_all(others.iter().chain(claims).map(|claim| self.leave(claim))).await;
+        left.split_off(OTHERS).try_into().unwrap()
+    }
+}
+
+async fn on_both_stores(case: impl AsyncFn(&str)) {
+    if cfg!(feature = "redis") {
+        case(&Redis::start().url()).await;
+    }
+    if cfg!(feature = "postgres") {
+        case(&Postgres::start().url()).await;
+    }
+}
+
+#[tokio::test]
+async fn a_batch_grants_only_keys_without_claims() {
+    on_both_stores(async |url| {
+        let (alice, before) = Node::after_using(url, &["a", "b", "held", "pool"]).await;
+        let bob = Node::with_ttl(url, BATCHED).await;
+        bob.acquire(&claim("held")).await;
+        bob.acquire(&share("pool", 1, u32::MAX)).await;
+        let claims = ["a", "b", "b", "held", "pool"].map(claim);
+        let places = alice.enter_among_many(claims.each_ref(), Enter::Wait).await;
+        let [a, b, rest @ ..] = places.map(Result::unwrap);
+        assert!(fence(&a) > before && fence(&a) == fence(&b), "{a:?} and {b:?} after {before}");
+        assert!(rest.iter().all(|place| matches!(place, Place::Waiting(_))), "{rest:?}");
+
+        let holder = &bob.store.inspect(&claims[0].key).await.unwrap().holders[0];
+        let seen = (holder.claim, holder.fence, &holder.note);
+        assert_eq!(seen, (Some(claims[0].id), Some(fence(&a)), &claims[0].note));
+        assert!(holder.left.is_some_and(|left| left <= BATCHED), "{holder:?}");
+        let [again] = alice.enter_among_many([&claims[0]], Enter::Wait).await;
+        assert_eq!(again.unwrap(), a, "the same request gets the same answer");
+        assert_eq!(alice.leave(&claims[1]).await, Left::Released);
+        assert!(alice.wait(&claims[2]).await > fence(&b));
+    })
+    .await;
+}
+
+#[tokio::test]
+async fn a_batch_releases_only_its_own_holds_and_wakes_waiters() {
+    on_both_stores(async |url| {
+        let (alice, _) = Node::after_using(url, &["alone", "awaited", "of bob"]).await;
+        let bob = Node::with_ttl(url, BATCHED).await;
+        let [alone, awaited, never] = ["alone", "awaited", "of bob"].map(claim);
+        let [waiting, of_bob] = ["awaited", "of bob"].map(claim);
+        alice.acquire(&alone).await;
+        alice.acquire(&awaited).await;
+        bob.acquire(&of_bob).await;
+        bob.waits(&waiting).await;
+        let left = alice.leave_among_many([&alone, &awaited, &never]).await;
+        assert_eq!(left, [Left::Released, Left::Released, Left::Gone]);
+        assert!(matches!(bob.told(&waiting).await, Some(Place::Held(_))));
+        assert!(bob.extends(&of_bob).await);
+        assert_eq!(alice.leave_among_many([&alone]).await, [Left::Gone]);
+        // The same session has the key under another claim.
+        let later = claim("alone");
+        alice.acquire(&later).await;
+        assert_eq!(alice.leave_among_many([&alone]).await, [Left::Gone]);
+        assert!(alice.extends(&later).await);
+    })
+    .await;
+}
+
+/// Another process may have released the claim. Nobody would release it again.
+#[tokio::test]
+async fn a_claim_that_should_stay_takes_no_key_in_a_batch() {
+    on_both_stores(async |url| {
+        let (node, _) = Node::after_using(url, &["k"]).await;
+        let [ended] = node.enter_among_many([&claim("k")], Enter::Stay).await;
+        assert_eq!(ended.unwrap_err().kind(), ErrorKind::SessionEnded);
+    })
+    .await;
+}
+
+/// The key would be blocked until the lease ends.
+#[tokio::test]
+async fn a_release_does_not_overtake_the_batch_of_its_claim() {
+    on_both_stores(async |url| {
+        let (node, _) = Node::after_using(url, &["k"]).await;
+        let (given_up, others) = (claim("k"), others());
+        let all = others.iter().chain([&given_up]).map(|claim| node.enter(claim));
+        assert!(join_all(all).now_or_never().is_none());
+        assert_eq!(node.leave(&given_up).await, Left::Released);
+    })
+    .await;
+}
