@@ -357,6 +357,11 @@ impl SessionTask {
             return;
         }
         let (most, mut batches) = (guarantees.renew_batch.max(1), Vec::new());
+        if guarantees.lease == LeaseScope::Session && roll.len() > most {
+            // The store only looks these claims up, in an index by key. Claims in the order of
+            // their ids would each need another page of the index.
+            roll.sort_by(|one, other| one.claim.key.cmp(&other.claim.key));
+        }
         while roll.len() > most {
             batches.push(roll.split_off(roll.len() - most));
         }
