@@ -61,5 +61,11 @@ mod silence;
 #[cfg(feature = "sqlite")]
 mod sqlite;
 mod traces;
+#[cfg(any(feature = "redis", feature = "postgres"))]
+#[cfg_attr(
+    not(all(feature = "redlock", feature = "postgres")),
+    allow(dead_code, reason = "each store uses a part of it")
+)]
+mod writers;
 #[cfg(feature = "zookeeper")]
 mod zookeeper;

@@ -1,13 +1,12 @@
 //! A crash empties the tables of the locks. Still, no client may get a lock that another client may
 //! hold.
 
-use std::sync::{Arc, Mutex};
-
 use futures::future::FutureExt;
-use leasehold::{Attempt, ErrorKind, Moment, Severity, clock};
+use leasehold::{Attempt, ErrorKind, Severity, clock};
 
 use super::*;
 use crate::node::one_unit;
+use crate::writers::{Failover, WRITERS, Writers};
 
 /// The longest lease that a crash may forget.
 pub(super) const LEASE: Duration = Duration::from_mins(1);
@@ -230,67 +229,27 @@ async fn without_a_quarantine_a_crash_gives_the_lock_to_two() {
     assert!(clock::now() < until, "the machine is too slow to show it");
 }
 
-/// The time for which a client held a key: from the grant until the last successful check.
-#[derive(Debug, Clone, Copy)]
-struct Section {
-    key: usize,
-    fence: Fence,
-    from: Moment,
-    to: Moment,
-}
-
-const KEYS: [&str; 2] = ["one", "two"];
-
-async fn write_sections(url: String, number: usize, written: Arc<Mutex<Vec<Section>>>) {
-    let client = Client::builder().url(&url).ttl(Duration::from_secs(4)).build().unwrap();
-    for turn in number.. {
-        let key = turn % KEYS.len();
-        let guard = client.mutex(KEYS[key]).unwrap().lock().await.unwrap();
-        let from = clock::now();
-        let mut section = Section { key, fence: guard.fence(), from, to: from };
-        for _ in 0..20 {
-            // sleep: the critical section takes some time.
-            tokio::time::sleep(Duration::from_millis(5)).await;
-            let now = clock::now();
-            if guard.check().is_err() {
-                break;
-            }
-            section.to = now;
-        }
-        written.lock().unwrap().push(section);
-        // The server may be away.
-        let _ = guard.release().await;
-    }
-}
-
 #[tokio::test]
 async fn writers_do_not_overlap_while_the_server_keeps_crashing() {
+    const KEYS: [&str; 2] = ["one", "two"];
     let server = Server::start();
-    let written = Arc::default();
-    let writers = (0..6)
-        .map(|number| tokio::spawn(write_sections(server.url(), number, Arc::clone(&written))));
-    let writers: Vec<_> = writers.collect();
-    let more = async |count: usize| {
-        let goal = written.lock().unwrap().len() + count;
-        while written.lock().unwrap().len() < goal {
-            // sleep: no event tells it, so the test looks until there are enough entries.
-            tokio::time::sleep(Duration::from_millis(5)).await;
+    let mut writers = Writers::default();
+    for key in KEYS {
+        writers.start(&server.url(), Duration::from_secs(4), key);
+    }
+    let more = async || {
+        for key in KEYS {
+            writers.more(key, 5).await;
         }
     };
-    more(20).await;
+    more().await;
     for crash in CRASHES {
         crash(&server);
         server.start_again();
         // Waiters continue after the quarantine.
-        more(20).await;
+        more().await;
     }
-    writers.iter().for_each(tokio::task::JoinHandle::abort);
-    let mut sections = written.lock().unwrap().clone();
-    sections.sort_by_key(|section| (section.key, section.from));
-    for pair in sections.windows(2).filter(|pair| pair[0].key == pair[1].key) {
-        assert!(pair[0].to < pair[1].from, "two at a time: {pair:?}");
-        assert!(pair[0].fence < pair[1].fence, "a fence that does not grow: {pair:?}");
-    }
+    writers.assert_safe();
 }
 
 /// A restart that loses no data causes no quarantine.
@@ -338,6 +297,39 @@ async fn holds_that_nobody_puts_back_survive_a_crash() {
         // There was no lease that a crash could forget, so nobody has to wait.
         assert_eq!(server.psql("SELECT longest FROM leasehold.state"), "00:00:00");
     }
+}
+
+/// Some services make logged tables although UNLOGGED tables were requested. A crash does not empty
+/// these tables, so no quarantine begins. Therefore each hold has to be on the disk.
+#[tokio::test]
+async fn with_logged_tables_every_hold_is_on_the_disk() {
+    let server = Server::start();
+    let _schema = Node::new(&server.url()).await;
+    let noted = async || {
+        let found = client(&server.url()).examine("").await.unwrap();
+        found.about("unlogged").map(|finding| finding.severity).collect::<Vec<_>>()
+    };
+    assert!(noted().await.is_empty());
+    server.psql(&server.psql(
+        "SELECT format('ALTER TABLE leasehold.%I SET LOGGED;', relname) FROM pg_class \
+         WHERE relnamespace = 'leasehold'::regnamespace AND relkind = 'r'",
+    ));
+    assert_eq!(noted().await, [Severity::Note]);
+
+    let alice = Node::with_ttl(&server.url(), LEASE).await;
+    let held = claim("k");
+    let before = alice.acquire(&held).await;
+    // Alice does not put the hold back.
+    drop(alice);
+    server.kill();
+    server.start_again();
+    // Another hold may reach the disk by chance. A kept hold is there before its grant.
+    assert_eq!(server.psql("SELECT key FROM leasehold.kept_claims WHERE key = 'k'"), "k");
+    let bob = Node::with_ttl(&server.url(), LEASE).await;
+    let next = claim("k");
+    assert_eq!(bob.waits(&next).await.holder.unwrap().claim, Some(held.id));
+    assert!(bob.store.revoke(&held.key, &held.id).await.unwrap());
+    assert!(bob.acquire(&next).await > before, "there is no quarantine");
 }
 
 /// The quarantine is not for these holds. So after a crash, only the renewals on the disk keep
@@ -466,30 +458,41 @@ async fn tables_out_of_a_dump_are_the_past() {
 }
 
 /// The standby has all data that it received in time. Its tables of the locks are empty.
-#[tokio::test]
+#[tokio::test(flavor = "multi_thread")]
 async fn promoting_an_asynchronous_standby_gives_no_lock_to_two() {
-    in_time(LEASE, async || promotion().await).await;
+    let (_standby, failover) = promotion(|_| {}).await;
+    failover.assert_the_hold_is_kept().await;
 }
 
-async fn promotion() {
-    let server = Server::start();
-    let standby = Server::options().standby_of(&server, "second").start();
-    let hosts = format!("127.0.0.1:{},127.0.0.1:{}", server.port(), standby.port());
-    let url = server.url().replace(&format!("127.0.0.1:{}", server.port()), &hosts);
-    let alice = Node::with_ttl(&url, LEASE).await;
-    let held = claim("k");
-    let fence = alice.acquire(&held).await;
-    let caught_up = "SELECT bool_and(replay_lsn >= pg_current_wal_lsn()) FROM pg_stat_replication";
-    while server.psql(caught_up) != "t" {
-        tokio::task::yield_now().await;
+/// The same without the quarantine. This shows that the test above would notice its absence.
+#[tokio::test(flavor = "multi_thread")]
+async fn without_a_quarantine_a_promotion_gives_the_lock_to_two() {
+    let shorten = |server: &Server| drop(server.psql("UPDATE leasehold.state SET longest = '0'"));
+    let (_standby, failover) = promotion(shorten).await;
+    failover.assert_two_hold().await;
+}
+
+/// Returns the promoted standby. It has received the changes of `prepare`.
+async fn promotion(prepare: fn(&Server)) -> (Server, Failover) {
+    loop {
+        let server = Server::start();
+        let standby = Server::options().standby_of(&server, "second").start();
+        let hosts = format!("127.0.0.1:{},127.0.0.1:{}", server.port(), standby.port());
+        let url = server.url().replace(&format!("127.0.0.1:{}", server.port()), &hosts);
+        let promote = async || {
+            // A session that is opened later would write the longest TTL again.
+            let line = format!("leasehold.lines WHERE key = '{}'", Failover::HELD);
+            until(&server, &format!("SELECT count(*) > {WRITERS} FROM {line}")).await;
+            prepare(&server);
+            let written = server.psql("SELECT pg_current_wal_lsn()");
+            until(&standby, &format!("SELECT pg_last_wal_replay_lsn() >= '{written}'")).await;
+            server.kill();
+            standby.psql("SELECT pg_promote()");
+        };
+        // A standby never receives the locks, so there is nothing to cut.
+        let failover = Failover::stage(&url, || {}, promote).await;
+        if failover.was_in_time() {
+            return (standby, failover);
+        }
     }
-    server.kill();
-    standby.psql("SELECT pg_promote()");
-    let bob = Node::with_ttl(&standby.url(), LEASE).await;
-    assert!(matches!(bob.enter(&claim("k")).await, Place::Waiting(_)));
-    assert_eq!(
-        renewed(&alice, std::slice::from_ref(&held)).await,
-        Renewed::Extended { lost: vec![] }
-    );
-    assert_eq!(alice.acquire(&held).await, fence);
 }

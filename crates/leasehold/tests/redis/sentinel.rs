@@ -10,6 +10,7 @@ use leasehold_testbed::{Port, Proxy, Redis as TestRedis, RedisSentinel};
 
 use crate::redis::half_open::{a_hold_outlasts, a_waiter_hears_after_the_loss};
 use crate::redis::{Node, TTL, claim, fence, held_in_the_end, share, soon, terms};
+use crate::writers::Failover;
 
 fn servers() -> RedisSentinel {
     RedisSentinel::start(&TestRedis::options())
@@ -70,6 +71,39 @@ async fn a_grant_that_no_replica_has_is_lost_and_the_fence_grows() {
     assert!(after > lost, "{after:?} after {lost:?}");
     let renewed = node.store.renew(&node.session, std::slice::from_ref(&held)).await.unwrap();
     assert_eq!(renewed, Renewed::Extended { lost: vec![held.id] }, "the holder learns of it");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn with_a_grace_a_failover_gives_no_lock_to_two() {
+    let (_servers, failover) = under_writers(&format!("?grace={}s", Failover::TTL.as_secs())).await;
+    failover.assert_the_hold_is_kept().await;
+}
+
+/// The same without the option. This shows that the test above would notice its absence.
+#[tokio::test(flavor = "multi_thread")]
+async fn without_a_grace_a_failover_gives_the_lock_to_two() {
+    let (_servers, failover) = under_writers("").await;
+    failover.assert_two_hold().await;
+}
+
+/// A replica takes over that lacks the last grants.
+async fn under_writers(options: &str) -> (RedisSentinel, Failover) {
+    loop {
+        let servers = servers();
+        let url = format!("{}{options}", servers.url());
+        let [primary, replica] = servers.servers();
+        primary.end_quarantine();
+        // The sentinels undo this after 8 s at the earliest. Such a scene is not in time.
+        let cut = || drop(replica.cli(&["REPLICAOF", "NO", "ONE"]));
+        let fail_over = async || {
+            primary.kill();
+            servers.until_primary(1);
+        };
+        let failover = Failover::stage(&url, cut, fail_over).await;
+        if failover.was_in_time() {
+            return (servers, failover);
+        }
+    }
 }
 
 #[tokio::test]

@@ -5,6 +5,7 @@ use leasehold_testbed::Memory;
 
 use super::renewals::renews_until;
 use super::*;
+use crate::writers::Failover;
 
 #[tokio::test]
 async fn the_doctor_names_a_quarantine() {
@@ -39,6 +40,19 @@ async fn a_server_that_forgot_its_vote_lets_nobody_else_in() {
     quorum[1].end_quarantine();
     let carol = Node::new(&url).await;
     assert!(carol.holds(&claim("k")).await > before, "this shows what the grace prevents");
+}
+
+/// The holders lose their locks. The writers go on when the quarantine has ended.
+#[tokio::test(flavor = "multi_thread")]
+async fn writers_do_not_overlap_if_a_majority_forgets() {
+    let quorum = Redis::options().start_quorum(3);
+    quorum.iter().for_each(Redis::end_quarantine);
+    let forget = async || {
+        quorum[1..].iter().for_each(Redis::kill);
+        quorum[1..].iter().for_each(Redis::start_again);
+    };
+    let url = format!("{}?grace=20s", quorum.url());
+    Failover::stage(&url, || {}, forget).await.assert_the_deadline_is_kept().await;
 }
 
 /// The server may have voted for another claim and forgotten it. Once, the token came back to it at
