@@ -9,6 +9,7 @@
 //! The breaches are in [`Breach`], and the assumptions in [`Assumption`]. Without any one of the
 //! assumptions, the search finds a breach.
 
+mod message;
 mod rules;
 mod server;
 mod world;
@@ -36,6 +37,7 @@ fn two() -> Rules {
         renewals: 1,
         losses: 1,
         repeats: 0,
+        copies: 0,
         revocations: 0,
         strays: false,
         without: None,
@@ -45,6 +47,16 @@ fn two() -> Rules {
 /// A process whose two tasks pass their holds on, and another process.
 fn passing() -> Rules {
     Rules { tasks: vec![0, 0, 1], ..two() }
+}
+
+/// The store may go back to any earlier state.
+fn going_back() -> Rules {
+    Rules { copies: 1, slow: 0, ..two() }
+}
+
+/// Each task asks for the lock twice.
+fn twice() -> Rules {
+    Rules { turns: 2, renewals: 0, losses: 0, slow: 0, ..two() }
 }
 
 /// The worlds that were reached, each with the world before it and the step between them.
@@ -137,6 +149,16 @@ fn two_processes_are_safe_with_a_store_that_forgets() {
 }
 
 #[test]
+fn two_processes_are_safe_with_a_store_that_goes_back() {
+    is_safe(&going_back());
+}
+
+#[test]
+fn two_processes_are_safe_if_each_asks_twice() {
+    is_safe(&twice());
+}
+
+#[test]
 fn two_processes_are_safe_if_a_request_arrives_twice() {
     is_safe(&Rules { repeats: 1, losses: 0, ..two() });
 }
@@ -172,9 +194,13 @@ fn many_processes_at_random_are_safe() {
         ..two()
     };
     for (limit, quantum) in [(1, 2), (2, 2), (1, large.end)] {
-        let rules = Rules { limit, quantum, ..large.clone() };
-        walk(&rules, 1_000).unwrap_or_else(|way| panic!("{way}"));
+        for copies in [0, 3] {
+            let rules = Rules { limit, quantum, copies, ..large.clone() };
+            walk(&rules, 1_000).unwrap_or_else(|way| panic!("{way}"));
+        }
     }
+    let trusting = Rules { copies: 3, without: Some(Assumption::OldDataIsALoss), ..large };
+    walk(&trusting, 1_000).expect_err("the walks go back to states that matter");
 }
 
 /// The store cannot know which of them had ended. If it ended one that is good, another claim could
@@ -211,6 +237,8 @@ fn without_any_one_assumption_a_breach_is_found() {
         (Assumption::FencesOfTasks, Breach::StaleWrite, passing()),
         (Assumption::CheckedFences, Breach::StaleWrite, two()),
         (Assumption::LaterStays, Breach::Both, Rules { revocations: 1, ..two() }),
+        (Assumption::OldDataIsALoss, Breach::Overlap, going_back()),
+        (Assumption::NewClaimIds, Breach::Overlap, twice()),
     ] {
         let found = explore(&Rules { without: Some(without), ..rules }, |found| found == breach);
         println!("without {without:?}: {found:?}");

@@ -31,6 +31,11 @@ pub(crate) enum Assumption {
     CheckedFences,
     /// Of two holds that come back after a loss and exclude each other, only the later one stays.
     LaterStays,
+    /// A store that returns with older data begins a quarantine, like a store that returns empty.
+    OldDataIsALoss,
+    /// The id of a claim is not used again after its release. A late release would end the next
+    /// hold.
+    NewClaimIds,
 }
 
 /// The bounds of a search.
@@ -51,9 +56,12 @@ pub(crate) struct Rules {
     /// How often each task wants the lock, and how often it renews a claim.
     pub(crate) turns: u8,
     pub(crate) renewals: u8,
-    /// How often the store forgets everything, and how often a request arrives twice.
+    /// How often the store loses data, and how often a request arrives twice.
     pub(crate) losses: u8,
     pub(crate) repeats: u8,
+    /// How many copies of the store are made, each at any moment. After a loss, the store is empty
+    /// or has the data of any copy.
+    pub(crate) copies: usize,
     /// How often an operator ends a hold and its owner does not hear of it.
     pub(crate) revocations: u8,
     /// Whether requests of claims that have ended still arrive. They can only keep others waiting,

@@ -40,10 +40,12 @@ pub(crate) struct Server {
     longest: u64,
     /// The part that a crash erases.
     life: Option<Life>,
+    /// The older data with which the next life begins.
+    restored: Option<Life>,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Hash, Default)]
-struct Life {
+pub(crate) struct Life {
     /// When the quarantine ends.
     grants_from: u64,
     fences: u64,
@@ -69,7 +71,7 @@ struct WaitingClaim {
 impl Server {
     /// A new store. It cannot have forgotten a lease, so it begins without a quarantine.
     pub(crate) fn new(limit: usize) -> Self {
-        Self { limit, longest: 0, life: Some(Life::default()) }
+        Self { limit, longest: 0, life: Some(Life::default()), restored: None }
     }
 
     /// Records that leases of this length may be granted. Call it before the first such lease.
@@ -79,7 +81,22 @@ impl Server {
 
     /// A crash: the store forgets all leases and the counter of the fences.
     pub(crate) fn forget(&mut self) {
-        self.life = None;
+        (self.life, self.restored) = (None, None);
+    }
+
+    /// The present data, as a snapshot or a replica has them.
+    pub(crate) fn copy(&self) -> Option<Life> {
+        self.life.clone()
+    }
+
+    /// A restore, or a failover to a replica that lags behind. This ends the life as a crash does.
+    pub(crate) fn go_back(&mut self, copy: Life) {
+        (self.life, self.restored) = (None, Some(copy));
+    }
+
+    /// Goes on with the older data as if nothing was lost. A store must not do this.
+    pub(crate) fn trust(&mut self) {
+        self.life = self.restored.take();
     }
 
     /// Begins a new life if a crash ended the last one, and returns `true`. The caller must then
@@ -87,7 +104,8 @@ impl Server {
     pub(crate) fn begin(&mut self, now: u64) -> bool {
         let begins = self.life.is_none();
         let grants_from = now + self.longest;
-        self.life.get_or_insert_with(|| Life { grants_from, ..Life::default() });
+        let restored = self.restored.take().unwrap_or_default();
+        self.life.get_or_insert(Life { grants_from, ..restored });
         begins
     }
 

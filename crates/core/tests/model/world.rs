@@ -5,56 +5,22 @@ use std::time::Duration;
 use leasehold_core::queue::{Queue, Ticket};
 use leasehold_core::{Lease, Moment};
 
+use crate::message::Message;
 use crate::rules::{Assumption, Breach, Resource, Rules, TICK, moment};
-use crate::server::Server;
+use crate::server::{Life, Server};
 
 /// How many fences a process reserves when it passes a hold on.
 const RESERVED: u64 = 2;
-
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, PartialOrd, Ord)]
-pub(crate) enum Message {
-    Enter {
-        claim: u64,
-        sent: Moment,
-    },
-    Renew {
-        claim: u64,
-        sent: Moment,
-        fence: u64,
-    },
-    Reserve {
-        claim: u64,
-        task: usize,
-    },
-    Leave {
-        claim: u64,
-    },
-    Waits {
-        claim: u64,
-        sent: Moment,
-    },
-    /// Without a send time, it is a hand-over: the store tells a claim that waits in line.
-    Granted {
-        claim: u64,
-        sent: Option<Moment>,
-        fence: u64,
-    },
-    Renewed {
-        claim: u64,
-        sent: Moment,
-    },
-    Reserved {
-        claim: u64,
-        task: usize,
-        first: u64,
-    },
-}
 
 #[derive(Debug, Clone, Copy)]
 pub(crate) enum Step {
     /// Time passes. The clock of this process does not notice it.
     Tick(Option<usize>),
     Forget,
+    /// A snapshot or a replica keeps the present state of the store.
+    Copy,
+    /// The store loses its data, and returns with this copy.
+    GoBack(usize),
     Arrive(usize),
     ArriveTwice(usize),
     Want(usize),
@@ -137,6 +103,8 @@ pub(crate) struct World {
     tasks: Vec<Task>,
     /// Sorted, so that equal worlds are equal.
     messages: Vec<Message>,
+    /// The earlier states to which the store can go back.
+    copies: Vec<Life>,
     losses: u8,
     repeats: u8,
     revocations: u8,
@@ -159,6 +127,7 @@ impl World {
             processes: vec![process; rules.timings.len()],
             tasks: vec![Task::default(); rules.tasks.len()],
             messages: Vec::new(),
+            copies: Vec::new(),
             losses: rules.losses,
             repeats: rules.repeats,
             revocations: rules.revocations,
@@ -183,6 +152,10 @@ impl World {
         }
         if self.losses > 0 && begun {
             steps.push(Step::Forget);
+            steps.extend((0..self.copies.len()).map(Step::GoBack));
+            if self.copies.len() < rules.copies {
+                steps.push(Step::Copy);
+            }
         }
         for (at, message) in self.messages.iter().enumerate() {
             steps.push(Step::Arrive(at));
@@ -219,6 +192,14 @@ impl World {
             Step::Forget => {
                 self.losses -= 1;
                 self.server.forget();
+            }
+            Step::Copy => self.copies.extend(self.server.copy()),
+            Step::GoBack(at) => {
+                self.losses -= 1;
+                self.server.go_back(self.copies[at].clone());
+                if !rules.keep(Assumption::OldDataIsALoss) {
+                    self.server.trust();
+                }
             }
             Step::Arrive(at) => {
                 let message = self.messages[at];
@@ -294,6 +275,9 @@ impl World {
         messages.sort_unstable();
         messages.dedup();
         self.messages = messages;
+        if self.losses == 0 {
+            self.copies.clear();
+        }
         for (at, process) in self.processes.iter_mut().enumerate() {
             let mut tasks = rules.tasks.iter().zip(&self.tasks);
             // Nothing was measured with this clock that still counts.
@@ -325,7 +309,8 @@ impl World {
 
     /// The task asks the store with a claim of its own.
     fn ask(&mut self, rules: &Rules, at: usize) {
-        let turn = u64::from(self.tasks[at].turns - 1);
+        let is_new = rules.keep(Assumption::NewClaimIds);
+        let turn = if is_new { u64::from(self.tasks[at].turns - 1) } else { 0 };
         let id = at as u64 + turn * self.tasks.len() as u64;
         let sent = self.time_of(rules, at);
         self.tasks[at].claim = Some(Claimed { id, asked: sent, ..Claimed::default() });
@@ -559,27 +544,5 @@ impl World {
             _ => String::new(),
         };
         format!("{:2} {step:?} {what}", self.now)
-    }
-}
-
-impl Message {
-    const fn claim(&self) -> u64 {
-        match *self {
-            Self::Enter { claim, .. }
-            | Self::Renew { claim, .. }
-            | Self::Reserve { claim, .. }
-            | Self::Leave { claim }
-            | Self::Waits { claim, .. }
-            | Self::Granted { claim, .. }
-            | Self::Renewed { claim, .. }
-            | Self::Reserved { claim, .. } => claim,
-        }
-    }
-
-    const fn is_request(&self) -> bool {
-        matches!(
-            self,
-            Self::Enter { .. } | Self::Renew { .. } | Self::Reserve { .. } | Self::Leave { .. }
-        )
     }
 }
