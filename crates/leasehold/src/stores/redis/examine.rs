@@ -79,6 +79,14 @@ fn with_grace(finding: Finding, config: &Config) -> Finding {
                  forgotten records."
             ),
         ),
+        (Some(_), "durability", Severity::Fine) => Finding::fine(
+            "durability",
+            format!(
+                "{} So locks need the option `grace` only if a replica takes over, or if the \
+                 server loses its disk or returns with a backup.",
+                finding.says
+            ),
+        ),
         _ => finding,
     }
 }
@@ -115,4 +123,23 @@ pub(in crate::stores) async fn server(
         ..measured
     };
     Ok((server, findings, facts))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_server_that_syncs_each_grant_needs_no_grace_to_restart() {
+        let judged = |url, finding| with_grace(finding, &Config::parse(url).unwrap());
+        let synced = Finding::fine("durability", "Every grant is on the disk.");
+        assert_eq!(judged("redis://host", synced.clone()), synced);
+        let found = judged("redis://host?grace=30s", synced.clone());
+        assert_eq!(found.severity, Severity::Fine);
+        assert!(found.says.starts_with(&synced.says), "{found:?}");
+        assert!(found.says.contains("`grace` only if a replica takes over"), "{found:?}");
+        // Such a server may forget grants.
+        let unknown = Finding::unknown("durability", "The server refuses CONFIG GET.");
+        assert_eq!(judged("redis://host?grace=30s", unknown.clone()), unknown);
+    }
 }
