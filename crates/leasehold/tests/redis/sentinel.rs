@@ -95,11 +95,11 @@ async fn under_writers(options: &str) -> (RedisSentinel, Failover) {
         primary.end_quarantine();
         // The sentinels undo this after 8 s at the earliest. Such a scene is not in time.
         let cut = || drop(replica.cli(&["REPLICAOF", "NO", "ONE"]));
-        let fail_over = async || {
+        let promote = async || {
             primary.kill();
             servers.until_primary(1);
         };
-        let failover = Failover::stage(&url, cut, fail_over).await;
+        let failover = Failover::stage(&url, cut, promote).await;
         if failover.was_in_time() {
             return (servers, failover);
         }
