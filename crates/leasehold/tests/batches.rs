@@ -1,14 +1,19 @@
 //! The batches of a busy handle, over Redis and PostgreSQL. The grants of a batch have one fence.
 
+use std::collections::HashMap;
+use std::sync::Arc;
 use std::time::Duration;
 
 use futures::FutureExt as _;
 use futures::future::join_all;
-use leasehold::{ErrorKind, Result};
+use leasehold::{Client, ErrorKind, Result};
+use leasehold_core::backoff::Random;
 use leasehold_core::{Claim, Enter, Fence, Left, Place};
 use leasehold_testbed::{Postgres, Redis};
+use parking_lot::Mutex;
+use tokio::task::JoinSet;
 
-use crate::node::{Node, claim, fence, share};
+use crate::node::{Node, claim, fence, share, soon};
 
 /// With a longer TTL, PostgreSQL writes each hold to the disk, and makes no batches.
 pub(crate) const BATCHED: Duration = Duration::from_mins(1);
@@ -93,7 +98,7 @@ async fn a_batch_grants_only_keys_without_claims() {
 #[tokio::test]
 async fn a_batch_releases_only_its_own_holds_and_wakes_waiters() {
     on_both_stores(async |url| {
-        let (alice, _) = Node::after_using(url, &["alone", "awaited", "of bob"]).await;
+        let (alice, _) = Node::after_using(url, &["alone", "awaited", "of bob", "later"]).await;
         let bob = Node::with_ttl(url, BATCHED).await;
         let [alone, awaited, never] = ["alone", "awaited", "of bob"].map(claim);
         let [waiting, of_bob] = ["awaited", "of bob"].map(claim);
@@ -105,11 +110,10 @@ async fn a_batch_releases_only_its_own_holds_and_wakes_waiters() {
         assert_eq!(left, [Left::Released, Left::Released, Left::Gone]);
         assert!(matches!(bob.told(&waiting).await, Some(Place::Held(_))));
         assert!(bob.extends(&of_bob).await);
-        assert_eq!(alice.leave_among_many([&alone]).await, [Left::Gone]);
-        // The same session has the key under another claim.
-        let later = claim("alone");
+        // The same session has this key under another claim.
+        let [never, later] = ["later", "later"].map(claim);
         alice.acquire(&later).await;
-        assert_eq!(alice.leave_among_many([&alone]).await, [Left::Gone]);
+        assert_eq!(alice.leave_among_many([&alone, &never]).await, [Left::Gone; 2]);
         assert!(alice.extends(&later).await);
     })
     .await;
@@ -132,9 +136,70 @@ async fn a_release_does_not_overtake_the_batch_of_its_claim() {
     on_both_stores(async |url| {
         let (node, _) = Node::after_using(url, &["k"]).await;
         let (given_up, others) = (claim("k"), others());
-        let all = others.iter().chain([&given_up]).map(|claim| node.enter(claim));
-        assert!(join_all(all).now_or_never().is_none());
+        let mut staying = join_all(others.iter().map(|claim| node.enter(claim)));
+        assert!(futures::poll!(&mut staying).is_pending());
+        assert!(node.enter(&given_up).now_or_never().is_none());
         assert_eq!(node.leave(&given_up).await, Left::Released);
+    })
+    .await;
+}
+
+/// The grants of all clients.
+#[derive(Default)]
+struct Grants {
+    /// The last fence of each key, and whether a task works under it.
+    of_keys: HashMap<u64, (Fence, bool)>,
+    /// How many keys got each fence.
+    of_fences: HashMap<Fence, usize>,
+}
+
+/// Takes random keys. Gives up some of the requests, and drops some of the guards.
+async fn take_random_keys(client: Client, seed: u64, grants: Arc<Mutex<Grants>>) {
+    let mut random = Random::new(seed);
+    for _ in 0..40 {
+        let key = random.bits() % 200;
+        let mutex = client.mutex(key.to_string()).unwrap();
+        if random.bits().is_multiple_of(8) {
+            tokio::select! {
+                biased;
+                _ = mutex.lock() => {}
+                () = tokio::task::yield_now() => {}
+            }
+        }
+        let guard = mutex.lock().await.unwrap();
+        let before = grants.lock().of_keys.insert(key, (guard.fence(), true));
+        let is_in_order = before.is_none_or(|(last, is_held)| last < guard.fence() && !is_held);
+        assert!(is_in_order, "{guard:?} after {before:?}");
+        *grants.lock().of_fences.entry(guard.fence()).or_default() += 1;
+        tokio::task::yield_now().await;
+        grants.lock().of_keys.insert(key, (guard.fence(), false));
+        if !random.bits().is_multiple_of(8) {
+            guard.release().await.unwrap();
+        }
+    }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn busy_clients_exclude_each_other_in_and_beside_batches() {
+    on_both_stores(async |url| {
+        let clients = [(); 3].map(|()| Client::builder().url(url).ttl(BATCHED).build().unwrap());
+        let grants = Arc::new(Mutex::new(Grants::default()));
+        // The rounds go on until many keys were granted in batches.
+        let in_batches = || grants.lock().of_fences.values().filter(|keys| **keys > 3).count();
+        for round in 0.. {
+            let mut tasks = JoinSet::new();
+            for (task, client) in (0..72).zip(clients.iter().cycle()) {
+                tasks.spawn(take_random_keys(client.clone(), round * 72 + task, grants.clone()));
+            }
+            tokio::time::timeout(BATCHED * 3, tasks.join_all()).await.expect("all tasks end");
+            if in_batches() >= 20 {
+                break;
+            }
+            assert!(round < 20, "hardly any batch was sent");
+        }
+        for client in clients {
+            soon(client.close()).await.unwrap();
+        }
     })
     .await;
 }

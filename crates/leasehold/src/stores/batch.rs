@@ -4,20 +4,20 @@
 //! handle sends its claims in *batches*, and its releases too. A batch serves only the requests
 //! that need no line. Each other request then goes alone, as it does if the handle is not busy.
 //!
-//! A batch waits for no timer and for no other batch. Its task only lets the tasks go first that
-//! are ready to run.
+//! A batch waits for no timer. It is sent when the other ready tasks have run. It is a separate
+//! task, so that a caller that is not polled holds up no other caller.
 
-use std::collections::HashMap;
 use std::fmt;
-use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
+use std::sync::{Arc, OnceLock, Weak};
 
 use leasehold_core::ClaimId;
 use parking_lot::Mutex;
 use tokio::runtime::{Handle, Id};
+use tokio_util::sync::{CancellationToken, DropGuard};
+use tokio_util::task::AbortOnDropHandle;
 
 use super::failure::Failure;
-use super::flight::{self, Flight};
 use crate::error::ErrorKind;
 
 /// A handle is busy if so many requests are under way. The next request then joins a batch.
@@ -28,30 +28,36 @@ const FEWEST: usize = 4;
 const MOST: usize = 64;
 
 /// The answers to the requests of a batch, in their order. A request without an answer was not
-/// served, and had no effect.
+/// served, and had no effect. A failure is the failure of all requests.
 pub(crate) type BatchAnswers<A, S> = Result<Vec<Option<A>>, Failure<S>>;
-
-type BatchFlight<A, S> = Flight<Arc<BatchAnswers<A, S>>>;
 
 /// The batches of one kind of request `Q`, whose answer is an `A`. `S` is the sign of a failure.
 pub(crate) struct Batches<Q, A, S> {
     under_way: AtomicUsize,
-    state: Arc<Mutex<BatchState<Q, A, S>>>,
-}
-
-struct BatchState<Q, A, S> {
-    /// The batch that was begun last.
-    last: Option<Batch<Q, A, S>>,
-    /// The batch of each claim, until the batch has ended.
-    of_claims: HashMap<ClaimId, BatchFlight<A, S>>,
+    /// The oldest first. The batches that ended are removed when the next batch begins.
+    begun: Mutex<Vec<Batch<Q, A, S>>>,
 }
 
 struct Batch<Q, A, S> {
     /// The runtime of its task. The runtime of another caller may stand still.
     runtime: Id,
-    /// `None` after the task has taken them.
-    requests: Arc<Mutex<Option<Vec<(ClaimId, Q)>>>>,
-    flight: BatchFlight<A, S>,
+    claims: Vec<ClaimId>,
+    /// Cancelled when the task has ended, or all callers have given up.
+    ended: CancellationToken,
+    task: Weak<BatchTask<Q, A, S>>,
+}
+
+/// The task of a batch. Its callers share it, and it ends when the last caller gives up.
+struct BatchTask<Q, A, S> {
+    content: Arc<BatchContent<Q, A, S>>,
+    ended: CancellationToken,
+    _ends: (AbortOnDropHandle<()>, DropGuard),
+}
+
+struct BatchContent<Q, A, S> {
+    /// `None` after the task has taken the requests.
+    requests: Mutex<Option<Vec<Q>>>,
+    answers: OnceLock<BatchAnswers<A, S>>,
 }
 
 /// A request that is under way, in a batch or alone, until this is dropped.
@@ -82,7 +88,7 @@ where
     /// Adds the request for a claim to a batch, and waits for its answer. With `None`, the request
     /// has to go alone. If the request begins a batch, `send` sends this batch.
     ///
-    /// The batch goes on if the caller gives up: see [`Batches::outwait`].
+    /// If the caller gives up, the batch goes on for its other callers: see [`Batches::outwait`].
     pub(crate) async fn ask<F>(
         &self,
         claim: ClaimId,
@@ -92,12 +98,11 @@ where
     where
         F: Future<Output = BatchAnswers<A, S>> + Send + 'static,
     {
-        let Some((flight, at)) = self.join(claim, request, send) else { return Ok(None) };
-        match flight.await.as_deref() {
+        let (task, at) = self.join(claim, request, send);
+        task.ended.cancelled().await;
+        match task.content.answers.get() {
             Some(Ok(answers)) => Ok(answers.get(at).copied().flatten()),
-            Some(Err(failure)) if failure.kind.is_transient() => Err(failure.clone()),
-            // The reason may be the key of another request. Alone, each request gets its own error.
-            Some(Err(_)) => Ok(None),
+            Some(Err(failure)) => Err(failure.clone()),
             None => {
                 let detail = "the runtime that sent the request was shut down; ask again";
                 Err(Failure::new(ErrorKind::Unavailable, detail).outcome_unknown())
@@ -105,73 +110,77 @@ where
         }
     }
 
-    /// Waits until the batch with the request for a claim has ended, if there is such a batch.
+    /// Waits until each batch with a request for the claim has ended.
     ///
     /// The caller of a claim may give up before the batch is sent. The release must not overtake
     /// the batch, because the claim would then hold until its lease ends.
     pub(crate) async fn outwait(&self, claim: ClaimId) {
-        let flight = self.state.lock().of_claims.get(&claim).cloned();
-        if let Some(flight) = flight {
-            flight.await;
+        let ends: Vec<_> = {
+            let begun = self.begun.lock();
+            let its_own = begun.iter().filter(|batch| batch.claims.contains(&claim));
+            its_own.map(|batch| batch.ended.clone()).collect()
+        };
+        for ended in ends {
+            ended.cancelled().await;
         }
     }
 
-    /// The batch that now has the request, and the index of the request. `None` if the claim is
-    /// still in an earlier batch.
+    /// The task of the batch that now has the request, and the index of the request.
     fn join<F>(
         &self,
         claim: ClaimId,
         request: Q,
         send: impl FnOnce(Vec<Q>) -> F + Send + 'static,
-    ) -> Option<(BatchFlight<A, S>, usize)>
+    ) -> (Arc<BatchTask<Q, A, S>>, usize)
     where
         F: Future<Output = BatchAnswers<A, S>> + Send + 'static,
     {
         let runtime = Handle::current().id();
-        let mut state = self.state.lock();
-        let BatchState { last, of_claims } = &mut *state;
-        if of_claims.contains_key(&claim) {
-            return None;
-        }
-        if let Some(batch) = last.as_ref().filter(|batch| batch.runtime == runtime)
-            && let Some(requests) = batch.requests.lock().as_mut()
-            && requests.len() < MOST
+        let mut begun = self.begun.lock();
+        if let Some(last) = begun.last_mut()
+            && last.runtime == runtime
+            && last.claims.len() < MOST
+            && let Some(task) = last.task.upgrade()
+            && let Some(requests) = task.content.requests.lock().as_mut()
         {
-            requests.push((claim, request));
-            of_claims.insert(claim, batch.flight.clone());
-            return Some((batch.flight.clone(), requests.len() - 1));
+            requests.push(request);
+            last.claims.push(claim);
+            return (Arc::clone(&task), requests.len() - 1);
         }
-        let requests = Arc::new(Mutex::new(Some(vec![(claim, request)])));
-        // The task cannot end before the claim is noted, because it needs the state for that.
-        let flight = flight::begin(carry(Arc::clone(&self.state), Arc::clone(&requests), send));
-        of_claims.insert(claim, flight.clone());
-        *last = Some(Batch { runtime, requests, flight: flight.clone() });
-        Some((flight, 0))
+        let task = Arc::new(BatchTask::begin(request, send));
+        let (claims, ended) = (vec![claim], task.ended.clone());
+        begun.retain(|batch| !batch.ended.is_cancelled());
+        begun.push(Batch { runtime, claims, ended, task: Arc::downgrade(&task) });
+        (task, 0)
     }
 }
 
-/// The task of a batch.
-async fn carry<Q, A, S, F: Future<Output = BatchAnswers<A, S>>>(
-    state: Arc<Mutex<BatchState<Q, A, S>>>,
-    requests: Arc<Mutex<Option<Vec<(ClaimId, Q)>>>>,
-    send: impl FnOnce(Vec<Q>) -> F,
-) -> Arc<BatchAnswers<A, S>> {
-    // Tokio runs a new task before the other ready tasks, which may have requests too.
-    tokio::task::yield_now().await;
-    let requests = requests.lock().take().unwrap_or_default();
-    let (claims, requests): (Vec<_>, Vec<_>) = requests.into_iter().unzip();
-    let answers = if requests.len() < FEWEST { Ok(Vec::new()) } else { send(requests).await };
-    let mut state = state.lock();
-    for claim in &claims {
-        state.of_claims.remove(claim);
+impl<Q: Send + 'static, A: Send + Sync + 'static, S: Send + Sync + 'static> BatchTask<Q, A, S> {
+    fn begin<F>(first: Q, send: impl FnOnce(Vec<Q>) -> F + Send + 'static) -> Self
+    where
+        F: Future<Output = BatchAnswers<A, S>> + Send + 'static,
+    {
+        let requests = Mutex::new(Some(vec![first]));
+        let content = Arc::new(BatchContent { requests, answers: OnceLock::new() });
+        let ended = CancellationToken::new();
+        let (own, ends) = (Arc::clone(&content), ended.clone().drop_guard());
+        let task = tokio::spawn(async move {
+            let _ends = ends;
+            // Tokio runs a new task before the other ready tasks, which may have requests too.
+            tokio::task::yield_now().await;
+            let requests = own.requests.lock().take().unwrap_or_default();
+            let answers =
+                if requests.len() < FEWEST { Ok(Vec::new()) } else { send(requests).await };
+            own.answers.get_or_init(|| answers);
+        });
+        // A runtime that stands still does not drop an aborted task. So there is a second guard.
+        Self { content, _ends: (AbortOnDropHandle::new(task), ended.clone().drop_guard()), ended }
     }
-    Arc::new(answers)
 }
 
 impl<Q, A, S> Default for Batches<Q, A, S> {
     fn default() -> Self {
-        let state = BatchState { last: None, of_claims: HashMap::new() };
-        Self { under_way: AtomicUsize::new(0), state: Arc::new(Mutex::new(state)) }
+        Self { under_way: AtomicUsize::new(0), begun: Mutex::default() }
     }
 }
 
@@ -223,55 +232,56 @@ mod tests {
             let size = if usize::from(number) < MOST { MOST } else { 70 - MOST };
             assert_eq!(answer, number.is_multiple_of(2).then_some((number, size)));
         }
-        assert!(batches.state.lock().of_claims.is_empty());
         let few = join_all([0, 2, 4].map(|number| ask(&batches, number))).await;
         assert_eq!(few, [None; 3], "so few go alone");
+        assert_eq!(batches.begun.lock().len(), 1);
     }
 
     #[tokio::test]
-    async fn only_trouble_with_the_server_fails_all_requests() {
+    async fn all_requests_of_a_batch_get_its_failure() {
         let batches = Numbers::default();
-        for (kind, is_told) in [(ErrorKind::Unavailable, true), (ErrorKind::Denied, false)] {
-            let fail = async move |_| Err(Failure::new(kind, "").outcome_unknown());
-            for answer in join_all((0..8).map(|n| batches.ask(id(n), n, fail))).await {
-                let told = answer.map_err(|failure| failure.had_no_effect());
-                assert_eq!(told, if is_told { Err(false) } else { Ok(None) }, "{kind:?}");
-            }
+        let fail = async |_| Err(Failure::new(ErrorKind::Full, "").outcome_unknown());
+        for answer in join_all((0..8).map(|number| batches.ask(id(number), number, fail))).await {
+            assert!(answer.is_err_and(|failure| !failure.had_no_effect()));
         }
     }
 
     #[tokio::test]
     async fn a_release_waits_for_the_batch_of_its_claim_only() {
         let (batches, answer) = (Numbers::default(), Arc::new(Semaphore::new(0)));
-        for number in 0..8 {
-            let answer = Arc::clone(&answer);
-            let send = async move |numbers: Vec<u8>| {
-                drop(answer.acquire().await);
-                Ok(serve(&numbers))
-            };
-            assert!(batches.ask(id(number), number, send).now_or_never().is_none());
-        }
+        let waits = Arc::clone(&answer);
+        let send = async move |numbers: Vec<u8>| {
+            drop(waits.acquire().await);
+            Ok(serve(&numbers))
+        };
+        let mut first = Box::pin(batches.ask(id(0), 0, send));
+        assert!(poll!(&mut first).is_pending());
+        assert!((1..8).all(|number| ask(&batches, number).now_or_never().is_none()));
         assert_eq!(batches.outwait(id(8)).now_or_never(), Some(()));
-        assert_eq!(ask(&batches, 0).now_or_never(), Some(None), "it is in a batch already");
-        let mut outwaiting = Box::pin(batches.outwait(id(0)));
+        let mut outwaiting = Box::pin(batches.outwait(id(1)));
         for _ in 0..4 {
             assert!(poll!(&mut outwaiting).is_pending());
             tokio::task::yield_now().await;
         }
         answer.add_permits(1);
+        // Nobody polls the first caller meanwhile.
         outwaiting.await;
+        assert_eq!(first.await.unwrap(), Some((0, 8)));
     }
 
     #[test]
-    fn a_request_joins_no_batch_of_a_runtime_that_stands_still() {
+    fn a_runtime_that_stands_still_holds_up_no_other() {
         let batches = Numbers::default();
         let [idle, busy] = [(); 2].map(|()| Builder::new_current_thread().enable_time().build());
         let (idle, busy) = (idle.unwrap(), busy.unwrap());
-        assert!(idle.block_on(async { ask(&batches, 100).now_or_never() }).is_none());
+        let mut stalled = Box::pin(ask(&batches, 100));
+        assert!(idle.block_on(async { poll!(&mut stalled) }).is_pending());
         busy.block_on(async {
             let asking = join_all((0..8).map(|number| ask(&batches, number)));
             let answers = tokio::time::timeout(std::time::Duration::from_mins(1), asking).await;
             assert_eq!(answers.expect("they have a batch of their own")[0], Some((0, 8)));
         });
+        drop(stalled);
+        assert_eq!(batches.outwait(id(100)).now_or_never(), Some(()), "its batch is never sent");
     }
 }

@@ -84,13 +84,13 @@ async fn a_batch_grants_no_hold_that_must_be_on_the_disk() {
     let server = Server::start();
     Node::after_using(&server.url(), &["k"]).await;
     let kept = Node::new(&server.url()).await;
-    let served = server.psql(&format!(
+    let granted = server.psql(&format!(
         "SELECT served FROM leasehold.enter_each('{{{}}}', '{{{}}}', '{{k}}', '{{1}}', '{{1}}', \
          '{{note}}')",
         kept.session.as_str(),
         claim("k").id.to_hex()
     ));
-    assert_eq!(served, "{}");
+    assert_eq!(granted, "{}");
 }
 
 /// The claim on the blocked key goes on alone, and waits for the transaction.

@@ -124,7 +124,7 @@ async fn only_a_busy_client_has_a_second_connection() {
 
 /// The first two requests go alone, because the handle is not busy yet.
 #[tokio::test]
-async fn thirty_claims_are_three_requests_and_so_are_their_ends() {
+async fn a_batch_saves_all_but_three_of_thirty_requests() {
     let server = Server::start();
     let (port, requests) = counting(&server).await;
     let url = format!("{}?sslmode=disable", server.url_on(port));

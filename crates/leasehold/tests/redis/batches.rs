@@ -9,7 +9,7 @@ use crate::redis::raw::Raw;
 use crate::redis::{Node, ahead, claim, counted, fence};
 
 #[tokio::test]
-async fn thirty_claims_are_three_requests_and_so_are_their_ends() {
+async fn a_batch_saves_all_but_three_of_thirty_requests() {
     let server = Redis::start();
     let node = Node::new(&server.url()).await;
     // Only the second time, the keys have a memory.
@@ -75,6 +75,33 @@ async fn a_forbidden_key_fails_no_other_claim_of_its_batch() {
     let [allowed, forbidden] = node.enter_among_many(claims.each_ref(), Enter::Try).await;
     assert!(matches!(allowed, Ok(Place::Held(_))), "{allowed:?}");
     assert_eq!(forbidden.unwrap_err().kind(), ErrorKind::Denied);
+}
+
+/// The batch does not serve the claim. Nobody would end it if it then went alone.
+#[tokio::test]
+async fn a_claim_of_a_batch_does_not_outlive_its_session() {
+    let server = Redis::start();
+    let (alice, bob) = (Node::new(&server.url()).await, Node::new(&server.url()).await);
+    bob.acquire(&claim("job")).await;
+    let late = claim("job");
+    let mut entering = Box::pin(alice.enter_among_many([&late], Enter::Wait));
+    assert!(futures::poll!(&mut entering).is_pending());
+    alice.store.close(&alice.session).await.unwrap();
+    assert_eq!(bob.store.keys("").await.unwrap(), std::slice::from_ref(&late.key));
+    let [place] = entering.await;
+    assert_eq!(place.unwrap_err().kind(), ErrorKind::SessionEnded);
+}
+
+/// The server refuses the whole script, because another claim of the batch needs memory.
+#[tokio::test]
+async fn a_full_server_still_refuses_a_try_of_a_batch() {
+    let server = Redis::start();
+    let node = Node::new(&server.url()).await;
+    node.acquire(&claim("job")).await;
+    node.waits(&claim("job")).await;
+    server.cli(&["CONFIG", "SET", "maxmemory", "1"]);
+    let [place] = node.enter_among_many([&claim("job")], Enter::Try).await;
+    assert!(matches!(place, Ok(Place::Refused(_))), "{place:?}");
 }
 
 #[tokio::test]

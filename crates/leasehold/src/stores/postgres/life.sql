@@ -89,7 +89,7 @@ END $$;
 -- The hold gets the numbers from the first draw up to the one before the last draw, whatever the
 -- step of the sequence is. Other sessions may draw some of these numbers too, but only for other
 -- keys, because this transaction has the lock of the key. The next fence of the key is above the
--- last draw.
+-- last draw. This is also true in a batch, because the lock becomes vacant only with a later draw.
 CREATE OR REPLACE FUNCTION leasehold.reserve(
     the_session uuid, the_claim uuid, the_key text, INOUT many bigint, OUT lowest bigint
 ) LANGUAGE plpgsql VOLATILE SET search_path = pg_catalog, pg_temp AS $$

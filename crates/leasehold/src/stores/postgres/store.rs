@@ -78,7 +78,7 @@ impl Postgres {
         self.wire.enter(session, claim, enter).await
     }
 
-    /// The same for the end of a claim.
+    /// Ends a claim after its own batch, and in a batch if the handle is busy.
     async fn ask_to_leave(&self, session: SessionUuid, claim: &Claim) -> Result<Left, Failure> {
         self.batches.entering.outwait(claim.id).await;
         let under_way = self.batches.leaving.begin();

@@ -54,6 +54,8 @@ CREATE UNLOGGED TABLE IF NOT EXISTS leasehold.life (
 -- A new fence of a key is greater than all earlier fences of the key:
 -- - Grants and reservations draw while they have the lock of the key, and use no number above their
 --   last draw. So each fence is at most fence_base + last_value, and the next draw is greater.
+--   leasehold.enter_each draws before it has the lock. It grants only if its draw is greater than
+--   the last fence in the row of the lock.
 -- - A crash, a promotion or a backup may take back the last draws. Then leasehold.begin_life and
 --   leasehold.raise_fences go on from the clock in microseconds. So the fences must not run ahead
 --   of the clock. Grants would have to draw 125,000 times a second for that, and leasehold.reserve
@@ -143,10 +145,10 @@ CREATE INDEX IF NOT EXISTS records_sweep ON leasehold.records (sweep_at);
 -- judge ten thousand sessions. Each version of the row would slow down the next search for it.
 --
 -- A lock is `vacant` if no key of it has a claim. The next claim is then written into this row, in
--- place and without an index, and its release makes the lock vacant again (enter.sql, leave.sql).
--- Every other step on a key calls leasehold.take, which moves this hold into the line and ends
--- `vacant`. A row with a session that is not vacant has such a hold. `fence` is the last one, or a
--- greater number.
+-- place and without an index, and its release makes the lock vacant again (enter.sql, leave.sql,
+-- batches.sql). Every other step on a key calls leasehold.take, which moves this hold into the line
+-- and ends `vacant`. A row with a session that is not vacant has such a hold. `fence` is the last
+-- one, or a greater number.
 CREATE UNLOGGED TABLE IF NOT EXISTS leasehold.locks (
     id integer PRIMARY KEY,
     vacant boolean NOT NULL DEFAULT false,

@@ -49,7 +49,7 @@ impl Redis {
         let failed = |failure: Failure| failure.during(ENTER, self, Some(&claim.key));
         loop {
             let sent = clock::now();
-            let entered = self.ask_to_enter(&terms, claim, enter).await.map_err(failed)?;
+            let entered = self.ask_to_enter(session, &terms, claim, enter).await.map_err(failed)?;
             self.inbox.renewed(claim.id, sent);
             if enter != Enter::Try && matches!(entered, Entered::Held(_) | Entered::Behind(_)) {
                 // Another process may have opened the session. If the claim is gone, nobody ends
@@ -66,6 +66,7 @@ impl Redis {
                     self.forget(claim.id);
                     return Err(Error::no_entry(claim, NoEntry::NoClaim).at(self));
                 }
+                Entered::Closed => return Err(Error::no_entry(claim, NoEntry::NoSession).at(self)),
                 Entered::Held(fence) => {
                     self.inbox.holds(claim.id, fence);
                     return Ok(Place::Held(fence));
@@ -157,16 +158,20 @@ impl Redis {
 
     async fn ask_to_enter(
         &self,
+        session: &SessionId,
         terms: &SessionTerms,
         claim: &Claim,
         enter: Enter,
     ) -> Result<Entered, Failure> {
         let under_way = self.batches.entering.begin();
-        if under_way.is_among_many
-            && enter != Enter::Stay
-            && let Some(fence) = self.batches.enter(&self.servers, terms, claim).await?
-        {
-            return Ok(Entered::Held(fence));
+        if under_way.is_among_many && enter != Enter::Stay {
+            if let Some(fence) = self.batches.enter(terms, claim).await? {
+                return Ok(Entered::Held(fence));
+            }
+            // The end of the session has released its claims, and would miss a later request.
+            if self.inbox.terms(session).is_none() {
+                return Ok(Entered::Closed);
+            }
         }
         let names = keys::names(&claim.key);
         let (token, ttl) = (claim.id.to_hex(), terms.millis());

@@ -87,7 +87,7 @@ impl Redis {
     pub fn new(url: &str) -> Result<Self> {
         let inbox = Arc::new(Inbox::default());
         let servers = Arc::new(Servers::new(Config::parse(url)?, &inbox));
-        Ok(Self { servers, inbox, batches: Arc::default() })
+        Ok(Self { batches: RedisBatches::new(&servers), servers, inbox })
     }
 }
 

@@ -39,7 +39,7 @@ impl Redis {
     pub(super) async fn leave_line(&self, claim: &Claim) -> Result<Left, Failure> {
         self.batches.entering.outwait(claim.id).await;
         let under_way = self.batches.leaving.begin();
-        if under_way.is_among_many && self.batches.leave(&self.servers, claim).await? {
+        if under_way.is_among_many && self.batches.leave(claim).await? {
             self.forget(claim.id);
             return Ok(Left::Released);
         }

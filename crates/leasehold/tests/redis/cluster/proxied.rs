@@ -1,5 +1,6 @@
 //! A cluster behind a proxy that looks like one server.
 
+use futures::future::join_all;
 use leasehold::Client;
 use leasehold_core::Renewed;
 use tokio::io::{AsyncBufReadExt, AsyncWriteExt, BufReader};
@@ -53,4 +54,16 @@ async fn a_cluster_that_looks_like_one_server_renews_all_holds() {
     let client = Client::open(&url).unwrap();
     let locks = [3, 4].map(|number| client.mutex(key_of(0, number)).unwrap());
     assert_eq!(soon(client.lock_all(locks)).await.unwrap().len(), 2);
+}
+
+/// Each refused batch costs its requests a round trip.
+#[tokio::test]
+async fn a_cluster_that_looks_like_one_server_refuses_one_batch() {
+    let cluster = cluster();
+    let node = Node::new(&hide(cluster.nodes()[0].port()).await).await;
+    let claims: Vec<_> = (0..10).map(|number| claim(&key_of(0, number))).collect();
+    join_all(claims.iter().map(|claim| node.acquire(claim))).await;
+    join_all(claims.iter().map(|claim| node.leave(claim))).await;
+    let errors = cluster.nodes()[0].cli(&["INFO", "errorstats"]);
+    assert!(errors.lines().any(|line| line.trim() == "errorstat_CROSSSLOT:count=1"), "{errors}");
 }

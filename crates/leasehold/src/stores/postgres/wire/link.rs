@@ -220,15 +220,19 @@ impl Wire {
         *self.life.lock() != link.life
     }
 
-    /// Waits for an answer that another task gets, and fails if a link has found the server in
-    /// another life meanwhile. That link has put the holds back as they were before the answer.
+    /// Waits for the answer of a batch. Fails if the batch served the request, and a link has found
+    /// the server in another life meanwhile. That link has put the holds back as they were before
+    /// the answer.
     pub(super) async fn in_one_life<T>(
         &self,
-        answer: impl Future<Output = Result<T, Failure>>,
-    ) -> Result<T, Failure> {
+        answer: impl Future<Output = Result<Option<T>, Failure>>,
+    ) -> Result<Option<T>, Failure> {
         let life = self.life.lock().clone();
         let answer = answer.await?;
-        if *self.life.lock() == life { Ok(answer) } else { Err(Failure::of_past_life()) }
+        if answer.is_some() && *self.life.lock() != life {
+            return Err(Failure::of_past_life());
+        }
+        Ok(answer)
     }
 
     /// The connections. Makes them if there are no working ones.

@@ -214,7 +214,8 @@ async fn version(lane: &Lane) -> Result<Option<i32>, Failure> {
     let sql = format!(
         "SELECT EXISTS (SELECT FROM pg_attribute WHERE attrelid = to_regclass('{schema}.state') \
                  AND attname = 'fence_base'), \
-             to_regprocedure('{schema}.begin_life()') IS NOT NULL, \
+             to_regprocedure('{schema}.begin_life()') IS NOT NULL \
+                 AND to_regproc('{schema}.leave_each') IS NOT NULL, \
              (SELECT relname FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace \
                  WHERE nspname = '{name}' AND relkind IN ('r', 'p', 'f', 'v', 'm') \
                  ORDER BY relname LIMIT 1)"

@@ -25,6 +25,8 @@ pub(in super::super) enum Entered {
     Disagrees(u32),
     /// The claim should stay, and has ended.
     Gone,
+    /// The session was closed before the claim could ask. No script gives this answer.
+    Closed,
 }
 
 /// The result for several claims that were requested in one step.
