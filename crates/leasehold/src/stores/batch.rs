@@ -24,8 +24,6 @@ use crate::error::ErrorKind;
 const BUSY: usize = 2;
 /// Fewer requests than this cost the server less if each of them goes alone.
 const FEWEST: usize = 4;
-/// The most requests in a batch. The server does nothing else for their keys meanwhile.
-const MOST: usize = 64;
 
 /// The answers to the requests of a batch, in their order. A request without an answer was not
 /// served, and had no effect. A failure is the failure of all requests.
@@ -33,6 +31,8 @@ pub(crate) type BatchAnswers<A, S> = Result<Vec<Option<A>>, Failure<S>>;
 
 /// The batches of one kind of request `Q`, whose answer is an `A`. `S` is the sign of a failure.
 pub(crate) struct Batches<Q, A, S> {
+    /// The most requests in a batch.
+    most: usize,
     under_way: AtomicUsize,
     /// The oldest first. The batches that ended are removed when the next batch begins.
     begun: Mutex<Vec<Batch<Q, A, S>>>,
@@ -79,6 +79,10 @@ where
     A: Copy + Send + Sync + 'static,
     S: Clone + Default + Send + Sync + 'static,
 {
+    pub(crate) fn of_at_most(most: usize) -> Self {
+        Self { most, under_way: AtomicUsize::new(0), begun: Mutex::default() }
+    }
+
     /// Counts a request. Call this for each request of this kind.
     pub(crate) fn begin(&self) -> UnderWay<'_> {
         let others = self.under_way.fetch_add(1, Ordering::Relaxed);
@@ -139,7 +143,7 @@ where
         let mut begun = self.begun.lock();
         if let Some(last) = begun.last_mut()
             && last.runtime == runtime
-            && last.claims.len() < MOST
+            && last.claims.len() < self.most
             && let Some(task) = last.task.upgrade()
             && let Some(requests) = task.content.requests.lock().as_mut()
         {
@@ -178,12 +182,6 @@ impl<Q: Send + 'static, A: Send + Sync + 'static, S: Send + Sync + 'static> Batc
     }
 }
 
-impl<Q, A, S> Default for Batches<Q, A, S> {
-    fn default() -> Self {
-        Self { under_way: AtomicUsize::new(0), begun: Mutex::default() }
-    }
-}
-
 impl<Q, A, S> fmt::Debug for Batches<Q, A, S> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str("Batches")
@@ -201,6 +199,8 @@ mod tests {
 
     type Numbers = Batches<u8, (u8, usize), ()>;
 
+    const MOST: usize = 64;
+
     fn id(number: u8) -> ClaimId {
         ClaimId::from_random([number; 16])
     }
@@ -217,7 +217,7 @@ mod tests {
 
     #[test]
     fn a_request_goes_alone_while_few_are_under_way() {
-        let batches = Numbers::default();
+        let batches = Numbers::of_at_most(MOST);
         for _ in 0..2 {
             let under_way = [(); 4].map(|()| batches.begin());
             assert_eq!(under_way.map(|request| request.is_among_many), [false, false, true, true]);
@@ -226,7 +226,7 @@ mod tests {
 
     #[tokio::test]
     async fn each_request_of_a_moment_gets_its_own_answer() {
-        let batches = Numbers::default();
+        let batches = Numbers::of_at_most(MOST);
         let answers = join_all((0..70).map(|number| ask(&batches, number))).await;
         for (number, answer) in (0_u8..).zip(answers) {
             let size = if usize::from(number) < MOST { MOST } else { 70 - MOST };
@@ -239,7 +239,7 @@ mod tests {
 
     #[tokio::test]
     async fn all_requests_of_a_batch_get_its_failure() {
-        let batches = Numbers::default();
+        let batches = Numbers::of_at_most(MOST);
         let fail = async |_| Err(Failure::new(ErrorKind::Full, "").outcome_unknown());
         for answer in join_all((0..8).map(|number| batches.ask(id(number), number, fail))).await {
             assert!(answer.is_err_and(|failure| !failure.had_no_effect()));
@@ -248,7 +248,7 @@ mod tests {
 
     #[tokio::test]
     async fn a_release_waits_for_the_batch_of_its_claim_only() {
-        let (batches, answer) = (Numbers::default(), Arc::new(Semaphore::new(0)));
+        let (batches, answer) = (Numbers::of_at_most(MOST), Arc::new(Semaphore::new(0)));
         let waits = Arc::clone(&answer);
         let send = async move |numbers: Vec<u8>| {
             drop(waits.acquire().await);
@@ -271,7 +271,7 @@ mod tests {
 
     #[test]
     fn a_runtime_that_stands_still_holds_up_no_other() {
-        let batches = Numbers::default();
+        let batches = Numbers::of_at_most(MOST);
         let [idle, busy] = [(); 2].map(|()| Builder::new_current_thread().enable_time().build());
         let (idle, busy) = (idle.unwrap(), busy.unwrap());
         let mut stalled = Box::pin(ask(&batches, 100));

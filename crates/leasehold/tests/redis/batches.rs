@@ -9,12 +9,12 @@ use crate::redis::raw::Raw;
 use crate::redis::{Node, ahead, claim, counted, fence};
 
 #[tokio::test]
-async fn a_batch_saves_all_but_three_of_thirty_requests() {
+async fn a_batch_saves_all_but_three_of_eighteen_requests() {
     let server = Redis::start();
     let node = Node::new(&server.url()).await;
     // Only the second time, the keys have a memory.
     for _ in 0..2 {
-        let claims: Vec<_> = (0..30).map(|number| claim(&number.to_string())).collect();
+        let claims: Vec<_> = (0..18).map(|number| claim(&number.to_string())).collect();
         server.cli(&["CONFIG", "RESETSTAT"]);
         futures::future::join_all(claims.iter().map(|claim| node.acquire(claim))).await;
         assert_eq!(counted(&server)["evalsha"], 3);

@@ -99,7 +99,7 @@ impl Postgres {
         let holds = Arc::new(Holds::default());
         let secret = random::token()?;
         let wire = Wire::new(config, Arc::clone(&mailbox), Arc::clone(&holds), &secret);
-        Ok(Self { wire: Arc::new(wire), batches: PostgresBatches::default(), mailbox, holds })
+        Ok(Self { wire: Arc::new(wire), batches: PostgresBatches::new(), mailbox, holds })
     }
 }
 

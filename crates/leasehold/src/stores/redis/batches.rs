@@ -13,6 +13,10 @@ use super::wire::{Failure, Sign, answers, scripts};
 use crate::error::ErrorKind;
 use crate::stores::batch::{BatchAnswers, Batches};
 
+/// The most requests in a batch. A larger batch saves the server hardly more time, and the client
+/// would wait for the first answer longer.
+const MOST: usize = 16;
+
 /// The batches of a handle.
 #[derive(Debug)]
 pub(super) struct RedisBatches {
@@ -28,8 +32,8 @@ impl RedisBatches {
         Arc::new(Self {
             servers: Arc::clone(servers),
             has_slots: AtomicBool::new(matches!(**servers, Servers::Many(_))),
-            entering: Batches::default(),
-            leaving: Batches::default(),
+            entering: Batches::of_at_most(MOST),
+            leaving: Batches::of_at_most(MOST),
         })
     }
 

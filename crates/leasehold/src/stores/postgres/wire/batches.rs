@@ -14,16 +14,23 @@ use crate::stores::postgres::holds::SessionUuid;
 /// A batch waits for no lock. So it belongs to no key whose statements wait for each other.
 const NO_KEY: &str = "";
 
+/// The most requests in a batch. Other clients wait for the rows of their keys until the commit.
+const MOST: usize = 64;
+
 type ClaimInSession = (SessionUuid, Claim);
 
 /// The batches of a handle.
-#[derive(Debug, Default)]
+#[derive(Debug)]
 pub(in super::super) struct PostgresBatches {
     pub(in super::super) entering: Batches<ClaimInSession, Fence, Sign>,
     pub(in super::super) leaving: Batches<ClaimInSession, (), Sign>,
 }
 
 impl PostgresBatches {
+    pub(in super::super) fn new() -> Self {
+        Self { entering: Batches::of_at_most(MOST), leaving: Batches::of_at_most(MOST) }
+    }
+
     /// Asks for a key without claims. With `None`, the claim has to ask alone.
     pub(in super::super) async fn enter(
         &self,
