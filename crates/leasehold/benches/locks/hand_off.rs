@@ -8,7 +8,7 @@ use tokio::io::{AsyncBufReadExt as _, BufReader};
 
 use crate::effort::Effort;
 use crate::partner::Partner;
-use crate::ratio::{Ratio, medians};
+use crate::ratio::{Ratio, median, medians};
 use crate::subject::Subject;
 use crate::table::{Plot, Table};
 
@@ -25,20 +25,21 @@ pub(crate) fn is_waiter() -> bool {
 /// This process holds until the other one says that it waits. The other process then tells when it
 /// was granted, by the clock that all processes of a machine share. A raw pair follows each
 /// hand-off.
-pub(crate) async fn measure(subjects: &mut [Subject], effort: Effort) -> Table<4> {
+pub(crate) async fn measure(subjects: &mut [Subject], effort: Effort) -> Table<5> {
     let count = effort.count(HAND_OFFS);
     let mut rows = Vec::new();
     for subject in subjects.iter_mut().filter(|subject| subject.lines_up) {
         let mut waiter = Partner::start(WAITER, &subject.url);
         let client = Client::open(&subject.url).unwrap();
         let mutex = client.mutex("hand-off").unwrap();
-        let (mut took, mut ratios) = (Vec::new(), Vec::new());
+        let (mut took, mut own_times, mut ratios) = (Vec::new(), Vec::new(), Vec::new());
         for _ in 0..count {
             let guard = mutex.lock().await.unwrap();
             waiter.tell("wait").await;
             assert_eq!(waiter.hear().await, "waits");
             let released = clock::now();
             guard.release().await.unwrap();
+            own_times.push(clock::now().since(released).as_secs_f64() * 1000.0);
             let granted: u64 = waiter.hear().await.parse().unwrap();
             let span = Duration::from_nanos(granted.saturating_sub(released.as_nanos()));
             waiter.tell("release").await;
@@ -51,7 +52,13 @@ pub(crate) async fn measure(subjects: &mut [Subject], effort: Effort) -> Table<4
         took.sort_unstable();
         let at = |share: usize| took[took.len() * share / 100].as_secs_f64() * 1000.0;
         let ratio = Ratio::over(medians(&ratios, effort.rounds()));
-        rows.push([subject.name.into(), at(50).into(), at(99).into(), ratio.into()]);
+        rows.push([
+            subject.name.into(),
+            at(50).into(),
+            at(99).into(),
+            median(own_times).into(),
+            ratio.into(),
+        ]);
         client.close().await.unwrap();
         waiter.ends().await;
     }
@@ -60,7 +67,7 @@ pub(crate) async fn measure(subjects: &mut [Subject], effort: Effort) -> Table<4
         title: format!(
             "Hand-off to another process that waits (release sent → its grant), {count} times"
         ),
-        columns: ["store", "median, ms", "p99, ms", "median in raw pairs"],
+        columns: ["store", "median, ms", "p99, ms", "the release alone, ms", "median in raw pairs"],
         rows,
         plot: Some(Plot {
             title: "Milliseconds from a release to the grant of another process: less is better",

@@ -1,12 +1,16 @@
 //! Measures the locks of many keys, which the tasks of one process take at the same time.
 
+use std::time::Duration;
+
 use futures::stream::{self, StreamExt as _};
 use leasehold::Client;
 
 use crate::effort::Effort;
 use crate::raw::{RawPostgres, RawRedis};
+use crate::server_time::servers;
 use crate::subject::Subject;
 use crate::table::Table;
+use crate::usage::processor_time;
 use crate::{pairs, versus};
 
 /// The tasks that share the keys.
@@ -36,7 +40,7 @@ impl Pipelined {
 }
 
 /// The raw driver has the same tasks.
-pub(crate) async fn measure(subjects: &mut [Subject], effort: Effort) -> Table<4> {
+pub(crate) async fn measure(subjects: &mut [Subject], effort: Effort) -> Table<8> {
     let mut rows = Vec::new();
     for subject in subjects {
         let Some(raw) = Pipelined::connect(subject).await else { continue };
@@ -49,15 +53,45 @@ pub(crate) async fn measure(subjects: &mut [Subject], effort: Effort) -> Table<4
             stream::iter(0..keys).for_each_concurrent(TASKS, |key| raw.pair(key)).await;
         };
         let (pairs_each_second, ratio) = versus(keys, effort, ours, theirs).await;
-        let keys = f64::from(keys);
-        rows.push([subject.name.into(), keys.into(), pairs_each_second.into(), ratio.into()]);
+        let (ours, theirs) = (cost(keys, effort, ours).await, cost(keys, effort, theirs).await);
+        rows.push([
+            subject.name.into(),
+            f64::from(keys).into(),
+            pairs_each_second.into(),
+            ratio.into(),
+            ours[0].into(),
+            theirs[0].into(),
+            ours[1].into(),
+            theirs[1].into(),
+        ]);
         client.close().await.unwrap();
     }
     Table {
         name: "keys",
         title: format!("Many keys that {TASKS} tasks of one process take and release"),
-        columns: ["store", "keys", "pairs/s", "ours / raw, pipelined"],
+        columns: [
+            "store",
+            "keys",
+            "pairs/s",
+            "ours / raw, pipelined",
+            "client, µs a pair",
+            "raw client, µs",
+            "server, µs a pair",
+            "server of raw, µs",
+        ],
         rows,
         plot: None,
     }
+}
+
+/// The processor time of this process and of the server for each of the `count` pairs of a round,
+/// in microseconds.
+async fn cost(count: u32, effort: Effort, round: impl AsyncFn()) -> [f64; 2] {
+    let (server, client, mut pairs) = (servers(), processor_time(), 0.0);
+    for _ in 0..effort.rounds() {
+        round().await;
+        pairs += f64::from(count);
+    }
+    let spent = [processor_time().saturating_sub(client), servers().saturating_sub(server)];
+    spent.map(|spent: Duration| spent.as_secs_f64() * 1e6 / pairs)
 }

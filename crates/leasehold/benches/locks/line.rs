@@ -1,17 +1,19 @@
 //! Measures the hand-offs in a line of many clients.
 
 use std::cell::{Cell, RefCell};
+use std::future::poll_fn;
 use std::sync::Arc;
 use std::time::Instant;
 
 use futures::future::{join, join_all};
 use leasehold::{Client, Wait};
 use tokio::sync::Notify;
+use tokio_postgres::{AsyncMessage, NoTls};
 
 use crate::effort::Effort;
 use crate::pairs;
 use crate::subject::Subject;
-use crate::table::Table;
+use crate::table::{self, Table};
 
 const KEY: &str = "line";
 
@@ -20,19 +22,12 @@ pub(crate) async fn measure(subjects: &mut [Subject], effort: Effort) -> Table<5
     let [few, many] = [32, 256].map(|waiters| effort.count(waiters));
     let mut rows = Vec::new();
     for subject in subjects.iter().filter(|subject| subject.is_reachable()) {
-        // As many hand-offs as in the long line. The 99th percentile of 32 would be the slowest.
-        let mut short = Vec::new();
-        while short.len() < many {
-            short.extend(hand_offs(&subject.url, few).await);
+        let ours = async |waiters| hand_offs(&subject.url, waiters).await;
+        rows.push(row(subject.name, [few, many], ours).await);
+        if subject.name == "PostgreSQL" {
+            let raw = async |waiters| notifications(&subject.url, waiters).await;
+            rows.push(row("PostgreSQL, raw `NOTIFY`", [few, many], raw).await);
         }
-        let [short, long] = [short, hand_offs(&subject.url, many).await].map(percentiles);
-        rows.push([
-            subject.name.into(),
-            short[0].into(),
-            short[1].into(),
-            long[0].into(),
-            long[1].into(),
-        ]);
     }
     Table {
         name: "line",
@@ -47,6 +42,21 @@ pub(crate) async fn measure(subjects: &mut [Subject], effort: Effort) -> Table<5
         rows,
         plot: None,
     }
+}
+
+/// `serve` serves a line of so many clients, and returns the milliseconds of each hand-off.
+async fn row(
+    name: &'static str,
+    [few, many]: [usize; 2],
+    serve: impl AsyncFn(usize) -> Vec<f64>,
+) -> [table::Cell; 5] {
+    // As many hand-offs as in the long line. The 99th percentile of 32 would be the slowest.
+    let mut short = Vec::new();
+    while short.len() < many {
+        short.extend(serve(few).await);
+    }
+    let [short, long] = [short, serve(many).await].map(percentiles);
+    [name.into(), short[0].into(), short[1].into(), long[0].into(), long[1].into()]
 }
 
 /// The median and the 99th percentile.
@@ -90,4 +100,38 @@ async fn hand_offs(url: &str, waiters: usize) -> Vec<f64> {
     join_all(others.into_iter().map(|(client, _)| client.close())).await;
     holder.close().await.unwrap();
     took.into_inner()
+}
+
+/// The same for the messages alone, without a lock: each connection listens on a channel of its
+/// own, and tells the next connection when it is told.
+async fn notifications(url: &str, waiters: usize) -> Vec<f64> {
+    let (mut clients, told) = (Vec::new(), Arc::new(Notify::new()));
+    for number in 0..=waiters {
+        let (client, mut connection) = tokio_postgres::connect(url, NoTls).await.unwrap();
+        let told = Arc::clone(&told);
+        tokio::spawn(async move {
+            while let Some(Ok(message)) = poll_fn(|context| connection.poll_message(context)).await
+            {
+                if matches!(message, AsyncMessage::Notification(_)) {
+                    told.notify_one();
+                }
+            }
+        });
+        let listen = format!("SET synchronous_commit = off; LISTEN raw{number}");
+        client.batch_execute(&listen).await.unwrap();
+        clients.push(client);
+    }
+    let (mut took, mut sending) = (Vec::new(), Vec::new());
+    for (number, client) in clients.drain(..waiters).enumerate() {
+        let began = Instant::now();
+        // The next client does not wait for the answer to this one.
+        sending.push(tokio::spawn(async move {
+            client.batch_execute(&format!("NOTIFY raw{}", number + 1)).await.unwrap();
+            client
+        }));
+        told.notified().await;
+        took.push(began.elapsed().as_secs_f64() * 1000.0);
+    }
+    join_all(sending).await;
+    took
 }

@@ -9,8 +9,10 @@
 //!
 //! Compare ratios, not figures: machines differ, and a shared machine differs from minute to
 //! minute. The competitors take turns, round by round, and each ratio is the median over the
-//! rounds. The benchmark starts its own servers, which do not sync to the disk.
+//! rounds. The benchmark starts its own servers, of which only PostgreSQL syncs to the disk.
 
+mod ablation;
+mod below;
 mod crowd;
 mod effort;
 mod fleet;
@@ -28,16 +30,19 @@ mod plot;
 mod ratio;
 mod raw;
 mod raw_etcd;
+mod raw_scripts;
 mod raw_zookeeper;
 mod report;
 mod run;
 mod runtimes;
 mod server_time;
+mod slow_server;
 mod subject;
 mod table;
 mod usage;
 mod waiters;
 
+use std::cell::{Cell, RefCell};
 use std::time::Instant;
 
 use leasehold::{Client, Lock};
@@ -70,6 +75,9 @@ fn main() {
     if holds::is_holder() {
         return runtime.block_on(holds::hold());
     }
+    if waiters::is_process() {
+        return runtime.block_on(waiters::tell_memory());
+    }
     if others::is_process() {
         return runtime.block_on(others::take_part());
     }
@@ -101,18 +109,22 @@ fn main() {
             subject.pairs = u32::try_from(effort.count(subject.pairs as usize)).unwrap();
         }
         report.add(&mut subjects, effort, uncontended).await;
+        report.add(&mut subjects, effort, ablation::measure).await;
         report.add(&mut subjects, effort, runtimes::measure).await;
+        report.add(&mut subjects, effort, slow_server::measure).await;
         report.add(&mut subjects, effort, hot_key).await;
         report.add(&mut subjects, effort, keys::measure).await;
         report.add(&mut subjects, effort, fleet::measure).await;
         report.add(&mut subjects, effort, hand_off::measure).await;
         report.add(&mut subjects, effort, line::measure).await;
         report.add(&mut subjects, effort, history::measure).await;
+        report.add(&mut subjects, effort, below::measure).await;
         report.add(&mut subjects, effort, killed::measure).await;
         report.add(&mut subjects, effort, http::measure).await;
         report.add(&mut subjects, effort, run::measure).await;
         report.add(&mut subjects, effort, others::measure).await;
         report.add(&mut subjects, effort, waiters::measure).await;
+        report.add(&mut subjects, effort, waiters::measure_more).await;
         report.add(&mut subjects, effort, holds::measure).await;
         report.add(&mut subjects, effort, holds::measure_more).await;
         report.add(&mut subjects, effort, server_time::measure).await;
@@ -164,24 +176,50 @@ async fn uncontended(subjects: &mut [Subject], effort: Effort) -> Table<7> {
 
 /// The grants that one process gives to many tasks that want one key. The peer has the same tasks,
 /// and the raw driver a lone task without a line.
-async fn hot_key(subjects: &mut [Subject], effort: Effort) -> Table<5> {
+async fn hot_key(subjects: &mut [Subject], effort: Effort) -> Table<6> {
     let mut rows = Vec::new();
     for subject in subjects {
         let client = Client::open(&subject.url).unwrap();
         let mutex = client.mutex("hot").unwrap();
+        let fairness = RefCell::new(Vec::new());
         let ours = async |count| {
-            futures::future::join_all((0..TASKS).map(|_| pairs(&mutex, count / TASKS))).await;
+            // The tasks share the count, so that a task could take more than its part.
+            let left: Cell<u32> = Cell::new(count);
+            let task = async || {
+                let mut grants = 0.0;
+                while let Some(rest) = left.get().checked_sub(1) {
+                    left.set(rest);
+                    pairs(&mutex, 1).await;
+                    grants += 1.0;
+                }
+                grants
+            };
+            let grants = futures::future::join_all((0..TASKS).map(|_| task())).await;
+            fairness.borrow_mut().push(fleet::fairness(&grants));
         };
         // Passing a hold on is so fast that a round of the raw driver's length is too short.
         let Rates { ours, to_raw, to_peer } = compare(subject, TASKS, 10, effort, ours).await;
-        let peer = subject.peer_name();
-        rows.push([subject.name.into(), ours.into(), to_raw.into(), peer.into(), to_peer.into()]);
+        rows.push([
+            subject.name.into(),
+            ours.into(),
+            to_raw.into(),
+            median(fairness.into_inner()).into(),
+            subject.peer_name().into(),
+            to_peer.into(),
+        ]);
         client.close().await.unwrap();
     }
     Table {
         name: "hot-key",
         title: format!("One key that {TASKS} tasks of one process want, holds of 0 ms"),
-        columns: ["store", "grants/s", "grants / raw pairs of a lone task", "peer", "ours / peer"],
+        columns: [
+            "store",
+            "grants/s",
+            "grants / raw pairs of a lone task",
+            "fairness between tasks",
+            "peer",
+            "ours / peer",
+        ],
         rows,
         plot: Some(Plot {
             title: "One key that many tasks of one process want: more grants per second are better",

@@ -13,6 +13,9 @@ pub(crate) trait Raw {
     fn pairs(&mut self, count: u32) -> LocalBoxFuture<'_, ()>;
 }
 
+/// A lock with one more part than the step before it, and the name of this part.
+pub(crate) type Step = (&'static str, Box<dyn Raw>);
+
 /// A lock without a lease.
 #[derive(Default)]
 pub(crate) struct TokioMutex(tokio::sync::Mutex<()>);
@@ -59,6 +62,10 @@ impl Raw for RawSqlite {
     }
 }
 
+/// The release of the published recipes.
+pub(crate) const COMPARE_AND_DELETE: &str =
+    "if redis.call('GET', KEYS[1]) == ARGV[1] then return redis.call('DEL', KEYS[1]) end return 0";
+
 /// The commands of the published recipes.
 pub(crate) struct RawRedis {
     connection: MultiplexedConnection,
@@ -69,10 +76,7 @@ impl RawRedis {
     pub(crate) async fn connect(url: &str) -> Self {
         let client = redis::Client::open(url).unwrap();
         let mut connection = client.get_multiplexed_async_connection().await.unwrap();
-        let give = redis::Script::new(
-            "if redis.call('GET', KEYS[1]) == ARGV[1] then return redis.call('DEL', KEYS[1]) end \
-             return 0",
-        );
+        let give = redis::Script::new(COMPARE_AND_DELETE);
         give.prepare_invoke().load_async(&mut connection).await.unwrap();
         Self { connection, give }
     }
@@ -127,24 +131,64 @@ pub(crate) struct RawPostgres {
 
 impl RawPostgres {
     pub(crate) async fn connect(url: &str) -> Self {
-        let (client, connection) = tokio_postgres::connect(url, NoTls).await.unwrap();
-        tokio::spawn(connection);
         // The tables of leasehold are UNLOGGED too.
         let columns = "key text PRIMARY KEY, token text, expires timestamptz";
         let table = format!("CREATE UNLOGGED TABLE IF NOT EXISTS raw ({columns})");
-        client.batch_execute(&table).await.unwrap();
         let take = "INSERT INTO raw VALUES ($1, 'token', now() + interval '30 s') \
                     ON CONFLICT DO NOTHING";
-        let take = client.prepare(take).await.unwrap();
         let give = "DELETE FROM raw WHERE key = $1 AND token = 'token'";
-        let give = client.prepare(give).await.unwrap();
+        Self::prepare(url, &table, [take, give]).await
+    }
+
+    /// The steps from the raw lock to the statements of leasehold.
+    pub(crate) async fn steps(url: &str) -> Vec<Step> {
+        let tables = "CREATE UNLOGGED TABLE IF NOT EXISTS in_place AS \
+                 SELECT 'bench' AS key, NULL AS token, now() AS since, 0::bigint AS fence; \
+             CREATE UNIQUE INDEX IF NOT EXISTS by_key ON in_place (key); \
+             CREATE SEQUENCE IF NOT EXISTS fences; \
+             CREATE UNLOGGED TABLE IF NOT EXISTS sessions AS \
+                 SELECT 1 AS id, now() + interval '1 day' AS expires; \
+             CREATE UNIQUE INDEX IF NOT EXISTS by_id ON sessions (id); \
+             CREATE OR REPLACE FUNCTION line(text) RETURNS text LANGUAGE plpgsql \
+                 SET search_path = pg_catalog AS 'BEGIN RETURN $1; END'; \
+             SET enable_seqscan = off; SET enable_bitmapscan = off; SET synchronous_commit = off";
+        let fence = ", fence = nextval('fences')";
+        let session = "AND EXISTS (SELECT FROM sessions WHERE id = 1 AND expires > now())";
+        let mut steps: Vec<Step> = Vec::new();
+        let or_line = "WITH alone AS (… RETURNING key) \
+                       SELECT coalesce((SELECT key FROM alone), line($1))";
+        for (part, fence, session, around) in [
+            ("two changes of one row in place", "", "", "…"),
+            ("a fence from a sequence", fence, "", "…"),
+            ("both statements check the session", fence, session, "…"),
+            ("if the key is in use, they go on to its line", fence, session, or_line),
+        ] {
+            let take = format!(
+                "UPDATE in_place SET token = 'token', since = now() {fence} \
+                 WHERE key = $1 AND token IS NULL {session}"
+            );
+            let give = format!(
+                "UPDATE in_place SET token = NULL WHERE key = $1 AND token = 'token' {session}"
+            );
+            let [take, give] = [take, give].map(|change| around.replace('…', &change));
+            steps.push((part, Box::new(Self::prepare(url, tables, [&take, &give]).await)));
+        }
+        steps
+    }
+
+    async fn prepare(url: &str, tables: &str, [take, give]: [&str; 2]) -> Self {
+        let (client, connection) = tokio_postgres::connect(url, NoTls).await.unwrap();
+        tokio::spawn(connection);
+        client.batch_execute(tables).await.unwrap();
+        let (take, give) = tokio::try_join!(client.prepare(take), client.prepare(give)).unwrap();
         Self { client, take, give }
     }
 
     /// Takes and releases a key. The requests of several tasks are pipelined.
     pub(crate) async fn pair(&self, key: &str) {
-        self.client.execute(&self.take, &[&key]).await.unwrap();
-        self.client.execute(&self.give, &[&key]).await.unwrap();
+        for statement in [&self.take, &self.give] {
+            assert_eq!(self.client.execute(statement, &[&key]).await.unwrap(), 1);
+        }
     }
 }
 

@@ -5,7 +5,7 @@ use prost::Message;
 use tonic::client::Grpc;
 use tonic::transport::{Channel, Endpoint};
 
-use crate::raw::Raw;
+use crate::raw::{Raw, Step};
 
 #[derive(Clone, PartialEq, Message)]
 struct GrantRequest {
@@ -44,6 +44,8 @@ struct Compare {
     key: Vec<u8>,
     #[prost(int64, optional, tag = "5")]
     create_revision: Option<i64>,
+    #[prost(bytes = "vec", tag = "64")]
+    range_end: Vec<u8>,
 }
 
 #[derive(Clone, PartialEq, Message)]
@@ -79,25 +81,54 @@ const CREATE: i32 = 1;
 pub(crate) struct RawEtcd {
     grpc: Grpc<Channel>,
     lease: i64,
+    way: Way,
+    /// How many keys were written.
+    written: u64,
+}
+
+/// How much of a lock with a line the requests have.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Way {
+    OneName,
+    OwnNames,
+    /// As in `etcdctl lock`, which also reads the line.
+    EmptyLine,
 }
 
 impl RawEtcd {
+    /// The steps from the raw lock to a lock with a line.
+    pub(crate) async fn steps(port: u16) -> Vec<Step> {
+        let step = async |way| Box::new(Self { way, ..Self::connect(port).await });
+        vec![
+            ("each claim has a key of its own", step(Way::OwnNames).await),
+            ("the transaction checks that the line is empty", step(Way::EmptyLine).await),
+        ]
+    }
+
     pub(crate) async fn connect(port: u16) -> Self {
         let endpoint = Endpoint::from_shared(format!("http://127.0.0.1:{port}")).unwrap();
         let mut grpc = Grpc::new(endpoint.tcp_nodelay(true).connect().await.unwrap());
         let granted: GrantResponse =
             ask(&mut grpc, "/etcdserverpb.Lease/LeaseGrant", GrantRequest { ttl: 3600 }).await;
-        Self { grpc, lease: granted.id }
+        Self { grpc, lease: granted.id, way: Way::OneName, written: 0 }
     }
 }
 
 impl Raw for RawEtcd {
     fn pairs(&mut self, count: u32) -> LocalBoxFuture<'_, ()> {
         async move {
-            let key = || b"raw/token".to_vec();
+            let line = format!("raw{}", self.way as u8);
             for _ in 0..count {
+                self.written += u64::from(self.way != Way::OneName);
+                let name = format!("{line}/{}", self.written);
+                let key = || name.clone().into_bytes();
+                let (first, range_end) = match self.way {
+                    Way::OneName | Way::OwnNames => (key(), Vec::new()),
+                    Way::EmptyLine => (format!("{line}/").into(), format!("{line}0").into()),
+                };
                 let put = PutRequest { key: key(), value: b"token".to_vec(), lease: self.lease };
-                let absent = Compare { target: CREATE, key: key(), create_revision: Some(0) };
+                let absent =
+                    Compare { target: CREATE, key: first, create_revision: Some(0), range_end };
                 let success = vec![Operation { put: Some(put) }];
                 let take = TxnRequest { compare: vec![absent], success };
                 let took: TxnResponse = ask(&mut self.grpc, "/etcdserverpb.KV/Txn", take).await;

@@ -14,25 +14,31 @@ use crate::versus;
 /// The commands in a round.
 const RUNS: usize = 20;
 
+/// The first rows leave parts out, and so show where the time goes.
 pub(crate) async fn measure(subjects: &mut [Subject], effort: Effort) -> Table<3> {
     let count = u32::try_from(effort.count(RUNS)).unwrap();
     let mut rows = Vec::new();
     for subject in subjects.iter().filter(|subject| subject.name == "SQLite") {
-        let installed = Installed::copy();
-        let mut leasehold = Command::new(installed.program());
-        leasehold.args(["run", "x", "--", "true"]).env("LEASEHOLD_STORE", &subject.url);
-        let file = NamedTempFile::new().unwrap();
+        let (installed, file) = (Installed::copy(), NamedTempFile::new().unwrap());
         let mut flock = Command::new("flock");
         flock.arg(file.path()).arg("true");
-        let ours = async || repeat(&mut leasehold, count).await;
-        let theirs = async || repeat(&mut flock, count).await;
-        let (runs_each_second, ratio) = versus(count, effort, ours, theirs).await;
-        rows.push([subject.name.into(), runs_each_second.into(), ratio.into()]);
+        for (part, arguments) in [
+            ("the start of the program (`--version`)", &["--version"][..]),
+            ("and a look at the database (`inspect`)", &["inspect", "x"]),
+            ("the lock, the guardian and the command (`run`)", &["run", "x", "--", "true"]),
+        ] {
+            let mut leasehold = Command::new(installed.program());
+            leasehold.args(arguments).env("LEASEHOLD_STORE", &subject.url).stdout(Stdio::null());
+            let ours = async || repeat(&mut leasehold, count).await;
+            let theirs = async || repeat(&mut flock, count).await;
+            let (runs_each_second, ratio) = versus(count, effort, ours, theirs).await;
+            rows.push([part.into(), runs_each_second.into(), ratio.into()]);
+        }
     }
     Table {
         name: "run",
         title: "A command under a lock: `leasehold run KEY -- true`".to_owned(),
-        columns: ["store", "runs/s", "ours / `flock FILE true`"],
+        columns: ["part", "runs/s", "ours / `flock FILE true`"],
         rows,
         plot: None,
     }

@@ -68,7 +68,7 @@ async fn cost(lasts: Duration, step: impl AsyncFn()) -> f64 {
 }
 
 /// The processor time of all processes that this process started, and of their children.
-fn servers() -> Duration {
+pub(crate) fn servers() -> Duration {
     let mut processes = HashMap::new();
     for entry in std::fs::read_dir("/proc").unwrap().flatten() {
         let Ok(stat) = std::fs::read_to_string(entry.path().join("stat")) else { continue };

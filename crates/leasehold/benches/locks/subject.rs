@@ -12,8 +12,9 @@ use futures::future::{FutureExt, LocalBoxFuture};
 use leasehold_testbed::{Etcd, Postgres, Redis, ZooKeeper};
 
 use crate::peers::{Advisory, Flock, Peer, Rslock};
-use crate::raw::{Raw, RawPostgres, RawRedis, RawRedlock, RawSqlite, TokioMutex};
+use crate::raw::{Raw, RawPostgres, RawRedis, RawRedlock, RawSqlite, Step, TokioMutex};
 use crate::raw_etcd::RawEtcd;
+use crate::raw_scripts::RawScripts;
 use crate::raw_zookeeper::RawZooKeeper;
 
 /// One store.
@@ -24,6 +25,8 @@ pub(crate) struct Subject {
     /// How many pairs a round has.
     pub(crate) pairs: u32,
     pub(crate) raw: Box<dyn Raw>,
+    /// The steps from the raw driver to the store, for `ablation.rs`.
+    pub(crate) steps: Vec<Step>,
     /// The fastest lock of another project on this store.
     pub(crate) peer: Option<Box<dyn Peer>>,
     /// The requests that the server counted so far.
@@ -66,6 +69,7 @@ async fn memory() -> Subject {
         url: "memory:".to_owned(),
         pairs: 20_000,
         raw: Box::new(TokioMutex::default()),
+        steps: Vec::new(),
         peer: None,
         counted: None,
         lines_up: false,
@@ -81,6 +85,7 @@ async fn sqlite() -> Subject {
         url: format!("sqlite:{}", directory.path().join("ours.db").display()),
         pairs: 2_000,
         raw: Box::new(RawSqlite::open(&directory.path().join("raw.db"))),
+        steps: Vec::new(),
         peer: Some(Box::new(Flock::new(directory.path().join("flock")))),
         counted: None,
         lines_up: true,
@@ -108,6 +113,7 @@ async fn redis() -> Subject {
         url: server.url(),
         pairs: 2_000,
         raw: Box::new(RawRedis::connect(&server.url()).await),
+        steps: RawScripts::steps(&[server.url()]).await,
         peer: Some(Box::new(Rslock::new(vec![server.url()]))),
         counted: Some(Box::new(counted)),
         lines_up: true,
@@ -125,6 +131,7 @@ async fn redlock() -> Subject {
         url: servers.url(),
         pairs: 500,
         raw: Box::new(RawRedlock::connect(&servers.urls()).await),
+        steps: RawScripts::steps(&servers.urls()).await,
         peer: Some(Box::new(Rslock::new(servers.urls()))),
         counted: Some(Box::new(counted)),
         lines_up: false,
@@ -134,7 +141,8 @@ async fn redlock() -> Subject {
 
 async fn postgres() -> Subject {
     let extension = "pg_stat_statements";
-    let options = Postgres::options().config("shared_preload_libraries", extension);
+    // This server syncs to the disk, which shows that no lock waits for the disk.
+    let options = Postgres::options().durable().config("shared_preload_libraries", extension);
     // Each client of `crowd.rs` begins with one connection, and may make two others.
     let server = Rc::new(options.config("max_connections", "6100").start());
     server.psql(&format!("CREATE EXTENSION {extension}"));
@@ -149,6 +157,7 @@ async fn postgres() -> Subject {
         url: server.url(),
         pairs: 500,
         raw: Box::new(RawPostgres::connect(&server.url()).await),
+        steps: RawPostgres::steps(&server.url()).await,
         peer: Some(Box::new(Advisory::new(server.url()))),
         counted: Some(Box::new(counted)),
         lines_up: true,
@@ -182,6 +191,7 @@ async fn etcd() -> Subject {
         url: server.url(),
         pairs: 300,
         raw: Box::new(RawEtcd::connect(server.ports()[0]).await),
+        steps: RawEtcd::steps(server.ports()[0]).await,
         peer: None,
         counted: Some(Box::new(counted)),
         lines_up: true,
@@ -206,6 +216,7 @@ async fn zookeeper() -> Subject {
         url: server.url(),
         pairs: 300,
         raw: Box::new(RawZooKeeper::connect(server.port(0)).await),
+        steps: RawZooKeeper::steps(server.port(0)).await,
         peer: None,
         counted: Some(Box::new(counted)),
         lines_up: true,

@@ -52,7 +52,8 @@ pub(crate) fn memory_of_each(before: usize, count: usize) -> f64 {
     resident().saturating_sub(before) as f64 / count as f64
 }
 
-fn processor_time() -> Duration {
+/// The processor time of this process.
+pub(crate) fn processor_time() -> Duration {
     let used = clock_gettime(ClockId::ProcessCPUTime);
     Duration::new(used.tv_sec.try_into().unwrap(), used.tv_nsec.try_into().unwrap())
 }

@@ -1,0 +1,93 @@
+//! Shows where the time of a lone task goes. It begins with the raw lock, and adds one part of
+//! leasehold after the other.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use futures::future::{FutureExt as _, LocalBoxFuture};
+use leasehold::store::{Claim, ClaimId, Enter, Left, Place, SessionId, Store, Terms};
+use leasehold::{Client, Key, Lock, Note};
+
+use crate::effort::Effort;
+use crate::ratio::{Ratio, median};
+use crate::raw::{Raw, Step};
+use crate::subject::Subject;
+use crate::table::Table;
+use crate::{pairs, rate};
+
+/// All steps of a store take turns.
+pub(crate) async fn measure(subjects: &mut [Subject], effort: Effort) -> Table<4> {
+    let mut rows = Vec::new();
+    for subject in subjects.iter_mut().filter(|subject| subject.is_reachable()) {
+        let client = Client::open(&subject.url).unwrap();
+        let mut own: [Step; 2] = [
+            ("the whole store", Box::new(BareStore::open(client.store()).await)),
+            ("the library: queue, session and guard", Box::new(client.mutex("library").unwrap())),
+        ];
+        let between = subject.steps.iter_mut().chain(&mut own).map(|(name, raw)| (*name, raw));
+        let mut steps: Vec<_> = [("raw", &mut subject.raw)].into_iter().chain(between).collect();
+        let (count, mut rates) = (subject.pairs.div_ceil(2), vec![Vec::new(); steps.len()]);
+        for _ in 0..=effort.rounds() {
+            for ((_, raw), rates) in steps.iter_mut().zip(&mut rates) {
+                rates.push(rate(count, raw.pairs(count)).await);
+            }
+        }
+        // The first round warms up.
+        let raw = &rates[0][1..];
+        for ((step, _), rates) in steps.iter().zip(&rates) {
+            let to_raw = rates[1..].iter().zip(raw).map(|(own, raw)| own / raw).collect();
+            let micros = 1e6 / median(rates[1..].to_vec());
+            let to_raw = Ratio::over(to_raw);
+            rows.push([subject.name.into(), (*step).into(), micros.into(), to_raw.into()]);
+        }
+        client.close().await.unwrap();
+    }
+    Table {
+        name: "ablation",
+        title: "Acquire and release, one task: each row adds a part to the row before".to_owned(),
+        columns: ["store", "part", "µs a pair", "pairs / raw pairs"],
+        rows,
+        plot: None,
+    }
+}
+
+impl Raw for Lock {
+    fn pairs(&mut self, count: u32) -> LocalBoxFuture<'_, ()> {
+        pairs(self, count).boxed_local()
+    }
+}
+
+/// The contract of a store, without a client.
+struct BareStore {
+    store: Arc<dyn Store>,
+    session: SessionId,
+    /// How many claims were made.
+    claims: u128,
+}
+
+impl BareStore {
+    /// Nobody renews the session. With a longer TTL, PostgreSQL would write its holds to the disk.
+    async fn open(store: &Arc<dyn Store>) -> Self {
+        let ttl = Duration::from_mins(1);
+        let terms = Terms { ttl, owner: Note::default(), detached: false };
+        let session = store.open(&terms).await.unwrap();
+        Self { store: Arc::clone(store), session, claims: 0 }
+    }
+}
+
+impl Raw for BareStore {
+    fn pairs(&mut self, count: u32) -> LocalBoxFuture<'_, ()> {
+        async move {
+            let (key, Self { store, session, claims }) = (Key::new("store").unwrap(), self);
+            for _ in 0..count {
+                *claims += 1;
+                let id = ClaimId::from_random(claims.to_le_bytes());
+                let claim = Claim::exclusive(id, key.clone(), Note::default());
+                let place = store.enter(session, &claim, Enter::Wait).await.unwrap();
+                assert!(matches!(place, Place::Held(_)), "{place:?}");
+                assert_eq!(store.leave(session, &claim).await.unwrap(), Left::Released);
+            }
+        }
+        .boxed_local()
+    }
+}
