@@ -9,11 +9,15 @@ use leasehold::store::{Claim, ClaimId, Enter, Left, Place, SessionId, Store, Ter
 use leasehold::{Client, Key, Lock, Note};
 
 use crate::effort::Effort;
-use crate::ratio::{Ratio, median};
+use crate::ratio::{Ratio, median, medians};
 use crate::raw::{Raw, Step};
 use crate::subject::Subject;
 use crate::table::Table;
 use crate::{pairs, rate};
+
+/// The turns of each step in a round. The steps differ little, and the speed of a shared machine
+/// changes within a second. So the turns are short.
+const TURNS: usize = 20;
 
 /// All steps of a store take turns.
 pub(crate) async fn measure(subjects: &mut [Subject], effort: Effort) -> Table<4> {
@@ -26,18 +30,19 @@ pub(crate) async fn measure(subjects: &mut [Subject], effort: Effort) -> Table<4
         ];
         let between = subject.steps.iter_mut().chain(&mut own).map(|(name, raw)| (*name, raw));
         let mut steps: Vec<_> = [("raw", &mut subject.raw)].into_iter().chain(between).collect();
-        let (count, mut rates) = (subject.pairs.div_ceil(2), vec![Vec::new(); steps.len()]);
-        for _ in 0..=effort.rounds() {
+        let (count, mut rates) = (subject.pairs.div_ceil(40), vec![Vec::new(); steps.len()]);
+        // The first turns warm up.
+        for _ in 0..TURNS * (effort.rounds() + 1) {
             for ((_, raw), rates) in steps.iter_mut().zip(&mut rates) {
                 rates.push(rate(count, raw.pairs(count)).await);
             }
         }
-        // The first round warms up.
-        let raw = &rates[0][1..];
+        let raw = &rates[0][TURNS..];
         for ((step, _), rates) in steps.iter().zip(&rates) {
-            let to_raw = rates[1..].iter().zip(raw).map(|(own, raw)| own / raw).collect();
-            let micros = 1e6 / median(rates[1..].to_vec());
-            let to_raw = Ratio::over(to_raw);
+            let rates = &rates[TURNS..];
+            let to_raw: Vec<f64> = rates.iter().zip(raw).map(|(own, raw)| own / raw).collect();
+            let to_raw = Ratio::over(medians(&to_raw, effort.rounds()));
+            let micros = 1e6 / median(rates.to_vec());
             rows.push([subject.name.into(), (*step).into(), micros.into(), to_raw.into()]);
         }
         client.close().await.unwrap();

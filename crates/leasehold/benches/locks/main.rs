@@ -2,7 +2,7 @@
 //! the same run.
 //!
 //! After `cargo build --release`, `cargo bench -p leasehold --all-features` prints its tables in
-//! Markdown, in 20 minutes. After `--`, `redis etcd` measures only these stores, `line hand-off`
+//! Markdown, in 25 minutes. After `--`, `redis etcd` measures only these stores, `line hand-off`
 //! makes only these tables, `--quick` only shows that the benchmark runs, and `--write DIR` also
 //! writes the tables into this folder, with plots. `cargo test --all-targets` does the same as
 //! `--quick`.
@@ -194,7 +194,10 @@ async fn hot_key(subjects: &mut [Subject], effort: Effort) -> Table<6> {
                 }
                 grants
             };
-            let grants = futures::future::join_all((0..TASKS).map(|_| task())).await;
+            // Over `memory:`, the first task would never wait, and the others would not begin.
+            let first = mutex.lock().await.unwrap();
+            let tasks = futures::future::join_all((0..TASKS).map(|_| task()));
+            let (grants, ()) = futures::join!(tasks, async { drop(first) });
             fairness.borrow_mut().push(fleet::fairness(&grants));
         };
         // Passing a hold on is so fast that a round of the raw driver's length is too short.
