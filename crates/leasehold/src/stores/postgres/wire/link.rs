@@ -366,6 +366,27 @@ mod tests {
         assert!(link.patient().await.is_none() && link.is_retired());
     }
 
+    /// The new link has not put back a grant of the batch, because its caller did not know it yet.
+    #[tokio::test]
+    async fn an_answer_of_a_batch_from_before_a_crash_does_not_count() {
+        let server = Postgres::start();
+        let wire = wire(&server.url());
+        for served in [Some(()), None] {
+            let link = wire.link().await.unwrap();
+            assert_eq!(wire.in_one_life(async { Ok(served) }).await.unwrap(), served);
+            let read_late = async {
+                server.kill();
+                server.start_again();
+                link.dialer.retired.cancelled().await;
+                wire.link().await.unwrap();
+                Ok(served)
+            };
+            let answer = wire.in_one_life(read_late).await;
+            let answer = answer.map_err(|failure| failure.had_no_effect());
+            assert_eq!(answer, if served.is_some() { Err(false) } else { Ok(None) });
+        }
+    }
+
     /// Once, a release could come before the hold was put back after a crash, and report a loss.
     #[tokio::test]
     async fn an_old_link_makes_no_connection_after_a_crash() {
