@@ -135,6 +135,8 @@ async fn a_claim_that_should_stay_takes_no_key_in_a_batch() {
 async fn a_release_does_not_overtake_the_batch_of_its_claim() {
     on_both_stores(async |url| {
         let (node, _) = Node::after_using(url, &["k"]).await;
+        // A busy handle of PostgreSQL makes a second connection. The release must not wait for it.
+        node.enter_among_many([], Enter::Try).await;
         let (given_up, others) = (claim("k"), others());
         let mut staying = join_all(others.iter().map(|claim| node.enter(claim)));
         assert!(futures::poll!(&mut staying).is_pending());
