@@ -33,7 +33,7 @@ import tempfile
 import time
 
 REPOSITORY = pathlib.Path(__file__).resolve().parent.parent
-STORES = REPOSITORY / "crates/leasehold/src/stores"
+STORES = REPOSITORY / "crates/stores"
 SOURCES = {
     "redis": ["redis/scripts/*.lua"],
     "redlock": ["redlock/scripts/*.lua"],

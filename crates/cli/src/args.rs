@@ -54,7 +54,7 @@ use crate::exit;
 /// of this user alone.
 #[derive(Debug, Parser)]
 #[command(name = "leasehold", version, max_term_width = 100)]
-#[command(after_long_help = format!("{SETTINGS}\n\n{}", exit::help()))]
+#[command(after_long_help = format!("{SETTINGS}\n\n{}\n\n{}", stores(), exit::help()))]
 pub(crate) struct Args {
     #[command(flatten)]
     pub(crate) common: Common,
@@ -93,16 +93,24 @@ Settings:
   LEASEHOLD_DEMAND    demand     properties of the store, as in \"line, survives-crash\"
   The file is TOML, as in: store = \"redis://locks.example:6379\"; it is LEASEHOLD_CONFIG, or
     leasehold/config.toml in $XDG_CONFIG_HOME or ~/.config. It has at most 4 MiB. An unknown
-    setting is refused. With format = 1, a file says that it needs no newer version.
+    setting is refused. With format = 1, a file says that it needs no newer version.";
 
-Stores:
-  sqlite:PATH               a file that the processes of one machine share
-  redis://HOST[:PORT][/DB]  one Redis; rediss:// with TLS; redis+unix://PATH
-  redis+sentinel://HOST,HOST,HOST/GROUP, redis+cluster://HOST,HOST,HOST
-  redlock://HOST,HOST,HOST  a quorum of independent Redis servers
-  postgres://USER@HOST/DATABASE, etcd://HOST,HOST,HOST, zookeeper://HOST,HOST,HOST/PATH
-  shard:URL,URL,…           several Redis or PostgreSQL servers that share the keys
-  The page of each store has its options.";
+/// The stores of this build, for the help and the man page.
+fn stores() -> String {
+    const SHARDS: (&str, &str) =
+        ("shard:URL,URL,…", "several Redis or PostgreSQL servers that share the keys");
+    let row = |(url, words): (&str, &str)| format!("  {url:<34}{words}");
+    let mut lines = vec!["Stores:".to_owned()];
+    for kind in leasehold::stores::descriptors() {
+        lines.extend(kind.help.iter().copied().map(row));
+        if !kind.options.is_empty() {
+            lines.push(format!("    options: {}", kind.options.join(", ")));
+        }
+    }
+    lines.push(row(SHARDS));
+    lines.push("  Options follow a ?. Each store has the option prefix; its page has all.".into());
+    lines.join("\n")
+}
 
 /// The heading of the options of every verb.
 const COMMON: &str = "Options of every verb";

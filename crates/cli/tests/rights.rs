@@ -119,7 +119,7 @@ impl Limited {
 #[test]
 fn the_listed_rights_of_redis_suffice_for_every_verb() {
     let redis = Redis::start();
-    let page = include_str!("../../leasehold/src/stores/redis.md");
+    let page = include_str!("../../stores/redis/README.md");
     for command in commands(page, "$ redis-cli ") {
         redis.cli(&words(command));
     }
@@ -131,7 +131,7 @@ fn the_listed_rights_of_redis_suffice_for_every_verb() {
 #[test]
 fn the_listed_rights_of_redlock_suffice_for_every_verb() {
     let servers = Redis::options().start_quorum(3);
-    let page = include_str!("../../leasehold/src/stores/redlock.md");
+    let page = include_str!("../../stores/redlock/README.md");
     for (server, command) in
         servers.iter().flat_map(|server| commands(page, "$ redis-cli ").map(move |it| (server, it)))
     {
@@ -147,7 +147,7 @@ fn the_listed_rights_of_postgresql_suffice_for_every_verb() {
     // The role of the tests owns the database, so another role is needed.
     server.psql("CREATE ROLE guest LOGIN PASSWORD 'secret'");
     server.psql(leasehold::stores::postgres::SCHEMA_SQL);
-    let page = include_str!("../../leasehold/src/stores/postgres.md");
+    let page = include_str!("../../stores/postgres/README.md");
     for command in commands(page, "$ psql -qc ") {
         server.psql(&words(command)[0].replace(" TO app", " TO guest"));
     }
@@ -160,7 +160,7 @@ fn the_listed_rights_of_postgresql_suffice_for_every_verb() {
 #[test]
 fn the_listed_rights_of_etcd_suffice_for_every_verb() {
     let etcd = Etcd::options().password("root-4711").start();
-    let page = include_str!("../../leasehold/src/stores/etcd.md");
+    let page = include_str!("../../stores/etcd/README.md");
     for command in commands(page, "$ etcdctl ") {
         etcd.ctl(&words(command));
     }
@@ -172,7 +172,7 @@ fn the_listed_rights_of_etcd_suffice_for_every_verb() {
 #[test]
 fn the_listed_rights_of_zookeeper_suffice_for_every_verb() {
     let server = ZooKeeper::start();
-    let page = include_str!("../../leasehold/src/stores/zookeeper.md");
+    let page = include_str!("../../stores/zookeeper/README.md");
     let mut commands: Vec<&str> = commands(page, "$ zkCli.sh ").collect();
     assert!(!commands.is_empty(), "the page has a command");
     // Nobody else has a right outside of the chroot.

@@ -4,7 +4,7 @@ use std::process::Command;
 
 use crate::lab::{LEASEHOLD, Lab, Process};
 
-const PAGE: &str = include_str!("../../leasehold/src/stores/sqlite.md");
+const PAGE: &str = include_str!("../../stores/sqlite/README.md");
 
 /// Runs the commands of the section that the error names.
 #[test]

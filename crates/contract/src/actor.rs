@@ -104,23 +104,19 @@ pub(crate) fn share(key_text: &str, units: u32, limit: u32) -> Claim {
     .expect("fits")
 }
 
-/// Whether the store enters several lines in one step. (In a cluster the keys are in one slot.)
-pub(crate) fn enters_in_one_step(store: &dyn Store) -> bool {
-    let name = store.to_string();
-    !["zookeeper", "redlock"].iter().any(|scheme| name.starts_with(scheme))
+/// Whether a test runner printed this line before it started the worker.
+pub(crate) fn is_of_test_runner(line: &str) -> bool {
+    matches!(line, "" | "running 1 test")
 }
 
-/// Checks the time that is left of a living hold. A server of ZooKeeper does not know it, and
-/// nothing else that a client can ask for proves it.
+/// Checks the time that is left of a living hold. A store that does not know it must not guess.
 pub(crate) fn assert_left(
     store: &dyn Store,
     left: Option<Duration>,
     possible: RangeInclusive<Duration>,
 ) {
-    if store.to_string().starts_with("zookeeper") {
-        assert_eq!(left, None, "it would be a guess");
-    } else {
-        let left = left.expect("a hold of leasehold lapses");
+    assert_eq!(left.is_some(), store.guarantees().tells_time_left, "`tells_time_left`: {left:?}");
+    if let Some(left) = left {
         assert!(!left.is_zero() && possible.contains(&left), "{left:?} left, not {possible:?}");
     }
 }
@@ -235,7 +231,8 @@ impl Actor {
     pub(crate) async fn enters_all(&self, claims: &[Claim]) -> Result<Option<Together>> {
         let entering = self.store.enter_all(&self.session, claims);
         let together = soon("enter all", entering).await?;
-        assert_eq!(together == Together::Apart, !enters_in_one_step(&*self.store), "{together:?}");
+        let can = self.store.guarantees().enters_together;
+        assert_eq!(together != Together::Apart, can, "`enters_together`: {together:?}");
         Ok(Some(together).filter(|together| *together != Together::Apart))
     }
 

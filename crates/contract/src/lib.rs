@@ -30,8 +30,7 @@
 //!         Reach::Process
 //!     }
 //!     fn worker(&self) -> std::process::Command {
-//!         // A program of yours whose `main` is `leasehold_contract::worker::main`.
-//!         std::process::Command::new("target/debug/my-worker")
+//!         leasehold_contract::worker::command("memory:")
 //!     }
 //!     fn server(&self) -> Option<&dyn Server> {
 //!         None
@@ -49,6 +48,7 @@
 //! }
 //!
 //! leasehold_contract::suite!(my_store, bench);
+//! leasehold_contract::worker!(leasehold::stores::connect);
 //! # fn main() {}
 //! ```
 //!
@@ -67,11 +67,10 @@
 //! | 9 tokens and passwords stay secret | `no_token_and_no_password_is_ever_shown`, `an_examination_shows_no_secret` |
 //!
 //! The [`Guarantees`](leasehold::store::Guarantees) of a store contain its other promises.
-//! `tests/guarantees.rs` names the test that shows each property of each store, and fails if there
-//! is none.
+//! Each store of leasehold has a test for each of its properties.
 //!
-//! A test of this crate fails if a rule has no case, if a case is not in the list, or if a store of
-//! leasehold does not run the suite.
+//! A test fails if a rule has no case, if a case is not in the list, or if a store of leasehold
+//! does not run the suite.
 //!
 //! # Processes in turmoil
 //!

@@ -21,7 +21,7 @@
 
 use std::io::BufRead;
 use std::path::Path;
-use std::process::ExitCode;
+use std::process::{Command, ExitCode};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -29,7 +29,7 @@ use leasehold::store::Store;
 use leasehold::{Away, Client, Error, Key, Limiter, Lock, Released, Result, clock};
 use tokio::runtime::Handle;
 
-use crate::actor::{PATIENT, careful_client, client, say};
+use crate::actor::{PATIENT, careful_client, client, is_of_test_runner, say};
 use crate::turmoil::toil;
 
 /// How many locks a churning process can have at the same time.
@@ -102,6 +102,50 @@ pub fn run(args: &[String], connect: impl Fn(&str) -> Result<Arc<dyn Store>>) ->
             ExitCode::FAILURE
         }
     }
+}
+
+/// Only a test program that was started as a worker has this variable.
+const IS_WORKER: &str = "LEASEHOLD_CONTRACT_WORKER";
+
+/// The command for [`Bench::worker`](crate::Bench::worker) that starts this test program again, as
+/// a worker on the store of `url`. The root of the program must call [`worker!`](crate::worker!).
+///
+/// # Panics
+///
+/// If the process cannot find its own program.
+#[must_use]
+pub fn command(url: &str) -> Command {
+    let mut command = Command::new(std::env::current_exe().expect("the program has a path"));
+    command.env(IS_WORKER, "yes").arg("the_test_program_is_a_worker");
+    // The test runner takes the arguments after `--` for names of tests, and has no such tests.
+    command.args(["--exact", "--nocapture", "--quiet", "--test-threads=1", "--", url]);
+    command
+}
+
+/// The body of the test that [`worker!`](crate::worker!) makes.
+#[doc(hidden)]
+pub fn in_test(connect: impl Fn(&str) -> Result<Arc<dyn Store>>) {
+    if std::env::var_os(IS_WORKER).is_some() {
+        let args: Vec<_> = std::env::args().skip_while(|word| word != "--").skip(1).collect();
+        // The test runner would print its summary after the lines of the worker.
+        std::process::exit(i32::from(run(&args, connect) != ExitCode::SUCCESS));
+    }
+    let output = command("memory:").args(["hold", "k", "30000"]).output().expect("it starts");
+    let said = String::from_utf8_lossy(&output.stdout);
+    let first = said.lines().find(|line| !is_of_test_runner(line));
+    assert!(first.is_some_and(|line| line.starts_with("held ")), "{output:?}");
+}
+
+/// Lets [`worker::command`](crate::worker::command) start this test program as a worker. Call it
+/// once, in the root of the program. `$connect` makes the store of a URL, and knows `memory:`.
+#[macro_export]
+macro_rules! worker {
+    ($connect:expr) => {
+        #[test]
+        fn the_test_program_is_a_worker() {
+            $crate::worker::in_test($connect);
+        }
+    };
 }
 
 fn millis(text: &str) -> Duration {

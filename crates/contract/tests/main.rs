@@ -1,11 +1,10 @@
-//! Runs the suite on every store of leasehold, and checks that no store and no case is left out.
+//! Runs the suite on the store in memory, and tests the client with faults of its store.
 
-mod benches;
 mod clients;
 mod detached;
 mod endings;
 mod experience;
-mod guarantees;
+mod in_memory;
 mod matrix;
 mod queue;
 mod releases;
@@ -15,15 +14,5 @@ mod torture;
 
 use leasehold_contract::suite;
 
-suite!(memory, benches::memory::start);
-suite!(sqlite, benches::sqlite::start);
-suite!(redis, benches::redis::start);
-suite!(valkey, benches::redis::start_valkey);
-suite!(redis_sentinel, benches::redis_sentinel::start);
-suite!(redis_cluster, benches::redis_cluster::start);
-suite!(redlock, benches::redis_servers::start_quorum);
-suite!(shard, benches::redis_servers::start_shards);
-suite!(postgres, benches::postgres::start);
-suite!(postgres_pooler, benches::postgres::start_pooled);
-suite!(etcd, benches::etcd::start);
-suite!(zookeeper, benches::zookeeper::start);
+suite!(memory, in_memory::start);
+leasehold_contract::worker!(leasehold::stores::connect);

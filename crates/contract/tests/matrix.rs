@@ -1,15 +1,8 @@
-//! Every store of the library runs every case. A store without its suite, a case that is not
-//! listed, and a skipped test all fail here.
+//! The list of the suite has every case, and a case for every safety rule.
 
 use std::collections::BTreeSet;
 use std::fs;
 use std::path::{Path, PathBuf};
-
-/// Files in the folder of the stores that are not stores.
-const NO_STORES: [&str; 14] = [
-    "mod", "batch", "block", "dial", "failure", "flight", "mailbox", "majority", "pace",
-    "prefixed", "reach", "text", "tls", "url",
-];
 
 fn here() -> PathBuf {
     PathBuf::from(env!("CARGO_MANIFEST_DIR"))
@@ -24,29 +17,8 @@ fn modules(folder: &Path) -> BTreeSet<String> {
         .collect()
 }
 
-fn stores() -> BTreeSet<String> {
-    let mut stores = modules(&here().join("../leasehold/src/stores"));
-    for other in NO_STORES {
-        assert!(stores.remove(other), "{other} is gone: correct the list above");
-    }
-    assert!(stores.len() >= 3, "memory, sqlite and redis at least: {stores:?}");
-    stores
-}
-
 fn text(path: &Path) -> String {
     fs::read_to_string(path).unwrap_or_else(|error| panic!("{}: {error}", path.display()))
-}
-
-#[test]
-fn every_store_runs_the_suite() {
-    let code = text(&here().join("tests/main.rs"));
-    for store in stores() {
-        let call = format!("\nsuite!({store}, ");
-        assert!(code.contains(&call), "tests/main.rs does not call suite!({store}, …)");
-    }
-    for skip in ["#[ignore", "#[cfg", "#![cfg", "cfg_attr"] {
-        assert!(!code.contains(skip), "tests/main.rs has {skip}: nothing is skipped");
-    }
 }
 
 #[test]

@@ -9,11 +9,10 @@ use futures::future::{BoxFuture, FutureExt};
 use leasehold::store::Store;
 use leasehold::stores;
 use leasehold_contract::turmoil::{Fault, Plan, Report, any_seed, torture};
+use leasehold_contract::worker::command as worker;
 use leasehold_contract::{Bench, Link, Reach, Server};
 use leasehold_core::Key;
 use leasehold_testbed::{Memory, Redis, RedisQuorum};
-
-use crate::benches::worker;
 
 const TTL: Duration = Duration::from_secs(1);
 

@@ -33,19 +33,3 @@ impl IntoKeyError for leasehold_core::KeyError {}
 
 #[expect(deprecated, reason = "the trait is deprecated for others")]
 impl IntoKeyError for Infallible {}
-
-#[cfg(feature = "zookeeper")]
-impl crate::stores::ZooKeeper {
-    #[doc(hidden)]
-    #[deprecated(note = "use `min_ttl` of `Store::guarantees`")]
-    pub const MIN_TTL: std::time::Duration = std::time::Duration::from_millis(500);
-}
-
-#[cfg(feature = "sqlite")]
-impl crate::stores::Sqlite {
-    #[doc(hidden)]
-    #[deprecated(note = "call `Store::lifeline(&store)`")]
-    pub async fn lifeline(&self) -> crate::error::Result<Option<std::os::fd::OwnedFd>> {
-        Store::lifeline(self).await
-    }
-}

@@ -372,11 +372,14 @@ mod tests {
 
     fn found(slowest: Duration, ahead_micros: i64) -> Examination {
         let mut server = Examined::new("h:1");
-        server.round_trip =
-            Some(RoundTrip { exchanges: 8, min: slowest, median: slowest, max: slowest });
+        let trip = server.round_trip.insert(RoundTrip::default());
+        (trip.exchanges, trip.min, trip.median, trip.max) = (8, slowest, slowest, slowest);
         let uncertainty = Duration::from_millis(1);
-        server.clock = Some(ClockOffset { ahead_micros, uncertainty });
-        Examination { servers: vec![server], ..Examination::default() }
+        let clock = server.clock.insert(ClockOffset::default());
+        (clock.ahead_micros, clock.uncertainty) = (ahead_micros, uncertainty);
+        let mut found = Examination::default();
+        found.servers.push(server);
+        found
     }
 
     fn severity(slowest: Duration, timing: Timing) -> (Severity, Option<String>) {
@@ -468,13 +471,12 @@ mod tests {
         let quick = Duration::from_millis(1);
         let mut found = found(quick, 0);
         let slow = Duration::from_millis(180);
-        found.probe = Some(Probe { open: quick, enter: quick, renew: slow, leave: quick });
+        found.probe.insert(Probe::default()).renew = slow;
         judge_time(timing, &mut found);
         assert_eq!(found.worst(), Severity::Danger, "given up after 172 ms");
         // A rare slow answer is not as bad as a slow server.
         let mut rarely = super::tests::found(quick, 0);
-        rarely.servers[0].round_trip =
-            Some(RoundTrip { exchanges: 8, min: quick, median: quick, max: slow });
+        rarely.servers[0].round_trip.insert(RoundTrip::default()).max = slow;
         judge_time(timing, &mut rarely);
         assert_eq!(rarely.worst(), Severity::Warning);
         let mut nothing = Examination::default();

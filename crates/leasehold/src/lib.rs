@@ -8,31 +8,24 @@ pub mod clock;
 mod deprecated;
 mod detached;
 mod election;
-mod error;
 mod examine;
 mod experience;
 pub mod fence;
-mod findings;
 mod forget;
 mod grant;
 mod guard;
 pub mod guide;
-#[doc(hidden)]
-pub mod input;
 mod job;
 pub mod limiter;
 mod lock;
 mod many;
 pub mod metrics;
-mod property;
-mod random;
 mod records;
 mod rwlock;
 mod semaphore;
 mod session;
 mod slot_count;
 mod slots;
-pub mod store;
 pub mod stores;
 mod traces;
 mod why;
@@ -53,6 +46,11 @@ pub use leasehold_core::{
     Ahead, Fence, FenceError, Key, KeyError, Line, LineHead, Moment, Note, Party, Timing,
     TimingError, change, duration,
 };
+#[doc(hidden)]
+pub use leasehold_store::input;
+#[doc(inline)]
+pub use leasehold_store::store;
+use leasehold_store::{error, findings, property, random};
 pub use limiter::{Away, Decision, Limiter, Quota, Rate, RateError};
 pub use lock::{Attempt, Lock};
 pub use property::{Properties, Property};

@@ -271,13 +271,6 @@ pub(crate) fn request<T>(
     })
 }
 
-/// Records a new connection to a server that may have forgotten locks. The server grants nothing
-/// new for the time `left`.
-#[cfg(any(feature = "redis", feature = "postgres"))]
-pub(crate) fn quarantined(left: std::time::Duration) {
-    histogram!("leasehold_quarantine_seconds").record(left);
-}
-
 /// Records the decision about permits of a rate.
 pub(crate) fn decided(groups: &KeyGroups, key: &Key, permits: u32, decision: &Result<Decision>) {
     let decision = match decision {

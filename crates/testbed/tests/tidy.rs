@@ -10,6 +10,8 @@ use tree::Tree;
 mod api;
 #[path = "tidy/circles.rs"]
 mod circles;
+#[path = "tidy/crates.rs"]
+mod crates;
 #[path = "tidy/names.rs"]
 mod names;
 #[path = "tidy/pages.rs"]
@@ -23,48 +25,8 @@ mod tree;
 #[path = "tidy/words.rs"]
 mod words;
 
-/// The crates of the workspace, each with the crates that it may use.
-const CRATES: &[(&str, &[&str])] = &[
-    ("core", &[]),
-    ("leasehold", &["leasehold-core"]),
-    ("json", &["leasehold"]),
-    ("gateway", &["leasehold", "leasehold-json"]),
-    ("proxy", &[]),
-    ("contract", &["leasehold", "leasehold-core", "leasehold-proxy"]),
-    ("testbed", &["leasehold-proxy"]),
-    (
-        "cli",
-        &[
-            "leasehold",
-            "leasehold-core",
-            "leasehold-json",
-            "leasehold-gateway",
-            "leasehold-contract",
-            "leasehold-proxy",
-        ],
-    ),
-];
-
-/// The store folders, each with the crate of its driver.
-const DRIVERS: &[(&str, &str)] = &[
-    ("redis", "redis"),
-    ("sqlite", "rusqlite"),
-    ("postgres", "tokio_postgres"),
-    ("etcd", "tonic"),
-];
-
-/// Other files that use a driver. The servers of Redlock are Redis servers.
-const OTHER_DRIVERS: &[(&str, &str)] =
-    &[("fence/sqlite.rs", "rusqlite"), ("stores/redlock/wire.rs", "redis")];
-
-/// The stores that use another store, at least in their tests.
-const MADE_OF: &[(&str, &str)] = &[("redlock", "redis"), ("shard", "Memory"), ("shard", "Sqlite")];
-
-/// The modules that all stores share, besides the contract.
-const SHARED_BY_STORES: &[&str] = &[
-    "batch", "block", "dial", "failure", "flight", "mailbox", "majority", "pace", "reach", "text",
-    "tls", "url",
-];
+/// The drivers. Only the wire of a store uses one.
+const DRIVERS: &[&str] = &["redis::", "rusqlite::", "tokio_postgres::", "tonic::"];
 
 const LONGEST_FILE: usize = 600;
 
@@ -91,9 +53,11 @@ impl Source {
         extension.is_some_and(|extension| extensions.contains(&extension))
     }
 
-    /// The path in the library's module tree, such as `stores/redis/wire.rs`.
-    fn in_library(&self) -> Option<&str> {
-        self.path.strip_prefix("crates/leasehold/src/").filter(|_| self.is_rust())
+    /// Whether it is code of the library: of `leasehold`, or of a crate between it and the core.
+    fn is_in_library(&self) -> bool {
+        let crates = ["crates/leasehold/", "crates/store/", "crates/stores/"];
+        let is_below = crates.iter().any(|folder| self.path.starts_with(folder));
+        is_below && self.path.contains("/src/") && self.is_rust()
     }
 
     /// Whether this is the file with the rules, which names the forbidden words.
@@ -157,21 +121,6 @@ fn has_word(line: &str, word: &str) -> bool {
     })
 }
 
-/// The names after `crate::` in a line of code, from one path or from a list in braces.
-fn crate_paths(line: &str) -> Vec<String> {
-    let after = line.split("crate::").skip(1);
-    let name = |text: &str| -> String {
-        text.trim().chars().take_while(|c| c.is_alphanumeric() || *c == '_' || *c == ':').collect()
-    };
-    after
-        .flat_map(|rest| match rest.strip_prefix('{') {
-            Some(list) => list.split(',').map(name).collect::<Vec<_>>(),
-            None => vec![name(rest)],
-        })
-        .filter(|path| !path.is_empty())
-        .collect()
-}
-
 /// The modules of a crate from the top down, as DESIGN.md lists them in section 4.
 fn layers(krate: &str) -> Vec<String> {
     /// The descriptions begin in this column.
@@ -211,7 +160,7 @@ fn upward_uses(krate: &str) -> Vec<String> {
 
 #[test]
 fn modules_use_only_what_design_md_lists_below_them() {
-    let crates = ["crates/leasehold", "crates/gateway", "crates/cli"];
+    let crates = ["crates/store", "crates/leasehold", "crates/gateway", "crates/cli"];
     let breaches: Vec<_> = crates.into_iter().flat_map(upward_uses).collect();
     assert_none(
         &breaches,
@@ -219,53 +168,32 @@ fn modules_use_only_what_design_md_lists_below_them() {
     );
 }
 
-#[test]
-fn a_store_knows_no_other_store() {
-    let mut breaches = Vec::new();
-    for source in sources() {
-        let Some(path) = source.in_library().and_then(|path| path.strip_prefix("stores/")) else {
-            continue;
-        };
-        let own = path.split(['/', '.']).next().unwrap_or_default();
-        if own == "mod" {
-            continue;
-        }
-        for (number, line) in source.code() {
-            for used in crate_paths(line) {
-                let Some(rest) = used.strip_prefix("stores::") else { continue };
-                let other = rest.split("::").next().unwrap_or_default();
-                let made_of_it = MADE_OF.contains(&(own, other));
-                if other != own && !made_of_it && !SHARED_BY_STORES.contains(&other) {
-                    breaches.push(format!("{}:{number}: {own} uses {used}", source.path));
-                }
-            }
-        }
-    }
-    assert_none(&breaches, "Move what two stores share to a file of its own in stores/.");
-}
-
 /// A reader who knows one store finds everything in the others.
 #[test]
 fn the_stores_with_a_server_or_a_file_are_alike() {
-    let stores = ["sqlite", "redis", "redlock", "postgres", "etcd", "zookeeper"];
     let parts: &[(&str, &[&str])] = &[
         (
-            "mod.rs",
-            &["\nconst GUARANTEES: Guarantees", "\npub struct ", "\nimpl fmt::Display for "],
+            "lib.rs",
+            &[
+                "\nconst GUARANTEES: Guarantees",
+                "\npub const DESCRIPTOR: ",
+                "\npub struct ",
+                "\nimpl fmt::Display for ",
+            ],
         ),
         ("config.rs", &["\npub"]),
         ("store.rs", &["\nimpl Store for "]),
         ("examine.rs", &["\nimpl Examine for "]),
     ];
-    let folder = root().join("crates/leasehold/src/stores");
     let mut breaches = Vec::new();
-    for store in stores {
+    for store in crates::all().into_iter().filter(|name| name.starts_with("stores/")) {
+        let folder = root().join("crates").join(&store).join("src");
         for (file, must_have) in parts {
-            let text = fs::read_to_string(folder.join(store).join(file)).unwrap_or_default();
+            let text = fs::read_to_string(folder.join(file)).unwrap_or_default();
             let missing = must_have.iter().filter(|part| !text.contains(**part));
             breaches.extend(missing.map(|part| format!("{store}/{file} lacks {:?}", part.trim())));
         }
-        let wire = folder.join(store).join("wire");
+        let wire = folder.join("wire");
         if !wire.is_dir() && !wire.with_extension("rs").is_file() {
             breaches.push(format!("{store} has no wire"));
         }
@@ -277,43 +205,14 @@ fn the_stores_with_a_server_or_a_file_are_alike() {
 fn only_the_wire_of_a_store_knows_its_driver() {
     let mut breaches = Vec::new();
     for source in sources() {
-        let Some(path) = source.in_library() else { continue };
-        // The first file has the names of the folders. A test uses a driver to play another client.
-        if path == "stores/mod.rs" || path.ends_with("_tests.rs") {
-            continue;
-        }
-        for (folder, driver) in DRIVERS {
-            let wire = format!("stores/{folder}/wire");
-            if path.strip_prefix(&wire).is_some_and(|rest| rest.starts_with(['.', '/']))
-                || OTHER_DRIVERS.contains(&(path, *driver))
-            {
-                continue;
-            }
-            breaches.extend(uses_of(&source, &[&format!("{driver}::")]));
+        let path = source.path.strip_prefix("crates/stores/").filter(|_| source.is_in_library());
+        let Some((_, path)) = path.and_then(|path| path.split_once("/src/")) else { continue };
+        // A test uses a driver to play another client.
+        if !path.starts_with("wire") && !path.ends_with("_tests.rs") {
+            breaches.extend(uses_of(&source, DRIVERS));
         }
     }
     assert_none(&breaches, "Put it behind a function or a type in the wire of the store.");
-}
-
-#[test]
-fn the_crates_build_on_each_other_one_way() {
-    let mut breaches = Vec::new();
-    for (name, allowed) in CRATES {
-        let manifest = fs::read_to_string(root().join("crates").join(name).join("Cargo.toml"));
-        let manifest = manifest.unwrap_or_else(|error| panic!("no crate {name}: {error}"));
-        let mut section = "";
-        for line in manifest.lines() {
-            if line.starts_with('[') {
-                section = line;
-            }
-            let dependency = line.split(['.', ' ', '=']).next().unwrap_or_default();
-            let ours = dependency.starts_with("leasehold") && section == "[dependencies]";
-            if ours && !allowed.contains(&dependency) {
-                breaches.push(format!("crates/{name}/Cargo.toml: {dependency}"));
-            }
-        }
-    }
-    assert_none(&breaches, "Crates build on each other one way: see CRATES.");
 }
 
 #[test]
@@ -350,11 +249,11 @@ fn one_file_reads_a_clock_and_one_draws_randomness() {
     const RANDOMNESS: &[&str] = &["getrandom", "rand::", "fastrand", "RandomState"];
     let mut breaches = Vec::new();
     for source in sources() {
-        match source.in_library() {
-            None => {}
-            Some("clock.rs") => breaches.extend(uses_of(&source, RANDOMNESS)),
-            Some("random.rs") => breaches.extend(uses_of(&source, CLOCKS)),
-            Some(_) => breaches.extend(uses_of(&source, &[CLOCKS, RANDOMNESS].concat())),
+        match source.path.as_str() {
+            _ if !source.is_in_library() => {}
+            "crates/store/src/clock.rs" => breaches.extend(uses_of(&source, RANDOMNESS)),
+            "crates/store/src/random.rs" => breaches.extend(uses_of(&source, CLOCKS)),
+            _ => breaches.extend(uses_of(&source, &[CLOCKS, RANDOMNESS].concat())),
         }
     }
     assert_none(
@@ -395,8 +294,9 @@ fn nothing_is_left_undone_or_skipped() {
 fn every_sleep_in_a_test_says_why() {
     let mut breaches = Vec::new();
     for source in sources().iter().filter(|source| source.is_rust() && !source.is_this()) {
-        let test_code =
-            source.path.contains("/tests/") || source.path.starts_with("crates/contract/");
+        let test_code = ["/tests/", "crates/contract/", "crates/scenes/"]
+            .iter()
+            .any(|part| source.path.contains(part));
         let mut in_tests = test_code;
         let lines: Vec<&str> = source.text.lines().collect();
         for (index, line) in lines.iter().enumerate() {
@@ -438,38 +338,6 @@ fn nothing_depends_on_one_machine() {
     assert_none(&breaches, "Leave out paths and hosts that only some machine has.");
 }
 
-#[test]
-fn forbidding_unsafe_code_reaches_every_crate() {
-    let root_manifest = fs::read_to_string(root().join("Cargo.toml")).expect("it can be read");
-    assert!(root_manifest.contains("unsafe_code = \"forbid\""), "unsafe code must stay forbidden");
-    let mut breaches = Vec::new();
-    for entry in fs::read_dir(root().join("crates")).expect("it can be read") {
-        let path = entry.expect("it can be read").path().join("Cargo.toml");
-        let manifest = fs::read_to_string(&path).expect("a crate has a manifest");
-        if !manifest.contains("[lints]\nworkspace = true") {
-            breaches.push(path.display().to_string());
-        }
-    }
-    assert_none(&breaches, "Add `[lints]` with `workspace = true`.");
-}
-
-/// crates.io shows the README of a crate, and each package must contain its licences.
-#[test]
-fn published_crates_have_a_readme_and_the_licences() {
-    let mut breaches = Vec::new();
-    for (name, _) in CRATES {
-        let folder = root().join("crates").join(name);
-        let manifest = fs::read_to_string(folder.join("Cargo.toml")).expect("it can be read");
-        if manifest.contains("publish = false") {
-            continue;
-        }
-        let files = ["README.md", "LICENSE-APACHE", "LICENSE-MIT"];
-        let missing = files.iter().filter(|file| !folder.join(file).exists());
-        breaches.extend(missing.map(|file| format!("crates/{name}/{file}")));
-    }
-    assert_none(&breaches, "Write the README, and link the licences of the repository.");
-}
-
 /// npm leaves symbolic links out of a package, so the client for Node has copies.
 #[test]
 fn the_package_for_node_contains_the_licences() {
@@ -496,10 +364,4 @@ fn the_rules_see_what_they_look_for() {
     assert!(has_word("    sleep(ttl).await", "sleep("));
     assert!(has_word("    tokio::time::sleep(ttl).await", "sleep("));
     assert!(!has_word("time.sleep(1000)", "sleep("));
-    assert_eq!(crate_paths("use crate::{error, stores::redis};"), ["error", "stores::redis"]);
-    assert_eq!(
-        crate_paths("crate::Client::open(crate::clock::now())"),
-        ["Client::open", "clock::now"]
-    );
-    assert!(crate_paths("use std::fmt;").is_empty());
 }

@@ -34,7 +34,7 @@ pub(crate) async fn a_store_takes_in_one_step_what_the_core_would(bench: &dyn Be
         let (plain, _) = Order::new(quota, [1], 0);
         if taking(&*store) == Call::Write {
             let taken = store.take(&key("k"), &plain).await.expect("answers");
-            assert_eq!(taken, Taken::Apart, "by a read and a write");
+            assert_eq!(taken, Taken::Apart, "`takes_permits` is not set");
             return;
         }
         let on = key(&format!("k{number}"));

@@ -61,7 +61,13 @@ pub(crate) async fn a_dead_candidate_is_no_leader_without_a_term(bench: &dyn Ben
     assert_eq!(first.resign().await.expect("resigns"), Released::Held);
     let now = office.leader().await.expect("answers");
     assert!(now.as_ref().is_none_or(|now| now.term > last), "{now:?}");
-    assert_eq!(next(&mut seen).await, Observed::Vacant);
+    match next(&mut seen).await {
+        // Without records, an observer knows only the line, in which the dead candidate holds.
+        Observed::Leads(now) if !alice.store().guarantees().has(Property::Records) => {
+            assert!(now.term > last, "{now:?}");
+        }
+        other => assert_eq!(other, Observed::Vacant),
+    }
     dead.close().await;
     let leader = soon("the next", office.campaign("b")).await.expect("leads");
     // A quorum of servers may not know the term.

@@ -23,9 +23,7 @@ fn another(bench: &dyn Bench) -> Client {
 
 /// The call that takes permits: a step of its own, or the write after a read.
 pub(super) fn taking(store: &dyn Store) -> Call {
-    let name = store.to_string();
-    let apart = ["etcd", "zookeeper"].iter().any(|scheme| name.starts_with(scheme));
-    if apart { Call::Write } else { Call::Take }
+    if store.guarantees().takes_permits { Call::Take } else { Call::Write }
 }
 
 /// `fault` happens to every exchange of a limiter with the store.

@@ -177,8 +177,11 @@ pub(crate) async fn only_lines_with_waiters_are_read_for_a_reason(bench: &dyn Be
     let (chaos, carol) = troubled(bench, brief(&*bench.handle()));
     let why = carol.why("a", "").await.expect("answers");
     assert_eq!(why.links.len(), 1);
-    let awaited = usize::from(bob.store.guarantees().has(Property::Line));
-    assert_eq!(chaos.count(Call::Inspect), 1 + awaited, "its own line, and that of k");
+    // A store may name more keys than those with waiters.
+    let mut awaited = bob.store.awaited("").await.expect("answers");
+    assert!(awaited.contains(&key("k")) || !bob.store.guarantees().has(Property::Line));
+    awaited.retain(|other| *other != key("a"));
+    assert_eq!(chaos.count(Call::Inspect), 1 + awaited.len(), "its own line, and those of these");
 }
 
 pub(crate) async fn a_waiter_is_renewed_only_where_it_stands_in_line(bench: &dyn Bench) {

@@ -13,8 +13,7 @@ use tokio::task::JoinSet;
 use super::trouble::latest_deadline;
 use crate::Bench;
 use crate::actor::{
-    Actor, PATIENT, careful_client, claim, client, enters_in_one_step, key, lease, share,
-    sleep_until, soon, troubled,
+    Actor, PATIENT, careful_client, claim, client, key, lease, share, sleep_until, soon, troubled,
 };
 use crate::chaos::{Call, Chaos, Fault};
 use crate::history::{self, Held};
@@ -23,7 +22,7 @@ const THREE: [&str; 3] = ["{k}/c", "{k}/a", "{k}/b"];
 
 /// The call that enters several keys.
 fn enter_call(store: &dyn Store) -> Call {
-    if enters_in_one_step(store) { Call::EnterAll } else { Call::Enter }
+    if store.guarantees().enters_together { Call::EnterAll } else { Call::Enter }
 }
 
 async fn release(guards: Vec<Guard>) {

@@ -9,6 +9,7 @@ use rustix::process::{Pid, Signal, kill_process};
 use tokio::io::{AsyncBufReadExt, AsyncWriteExt, BufReader, Lines};
 use tokio::process::{Child, ChildStdin, ChildStdout};
 
+use crate::actor::is_of_test_runner;
 use crate::actor::{Actor, brief, claim, key, soon, until};
 use crate::history::{self, Held};
 use crate::{Bench, Reach, turmoil};
@@ -53,13 +54,19 @@ impl Worker {
         while let Some(line) = self.lines.next_line().await.expect("readable") {
             rest.push(line);
         }
+        rest.retain(|line| !is_of_test_runner(line));
         assert!(self.child.wait().await.expect("it ends").success(), "a worker failed");
         rest
     }
 
     async fn line(&mut self) -> String {
-        let line = soon("a line of the worker", self.lines.next_line()).await;
-        line.expect("readable").expect("the worker goes on")
+        loop {
+            let line = soon("a line of the worker", self.lines.next_line()).await;
+            let line = line.expect("readable").expect("the worker goes on");
+            if !is_of_test_runner(&line) {
+                return line;
+            }
+        }
     }
 
     async fn ask(&mut self) -> String {

@@ -18,6 +18,7 @@ use super::judge::{BrokenHold, RunHistory};
 use super::log::{Span, Step, StepKind};
 use super::resource::{KEYS, NumberFile};
 use crate::actor::SOON;
+use crate::actor::is_of_test_runner;
 use crate::{Bench, Link, Weather};
 
 /// A place for a process, with its own way to the store.
@@ -307,6 +308,9 @@ impl Notes {
         let reader = tokio::spawn(async move {
             let mut wanted = HashMap::new();
             while let Some(line) = lines.next_line().await.expect("readable") {
+                if is_of_test_runner(&line) {
+                    continue;
+                }
                 let step: Step = line.parse().unwrap_or_else(|why| panic!("{why}"));
                 if let StepKind::Want { key, .. } = &step.what {
                     wanted.insert(step.turn, key.clone());

@@ -31,10 +31,10 @@
 //! writers need permission to read the key.
 
 use leasehold_core::Fence;
+use leasehold_store::block;
 
 use crate::error::{Error, ErrorKind, Result};
 use crate::guard::Guard;
-use crate::stores::block;
 use crate::stores::etcd::Etcd;
 
 /// The comparisons that a transaction needs: the `create_revision` of `key` must be greater than

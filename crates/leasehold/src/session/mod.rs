@@ -35,11 +35,18 @@ use futures::FutureExt as _;
 use leasehold_core::advice::Experience;
 use leasehold_core::duration::exact;
 use leasehold_core::{Ahead, Key, Left, Moment, Party, Record, SessionId, Terms, Timing};
+use leasehold_store::flight::Flights;
 use parking_lot::Mutex;
 use tokio::sync::mpsc::{UnboundedReceiver, UnboundedSender, unbounded_channel};
 use tokio::sync::oneshot;
 use tokio_util::sync::CancellationToken;
 
+use crate::clock;
+use crate::error::{Error, ErrorKind, Result};
+use crate::metrics::{self, KeyGroups};
+use crate::property::Properties;
+use crate::random::ClaimIds;
+use crate::store::{LeaseScope, Store};
 use concurrency::ConcurrencyLimit;
 use entries::Entries;
 pub(crate) use entry::Entry;
@@ -50,14 +57,6 @@ use queues::{Queues, StoreNews};
 pub use request::Wait;
 pub(crate) use request::{Observer, Request, Wanted};
 use trouble::Trouble;
-
-use crate::clock;
-use crate::error::{Error, ErrorKind, Result};
-use crate::metrics::{self, KeyGroups};
-use crate::property::Properties;
-use crate::random::ClaimIds;
-use crate::store::{LeaseScope, Store};
-use crate::stores::flight::Flights;
 
 /// A healthy store answers within this time.
 const PROMPT: Duration = Duration::from_millis(250);

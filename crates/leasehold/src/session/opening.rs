@@ -27,10 +27,8 @@ impl Handle {
     pub(super) fn register(&self, claim: Claim, open: &Open) -> Arc<Entry> {
         // With a lease for the session, a claim lasts as long as the session. With a lease of its
         // own, it has none until its `enter` is acknowledged.
-        let sent = match self.store().guarantees().lease {
-            LeaseScope::Session => open.sent,
-            LeaseScope::Claim => Moment::ORIGIN,
-        };
+        let shares_lease = self.store().guarantees().lease == LeaseScope::Session;
+        let sent = if shares_lease { open.sent } else { Moment::ORIGIN };
         let entry = Arc::new(Entry::new(claim, open.id.clone(), sent, &self.settings().timing));
         let mut state = self.shared.state.lock();
         if state.open.as_ref().is_none_or(|current| current.id != open.id) {

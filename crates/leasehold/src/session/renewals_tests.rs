@@ -334,7 +334,9 @@ struct Silent(AtomicUsize);
 #[async_trait]
 impl Store for Silent {
     fn guarantees(&self) -> Guarantees {
-        Guarantees { renew_batch: 2, ..Guarantees::new(Timing::MIN_TTL, LeaseScope::Session) }
+        let mut guarantees = Guarantees::new(Timing::MIN_TTL, LeaseScope::Session);
+        guarantees.renew_batch = 2;
+        guarantees
     }
 
     async fn open(&self, _: &Terms) -> Result<SessionId> {

@@ -10,6 +10,8 @@ use leasehold_core::{
     Claim, ClaimId, Enter, Fences, Key, Left, Line, Order, Place, Provided, Reading, Record,
     Renewed, SessionId, Table, Taken, Terms, Timing, Together,
 };
+use leasehold_store::mailbox::Mailbox;
+use leasehold_store::{Descriptor, text};
 
 use crate::clock;
 use crate::error::{Error, Result};
@@ -17,11 +19,21 @@ use crate::findings::{Examination, Finding};
 use crate::property::{Properties, Property};
 use crate::random;
 use crate::store::{Examine, Guarantees, LeaseScope, Store};
-use crate::stores::mailbox::Mailbox;
 
 /// The properties of this store. The page above has their conditions and the missing ones.
-pub(super) const PROPERTIES: Properties =
+const PROPERTIES: Properties =
     Properties::of(&[Property::Line, Property::Wakes, Property::Counting, Property::Records]);
+
+/// This kind of store: its URL, and how to open it.
+pub const DESCRIPTOR: Descriptor = {
+    let mut kind = Descriptor::new("memory", &["memory"], |url| match url {
+        "memory:" => Ok(Arc::new(Memory::new())),
+        _ => Err(text::invalid("memory: takes nothing after the colon")),
+    });
+    kind.properties = PROPERTIES;
+    kind.examples = &["memory:"];
+    kind
+};
 
 /// A store in this process's memory. Clones are handles to the same store.
 ///
@@ -83,16 +95,13 @@ impl Memory {
 #[async_trait]
 impl Store for Memory {
     fn guarantees(&self) -> Guarantees {
-        Guarantees {
-            properties: PROPERTIES,
-            put_back: Properties::NONE,
-            min_ttl: Timing::MIN_TTL,
-            lapse_delay: Duration::ZERO,
-            lease: LeaseScope::Session,
-            renew_batch: usize::MAX,
-            reserves: true,
-            connects_sessions: false,
-        }
+        let mut guarantees = Guarantees::new(Timing::MIN_TTL, LeaseScope::Session);
+        guarantees.properties = PROPERTIES;
+        guarantees.reserves = true;
+        guarantees.enters_together = true;
+        guarantees.takes_permits = true;
+        guarantees.tells_time_left = true;
+        guarantees
     }
 
     async fn open(&self, terms: &Terms) -> Result<SessionId> {

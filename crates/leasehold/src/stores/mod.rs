@@ -30,81 +30,85 @@
 //! Every store has the option `prefix`, which is put before each key. With
 //! `redis://localhost?prefix=locks/` the key `jobs/42` is `locks/jobs/42` in Redis. So the key
 //! cannot collide with other data of the server, or with the locks of another application.
+//!
+//! A program can add a store of its own with [`register`].
 
-#[cfg(any(feature = "redis", feature = "postgres"))]
-pub(crate) mod batch;
-#[cfg(any(feature = "zookeeper", feature = "etcd"))]
-pub(crate) mod block;
-#[cfg(any(feature = "redis", feature = "zookeeper"))]
-pub(crate) mod dial;
-#[cfg(feature = "etcd")]
-pub mod etcd;
-#[cfg(any(
-    feature = "sqlite",
-    feature = "redis",
-    feature = "postgres",
-    feature = "zookeeper",
-    feature = "etcd"
-))]
-#[cfg_attr(
-    not(all(feature = "redis", feature = "postgres", feature = "zookeeper", feature = "etcd")),
-    allow(dead_code, reason = "each store uses a part of it")
-)]
-pub(crate) mod failure;
-pub(crate) mod flight;
-pub(crate) mod mailbox;
-#[cfg(any(feature = "zookeeper", feature = "etcd"))]
-mod majority;
 pub mod memory;
-#[cfg(any(feature = "redis", feature = "postgres", feature = "zookeeper", feature = "etcd"))]
-#[cfg_attr(not(feature = "redlock"), allow(dead_code, reason = "each store uses a part of it"))]
-pub(crate) mod pace;
-#[cfg(feature = "postgres")]
-pub mod postgres;
 mod prefixed;
-#[cfg(any(feature = "redis", feature = "postgres", feature = "zookeeper", feature = "etcd"))]
-pub(crate) mod reach;
-#[cfg(feature = "redis")]
-pub mod redis;
-#[cfg(feature = "redlock")]
-pub mod redlock;
 pub mod shard;
-#[cfg(feature = "sqlite")]
-pub mod sqlite;
-mod text;
-#[cfg(any(feature = "redis", feature = "postgres", feature = "zookeeper", feature = "etcd"))]
-pub(crate) mod tls;
-#[cfg(any(feature = "redis", feature = "postgres", feature = "zookeeper", feature = "etcd"))]
-#[cfg_attr(
-    not(all(feature = "redis", feature = "postgres", feature = "zookeeper", feature = "etcd")),
-    allow(dead_code, reason = "each store uses a part of it")
-)]
-pub(crate) mod url;
-#[cfg(feature = "zookeeper")]
-pub mod zookeeper;
 
-use std::sync::Arc;
+use std::sync::{Arc, PoisonError, RwLock};
 use std::time::Duration;
 
-#[cfg(feature = "etcd")]
-pub use etcd::Etcd;
+pub use leasehold_store::{Descriptor, Opener};
+use leasehold_store::{text, url};
 pub use memory::Memory;
-#[cfg(feature = "postgres")]
-pub use postgres::Postgres;
 use prefixed::Prefixed;
-#[cfg(feature = "redis")]
-pub use redis::Redis;
-#[cfg(feature = "redlock")]
-pub use redlock::Redlock;
 pub use shard::Shards;
-#[cfg(feature = "sqlite")]
-pub use sqlite::Sqlite;
-#[cfg(feature = "zookeeper")]
-pub use zookeeper::ZooKeeper;
 
 use crate::error::{Error, ErrorKind, Result};
 use crate::property::Properties;
 use crate::store::Store;
+
+/// Makes a module of each store's crate, and lists their descriptors.
+macro_rules! built_in {
+    ($($feature:literal: $module:ident = $source:ident::$store:ident;)+) => {
+        $(
+            #[cfg(feature = $feature)]
+            #[doc(inline)]
+            pub use $source::{self as $module, $store};
+        )+
+        const BUILT_IN: &[Descriptor] =
+            &[memory::DESCRIPTOR, $(#[cfg(feature = $feature)] $source::DESCRIPTOR),+];
+    };
+}
+
+built_in! {
+    "sqlite": sqlite = leasehold_sqlite::Sqlite;
+    "redis": redis = leasehold_redis::Redis;
+    "redlock": redlock = leasehold_redlock::Redlock;
+    "postgres": postgres = leasehold_postgres::Postgres;
+    "etcd": etcd = leasehold_etcd::Etcd;
+    "zookeeper": zookeeper = leasehold_zookeeper::ZooKeeper;
+}
+
+/// The kinds of stores that the program has added.
+static REGISTERED: RwLock<Vec<Descriptor>> = RwLock::new(Vec::new());
+
+/// Adds a kind of store to this process. [`connect`] and [`Client::open`](crate::Client::open) then
+/// take its URLs, also with `prefix` and as shards.
+///
+/// # Errors
+///
+/// [`ErrorKind::Invalid`] if it has no scheme, or one that is not valid or that another store has.
+pub fn register(kind: Descriptor) -> Result<()> {
+    let refused = |detail: String| Err(Error::new(ErrorKind::Invalid, "register a store", detail));
+    if kind.schemes.is_empty() {
+        return refused(format!("{} has no scheme; give it at least one", kind.name));
+    }
+    let mut registered = REGISTERED.write().unwrap_or_else(PoisonError::into_inner);
+    for scheme in kind.schemes.iter().chain(kind.aliases) {
+        if !text::is_scheme(scheme) {
+            return refused(format!(
+                "{scheme:?} is no scheme; a letter begins it, and letters, digits, `+`, `-` and \
+                 `.` follow"
+            ));
+        }
+        let has_it = |other: &Descriptor| other.has_scheme(scheme);
+        if *scheme == "shard" || BUILT_IN.iter().chain(&*registered).any(has_it) {
+            return refused(format!("the scheme {scheme} is taken; choose another one"));
+        }
+    }
+    registered.push(kind);
+    Ok(())
+}
+
+/// The kinds of stores of this build, and then those that were [registered](register).
+#[must_use]
+pub fn descriptors() -> Vec<Descriptor> {
+    let registered = REGISTERED.read().unwrap_or_else(PoisonError::into_inner);
+    BUILT_IN.iter().chain(&*registered).copied().collect()
+}
 
 /// The store for `url`. This only parses and checks; no IO happens before the store is used.
 ///
@@ -133,11 +137,7 @@ const SHARD: &str = "shard:";
 
 fn one(url: &str) -> Result<Arc<dyn Store>> {
     let (url, prefix) = prefixed::split(text::line(url)?)?;
-    // Valkey speaks the protocol of Redis: `valkeys+cluster:` is `rediss+cluster:`.
-    let store = match url.strip_prefix("valkey") {
-        Some(rest) => without_prefix(&format!("redis{rest}"))?,
-        None => without_prefix(&url)?,
-    };
+    let store = without_prefix(&url)?;
     Ok(match prefix {
         Some(prefix) => Arc::new(Prefixed { store, prefix }),
         None => store,
@@ -146,37 +146,22 @@ fn one(url: &str) -> Result<Arc<dyn Store>> {
 
 fn without_prefix(url: &str) -> Result<Arc<dyn Store>> {
     let named = url.split_once(':').filter(|(scheme, _)| text::is_scheme(scheme));
-    let (scheme, rest) = named.ok_or_else(|| {
+    let (scheme, _) = named.ok_or_else(|| {
         text::invalid(
             "a store is named by a URL such as sqlite:/var/lib/app/locks.db or redis://localhost; \
              this text has no scheme",
         )
     })?;
-    match scheme {
-        "memory" if rest.is_empty() => Ok(Arc::new(Memory::new())),
-        "memory" => Err(text::invalid("memory: takes nothing after the colon")),
-        #[cfg(feature = "postgres")]
-        "postgres" | "postgresql" => Ok(Arc::new(Postgres::new(url)?)),
-        #[cfg(feature = "etcd")]
-        "etcd" | "etcds" => Ok(Arc::new(Etcd::new(url)?)),
-        #[cfg(feature = "sqlite")]
-        "sqlite" => Ok(Arc::new(Sqlite::new(url)?)),
-        #[cfg(feature = "redis")]
-        "redis" | "rediss" | "redis+unix" | "redis+sentinel" | "rediss+sentinel"
-        | "redis+cluster" | "rediss+cluster" => Ok(Arc::new(Redis::new(url)?)),
-        #[cfg(feature = "redlock")]
-        "redlock" | "redlocks" => Ok(Arc::new(Redlock::new(url)?)),
-        #[cfg(feature = "zookeeper")]
-        "zookeeper" | "zookeepers" => Ok(Arc::new(ZooKeeper::new(url)?)),
-        // The text before the colon may be a part of a password, so it is not repeated.
-        _ => {
-            let mut schemes = SCHEMES.concat();
-            schemes.extend(["shard", "and memory for tests in one process"]);
-            let schemes = schemes.join(", ");
-            let detail = format!("its scheme is no store of this build; there are: {schemes}");
-            Err(Error::new(ErrorKind::Unsupported, "read the store's URL", detail))
-        }
+    let kinds = descriptors();
+    if let Some(kind) = kinds.iter().find(|kind| kind.has_scheme(scheme)) {
+        return (kind.open)(url);
     }
+    // The text before the colon may be a part of a password, so it is not repeated.
+    let schemes = kinds.iter().flat_map(|kind| kind.schemes).filter(|known| **known != "memory");
+    let schemes: Vec<_> =
+        schemes.copied().chain(["shard", "and memory for tests in one process"]).collect();
+    let detail = format!("its scheme is no store of this build; there are: {}", schemes.join(", "));
+    Err(Error::new(ErrorKind::Unsupported, "read the store's URL", detail))
 }
 
 /// Whether `url` has a password in it: as a part of its own, or as an option. Such a URL must not
@@ -186,43 +171,16 @@ pub fn has_password(url: &str) -> bool {
     if let Some(urls) = crate::input::trimmed(url).strip_prefix(SHARD) {
         return shard::urls(urls).into_iter().any(has_password);
     }
-    #[cfg(any(feature = "redis", feature = "postgres", feature = "zookeeper", feature = "etcd"))]
-    return url::has_password(url);
-    #[cfg(not(any(
-        feature = "redis",
-        feature = "postgres",
-        feature = "zookeeper",
-        feature = "etcd"
-    )))]
-    return {
-        let _ = url;
-        false
-    };
+    url::has_password(url)
 }
-
-/// The stores of this build, with their names and promises.
-pub(crate) const KINDS: &[(&str, Properties)] = &[
-    ("memory", memory::PROPERTIES),
-    #[cfg(feature = "sqlite")]
-    ("SQLite", sqlite::PROPERTIES),
-    #[cfg(feature = "redis")]
-    ("Redis", redis::PROPERTIES),
-    #[cfg(feature = "redlock")]
-    ("Redlock", redlock::PROPERTIES),
-    #[cfg(feature = "postgres")]
-    ("PostgreSQL", postgres::PROPERTIES),
-    #[cfg(feature = "etcd")]
-    ("etcd", etcd::PROPERTIES),
-    #[cfg(feature = "zookeeper")]
-    ("ZooKeeper", zookeeper::PROPERTIES),
-];
 
 /// Names the missing properties, and the stores that have them for such holds.
 pub(crate) fn without(missing: Properties, detached: bool) -> String {
     let of_holds = |has: Properties| if detached { has.of_detached() } else { has };
     let having = |wanted: Properties| {
-        let kinds = KINDS.iter().filter(|(_, has)| (wanted - of_holds(*has)).is_empty());
-        let names: Vec<_> = kinds.map(|(name, _)| *name).collect();
+        let has_it = |kind: &Descriptor| (wanted - of_holds(kind.properties)).is_empty();
+        let names: Vec<_> =
+            descriptors().into_iter().filter(has_it).map(|kind| kind.name).collect();
         if names.is_empty() { "no store of this build has it".into() } else { names.join(", ") }
     };
     let lacks = missing.iter().map(|property| format!("{property} ({})", having(property.into())));
@@ -256,24 +214,6 @@ pub(crate) fn lacking_option(
     (demand - has).is_empty().then(|| option(url))
 }
 
-/// The URL schemes of the servers and files that this build can use as a store.
-const SCHEMES: &[&[&str]] = &[
-    #[cfg(feature = "postgres")]
-    &["postgres"],
-    #[cfg(feature = "etcd")]
-    &["etcd", "etcds"],
-    #[cfg(feature = "sqlite")]
-    &["sqlite"],
-    #[cfg(feature = "redis")]
-    &["redis", "rediss", "redis+unix", "redis+sentinel", "rediss+sentinel"],
-    #[cfg(feature = "redis")]
-    &["redis+cluster", "rediss+cluster"],
-    #[cfg(feature = "redlock")]
-    &["redlock", "redlocks"],
-    #[cfg(feature = "zookeeper")]
-    &["zookeeper", "zookeepers"],
-];
-
 #[cfg(test)]
 mod tests {
     use leasehold_core::{Claim, ClaimId, Key, Note, SessionId};
@@ -282,18 +222,46 @@ mod tests {
 
     #[test]
     fn every_store_has_the_option_prefix() {
-        for scheme in [SCHEMES.concat(), vec!["memory"]].concat() {
-            let place = match scheme {
-                "memory" | "sqlite" => "",
-                "redis+unix" => "///run/redis.sock",
-                "redlock" | "redlocks" => "//a,b,c",
-                sentinel if sentinel.ends_with("+sentinel") => "//h/group",
-                _ => "//h",
-            };
-            let url = format!("{scheme}:{place}?prefix=app%2Flocks:");
+        for example in BUILT_IN.iter().flat_map(|kind| kind.examples) {
+            let url = format!("{example}?prefix=app%2Flocks:");
             let store = connect(&url).unwrap_or_else(|error| panic!("{url}: {error}"));
             assert!(store.to_string().ends_with("prefix=app/locks%3A"), "{store}");
         }
+    }
+
+    #[test]
+    fn a_descriptor_agrees_with_its_store() {
+        for kind in BUILT_IN {
+            let of_examples = kind.examples.iter().filter_map(|url| url.split(':').next());
+            assert_eq!(of_examples.collect::<Vec<_>>(), kind.schemes, "{}", kind.name);
+            assert!(kind.proxied.iter().all(|(scheme, _)| kind.has_scheme(scheme)));
+            let example = kind.examples[0];
+            assert_eq!(connect(example).unwrap().guarantees().properties, kind.properties);
+            for option in kind.options {
+                let refusal = connect(&format!("{example}?{option}=1")).err();
+                let said = refusal.map(|error| error.to_string()).unwrap_or_default();
+                assert!(!said.contains("is unknown"), "{option}: {said}");
+            }
+        }
+    }
+
+    #[test]
+    fn a_scheme_is_registered_once() {
+        let open: Opener = |_| Ok(Arc::new(Memory::new()));
+        register(Descriptor::new("Mine", &["mine"], open)).unwrap();
+        assert!(connect("mine:?prefix=a").unwrap().to_string().ends_with("prefix=a"));
+        assert!(connect("nosuch:").unwrap_err().to_string().contains("mine, shard"));
+        for (schemes, says) in [
+            (&["mine"][..], "is taken"),
+            (&["memory"], "is taken"),
+            (&["shard"], "is taken"),
+            (&["yours", "1st"], "is no scheme"),
+            (&[], "has no scheme"),
+        ] {
+            let error = register(Descriptor::new("Other", schemes, open)).unwrap_err();
+            assert!(error.to_string().contains(says), "{error}");
+        }
+        assert!(connect("yours:").is_err(), "a refusal registers nothing");
     }
 
     /// Once, `shard` was missing, and `memory` looked like the other stores.
@@ -309,7 +277,8 @@ mod tests {
         let id = ClaimId::from_random([1; 16]);
         let claim = Claim::exclusive(id, Key::new("k").unwrap(), Note::default());
         let hex = "0123456789abcdef";
-        for scheme in SCHEMES.concat().into_iter().filter(|scheme| !scheme.contains('+')) {
+        let schemes = BUILT_IN[1..].iter().flat_map(|kind| kind.schemes).copied();
+        for scheme in schemes.filter(|scheme| !scheme.contains('+')) {
             // Nobody is there. The names of sessions are those that each store gives.
             let (place, session) = match scheme {
                 "sqlite" => ("/dev/null/locks.db", hex.repeat(2)),

@@ -6,9 +6,10 @@ use std::path::{Path, PathBuf};
 
 use leasehold::fence::file;
 use leasehold::{ErrorKind, Fence, Guard};
+use leasehold_scenes::fences::{
+    Resource, a_paused_holder_is_refused, assert_never_decreases, numbers,
+};
 use leasehold_testbed::{Worker, test_name, worker};
-
-use crate::fences::{Resource, a_paused_holder_is_refused, assert_never_decreases, numbers};
 
 struct Report(PathBuf);
 

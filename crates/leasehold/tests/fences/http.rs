@@ -10,12 +10,11 @@ use axum::routing::{get, put};
 use leasehold::fence::http::FenceLayer;
 use leasehold::fence::{Ledger, MemoryLedger, SqliteLedger};
 use leasehold::{Error, ErrorKind, Fence, Guard};
+use leasehold_scenes::fences::{Resource, a_paused_holder_is_refused, numbers};
 use leasehold_testbed::{test_name, worker};
 use serde_json::{Value, json};
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::{TcpListener, TcpStream};
-
-use crate::fences::{Resource, a_paused_holder_is_refused, numbers};
 
 /// The written values with their fences.
 type Written = Arc<Mutex<Vec<(u64, String)>>>;

@@ -6,10 +6,10 @@ use std::fmt::Write as _;
 
 use syn::spanned::Spanned;
 
-use super::root;
-use super::tree::{Definition, ModulePath, Tree, attributes, name_of};
+use super::tree::{Definition, ModulePath, Tree, attributes, is_grafted, is_hidden, name_of};
+use super::{crates, root};
 
-/// The crates whose API others build on, each with its name.
+/// The crates whose API the releases have, each with its name.
 pub(crate) const LIBRARIES: &[(&str, &str)] =
     &[("core", "leasehold_core"), ("leasehold", "leasehold"), ("contract", "leasehold_contract")];
 
@@ -41,7 +41,7 @@ impl<'a> Api<'a> {
                 item => (is_public_item(item), name_of(item).unwrap_or_default()),
             };
             // Released programs use the hidden modules.
-            let is_module = matches!(item, syn::Item::Mod(_));
+            let is_module = matches!(item, syn::Item::Mod(_)) && !is_grafted(path);
             if !is_public || (is_hidden(attributes(item)) && !is_module) {
                 continue;
             }
@@ -52,7 +52,10 @@ impl<'a> Api<'a> {
                 _ => self.add((path.clone(), Some(name)), public, false),
             }
         }
-        for import in module.imports.iter().filter(|import| import.is_public) {
+        // The deprecated names come last, so that an item is listed under its present name.
+        let mut imports: Vec<_> = module.imports.iter().filter(|import| import.is_public).collect();
+        imports.sort_by_key(|import| import.path[0] == "deprecated");
+        for import in imports {
             let is_glob = import.name == "*";
             let public =
                 if is_glob { public.to_owned() } else { format!("{public}::{}", import.name) };
@@ -230,21 +233,15 @@ fn is_public_item(item: &syn::Item) -> bool {
     }
 }
 
-/// A deprecated item is hidden from new users, but it stays part of the API.
-fn is_hidden(attributes: &[syn::Attribute]) -> bool {
-    let is_deprecated = attributes.iter().any(|one| one.path().is_ident("deprecated"));
-    !is_deprecated
-        && attributes.iter().any(|one| {
-            one.path().is_ident("doc")
-                && one.parse_args::<syn::Path>().is_ok_and(|what| what.is_ident("hidden"))
-        })
-}
-
 #[test]
 fn the_public_api_is_as_listed() {
     let mut changed = Vec::new();
-    for (folder, name) in LIBRARIES {
-        let tree = Tree::read(folder);
+    for (folder, name) in LIBRARIES.iter().chain(&[("store", "leasehold_store")]) {
+        let mut tree = Tree::read(folder);
+        if *folder == "leasehold" {
+            let below = crates::all().into_iter().filter(|below| below.starts_with("store"));
+            below.for_each(|below| tree.graft(&below));
+        }
         let listing = Api::of(&tree, name).listing();
         let file = root().join(&tree.folder).join("public-api.txt");
         if std::env::var_os(WRITE).is_some() {

@@ -4,7 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::tree::{ModulePath, Tree};
-use super::{CRATES, assert_none};
+use super::{assert_none, crates};
 
 /// The files of a folder that each file uses, with the names that it uses. A folder below counts as
 /// one file. The file that opens a folder (`mod.rs`, `lib.rs`) may use its files and be used by
@@ -83,7 +83,7 @@ fn circles(tree: &Tree) -> Vec<String> {
 
 #[test]
 fn no_files_import_each_other_in_a_circle() {
-    let found: Vec<_> = CRATES.iter().flat_map(|(name, _)| circles(&Tree::read(name))).collect();
+    let found: Vec<_> = crates::all().iter().flat_map(|name| circles(&Tree::read(name))).collect();
     assert_none(
         &found,
         "Move what both need into a lower file. If two files are halves of one type, the upper one \

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::tree::{Tree, name_of};
-use super::{CRATES, assert_none};
+use super::{assert_none, crates};
 
 /// The names that stand for two types of a crate, and why.
 const DOUBLES: &[(&str, &str)] = &[
@@ -11,17 +11,8 @@ const DOUBLES: &[(&str, &str)] = &[
     ("Hold", "public as `fence::etcd::Hold`; in the session, the hold of a task"),
 ];
 
-/// The part of a crate whose names a reader meets together. A store knows no other store, so each
-/// store has names of its own. All of them have a `Config`, a `Wire` and a `Failure`, for example.
-fn part(path: &[String]) -> &[String] {
-    match path {
-        [first, _, ..] if first == "stores" => &path[..2],
-        _ => &[],
-    }
-}
-
-/// The modules that define each type name of a crate, by the part of the crate.
-fn types(tree: &Tree) -> BTreeMap<(&[String], String), BTreeSet<String>> {
+/// The modules that define each type name of a crate.
+fn types(tree: &Tree) -> BTreeMap<String, BTreeSet<String>> {
     let mut types: BTreeMap<_, BTreeSet<String>> = BTreeMap::new();
     // The blocking client has the same types as the async client.
     let modules =
@@ -36,7 +27,7 @@ fn types(tree: &Tree) -> BTreeMap<(&[String], String), BTreeSet<String>> {
                     | syn::Item::Type(_)
             );
             if let Some(name) = name_of(item).filter(|_| is_type) {
-                types.entry((part(path), name)).or_default().insert(path.join("::"));
+                types.entry(name).or_default().insert(path.join("::"));
             }
         }
     }
@@ -46,9 +37,9 @@ fn types(tree: &Tree) -> BTreeMap<(&[String], String), BTreeSet<String>> {
 #[test]
 fn a_type_name_stands_for_one_type() {
     let (mut breaches, mut known) = (Vec::new(), BTreeSet::new());
-    for (krate, _) in CRATES {
-        let tree = Tree::read(krate);
-        for ((_, name), modules) in types(&tree).into_iter().filter(|(_, found)| found.len() > 1) {
+    for krate in crates::all() {
+        let tree = Tree::read(&krate);
+        for (name, modules) in types(&tree).into_iter().filter(|(_, found)| found.len() > 1) {
             if DOUBLES.iter().any(|(double, _)| *double == name) {
                 known.insert(name);
             } else {

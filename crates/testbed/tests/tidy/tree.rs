@@ -12,6 +12,14 @@ use super::root;
 /// A path of modules below a crate: empty for the crate itself.
 pub(crate) type ModulePath = Vec<String>;
 
+/// The beginning of the name of another crate in a tree.
+const GRAFT: &str = "leasehold_";
+
+/// Whether a module belongs to [another crate](Tree::graft).
+pub(crate) fn is_grafted(path: &ModulePath) -> bool {
+    path.first().is_some_and(|first| first.starts_with(GRAFT))
+}
+
 pub(crate) struct Tree {
     /// The folder of the crate, as in `crates/core`.
     pub(crate) folder: String,
@@ -52,6 +60,13 @@ impl Tree {
         tree
     }
 
+    /// Adds the library in `crates/NAME` as a private module, so that its re-exports are found.
+    pub(crate) fn graft(&mut self, name: &str) {
+        let source = root().join("crates").join(name).join("src");
+        let module = format!("{GRAFT}{}", name.rsplit('/').next().unwrap_or(name));
+        self.add_file(&vec![module], &source.join("lib.rs"), &source);
+    }
+
     /// Adds a file, whose modules are in the folder `below`.
     fn add_file(&mut self, path: &ModulePath, file: &Path, below: &Path) {
         let text = std::fs::read_to_string(file).expect("it can be read");
@@ -87,8 +102,14 @@ impl Tree {
                     }
                     module.items.push(syn::Item::Mod(syn::ItemMod { content: None, ..inner }));
                 }
+                syn::Item::Macro(called) if called.mac.path.is_ident("built_in") => {
+                    module.imports.extend(built_in(&called.mac.tokens));
+                }
                 syn::Item::Use(import) => {
-                    let is_public = matches!(import.vis, syn::Visibility::Public(_));
+                    // The hidden imports of a store are there for the crate `leasehold`.
+                    let is_internal = is_grafted(&path) && is_hidden(&import.attrs);
+                    let is_public =
+                        matches!(import.vis, syn::Visibility::Public(_)) && !is_internal;
                     let is_passed_on = !matches!(import.vis, syn::Visibility::Inherited);
                     leaves(&import.tree, &[], &mut |name, path| {
                         module.imports.push(Import { name, path, is_public, is_passed_on });
@@ -108,7 +129,10 @@ impl Tree {
     fn find(&self, module: &ModulePath, path: &[String], depth: u8) -> Option<Definition> {
         let (first, mut rest) = path.split_first()?;
         let mut at = match first.as_str() {
-            "crate" => Vec::new(),
+            "crate" => module[..usize::from(is_grafted(module))].to_vec(),
+            other if other.starts_with(GRAFT) && self.modules.contains_key(&path[..1]) => {
+                path[..1].to_vec()
+            }
             "self" => module.clone(),
             "super" => module.split_last()?.1.to_vec(),
             _ => {
@@ -154,6 +178,30 @@ impl Tree {
         });
         found.collect()
     }
+}
+
+/// The re-exports of the lines `"FEATURE": MODULE = CRATE::TYPE;` in the list of the stores.
+fn built_in(lines: &TokenStream) -> Vec<Import> {
+    let names = lines.clone().into_iter().filter(|token| matches!(token, TokenTree::Ident(_)));
+    let names: Vec<_> = names.map(|name| name.to_string()).collect();
+    let import = |name: &String, path: &[String]| Import {
+        name: name.clone(),
+        path: path.to_vec(),
+        is_public: true,
+        is_passed_on: true,
+    };
+    let both = |line: &[String]| [import(&line[0], &line[1..2]), import(&line[2], &line[1..])];
+    names.chunks(3).flat_map(both).collect()
+}
+
+/// A deprecated item is hidden from new users, but it stays part of the API.
+pub(crate) fn is_hidden(attributes: &[syn::Attribute]) -> bool {
+    let is_deprecated = attributes.iter().any(|one| one.path().is_ident("deprecated"));
+    !is_deprecated
+        && attributes.iter().any(|one| {
+            one.path().is_ident("doc")
+                && one.parse_args::<syn::Path>().is_ok_and(|what| what.is_ident("hidden"))
+        })
 }
 
 /// Calls `found` with the name and the path of each import in a `use`.

@@ -129,22 +129,11 @@ fn with_prefix(url: &str, prefix: &str) -> String {
     format!("{before}?{}", [&others[..], &[&ours]].concat().join("&"))
 }
 
-/// The stores whose servers a proxy can stand before, with their ports. The others find their
-/// servers by themselves, or check the name of the server.
-const PROXIED: [(&str, u16); 7] = [
-    ("redis", 6379),
-    ("valkey", 6379),
-    ("redlock", 6379),
-    ("postgres", 5432),
-    ("postgresql", 5432),
-    ("etcd", 2379),
-    ("zookeeper", 2181),
-];
-
 /// The text before the servers in a URL, each server with its port, and the text behind them.
 fn servers(url: &str) -> Option<(&str, Vec<String>, &str)> {
     let (scheme, rest) = url.split_once("://")?;
-    let (_, port) = PROXIED.iter().find(|(name, _)| *name == scheme)?;
+    let mut proxied = stores::descriptors().into_iter().flat_map(|kind| kind.proxied);
+    let (_, port) = proxied.find(|(name, _)| *name == scheme)?;
     let end = rest.find(['/', '?']).unwrap_or(rest.len());
     let (authority, behind) = rest.split_at(end);
     let hosts = authority.rsplit_once('@').map_or(authority, |(_, hosts)| hosts);

@@ -103,8 +103,11 @@ impl Shards {
         // Other libraries do not know which shard has a key.
         common.properties = common.properties - Property::ForeignClients.into();
         for member in &self.members[1..] {
-            let missing = common.properties - member.store.guarantees().properties;
-            common.properties = common.properties - missing;
+            let own = member.store.guarantees();
+            common.properties = common.properties.common(own.properties);
+            common.enters_together &= own.enters_together;
+            common.takes_permits &= own.takes_permits;
+            common.tells_time_left &= own.tells_time_left;
         }
         common
     }

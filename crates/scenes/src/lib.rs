@@ -1,0 +1,20 @@
+//! The scenes that the tests of several stores share. The tests of this crate need several stores
+//! at once.
+
+#![expect(
+    missing_docs,
+    missing_debug_implementations,
+    clippy::missing_panics_doc,
+    clippy::must_use_candidate,
+    reason = "only tests use this crate, and everything in it panics when it fails"
+)]
+
+pub mod batches;
+pub mod fences;
+pub mod load;
+pub mod node;
+pub mod pace;
+pub mod redis;
+pub mod service;
+pub mod turns;
+pub mod writers;

@@ -1,0 +1,74 @@
+//! Several real Redis servers: five that vote, or two that share the keys.
+
+use leasehold_contract::{Link, Server};
+use leasehold_core::Key;
+use leasehold_testbed::{Redis, RedisQuorum};
+
+use crate::service::{PASSWORD, Service, ServiceBench, link_to};
+
+#[derive(Debug)]
+pub struct RedisServers {
+    servers: RedisQuorum,
+    /// Whether each key is at one of the servers. Otherwise all servers vote on each key.
+    are_shards: bool,
+}
+
+impl Service for RedisServers {
+    fn url(&self) -> String {
+        if self.are_shards {
+            format!("shard:{}", self.servers.urls().join(","))
+        } else {
+            self.servers.url()
+        }
+    }
+
+    fn sever(&self, key: &Key) {
+        let deleted = self.servers.iter().map(|redis| redis.cli(&["DEL", key.as_str()]));
+        let holders = deleted.filter(|deleted| deleted.trim() == "1").count();
+        if self.are_shards {
+            assert_eq!(holders, 1, "one holder");
+        } else {
+            assert!(holders * 2 > self.servers.len(), "a majority held it: {holders}");
+        }
+    }
+
+    fn link(&self) -> Option<Box<dyn Link>> {
+        if self.are_shards {
+            // A proxy has an address of its own, and all clients must use the same addresses.
+            return None;
+        }
+        let ports: Vec<u16> = self.servers.iter().map(Redis::port).collect();
+        Some(link_to(&ports, |ports| self.servers.url_on(|server, _| ports[server])))
+    }
+}
+
+/// Stops all servers at once. The stores' own tests are about the loss of some of them.
+impl Server for RedisServers {
+    fn freeze(&self) {
+        self.servers.iter().for_each(Redis::pause);
+    }
+
+    fn thaw(&self) {
+        self.servers.iter().for_each(Redis::resume);
+    }
+
+    fn kill(&self) {
+        self.servers.iter().for_each(Redis::kill);
+    }
+
+    fn start(&self) {
+        self.servers.iter().for_each(Redis::start_again);
+    }
+}
+
+pub async fn start_quorum() -> ServiceBench<RedisServers> {
+    // The servers sync each write to disk before they answer, because the fence of a quorum needs
+    // it.
+    let options = Redis::options().password(PASSWORD).database(3).append_only();
+    ServiceBench(RedisServers { servers: options.start_quorum(5), are_shards: false })
+}
+
+pub async fn start_shards() -> ServiceBench<RedisServers> {
+    let options = Redis::options().password(PASSWORD).database(3);
+    ServiceBench(RedisServers { servers: options.start_quorum(2), are_shards: true })
+}

@@ -1,0 +1,80 @@
+//! The services on which the suite runs. Each case has a service of its own.
+
+use std::process::Command;
+use std::sync::Arc;
+
+use futures::future::{BoxFuture, FutureExt};
+use leasehold::store::Store;
+use leasehold::stores;
+use leasehold_contract::{Bench, Link, Proxied, Reach, Server, worker};
+use leasehold_core::Key;
+use leasehold_testbed::Proxy;
+
+/// The password of every service. The testbed gives it to PostgreSQL by itself.
+pub const PASSWORD: &str = leasehold_testbed::postgres::PASSWORD;
+
+/// A link to the servers on these ports. `url` makes the URL for the ports of the proxies.
+pub fn link_to(ports: &[u16], url: impl FnOnce(&[u16]) -> String) -> Box<dyn Link> {
+    let each: Vec<Proxy> = ports.iter().map(|port| Proxy::before(*port)).collect();
+    let ports: Vec<u16> = each.iter().map(Proxy::port).collect();
+    let url = url(&ports);
+    Box::new(Proxied::new(each, move || worker::command(&url)))
+}
+
+/// Gives a request to Redis more than two seconds, because five other tests run on this machine. A
+/// cluster keeps the default: it would use all this time to say that it is down.
+fn patient(url: &str) -> String {
+    const MORE: &str = "?timeout=10s";
+    let schemes = ["redis:", "redis+sentinel:", "redlock:", "shard:"];
+    if !schemes.iter().any(|scheme| url.starts_with(scheme)) {
+        return url.to_owned();
+    }
+    // Each shard has options of its own.
+    url.replace(",redis:", &format!("{MORE},redis:")) + MORE
+}
+
+/// A service with real servers.
+pub trait Service: Server {
+    /// The URL for all clients, with [`PASSWORD`].
+    fn url(&self) -> String;
+
+    /// Ends every hold on `key` with the service's own tools, as an administrator would.
+    fn sever(&self, key: &Key);
+
+    /// See [`Bench::link`].
+    fn link(&self) -> Option<Box<dyn Link>>;
+}
+
+/// The bench of a service with real servers.
+#[derive(Debug)]
+pub struct ServiceBench<S>(pub S);
+
+impl<S: Service> Bench for ServiceBench<S> {
+    fn handle(&self) -> Arc<dyn Store> {
+        stores::connect(&patient(&self.0.url())).expect("a URL")
+    }
+
+    fn sever<'a>(&'a self, key: &'a Key) -> BoxFuture<'a, ()> {
+        async move { self.0.sever(key) }.boxed()
+    }
+
+    fn reach(&self) -> Reach {
+        Reach::Processes
+    }
+
+    fn worker(&self) -> Command {
+        worker::command(&self.0.url())
+    }
+
+    fn server(&self) -> Option<&dyn Server> {
+        Some(&self.0)
+    }
+
+    fn link(&self) -> Option<Box<dyn Link>> {
+        self.0.link()
+    }
+
+    fn secret(&self) -> Option<&str> {
+        Some(PASSWORD)
+    }
+}

@@ -1,0 +1,197 @@
+//! The promises of leasehold's stores. Each property of each store has a test, which is named in
+//! `tests/properties.txt` of its crate.
+//! README and the pages of the stores must agree with the code.
+
+use std::collections::BTreeSet;
+use std::fmt::Write as _;
+use std::fs;
+use std::path::{Path, PathBuf};
+
+use leasehold::{Property, stores};
+
+/// Every store: its name for people, its module, and a URL that is never connected to. The store in
+/// memory is the last one.
+fn all() -> Vec<(&'static str, &'static str, &'static str)> {
+    let mut kinds = stores::descriptors();
+    kinds.rotate_left(1);
+    kinds.iter().map(|kind| (kind.name, kind.schemes[0], kind.examples[0])).collect()
+}
+
+/// The page of a store, below `crates`.
+fn page(module: &str) -> String {
+    match module {
+        "memory" => "leasehold/src/stores/memory.md".to_owned(),
+        _ => format!("stores/{module}/README.md"),
+    }
+}
+
+/// URLs that reach the same stores in another way and promise the same, but for `foreign-clients`
+/// of shards.
+const SAME: &[(&str, &[&str])] = &[
+    ("redis", &["rediss://nowhere", "redis+unix:///nowhere", "redis+sentinel://nowhere/group"]),
+    ("redis", &["redis+sentinel://a,b,c/group?replicas=2"]),
+    ("etcd", &["etcds://nowhere", "etcd://a,b,c"]),
+    ("zookeeper", &["zookeepers://nowhere", "zookeeper://a,b,c/x?dialect=kazoo&tick=1s"]),
+    ("redlock", &["redlocks://a,b,c,d,e"]),
+    ("postgres", &["postgresql://a,b/locks?schema=other"]),
+    ("redis", &["shard:redis://a,redis://b"]),
+    ("postgres", &["shard:postgres://a,postgres://b"]),
+];
+
+/// The cases of the suite that show a property on every store that has it.
+const CASES: &[(Property, &str)] = &[
+    (Property::Processes, "processes_hold_one_at_a_time_as_far_as_the_store_reaches"),
+    // A machine that reaches the server by TCP does not differ from a process that does.
+    (Property::Machines, "processes_hold_one_at_a_time_as_far_as_the_store_reaches"),
+    (Property::Line, "twenty_waiters_are_served_in_order"),
+    (Property::Wakes, "a_hand_over_wakes_the_waiter"),
+    (Property::Counting, "a_semaphore_admits_its_limit_and_does_not_overtake"),
+    (Property::Records, "a_record_is_read_as_it_was_written"),
+    (Property::SurvivesCrash, "a_hold_outlives_a_crash_of_the_server_where_that_is_promised"),
+    (Property::FencesSurviveCrash, "rule_5_fences_grow_through_a_restart_of_the_server"),
+];
+
+fn crates() -> PathBuf {
+    PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("..")
+}
+
+fn read(path: &str) -> String {
+    fs::read_to_string(crates().join(path)).unwrap_or_else(|error| panic!("{path}: {error}"))
+}
+
+fn has(url: &str, property: Property) -> bool {
+    stores::connect(url).expect("a store").guarantees().has(property)
+}
+
+/// The properties of a store with the names of their tests.
+fn tests(store: &str) -> Vec<(Property, String)> {
+    if store == "memory" {
+        return Vec::new();
+    }
+    let text = read(&format!("stores/{store}/tests/properties.txt"));
+    let rows = text.lines().filter(|row| !row.starts_with('#')).map(|row| {
+        let (name, function) = row.split_once(' ').expect("a property and a function");
+        (name.parse().expect("a property"), function.trim().to_owned())
+    });
+    rows.collect()
+}
+
+/// All code in a folder.
+fn code(folder: &Path) -> String {
+    let entries =
+        fs::read_dir(folder).expect("a folder").map(|entry| entry.expect("an entry").path());
+    let texts = entries.map(|path| {
+        if path.is_dir() { code(&path) } else { fs::read_to_string(path).expect("a text") }
+    });
+    texts.collect()
+}
+
+#[test]
+fn what_a_store_claims_is_shown_by_a_test() {
+    for (_, store, url) in all() {
+        for property in Property::ALL.into_iter().filter(|property| has(url, *property)) {
+            let by_case = CASES.iter().any(|(shown, _)| *shown == property);
+            let by_test = tests(store).iter().any(|(shown, _)| *shown == property);
+            assert!(by_case || by_test, "{store} claims {property}: name the test that shows it");
+        }
+    }
+}
+
+#[test]
+fn the_named_tests_exist_and_fit_the_properties_of_the_stores() {
+    let cases: BTreeSet<_> = leasehold_contract::CASES.iter().map(|case| case.name).collect();
+    for (property, case) in CASES {
+        assert!(cases.contains(case), "{property}: there is no case {case}");
+    }
+    for (_, store, url) in all() {
+        for (property, function) in tests(store) {
+            let code = code(&crates().join("stores").join(store));
+            assert!(code.contains(&format!("fn {function}(")), "{store} has no test {function}");
+            assert!(has(url, property), "{store} does not claim {property}: delete the line");
+        }
+    }
+}
+
+#[test]
+fn every_store_is_built_in_and_runs_the_suite() {
+    let folders = fs::read_dir(crates().join("stores")).expect("the stores");
+    let folders = folders.map(|entry| entry.expect("an entry").file_name());
+    let folders: BTreeSet<_> = folders.map(|name| name.into_string().expect("plain")).collect();
+    let modules = all().into_iter().map(|(_, module, _)| module.to_owned());
+    assert_eq!(folders, modules.filter(|module| module != "memory").collect());
+    for store in folders {
+        let code = code(&crates().join("stores").join(&store).join("tests"));
+        assert!(code.contains("suite!("), "the tests of {store} do not call suite!");
+    }
+}
+
+#[test]
+fn another_way_to_a_store_promises_the_same() {
+    for (store, urls) in SAME {
+        let (.., first) =
+            all().into_iter().find(|(_, module, _)| module == store).expect("a store");
+        for url in *urls {
+            for property in Property::ALL {
+                // Other libraries do not know which shard has a key.
+                let lacks = url.starts_with("shard:") && property == Property::ForeignClients;
+                let expected = has(first, property) && !lacks;
+                assert_eq!(expected, has(url, property), "{url}: {property}");
+            }
+        }
+    }
+}
+
+/// After a crash, the servers refuse only leasehold for the time of `grace`.
+#[test]
+fn with_grace_no_other_library_is_excluded() {
+    for url in ["redis://nowhere?grace=30s", "redlock://a,b,c?grace=30s"] {
+        assert!(!has(url, Property::ForeignClients), "{url}");
+    }
+    // The tests of the crash delete all data of the server, so a loss of power takes no more.
+    for property in [Property::SurvivesCrash, Property::SurvivesPowerLoss] {
+        assert!(has("redis://nowhere?grace=30s", property), "{property}");
+    }
+}
+
+/// The table of README, made from the code.
+fn table() -> String {
+    let mut table = String::from("| property |");
+    for (name, module, _) in all() {
+        write!(table, " [{name}](crates/{}) |", page(module)).expect("a text");
+    }
+    table.push_str("\n|---|");
+    table.push_str(&"---|".repeat(all().len()));
+    for property in Property::ALL {
+        write!(table, "\n| `{property}`: {} |", property.meaning()).expect("a text");
+        for (.., url) in all() {
+            table.push_str(if has(url, property) { " yes |" } else { " – |" });
+        }
+    }
+    table
+}
+
+#[test]
+fn readme_says_what_the_stores_say() {
+    let (readme, table) = (read("../README.md"), table());
+    assert!(readme.contains(&table), "README.md has to contain this table:\n\n{table}\n");
+}
+
+#[test]
+fn every_page_says_what_its_store_says() {
+    for (_, module, url) in all() {
+        let guarantees = stores::connect(url).expect("a store").guarantees();
+        let names: Vec<_> = guarantees.properties.iter().map(|name| format!("`{name}`")).collect();
+        let min_ttl = guarantees.min_ttl;
+        let said = format!(
+            "<!-- properties -->\n{}. TTLs from {min_ttl:?}.\n<!-- /properties -->",
+            names.join(", ")
+        );
+        let page = read(&page(module));
+        assert!(page.contains(&said), "{module}.md has to contain:\n\n{said}\n");
+        let sections = ["URL", "Layout", "Permissions", "Promises", "Looking at the locks"];
+        // The memory of this process needs no permissions and cannot be looked at.
+        for section in sections.iter().filter(|_| module != "memory") {
+            assert!(page.contains(&format!("\n# {section}\n")), "{module}.md has no {section:?}");
+        }
+    }
+}

@@ -1,0 +1,12 @@
+//! The tests that need the servers of several stores, or other programs.
+
+mod awaited;
+mod batches;
+mod guarantees;
+mod instructions;
+mod pages;
+mod peers;
+mod ports;
+mod recipes;
+mod shard;
+mod silence;

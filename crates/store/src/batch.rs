@@ -1,0 +1,290 @@
+//! Sends the requests of one moment as one request.
+//!
+//! A server needs more time to begin a script or a statement than to take a free key. So a busy
+//! handle sends its claims in *batches*, and its releases too. A batch serves only the requests
+//! that need no line. Each other request then goes alone, as it does if the handle is not busy.
+//!
+//! A batch waits for no timer. It is sent when the other ready tasks have run. It is a separate
+//! task, so that a caller that is not polled holds up no other caller.
+
+use std::fmt;
+use std::sync::atomic::{AtomicUsize, Ordering};
+use std::sync::{Arc, OnceLock, Weak};
+
+use leasehold_core::ClaimId;
+use parking_lot::Mutex;
+use tokio::runtime::{Handle, Id};
+use tokio_util::sync::{CancellationToken, DropGuard};
+use tokio_util::task::AbortOnDropHandle;
+
+use super::failure::Failure;
+use crate::error::ErrorKind;
+
+/// A handle is busy if so many requests are under way. The next request then joins a batch.
+const BUSY: usize = 2;
+/// Fewer requests than this cost the server less if each of them goes alone.
+const FEWEST: usize = 4;
+
+/// The answers to the requests of a batch, in their order. A request without an answer was not
+/// served, and had no effect. A failure is the failure of all requests.
+pub type BatchAnswers<A, S> = Result<Vec<Option<A>>, Failure<S>>;
+
+/// The batches of one kind of request `Q`, whose answer is an `A`. `S` is the sign of a failure.
+pub struct Batches<Q, A, S> {
+    /// The most requests in a batch.
+    most: usize,
+    under_way: AtomicUsize,
+    /// The oldest first. The batches that ended are removed when the next batch begins.
+    begun: Mutex<Vec<Batch<Q, A, S>>>,
+}
+
+struct Batch<Q, A, S> {
+    /// The runtime of its task. The runtime of another caller may stand still.
+    runtime: Id,
+    claims: Vec<ClaimId>,
+    /// Cancelled when the task has ended, or all callers have given up.
+    ended: CancellationToken,
+    task: Weak<BatchTask<Q, A, S>>,
+}
+
+/// The task of a batch. Its callers share it, and it ends when the last caller gives up.
+struct BatchTask<Q, A, S> {
+    content: Arc<BatchContent<Q, A, S>>,
+    ended: CancellationToken,
+    _ends: (AbortOnDropHandle<()>, DropGuard),
+}
+
+struct BatchContent<Q, A, S> {
+    /// `None` after the task has taken the requests.
+    requests: Mutex<Option<Vec<Q>>>,
+    answers: OnceLock<BatchAnswers<A, S>>,
+}
+
+/// A request that is under way, in a batch or alone, until this is dropped.
+#[derive(Debug)]
+pub struct UnderWay<'a> {
+    count: &'a AtomicUsize,
+    /// Whether the request should try a batch first.
+    pub is_among_many: bool,
+}
+
+impl Drop for UnderWay<'_> {
+    fn drop(&mut self) {
+        self.count.fetch_sub(1, Ordering::Relaxed);
+    }
+}
+
+impl<Q, A, S> Batches<Q, A, S>
+where
+    Q: Send + 'static,
+    A: Copy + Send + Sync + 'static,
+    S: Clone + Default + Send + Sync + 'static,
+{
+    #[must_use]
+    /// Batches of at most `most` requests.
+    pub fn of_at_most(most: usize) -> Self {
+        Self { most, under_way: AtomicUsize::new(0), begun: Mutex::default() }
+    }
+
+    /// Counts a request. Call this for each request of this kind.
+    pub fn begin(&self) -> UnderWay<'_> {
+        let others = self.under_way.fetch_add(1, Ordering::Relaxed);
+        UnderWay { count: &self.under_way, is_among_many: others >= BUSY }
+    }
+
+    /// Adds the request for a claim to a batch, and waits for its answer. With `None`, the request
+    /// has to go alone. If the request begins a batch, `send` sends this batch.
+    ///
+    /// If the caller gives up, the batch goes on for its other callers: see [`Batches::outwait`].
+    pub async fn ask<F>(
+        &self,
+        claim: ClaimId,
+        request: Q,
+        send: impl FnOnce(Vec<Q>) -> F + Send + 'static,
+    ) -> Result<Option<A>, Failure<S>>
+    where
+        F: Future<Output = BatchAnswers<A, S>> + Send + 'static,
+    {
+        let (task, at) = self.join(claim, request, send);
+        task.ended.cancelled().await;
+        match task.content.answers.get() {
+            Some(Ok(answers)) => Ok(answers.get(at).copied().flatten()),
+            Some(Err(failure)) => Err(failure.clone()),
+            None => {
+                let detail = "the runtime that sent the request was shut down; ask again";
+                Err(Failure::new(ErrorKind::Unavailable, detail).outcome_unknown())
+            }
+        }
+    }
+
+    /// Waits until each batch with a request for the claim has ended.
+    ///
+    /// The caller of a claim may give up before the batch is sent. The release must not overtake
+    /// the batch, because the claim would then hold until its lease ends.
+    pub async fn outwait(&self, claim: ClaimId) {
+        let ends: Vec<_> = {
+            let begun = self.begun.lock();
+            let its_own = begun.iter().filter(|batch| batch.claims.contains(&claim));
+            its_own.map(|batch| batch.ended.clone()).collect()
+        };
+        for ended in ends {
+            ended.cancelled().await;
+        }
+    }
+
+    /// The task of the batch that now has the request, and the index of the request.
+    fn join<F>(
+        &self,
+        claim: ClaimId,
+        request: Q,
+        send: impl FnOnce(Vec<Q>) -> F + Send + 'static,
+    ) -> (Arc<BatchTask<Q, A, S>>, usize)
+    where
+        F: Future<Output = BatchAnswers<A, S>> + Send + 'static,
+    {
+        let runtime = Handle::current().id();
+        let mut begun = self.begun.lock();
+        if let Some(last) = begun.last_mut()
+            && last.runtime == runtime
+            && last.claims.len() < self.most
+            && let Some(task) = last.task.upgrade()
+            && let Some(requests) = task.content.requests.lock().as_mut()
+        {
+            requests.push(request);
+            last.claims.push(claim);
+            return (Arc::clone(&task), requests.len() - 1);
+        }
+        let task = Arc::new(BatchTask::begin(request, send));
+        let (claims, ended) = (vec![claim], task.ended.clone());
+        begun.retain(|batch| !batch.ended.is_cancelled());
+        begun.push(Batch { runtime, claims, ended, task: Arc::downgrade(&task) });
+        (task, 0)
+    }
+}
+
+impl<Q: Send + 'static, A: Send + Sync + 'static, S: Send + Sync + 'static> BatchTask<Q, A, S> {
+    fn begin<F>(first: Q, send: impl FnOnce(Vec<Q>) -> F + Send + 'static) -> Self
+    where
+        F: Future<Output = BatchAnswers<A, S>> + Send + 'static,
+    {
+        let requests = Mutex::new(Some(vec![first]));
+        let content = Arc::new(BatchContent { requests, answers: OnceLock::new() });
+        let ended = CancellationToken::new();
+        let (own, ends) = (Arc::clone(&content), ended.clone().drop_guard());
+        let task = tokio::spawn(async move {
+            let _ends = ends;
+            // Tokio runs a new task before the other ready tasks, which may have requests too.
+            tokio::task::yield_now().await;
+            let requests = own.requests.lock().take().unwrap_or_default();
+            let answers =
+                if requests.len() < FEWEST { Ok(Vec::new()) } else { send(requests).await };
+            own.answers.get_or_init(|| answers);
+        });
+        // A runtime that stands still does not drop an aborted task. So there is a second guard.
+        Self { content, _ends: (AbortOnDropHandle::new(task), ended.clone().drop_guard()), ended }
+    }
+}
+
+impl<Q, A, S> fmt::Debug for Batches<Q, A, S> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("Batches")
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use futures::future::{FutureExt as _, join_all};
+    use futures::poll;
+    use tokio::runtime::Builder;
+    use tokio::sync::Semaphore;
+
+    use super::*;
+
+    type Numbers = Batches<u8, (u8, usize), ()>;
+
+    const MOST: usize = 64;
+
+    fn id(number: u8) -> ClaimId {
+        ClaimId::from_random([number; 16])
+    }
+
+    /// Answers each even number with itself and the size of its batch.
+    fn serve(numbers: &[u8]) -> Vec<Option<(u8, usize)>> {
+        let answer = |number: &u8| number.is_multiple_of(2).then_some((*number, numbers.len()));
+        numbers.iter().map(answer).collect()
+    }
+
+    async fn ask(batches: &Numbers, number: u8) -> Option<(u8, usize)> {
+        batches.ask(id(number), number, async |numbers| Ok(serve(&numbers))).await.unwrap()
+    }
+
+    #[test]
+    fn a_request_goes_alone_while_few_are_under_way() {
+        let batches = Numbers::of_at_most(MOST);
+        for _ in 0..2 {
+            let under_way = [(); 4].map(|()| batches.begin());
+            assert_eq!(under_way.map(|request| request.is_among_many), [false, false, true, true]);
+        }
+    }
+
+    #[tokio::test]
+    async fn each_request_of_a_moment_gets_its_own_answer() {
+        let batches = Numbers::of_at_most(MOST);
+        let answers = join_all((0..70).map(|number| ask(&batches, number))).await;
+        for (number, answer) in (0_u8..).zip(answers) {
+            let size = if usize::from(number) < MOST { MOST } else { 70 - MOST };
+            assert_eq!(answer, number.is_multiple_of(2).then_some((number, size)));
+        }
+        let few = join_all([0, 2, 4].map(|number| ask(&batches, number))).await;
+        assert_eq!(few, [None; 3], "so few go alone");
+        assert_eq!(batches.begun.lock().len(), 1);
+    }
+
+    #[tokio::test]
+    async fn all_requests_of_a_batch_get_its_failure() {
+        let batches = Numbers::of_at_most(MOST);
+        let fail = async |_| Err(Failure::new(ErrorKind::Full, "").outcome_unknown());
+        for answer in join_all((0..8).map(|number| batches.ask(id(number), number, fail))).await {
+            assert!(answer.is_err_and(|failure| !failure.had_no_effect()));
+        }
+    }
+
+    #[tokio::test]
+    async fn a_release_waits_for_the_batch_of_its_claim_only() {
+        let (batches, answer) = (Numbers::of_at_most(MOST), Arc::new(Semaphore::new(0)));
+        let waits = Arc::clone(&answer);
+        let send = async move |numbers: Vec<u8>| {
+            drop(waits.acquire().await);
+            Ok(serve(&numbers))
+        };
+        let mut first = Box::pin(batches.ask(id(0), 0, send));
+        assert!(poll!(&mut first).is_pending());
+        assert!((1..8).all(|number| ask(&batches, number).now_or_never().is_none()));
+        assert_eq!(batches.outwait(id(8)).now_or_never(), Some(()));
+        let mut outwaiting = Box::pin(batches.outwait(id(1)));
+        for _ in 0..4 {
+            assert!(poll!(&mut outwaiting).is_pending());
+            tokio::task::yield_now().await;
+        }
+        answer.add_permits(1);
+        // Nobody polls the first caller meanwhile.
+        outwaiting.await;
+        assert_eq!(first.await.unwrap(), Some((0, 8)));
+    }
+
+    #[test]
+    fn a_runtime_that_stands_still_holds_up_no_other() {
+        let batches = Numbers::of_at_most(MOST);
+        let [idle, busy] = [(); 2].map(|()| Builder::new_current_thread().enable_time().build());
+        let (idle, busy) = (idle.unwrap(), busy.unwrap());
+        let mut stalled = Box::pin(ask(&batches, 100));
+        assert!(idle.block_on(async { poll!(&mut stalled) }).is_pending());
+        busy.block_on(async {
+            let asking = join_all((0..8).map(|number| ask(&batches, number)));
+            let answers = tokio::time::timeout(std::time::Duration::from_mins(1), asking).await;
+            assert_eq!(answers.expect("they have a batch of their own")[0], Some((0, 8)));
+        });
+        drop(stalled);
+        assert_eq!(batches.outwait(id(100)).now_or_never(), Some(()), "its batch is never sent");
+    }
+}

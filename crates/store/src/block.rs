@@ -1,0 +1,94 @@
+//! The fences of a commit, for the stores that count their commits: etcd and ZooKeeper.
+//!
+//! A hold passes from task to task of its process, and each task needs a fence. A commit for each
+//! of them would be slow. So each commit has 256 fences. The first is for the grant that the commit
+//! proves, and the others are for the tasks that get the hold afterwards. All of them are smaller
+//! than the fences of the next commit.
+//!
+//! Clients in JavaScript and Lua have only doubles, so fences stay below 2^53. From the commit 2^44
+//! on, a commit has a single fence. Each hold then goes back to the store.
+
+use std::num::NonZeroU32;
+
+use leasehold_core::{Fence, Fences};
+
+/// The number of fences of a commit.
+pub const EACH: u32 = 256;
+/// The first commit with a single fence.
+const SINGLE: u64 = 1 << 44;
+
+/// The fence of the grant that this commit proves.
+#[must_use]
+pub fn first(commit: i64) -> Fence {
+    let number = commit.unsigned_abs();
+    let after = number.saturating_sub(SINGLE);
+    Fence::new((number - after) * u64::from(EACH) + after)
+}
+
+/// The fence that the release 2145e984 gave to the same grant: the number of the commit.
+#[must_use]
+pub fn plain(commit: i64) -> Fence {
+    Fence::new(commit.unsigned_abs())
+}
+
+/// The fences of the same commit after `fence`, for the tasks that get the hold afterwards.
+pub fn spare(fence: Fence) -> Option<Fences> {
+    let next = fence.get().saturating_add(1);
+    let end = first(commit(fence).saturating_add(1)).get();
+    let count = u32::try_from(end.saturating_sub(next)).ok().and_then(NonZeroU32::new)?;
+    Some(Fences { first: Fence::new(next), count })
+}
+
+/// The commit that has this fence.
+#[must_use]
+pub fn commit(fence: Fence) -> i64 {
+    let after = fence.get().saturating_sub(SINGLE * u64::from(EACH));
+    let number = (fence.get() - after) / u64::from(EACH) + after;
+    i64::try_from(number).unwrap_or(i64::MAX)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const ONCE: i64 = SINGLE.cast_signed();
+
+    #[test]
+    fn the_fences_of_a_commit_end_before_the_next_one() {
+        for number in [0, 1, 7 << 32, ONCE - 2, ONCE - 1, ONCE, ONCE + 1, 1 << 52] {
+            let last = spare(first(number)).map_or(first(number), Fences::last);
+            assert!(first(number) <= last && last < first(number + 1), "{number}");
+            assert!(last.get() < 1 << 53, "{number}");
+            assert_eq!([first(number), last].map(commit), [number; 2]);
+        }
+    }
+
+    #[test]
+    fn a_hold_has_spare_fences_while_they_fit_into_a_double() {
+        let all = spare(first(7)).unwrap();
+        assert_eq!((all.first.get(), all.count.get()), (first(7).get() + 1, EACH - 1));
+        assert_eq!(all.last().get() + 1, first(8).get());
+        let rest = spare(all.first).unwrap();
+        assert_eq!((rest.first.get(), rest.last()), (all.first.get() + 1, all.last()));
+        assert_eq!(spare(all.last()), None);
+        assert!(spare(first(ONCE - 1)).is_some());
+        assert_eq!(spare(first(ONCE)), None);
+    }
+
+    /// The page about ZooKeeper states these numbers. The epoch is the upper half of a `zxid`.
+    #[test]
+    fn fences_count_singly_from_the_epoch_4096_on() {
+        let fence = |epoch: i64| first(epoch << 32 | 5).get();
+        assert_eq!(fence(4095), 256 * (4095 << 32 | 5));
+        assert_eq!(fence(4097), (4097 << 32 | 5) + 255 * (1 << 44));
+        assert!(fence(1_000_000) < 1 << 53);
+    }
+
+    #[test]
+    fn no_commit_is_too_great_for_a_fence() {
+        assert!(first(i64::MAX) > first(i64::MAX - 1));
+        assert_eq!(commit(first(i64::MAX)), i64::MAX);
+        assert_eq!(commit(Fence::new(u64::MAX)), i64::MAX);
+        assert_eq!(spare(Fence::new(u64::MAX)), None);
+    }
+}

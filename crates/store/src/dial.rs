@@ -1,0 +1,74 @@
+//! A byte stream to a server, over TCP or over TLS.
+
+use std::io;
+use std::net::SocketAddr;
+use std::sync::Arc;
+
+use rustls::pki_types::ServerName;
+use tokio::io::{AsyncRead, AsyncWrite};
+use tokio::net::TcpStream;
+use tokio_rustls::TlsConnector;
+
+use super::failure::NO_CONNECTION;
+use super::tls::{self, Failure, Tls};
+use super::{reach, url};
+use crate::error::ErrorKind;
+
+/// Bytes to and from a server.
+pub trait Stream: AsyncRead + AsyncWrite + Unpin + Send {}
+
+impl<T: AsyncRead + AsyncWrite + Unpin + Send> Stream for T {}
+
+/// The addresses of a TCP connection: this end, and the other end.
+pub type Ends = (SocketAddr, SocketAddr);
+
+/// Connects to `host`. The caller limits the time.
+pub async fn dial(host: &str, port: u16, tls: Option<&Tls>) -> Result<Box<dyn Stream>, Failure> {
+    Ok(dial_with_ends(host, port, tls).await?.0)
+}
+
+/// The same, with the addresses of the connection.
+pub async fn dial_with_ends(
+    host: &str,
+    port: u16,
+    tls: Option<&Tls>,
+) -> Result<(Box<dyn Stream>, Option<Ends>), Failure> {
+    let stream = reach::tcp(host, port).await.map_err(unreachable)?;
+    let ends = stream.local_addr().ok().zip(stream.peer_addr().ok());
+    match tls {
+        None => Ok((Box::new(stream), ends)),
+        Some(tls) => Ok((secure(stream, host, tls).await?, ends)),
+    }
+}
+
+async fn secure(stream: TcpStream, host: &str, tls: &Tls) -> Result<Box<dyn Stream>, Failure> {
+    let name = url::without_zone(host).to_owned();
+    let name = ServerName::try_from(name).map_err(|error| {
+        let detail = format!("{host:?} is not a name that a certificate can have");
+        Failure::new(ErrorKind::Invalid, detail).because(error)
+    })?;
+    let provider = tls::provider();
+    let verifier = tls::verifier(tls.ca.as_deref(), "ca", &provider)?;
+    let config = tls::client(provider, verifier, tls.identity.as_ref())?;
+    let stream = TlsConnector::from(Arc::new(config)).connect(name, stream).await;
+    Ok(Box::new(stream.map_err(insecure)?))
+}
+
+/// No connection was made, or it ended.
+#[must_use]
+pub fn unreachable(error: io::Error) -> Failure {
+    explained(error, NO_CONNECTION)
+}
+
+fn insecure(error: io::Error) -> Failure {
+    explained(error, "no TLS connection; does this port speak TLS?")
+}
+
+/// The reason in the server's certificate, if there is one. Otherwise `otherwise`.
+fn explained(error: io::Error, otherwise: &str) -> Failure {
+    let failure = match tls::refused_certificate(&error, "ca") {
+        Some(detail) => Failure::new(ErrorKind::Denied, detail),
+        None => Failure::new(ErrorKind::Unavailable, otherwise),
+    };
+    failure.because(error)
+}

@@ -1,0 +1,345 @@
+//! The one error of the library.
+
+use std::fmt;
+use std::sync::Arc;
+use std::time::Duration;
+
+use leasehold_core::table::NoEntry;
+use leasehold_core::{Claim, Key, StaleFence, text};
+
+/// `Result` with this library's [`Error`].
+pub type Result<T, E = Error> = std::result::Result<T, E>;
+
+type Source = Box<dyn std::error::Error + Send + Sync + 'static>;
+
+/// A failure: what failed, at which store, with which key, and what to do.
+///
+/// Contention is not an error: see `Lock::try_lock`. `Display` does not
+/// repeat the text of [`source`](std::error::Error::source). Neither of them shows a password or a
+/// token. The text is one line, and control characters in it are escaped.
+#[derive(Clone)]
+pub struct Error(Box<Inner>);
+
+#[derive(Clone)]
+struct Inner {
+    kind: ErrorKind,
+    effect: Effect,
+    attempt: &'static str,
+    detail: String,
+    store: Option<String>,
+    key: Option<Key>,
+    /// Shared, so that all callers that wait for one request can have its error.
+    source: Option<Arc<dyn std::error::Error + Send + Sync + 'static>>,
+}
+
+/// The kind of a failure, which tells a caller how to react.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
+#[non_exhaustive]
+pub enum ErrorKind {
+    /// A key, a duration, a URL or another argument is not valid. Correct it.
+    Invalid,
+    /// The store cannot do this, and never will. Use another store, or ask for less.
+    Unsupported,
+    /// Other claims on the key have another limit. The callers must agree on one limit. Nothing was
+    /// entered.
+    Disagrees,
+    /// The store cannot be reached, or did not answer in time. The same request may succeed later.
+    Unavailable,
+    /// The store refused the credentials, or does not allow the request.
+    Denied,
+    /// The data in the store are damaged, or a newer version of leasehold wrote them.
+    Corrupt,
+    /// The store has no space left, or is read-only.
+    Full,
+    /// The store does not know the session any more. The library opens a new one by itself. A store
+    /// also says this if a claim should [stay](crate::store::Enter::Stay) and has ended.
+    SessionEnded,
+    /// The lock was not granted within the time that the caller allowed.
+    TimedOut,
+    /// The hold was lost: its deadline passed, or it was revoked.
+    Lost,
+    /// A resource refused a write, because it has seen a greater fence. The hold was lost, and
+    /// another holder has written since. [`Error::stale_fence`] has the details.
+    Stale,
+}
+
+impl ErrorKind {
+    /// Whether the same request may succeed later.
+    #[must_use]
+    pub const fn is_transient(self) -> bool {
+        matches!(self, Self::Unavailable | Self::SessionEnded | Self::Full)
+    }
+}
+
+/// Whether the failed request had an effect.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
+pub enum Effect {
+    /// It certainly had no effect.
+    None,
+    /// It may have been carried out.
+    Unknown,
+}
+
+impl Error {
+    /// A failure of `kind` during `attempt`, which had no effect. The attempt is a verb phrase such
+    /// as "enter the line". `detail` says what is wrong and what to do, in a clause without a full
+    /// stop.
+    #[must_use]
+    pub fn new(kind: ErrorKind, attempt: &'static str, detail: impl Into<String>) -> Self {
+        Self(Box::new(Inner {
+            kind,
+            effect: Effect::None,
+            attempt,
+            detail: detail.into(),
+            store: None,
+            key: None,
+            source: None,
+        }))
+    }
+
+    /// The refusal of a claim whose limit differs from the limit of the claims ahead of it.
+    #[must_use]
+    pub fn disagrees(claim: &Claim, limit: u32) -> Self {
+        let use_of = |limit: u32| match limit {
+            1 => "as a mutex".to_owned(),
+            u32::MAX => "for readers and writers, or with stored slots".to_owned(),
+            slots => format!("with {slots} slots"),
+        };
+        let detail = format!(
+            "others use it {}, and this claim {}; use the key in the same way, or let the others \
+             finish first",
+            use_of(limit),
+            use_of(claim.limit())
+        );
+        Self::new(ErrorKind::Disagrees, "enter the line of", detail).about(&claim.key)
+    }
+
+    /// The refusal of a claim that a table does not let into a line.
+    #[must_use]
+    pub fn no_entry(claim: &Claim, refusal: NoEntry) -> Self {
+        let detail = match refusal {
+            NoEntry::Disagrees { limit } => return Self::disagrees(claim, limit),
+            NoEntry::NoSession => "open a new session",
+            NoEntry::NoClaim => "make a new claim",
+        };
+        Self::new(ErrorKind::SessionEnded, "enter the line of", detail)
+            .about(&claim.key)
+            .because(refusal)
+    }
+
+    /// The same error, with an unknown outcome.
+    #[must_use]
+    pub fn outcome_unknown(mut self) -> Self {
+        self.0.effect = Effect::Unknown;
+        self
+    }
+
+    /// The same error, at a store. The name of the store must not contain a password.
+    #[must_use]
+    pub fn at(mut self, store: &(impl fmt::Display + ?Sized)) -> Self {
+        self.0.store = Some(store.to_string());
+        self
+    }
+
+    /// The same error, about a key.
+    #[must_use]
+    pub fn about(mut self, key: &Key) -> Self {
+        self.0.key = Some(key.clone());
+        self
+    }
+
+    /// The same error, caused by another error.
+    #[must_use]
+    pub fn because(mut self, source: impl Into<Source>) -> Self {
+        self.0.source = Some(Arc::from(source.into()));
+        self
+    }
+
+    /// The kind of the failure.
+    #[must_use]
+    pub fn kind(&self) -> ErrorKind {
+        self.0.kind
+    }
+
+    /// Whether the failed request had an effect.
+    #[must_use]
+    pub fn effect(&self) -> Effect {
+        self.0.effect
+    }
+
+    /// The store where the failure happened, without its password.
+    #[must_use]
+    pub fn store(&self) -> Option<&str> {
+        self.0.store.as_deref()
+    }
+
+    /// The key of the request.
+    #[must_use]
+    pub fn key(&self) -> Option<&Key> {
+        self.0.key.as_ref()
+    }
+
+    /// The refused fence, for an error of the kind [`ErrorKind::Stale`].
+    #[must_use]
+    pub fn stale_fence(&self) -> Option<&StaleFence> {
+        self.0.source.as_deref()?.downcast_ref()
+    }
+
+    /// How long the store still grants nothing new, if this is why it is
+    /// [unavailable](ErrorKind::Unavailable): PostgreSQL, or Redis with `grace`, may have forgotten
+    /// holds. Redlock names the quarantine of each server in its votes instead.
+    #[must_use]
+    pub fn quarantine(&self) -> Option<Duration> {
+        let QuarantineLeft(left) = std::error::Error::source(self)?.downcast_ref()?;
+        Some(*left)
+    }
+
+    /// Whether the same request may succeed later. A store that is full or read-only usually
+    /// recovers, so a waiter goes on.
+    #[must_use]
+    pub fn is_transient(&self) -> bool {
+        self.0.kind.is_transient()
+    }
+}
+
+/// The cause of an error during a quarantine: how long it still lasted at the store's last
+/// answer.
+#[derive(Debug)]
+pub struct QuarantineLeft(pub Duration);
+
+impl fmt::Display for QuarantineLeft {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "nothing new is granted for up to {}s; ask again then", self.0.as_secs() + 1)
+    }
+}
+
+impl std::error::Error for QuarantineLeft {}
+
+impl From<StaleFence> for Error {
+    fn from(stale: StaleFence) -> Self {
+        let detail = "the hold was lost and another holder has written since; do not try again";
+        Self::new(ErrorKind::Stale, "write under a fence", detail).because(stale)
+    }
+}
+
+impl fmt::Display for Error {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let Inner { attempt, detail, store, key, effect, .. } = &*self.0;
+        write!(f, "could not {attempt}")?;
+        if let Some(key) = key {
+            // The name after "open a session" would be that of the session.
+            let link = if attempt.ends_with(" session") { " for" } else { "" };
+            // `{:?}` escapes control characters, so that a hostile key cannot write to a terminal.
+            write!(f, "{link} {key:?}")?;
+        }
+        if let Some(store) = store {
+            write!(f, " at {}", text::message(store))?;
+        }
+        write!(f, ": {}", text::message(detail))?;
+        if *effect == Effect::Unknown {
+            f.write_str(" (the request may have been carried out)")?;
+        }
+        Ok(())
+    }
+}
+
+/// A sentence with its causes, because a program whose `main` returns the error prints this. The
+/// alternate form (`{:#?}`) shows the fields.
+impl fmt::Debug for Error {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        if f.alternate() {
+            let Inner { kind, effect, attempt, detail, store, key, source } = &*self.0;
+            return f
+                .debug_struct("Error")
+                .field("kind", kind)
+                .field("effect", effect)
+                .field("attempt", attempt)
+                .field("detail", detail)
+                .field("store", store)
+                .field("key", key)
+                .field("source", source)
+                .finish();
+        }
+        f.write_str(&in_full(self))
+    }
+}
+
+/// An error with its causes, as one sentence.
+pub fn in_full(error: &(dyn std::error::Error + 'static)) -> String {
+    let store = error.downcast_ref::<Error>().and_then(|ours| ours.0.store.as_ref());
+    let mut sentence = text::printable(&error.to_string());
+    // The place in the sentence where the last cause begins.
+    let mut last = None;
+    let mut cause = error.source();
+    while let Some(error) = cause {
+        let said = match error.downcast_ref::<Error>() {
+            // The sentence has the store already.
+            Some(ours) if store.is_some() && store == ours.0.store.as_ref() => {
+                ours.0.detail.clone()
+            }
+            _ => error.to_string(),
+        };
+        let said = text::message(&said);
+        // Some drivers repeat the text of the cause in their errors. Others repeat their own text
+        // in the cause, behind a code.
+        if !sentence.ends_with(&said) {
+            match last {
+                Some(at) if said.ends_with(&sentence[at..]) => sentence.truncate(at),
+                _ => sentence.push_str(before_cause(&sentence)),
+            }
+            last = Some(sentence.len());
+            sentence.push_str(&said);
+        }
+        cause = error.source();
+    }
+    sentence
+}
+
+/// The text between an error and its cause. A question needs no colon.
+#[must_use]
+pub fn before_cause(error: &str) -> &'static str {
+    if error.ends_with('?') { " " } else { ": " }
+}
+
+impl std::error::Error for Error {
+    fn source(&self) -> Option<&(dyn std::error::Error + 'static)> {
+        self.0.source.as_deref().map(|source| source as _)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn debug_is_a_sentence_that_names_each_cause_once() {
+        let refused = std::io::Error::other("Connection refused");
+        let inner = Error::new(ErrorKind::Unavailable, "connect", "no connection").because(refused);
+        let error = Error::new(ErrorKind::Unavailable, "lock", "trouble").at("a").because(inner);
+        assert_eq!(
+            format!("{error:?}"),
+            "could not lock at a: trouble: could not connect: no connection: Connection refused"
+        );
+        let inner = Error::new(ErrorKind::Unavailable, "connect", "no connection").at("a");
+        let error = Error::new(ErrorKind::Unavailable, "lock", "trouble").at("a").because(inner);
+        assert_eq!(format!("{error:?}"), "could not lock at a: trouble: no connection");
+        let same = Error::new(ErrorKind::Full, "write", "no space").because("no space");
+        assert_eq!(format!("{same:?}"), "could not write: no space");
+        let asks = Error::new(ErrorKind::Unavailable, "connect", "does it run?").because("refused");
+        assert_eq!(format!("{asks:?}"), "could not connect: does it run? refused");
+        assert!(format!("{error:#?}").contains("kind: Unavailable"));
+    }
+
+    #[test]
+    fn a_key_is_not_the_name_of_a_session() {
+        let said = |attempt| {
+            let error = Error::new(ErrorKind::Unavailable, attempt, "no connection").at("a");
+            error.about(&Key::new("k").unwrap()).to_string()
+        };
+        assert_eq!(
+            said("open a session"),
+            "could not open a session for \"k\" at a: no connection"
+        );
+        assert_eq!(said("lock"), "could not lock \"k\" at a: no connection");
+    }
+}

@@ -1,0 +1,159 @@
+//! The one reader of small files (passwords, certificates, settings, tokens) and of the values of
+//! settings. The program and the gateway use it too. It is no part of the library's API.
+//!
+//! Editors and shells save the same text in several forms. The reader drops a byte order mark,
+//! decodes UTF-16 (the `>` of Windows PowerShell writes it), and ends each line with `\n`. An error
+//! names the cause and never repeats the contents. The caller names the file.
+
+use std::fs::File;
+use std::io::{self, Read};
+use std::path::Path;
+
+pub use leasehold_core::text::{message, printable, quoted, shown};
+
+/// The size of the largest file. A bundle of all public authorities has a twentieth of this.
+const MAX_MIB: usize = 4;
+
+/// The text of a file.
+///
+/// # Errors
+///
+/// The error of the system, or [`io::ErrorKind::InvalidData`] for a file that is too large or is
+/// not text.
+pub fn read_file(path: &Path) -> io::Result<String> {
+    read_text(File::open(path)?)
+}
+
+/// The text of a stream, such as stdin.
+///
+/// # Errors
+///
+/// As for [`read_file`].
+pub fn read_text(from: impl Read) -> io::Result<String> {
+    String::from_utf8(read_bytes(from)?).map_err(|error| {
+        let before = &error.as_bytes()[..error.utf8_error().valid_up_to()];
+        let line = before.split(|byte| *byte == b'\n').count();
+        invalid(format!("line {line} is not UTF-8; save it as UTF-8"))
+    })
+}
+
+/// The same for a format that allows any encoding in its comments.
+pub fn read_bytes(from: impl Read) -> io::Result<Vec<u8>> {
+    let (mut bytes, most) = (Vec::new(), MAX_MIB << 20);
+    from.take(most as u64 + 1).read_to_end(&mut bytes)?;
+    if bytes.len() > most {
+        return Err(invalid(format!("it is larger than the limit of {MAX_MIB} MiB")));
+    }
+    // Without a mark, the zeros beside the first two letters give UTF-16 away.
+    let bytes = match bytes[..] {
+        [0xff, 0xfe, 0, 0, ..] | [0, 0, 0xfe, 0xff, ..] => {
+            return Err(invalid("it is UTF-32; save it as UTF-8".into()));
+        }
+        [0xff, 0xfe, ..] | [1..=255, 0, 1..=255, 0, ..] => from_utf16(&bytes, u16::from_le_bytes)?,
+        [0xfe, 0xff, ..] | [0, 1..=255, 0, 1..=255, ..] => from_utf16(&bytes, u16::from_be_bytes)?,
+        _ => bytes,
+    };
+    let mut rest = &bytes[..];
+    while let Some(unmarked) = rest.strip_prefix("\u{feff}".as_bytes()) {
+        rest = unmarked;
+    }
+    let lines = rest.iter().enumerate().filter_map(|(at, byte)| match byte {
+        b'\r' if rest.get(at + 1) == Some(&b'\n') => None,
+        b'\r' => Some(b'\n'),
+        byte => Some(*byte),
+    });
+    Ok(lines.collect())
+}
+
+fn from_utf16(bytes: &[u8], unit: fn([u8; 2]) -> u16) -> io::Result<Vec<u8>> {
+    let (pairs, odd) = bytes.as_chunks();
+    let text: Result<String, _> = char::decode_utf16(pairs.iter().copied().map(unit)).collect();
+    let text = text.ok().filter(|_| odd.is_empty()).map(String::into_bytes);
+    text.ok_or_else(|| {
+        invalid("it begins as UTF-16 and does not go on so; save it as UTF-8".into())
+    })
+}
+
+fn invalid(why: String) -> io::Error {
+    io::Error::new(io::ErrorKind::InvalidData, why)
+}
+
+/// A text without the blanks around it, also those that nobody can see.
+#[must_use]
+pub fn trimmed(text: &str) -> &str {
+    text.trim_matches(|c: char| c.is_whitespace() || matches!(c, '\u{200b}' | '\u{feff}'))
+}
+
+/// The value of a setting that names something, without the blanks around it. systemd's
+/// `EnvironmentFile`, Docker's `--env-file` and crontabs keep the rest of the line in the value.
+///
+/// # Errors
+///
+/// A clause about the comment or the second line in the text. It repeats none of the text.
+pub fn value(text: &str) -> Result<&str, &'static str> {
+    let text = trimmed(text);
+    let is_marked = |rest: &str| ["#", ";", "//"].iter().any(|mark| rest.starts_with(mark));
+    let after_a_blank = text.split(char::is_whitespace).skip(1).any(is_marked);
+    // `C# projects/` is a directory.
+    let before_a_blank = text.rsplit_once("# ").is_some_and(|(_, rest)| !rest.contains('/'));
+    if after_a_blank || before_a_blank {
+        return Err("it seems to end with a comment (`#`, `;` or `//` beside a blank), which an \
+                    environment file or a crontab keeps in the value; put the comment on a line of \
+                    its own");
+    }
+    if text.contains(['\n', '\r']) {
+        return Err("it has several lines; keep only the line with the value");
+    }
+    Ok(text)
+}
+
+/// The known name that a wrong name probably means: it has other capitals or dashes, a slip of the
+/// pen, or another end.
+pub fn nearest<'a>(name: &str, known: impl IntoIterator<Item = &'a str>) -> Option<&'a str> {
+    let letters = |name: &str| name.to_lowercase().replace(['_', '-'], "");
+    let (words, name) = (name.to_lowercase(), letters(name));
+    let distance = |known: &str| {
+        let known_letters = letters(known);
+        let slips = strsim::osa_distance(&name, &known_letters);
+        let is_longer = words.strip_prefix(known).is_some_and(|end| end.starts_with(['_', '-']));
+        let is_shorter = name.len() > 3 && known_letters.starts_with(&name);
+        (slips <= known_letters.len().div_ceil(5) || is_longer || is_shorter).then_some(slips)
+    };
+    known.into_iter().filter_map(|known| Some((distance(known)?, known))).min().map(|(_, it)| it)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn each_form_of_a_saved_text_reads_the_same() {
+        let text = "ab ü🔑\n\nc\n";
+        for mark in ["", "\u{feff}"] {
+            for end in ["\n", "\r\n", "\r"] {
+                let saved = format!("{mark}{}", text.replace('\n', end));
+                let little: Vec<_> = saved.encode_utf16().flat_map(u16::to_le_bytes).collect();
+                let big: Vec<_> = saved.encode_utf16().flat_map(u16::to_be_bytes).collect();
+                for bytes in [saved.as_bytes(), &little, &big] {
+                    assert_eq!(read_text(bytes).unwrap(), text, "{bytes:?}");
+                }
+            }
+        }
+    }
+
+    #[test]
+    fn a_refusal_names_its_cause() {
+        for (bytes, says) in [
+            (&b"a\r\nZ\xfcrich"[..], "line 2 is not UTF-8"),
+            (b"\xff\xfe\0\0a\0\0\0", "it is UTF-32"),
+            (b"\xff\xfea\0\n", "begins as UTF-16"),
+            (b"\xff\xfe\0\xd8", "begins as UTF-16"),
+        ] {
+            let said = read_text(bytes).unwrap_err().to_string();
+            assert!(said.contains(says), "{said}");
+        }
+        let said = read_text(io::repeat(b'a')).unwrap_err().to_string();
+        assert_eq!(said, "it is larger than the limit of 4 MiB");
+        assert_eq!(read_text(io::repeat(b'a').take(4 << 20)).unwrap().len(), 4 << 20);
+    }
+}

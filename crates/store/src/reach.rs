@@ -1,0 +1,99 @@
+//! Connects to a server with several addresses, some of which may not answer.
+
+use std::io;
+use std::net::SocketAddr;
+use std::time::Duration;
+
+use futures::stream::{FuturesUnordered, StreamExt};
+use tokio::net::{TcpStream, lookup_host};
+
+mod port;
+
+pub use port::Port;
+
+/// How long one candidate is tried alone before the next one begins. RFC 8305, section 5,
+/// recommends this delay.
+const STAGGER: Duration = Duration::from_millis(250);
+
+/// Connects to an address of `host` that answers. The caller limits the time.
+pub async fn tcp(host: &str, port: u16) -> io::Result<TcpStream> {
+    let addresses: Vec<_> = lookup_host((host, port)).await?.collect();
+    let connect = |address: SocketAddr| TcpStream::connect(address);
+    let stream = race(addresses, connect).await.map_err(|failures| {
+        let none = || io::Error::new(io::ErrorKind::NotFound, "the host has no address");
+        failures.into_iter().next().unwrap_or_else(none)
+    })?;
+    stream.set_nodelay(true)?;
+    Ok(stream)
+}
+
+/// Tries the candidates in their order. The next one begins when an earlier one failed or has had
+/// no result for [`STAGGER`]. The first success counts, and the other attempts are dropped.
+///
+/// # Errors
+///
+/// All failures, in the order in which they happened.
+pub async fn race<C, T, E, F>(
+    candidates: impl IntoIterator<Item = C>,
+    attempt: impl Fn(C) -> F,
+) -> Result<T, Vec<E>>
+where
+    F: Future<Output = Result<T, E>>,
+{
+    let mut candidates = candidates.into_iter().peekable();
+    let mut running = FuturesUnordered::new();
+    let mut failures = Vec::new();
+    loop {
+        running.extend(candidates.next().map(&attempt));
+        if running.is_empty() {
+            return Err(failures);
+        }
+        let more = candidates.peek().is_some();
+        tokio::select! {
+            biased;
+            Some(outcome) = running.next() => match outcome {
+                Ok(found) => return Ok(found),
+                Err(failure) => failures.push(failure),
+            },
+            () = tokio::time::sleep(STAGGER), if more => {}
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::future::pending;
+
+    use super::*;
+
+    #[tokio::test]
+    async fn a_candidate_that_is_silent_holds_nobody_up() {
+        let attempt = |at: u32| async move {
+            match at {
+                0 => pending::<Result<u32, u32>>().await,
+                1 => Err(at),
+                _ => Ok(at),
+            }
+        };
+        assert_eq!(race([0, 1, 2, 3], attempt).await, Ok(2));
+        assert_eq!(race([1, 1], attempt).await, Err(vec![1, 1]));
+        assert_eq!(race([], attempt).await, Err(vec![]));
+    }
+
+    #[tokio::test]
+    async fn the_first_candidate_is_asked_alone_if_it_answers() {
+        let asked = std::cell::Cell::new(0);
+        let attempt = |at: u32| {
+            asked.set(asked.get() + 1);
+            async move { Ok::<_, ()>(at) }
+        };
+        assert_eq!((race([7, 8], attempt).await, asked.get()), (Ok(7), 1));
+    }
+
+    #[tokio::test]
+    async fn an_address_with_a_zone_is_reached() {
+        let listener = tokio::net::TcpListener::bind("[::1]:0").await.unwrap();
+        let port = listener.local_addr().unwrap().port();
+        tcp("::1%1", port).await.unwrap();
+    }
+}

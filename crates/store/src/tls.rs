@@ -1,0 +1,95 @@
+//! The certificates of TLS connections: which to trust, and which to show.
+
+use std::fs::File;
+use std::path::Path;
+use std::sync::{Arc, OnceLock};
+
+use rustls::RootCertStore;
+use rustls::client::WebPkiServerVerifier;
+use rustls::client::danger::ServerCertVerifier;
+use rustls::crypto::{CryptoProvider, aws_lc_rs};
+use rustls::pki_types::CertificateDer;
+use rustls::pki_types::pem::PemObject;
+
+use crate::error::ErrorKind;
+use crate::input::{self, shown};
+
+mod pinned;
+mod refusal;
+mod setup;
+
+pub use refusal::refused_certificate;
+pub use setup::client;
+
+pub use super::failure::Failure;
+pub use super::url::{Identity, Tls, unreadable};
+
+/// The provider is named here, so that the process need not install a default one.
+#[must_use]
+pub fn provider() -> Arc<CryptoProvider> {
+    Arc::new(aws_lc_rs::default_provider())
+}
+
+/// The verifier of a server's certificate: its chain, its name and its dates. The chain must end at
+/// a certificate in the file `ca`, or else at a certificate of the system. `option` is the URL's
+/// name for this file.
+pub fn verifier(
+    ca: Option<&Path>,
+    option: &str,
+    provider: &Arc<CryptoProvider>,
+) -> Result<Arc<dyn ServerCertVerifier>, Failure> {
+    let (roots, named) = match ca {
+        None => (system_authorities(option)?, Vec::new()),
+        Some(path) => {
+            let named = certificates(path)?;
+            (trusting(path, &named)?, named)
+        }
+    };
+    let chain = WebPkiServerVerifier::builder_with_provider(Arc::new(roots), Arc::clone(provider))
+        .build()
+        .map_err(|error| {
+            let detail = "the server's certificate cannot be checked";
+            Failure::new(ErrorKind::Invalid, detail).because(error)
+        })?;
+    Ok(Arc::new(pinned::Pinned::new(chain, named)))
+}
+
+fn trusting(path: &Path, named: &[CertificateDer<'static>]) -> Result<RootCertStore, Failure> {
+    let mut roots = RootCertStore::empty();
+    for certificate in named {
+        roots.add(certificate.clone()).map_err(|error| unreadable(path, error))?;
+    }
+    Ok(roots)
+}
+
+/// The system's certificates. Reading them takes milliseconds, so this happens once per process.
+fn system_authorities(option: &str) -> Result<RootCertStore, Failure> {
+    static ROOTS: OnceLock<RootCertStore> = OnceLock::new();
+    let roots = ROOTS.get_or_init(|| {
+        let mut roots = RootCertStore::empty();
+        roots.add_parsable_certificates(rustls_native_certs::load_native_certs().certs);
+        roots
+    });
+    if roots.is_empty() {
+        let detail =
+            format!("the system has no certificates to trust; name a file with `{option}=`");
+        return Err(Failure::new(ErrorKind::Denied, detail));
+    }
+    Ok(roots.clone())
+}
+
+/// The contents of a PEM file. The text between its blocks may have any encoding.
+pub fn pem(path: &Path) -> Result<Vec<u8>, Failure> {
+    File::open(path).and_then(input::read_bytes).map_err(|error| unreadable(path, error))
+}
+
+fn certificates(path: &Path) -> Result<Vec<CertificateDer<'static>>, Failure> {
+    let found = CertificateDer::pem_slice_iter(&pem(path)?)
+        .collect::<Result<Vec<_>, _>>()
+        .map_err(|error| unreadable(path, error))?;
+    if found.is_empty() {
+        let detail = format!("{} contains no certificate in PEM form", shown(path));
+        return Err(Failure::new(ErrorKind::Invalid, detail));
+    }
+    Ok(found)
+}

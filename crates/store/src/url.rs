@@ -1,0 +1,284 @@
+//! The one reader of the stores' URLs:
+//! `SCHEME://[USER:PASSWORD@]HOST[:PORT][,HOST[:PORT]…][/PATH][?OPTION=VALUE&…]`.
+//!
+//! A password that is not percent-encoded ends early, and its rest looks like another part of the
+//! URL. Therefore no error shows any text of a URL: errors name known options and positions only.
+
+mod hint;
+mod host;
+mod options;
+
+use std::fmt;
+
+use percent_encoding::{AsciiSet, percent_decode_str, utf8_percent_encode};
+use secrecy::SecretString;
+
+pub use self::host::*;
+pub use self::options::*;
+pub use super::text::invalid;
+use super::text::{PLAIN, is_rest_of_password, line};
+use crate::error::Result;
+
+const ENCODE: &str = "percent-encode the password: `/` is %2F, `?` is %3F (and an `@` in a path \
+                      is %40)";
+
+/// The parts of a URL. The options are read when the store says which ones it has.
+#[expect(missing_debug_implementations, reason = "its text may have a password")]
+pub struct StoreUrl<'a> {
+    /// The text before the first colon.
+    pub scheme: &'a str,
+    /// Never empty.
+    pub user: Option<String>,
+    /// Never empty.
+    pub password: Option<SecretString>,
+    /// Whether the user has a colon after it, even if no password follows.
+    pub has_colon: bool,
+    /// Not decoded yet, because a decoded comma would divide a name.
+    pub hosts: &'a str,
+    /// Decoded, with its first slash.
+    pub path: String,
+    /// The store's scheme for TLS, if its schemes choose TLS by a last `s`, as `rediss` does.
+    pub secure: Option<&'static str>,
+    query: &'a str,
+}
+
+impl<'a> StoreUrl<'a> {
+    /// Divides a URL into its parts.
+    pub fn parse(text: &'a str) -> Result<Self> {
+        let text = line(text)?;
+        // The URL of a socket has no host, and needs no slashes for it.
+        let socket = text
+            .strip_prefix("redis+unix:")
+            .filter(|path| path.starts_with('/') && !path.starts_with("//"));
+        let (scheme, rest) = socket
+            .map(|path| ("redis+unix", path))
+            .or_else(|| text.split_once("://"))
+            .ok_or_else(|| invalid("the URL of a store is written as SCHEME://HOST"))?;
+        let (rest, query) = rest.split_once('?').unwrap_or((rest, ""));
+        let (authority, path) = rest.split_at(rest.find('/').unwrap_or(rest.len()));
+        // No password has begun before the first colon.
+        if (path.contains('@') && authority.contains(':')) || is_rest_of_password(query) {
+            return Err(invalid(format!("an `@` follows the first `/` or `?`; {ENCODE}")));
+        }
+        let (login, hosts) = authority.rsplit_once('@').unwrap_or(("", authority));
+        if hosts.contains('#') || path.contains('#') {
+            return Err(invalid("the URL of a store has no `#` part; write %23 for a `#`"));
+        }
+        let (user, password) = login.split_once(':').unwrap_or((login, ""));
+        Ok(Self {
+            scheme,
+            user: some(decode("the user", user)?),
+            password: some(decode("the password", password)?).map(SecretString::from),
+            has_colon: login.contains(':'),
+            hosts,
+            path: decode("the path", path)?,
+            secure: None,
+            query,
+        })
+    }
+
+    /// The same URL, of a store whose [scheme for TLS](Self::secure) is `secure`.
+    #[must_use]
+    pub const fn secure_as(mut self, secure: &'static str) -> Self {
+        self.secure = Some(secure);
+        self
+    }
+
+    /// The servers, at least one.
+    pub fn members(&self, default_port: u16) -> Result<Vec<Member>> {
+        // Released URLs of Redis and Redlock may have an empty port.
+        let may_be_empty = self.scheme.starts_with("red");
+        let texts = self.hosts.split(',');
+        let texts =
+            texts.map(|text| text.strip_suffix(':').filter(|_| may_be_empty).unwrap_or(text));
+        texts.map(|text| Member::parse(text, default_port)).collect()
+    }
+
+    /// The user and the password, for a store that wants both or neither.
+    pub fn login(&self, options: &mut Options) -> Result<Option<Login>> {
+        match (&self.user, options.password(self.password.clone(), "password_file")?) {
+            (Some(user), Some(password)) => Ok(Some(Login { user: user.clone(), password })),
+            (None, None) => Ok(None),
+            (Some(user), None) if self.has_colon => {
+                Ok(Some(Login { user: user.clone(), password: Password::Given("".into()) }))
+            }
+            (Some(_), None) => Err(invalid(
+                "the URL has a user and no password: USER:PASSWORD@, or ?password_file=PATH",
+            )),
+            (None, Some(_)) => Err(invalid("the URL has a password and no user: USER:PASSWORD@")),
+        }
+    }
+
+    /// The options. `known` are those that the store has.
+    pub fn options(&self, known: &[&'static str]) -> Result<Options> {
+        let mut options = Options::of(self.scheme, self.secure);
+        for (at, pair) in self.query.split('&').enumerate() {
+            if pair.is_empty() {
+                continue;
+            }
+            let (name, value) = pair.split_once('=').unwrap_or((pair, ""));
+            let name = known.iter().find(|known| **known == name).ok_or_else(|| {
+                let hint = hint::instead_of(name, self, known)
+                    .or_else(|| self.query.contains('@').then(|| ENCODE.to_owned()));
+                let hint = hint.map(|hint| format!("; {hint}")).unwrap_or_default();
+                let (at, known) = (at + 1, known.join(", "));
+                invalid(format!(
+                    "option {at} of the URL is unknown; the store has: {known}, prefix{hint}"
+                ))
+            })?;
+            options.add(name, decode(name, value)?)?;
+        }
+        Ok(options)
+    }
+}
+
+/// Whether the URL has a password in it. A URL that cannot be read may have one before an `@`.
+#[must_use]
+pub fn has_password(text: &str) -> bool {
+    let is_secret = |name: &str| name.contains("password") && !name.ends_with("_file");
+    let secret = |pair: &str| pair.split('=').next().is_some_and(is_secret);
+    match StoreUrl::parse(text) {
+        Ok(url) => url.password.is_some() || url.query.split('&').any(secret),
+        Err(_) => {
+            (text.contains("://") || text.contains("+unix:"))
+                && (text.contains('@') || text.contains("password="))
+        }
+    }
+}
+
+/// The URL of a store up to its servers, without the password: `etcd://me@a:1,b:2`.
+pub fn show(
+    scheme: &str,
+    user: Option<&str>,
+    servers: impl IntoIterator<Item = impl fmt::Display>,
+) -> String {
+    let user = user.map(|user| format!("{}@", encode(user))).unwrap_or_default();
+    let servers: Vec<_> = servers.into_iter().map(|server| server.to_string()).collect();
+    format!("{scheme}://{user}{}", servers.join(","))
+}
+
+const PLAIN_NAME: &AsciiSet = &PLAIN.add(b'/');
+
+/// Percent-encodes a name for a URL, also its slashes.
+#[must_use]
+pub fn encode(text: &str) -> String {
+    utf8_percent_encode(text, PLAIN_NAME).to_string()
+}
+
+/// Percent-encodes a path for a URL, and keeps its slashes.
+#[must_use]
+pub fn encode_path(text: &str) -> String {
+    utf8_percent_encode(text, PLAIN).to_string()
+}
+
+fn some(text: String) -> Option<String> {
+    Some(text).filter(|text| !text.is_empty())
+}
+
+fn decode(what: &str, text: &str) -> Result<String> {
+    let decoded = percent_decode_str(text).decode_utf8();
+    let decoded =
+        decoded.map_err(|_| invalid(format!("{what} is not UTF-8 once it is percent-decoded")))?;
+    // Protocols and paths end their texts with NUL.
+    if decoded.contains('\0') {
+        return Err(invalid(format!("{what} contains NUL")));
+    }
+    Ok(decoded.into_owned())
+}
+
+#[cfg(test)]
+mod tests {
+    use std::time::Duration;
+
+    use secrecy::ExposeSecret as _;
+
+    use super::*;
+
+    fn members(url: &str) -> Result<String> {
+        let members = StoreUrl::parse(url)?.members(9)?;
+        Ok(members.iter().map(ToString::to_string).collect::<Vec<_>>().join(","))
+    }
+
+    #[test]
+    fn the_parts_of_a_url_are_decoded_where_they_stand() {
+        let url =
+            StoreUrl::parse("s+t://us%40er:p:a@ss%2F+@a,b:1,[::1]:2/x%20y/z?n=%26+\n").unwrap();
+        assert_eq!((url.scheme, url.user.as_deref()), ("s+t", Some("us@er")));
+        assert_eq!(url.password.as_ref().unwrap().expose_secret(), "p:a@ss/+");
+        assert_eq!((url.hosts, &*url.path), ("a,b:1,[::1]:2", "/x y/z"));
+        assert_eq!(url.options(&["n"]).unwrap().text("n").unwrap().as_deref(), Some("&+"));
+    }
+
+    #[test]
+    fn a_server_is_a_name_or_an_address_with_its_zone() {
+        assert_eq!(
+            members("s://a_b.c,d:1,[::1],[fe80::1%25eth0]:2").unwrap(),
+            "a_b.c:9,d:1,[::1]:9,[fe80::1%25eth0]:2"
+        );
+        for bad in [
+            "",
+            "a,",
+            ":1",
+            "a:0",
+            "a:65536",
+            "a:x",
+            "a:",
+            "a b",
+            "a%2Cb",
+            "a%3A1",
+            "%2Frun",
+            "[::1",
+            "[a]",
+            "[::1]1",
+            "[fe80::1%25]",
+            "[fe80::1%25a%2Fb]",
+            "[%25eth0]",
+            "::1",
+        ] {
+            assert!(members(&format!("s://{bad}")).is_err(), "{bad}");
+        }
+        assert_eq!(without_zone("fe80::1%eth0"), "fe80::1");
+        assert_eq!(without_zone("100%sure"), "100%sure");
+    }
+
+    #[test]
+    fn a_password_that_ended_early_is_explained_and_not_shown() {
+        for password in ["a/SECRET", "a?SECRET", "1/SECRET", "a@SEC/RET"] {
+            let error = StoreUrl::parse(&format!("s://u:{password}@h")).map(|_| ()).unwrap_err();
+            let said = format!("{error:?}");
+            assert!(said.contains("percent-encode the password"), "{said}");
+            assert!(!said.contains("SEC"), "{said}");
+        }
+    }
+
+    #[test]
+    fn options_are_known_given_once_and_valid() {
+        let read = |query: &str| -> Result<()> {
+            let url = format!("etcd://h?{query}");
+            let mut options = StoreUrl::parse(&url)?
+                .secure_as("etcds")
+                .options(&["time", "number", "ca", "cert", "key"])?;
+            let second = Duration::from_secs(1);
+            options.duration("time", second..=60 * second)?;
+            options.number("number", 2..=3)?;
+            options.tls().map(|_| ())
+        };
+        read("time=1m&number=3").unwrap();
+        read("&time=PT1.5S&").unwrap();
+        for (query, says) in [
+            ("time=1s&x=SECRET", "option 2 of the URL is unknown; the store has: time, number, ca"),
+            ("time=1s&time=1s", "`time` is given twice"),
+            ("time", "`time=` has no value"),
+            ("time=500ms", "`time` is a time from 1s to 60s"),
+            ("time=30", "`time` is a time"),
+            ("number=4", "`number` is a number from 2 to 3"),
+            ("ca=/ca.pem", "need a scheme that means TLS: etcds:"),
+        ] {
+            let error = read(query).unwrap_err().to_string();
+            assert!(error.contains(says) && !error.contains("SECRET"), "{query}: {error}");
+        }
+        let url = StoreUrl::parse("etcds://h?cert=c").unwrap().secure_as("etcds");
+        let error = url.options(&["cert"]).unwrap().tls().unwrap_err().to_string();
+        assert!(error.contains("`cert` and `key` are given together"), "{error}");
+    }
+}

@@ -1,0 +1,48 @@
+//! The options of other clients, and how a URL says the same here.
+
+use super::{StoreUrl, tls_of};
+use crate::input::nearest;
+
+/// Our names of an option (a store has one of them at most), and the names that other clients have
+/// for it, without capitals, `_`, `-` and `.`.
+const OTHERS: &[(&[&str], &str)] = &[
+    (&["sslmode"], "tls usessl usetls secure tlsmode requiressl"),
+    (&["ca", "sslrootcert"], "ca cacert cacerts cafile sslca sslcacerts sslrootcert tlscafile"),
+    (&["cert", "sslcert"], "cert certfile sslcert sslcertfile tlscertfile"),
+    (&["key", "sslkey"], "key keyfile sslkey sslkeyfile tlskeyfile"),
+    (&["password_file", "passfile"], "passfile passwordfile"),
+    (&["timeout"], "sockettimeout connecttimeout dialtimeout readtimeout socketconnecttimeout"),
+    (&["prefix"], "namespace keyprefix"),
+];
+
+/// Advice for the unknown option `name`. It does not repeat the name, which may be a part of a
+/// password.
+pub(super) fn instead_of(name: &str, url: &StoreUrl<'_>, known: &[&'static str]) -> Option<String> {
+    let scheme = url.scheme;
+    let known = || known.iter().copied().chain(["prefix"]);
+    let plain = name.to_lowercase().replace(['_', '-', '.'], "");
+    let is_among = |names: &str| names.split(' ').any(|other| other == plain);
+    let ours = OTHERS.iter().filter(|(_, others)| is_among(others)).flat_map(|(ours, _)| *ours);
+    if let Some(ours) = ours.copied().find(|ours| known().any(|known| known == *ours)) {
+        return Some(format!("this one is called `{ours}` here"));
+    }
+    let is_tls = is_among("ssl tls usessl usetls secure sslmode tlsmode requiressl");
+    Some(match tls_of(scheme, url.secure).filter(|_| is_tls && !scheme.ends_with("+unix")) {
+        Some((false, secure)) => {
+            format!(
+                "the scheme chooses TLS: leave the option out, and begin with {secure}:// for it"
+            )
+        }
+        Some((true, _)) => "the scheme means TLS already: leave the option out".to_owned(),
+        None if is_among("sslcertreqs insecure skipverify insecureskipverify tlsinsecure") => {
+            "a certificate is always checked: name the file of its authority".to_owned()
+        }
+        None if is_among("user username password") => {
+            "a login stands before the host: USER:PASSWORD@HOST".to_owned()
+        }
+        None if is_among("db database") && scheme.starts_with("red") => {
+            "a database stands after the host: HOST/2".to_owned()
+        }
+        None => format!("is `{}` meant?", nearest(name, known())?),
+    })
+}

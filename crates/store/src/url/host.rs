@@ -1,0 +1,98 @@
+//! The servers of a URL.
+
+use std::fmt;
+use std::net::Ipv6Addr;
+
+use percent_encoding::percent_decode_str;
+
+use super::{decode, encode, invalid};
+use crate::error::Result;
+
+/// A server that a URL or another server names.
+#[derive(Debug, Clone, PartialEq, Eq, Hash)]
+pub struct Member {
+    /// A name or an address, without brackets, with its zone.
+    pub host: String,
+    /// The TCP port.
+    pub port: u16,
+}
+
+impl Member {
+    pub(super) fn parse(text: &str, default_port: u16) -> Result<Self> {
+        match host_and_port(text)? {
+            (host, port) if !host.is_empty() && !host.starts_with('/') => {
+                Ok(Self { host, port: port.unwrap_or(default_port) })
+            }
+            _ => Err(invalid("the URL lacks the name of a host: HOST or HOST:PORT")),
+        }
+    }
+}
+
+/// As a URL has it.
+impl fmt::Display for Member {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&place(&self.host, self.port))
+    }
+}
+
+/// Reads `HOST`, `HOST:PORT`, `[IPV6]` or `[IPV6]:PORT`. The host may be empty, or the path of a
+/// socket, for a store that knows what these mean.
+pub fn host_and_port(text: &str) -> Result<(String, Option<u16>)> {
+    let (host, port) = if let Some(rest) = text.strip_prefix('[') {
+        let address = rest.split_once(']').and_then(|(host, port)| Some((ipv6(host)?, port)));
+        address.ok_or_else(|| {
+            invalid("a host between `[` and `]` is an IPv6 address: [::1] or [fe80::1%25eth0]")
+        })?
+    } else {
+        let (host, port) = text.split_at(text.find(':').unwrap_or(text.len()));
+        let host = decode("a host", host)?;
+        let plain = |c: char| c.is_ascii_alphanumeric() || "-._".contains(c);
+        if !host.starts_with('/') && !host.chars().all(plain) {
+            return Err(invalid(
+                "a host of the URL is no name: letters, digits, `.`, `-` and `_` are allowed (an \
+                 international name has an ASCII form that begins with xn--)",
+            ));
+        }
+        (host, port)
+    };
+    let number = |port: &str| port.strip_prefix(':')?.parse().ok().filter(|port| *port != 0);
+    match port {
+        "" => Ok((host, None)),
+        port => match number(port) {
+            Some(port) => Ok((host, Some(port))),
+            None => Err(invalid("a port of the URL is not a number from 1 to 65535")),
+        },
+    }
+}
+
+/// `fe80::1%25eth0` is `fe80::1%eth0` (RFC 6874), which the resolver reads.
+#[must_use]
+pub fn ipv6(text: &str) -> Option<String> {
+    let text = percent_decode_str(text).decode_utf8().ok()?;
+    let (address, zone) =
+        text.split_once('%').map_or((&*text, None), |(address, zone)| (address, Some(zone)));
+    address.parse::<Ipv6Addr>().ok()?;
+    let unreserved = |c: char| c.is_ascii_alphanumeric() || "-._~".contains(c);
+    let named = zone.is_none_or(|zone| !zone.is_empty() && zone.chars().all(unreserved));
+    named.then(|| text.into_owned())
+}
+
+/// The host without the zone of its address, because certificates and HTTP requests do not name a
+/// zone.
+#[must_use]
+pub fn without_zone(host: &str) -> &str {
+    match host.split_once('%') {
+        Some((address, _)) if address.contains(':') => address,
+        _ => host,
+    }
+}
+
+/// A server as a URL names it: `h:1`, `[fe80::1%25eth0]:1`.
+#[must_use]
+pub fn place(host: &str, port: u16) -> String {
+    if host.contains(':') {
+        format!("[{}]:{port}", host.replace('%', "%25"))
+    } else {
+        format!("{}:{port}", encode(host))
+    }
+}

@@ -1,0 +1,241 @@
+//! The options of a URL, and what several stores understand by them.
+
+use std::ops::RangeInclusive;
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+
+use leasehold_core::duration;
+use secrecy::{ExposeSecret as _, SecretString};
+
+use super::{invalid, some};
+use crate::error::{ErrorKind, Result};
+use crate::failure::Failure;
+use crate::input::{self, shown};
+
+/// Whether `scheme` means TLS, and the scheme that differs only in this. `secure` is the store's
+/// [scheme for TLS](super::StoreUrl::secure). `None` if a scheme says nothing about TLS.
+pub(crate) fn tls_of(scheme: &str, secure: Option<&str>) -> Option<(bool, String)> {
+    let (secure, plain) = (secure?, secure?.strip_suffix('s')?);
+    match scheme.strip_prefix(secure) {
+        Some(rest) => Some((true, format!("{plain}{rest}"))),
+        None => scheme.strip_prefix(plain).map(|rest| (false, format!("{secure}{rest}"))),
+    }
+}
+
+/// A certificate chain and its private key, each in a PEM file.
+pub type Identity = (PathBuf, PathBuf);
+
+/// The certificates of a TLS connection. Their files are read for each connection, so that they can
+/// be replaced while the process runs.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Tls {
+    /// Certificates to trust instead of the system's: the option `ca=`.
+    pub ca: Option<PathBuf>,
+    /// Our own certificate, for servers that ask for it: the options `cert=` and `key=`.
+    pub identity: Option<Identity>,
+}
+
+/// The failure of a file that a URL names.
+pub fn unreadable(path: &Path, error: impl std::error::Error + Send + Sync + 'static) -> Failure {
+    Failure::new(ErrorKind::Invalid, format!("{} cannot be used", shown(path))).because(error)
+}
+
+/// The options of a URL, which follow the `?`. Each method removes the option that it reads.
+#[expect(missing_debug_implementations, reason = "an option may be a password")]
+pub struct Options {
+    given: Vec<(&'static str, String)>,
+    /// Whether the scheme means TLS, and the scheme that differs only in this.
+    tls: Option<(bool, String)>,
+}
+
+impl Options {
+    pub(super) fn of(scheme: &str, secure: Option<&str>) -> Self {
+        Self { given: Vec::new(), tls: tls_of(scheme, secure) }
+    }
+
+    /// Adds an option that the URL has in another place. An option may be given only once.
+    pub fn add(&mut self, name: &'static str, value: String) -> Result<()> {
+        if self.has(name) {
+            return Err(invalid(format!("`{name}` is given twice")));
+        }
+        self.given.push((name, value));
+        Ok(())
+    }
+
+    /// Whether the option is given, and was not read yet.
+    #[must_use]
+    pub fn has(&self, name: &str) -> bool {
+        self.given.iter().any(|(given, _)| *given == name)
+    }
+
+    /// An option whose empty value means that there is none.
+    pub fn optional(&mut self, name: &str) -> Option<String> {
+        let at = self.given.iter().position(|(given, _)| *given == name)?;
+        some(self.given.swap_remove(at).1)
+    }
+
+    /// An option that has a value. An empty value is refused, because a variable was probably not
+    /// set, and a URL without the option may mean less security.
+    pub fn text(&mut self, name: &str) -> Result<Option<String>> {
+        let given = self.has(name);
+        let value = self.optional(name);
+        if given && value.is_none() {
+            return Err(invalid(format!("`{name}=` has no value; give one, or leave it out")));
+        }
+        Ok(value)
+    }
+
+    /// An option that `read` understands. `expected` says which values there are.
+    pub fn read<T>(
+        &mut self,
+        name: &str,
+        expected: &str,
+        read: impl FnOnce(&str) -> Option<T>,
+    ) -> Result<Option<T>> {
+        let Some(text) = self.text(name)? else { return Ok(None) };
+        let value = read(&text).ok_or_else(|| invalid(format!("`{name}` is {expected}")))?;
+        Ok(Some(value))
+    }
+
+    /// An option that is a number within `bounds`.
+    pub fn number(&mut self, name: &str, bounds: RangeInclusive<u32>) -> Result<Option<u32>> {
+        let expected = format!("a number from {} to {}", bounds.start(), bounds.end());
+        self.read(name, &expected, |text| text.parse().ok().filter(|n| bounds.contains(n)))
+    }
+
+    /// An option that is a time within `bounds`.
+    pub fn duration(
+        &mut self,
+        name: &str,
+        bounds: RangeInclusive<Duration>,
+    ) -> Result<Option<Duration>> {
+        let (least, most) = (bounds.start(), bounds.end());
+        let expected = format!("a time from {least:?} to {most:?}, such as 500ms, 2s or 1m");
+        self.read(name, &expected, |text| {
+            duration::parse(text).ok().filter(|time| bounds.contains(time))
+        })
+    }
+
+    /// The password that the URL has in another place, or the file that the option `file` names.
+    pub fn password(
+        &mut self,
+        given: Option<SecretString>,
+        file: &str,
+    ) -> Result<Option<Password>> {
+        match (given, self.text(file)?) {
+            (Some(_), Some(_)) => {
+                Err(invalid(format!("the URL has a password and `{file}`; give only one of them")))
+            }
+            (Some(password), None) => Ok(Some(Password::Given(password))),
+            // A relative path may be the password itself, so no error repeats it.
+            (None, Some(path)) if !path.starts_with('/') => {
+                Err(invalid(format!("`{file}` is not an absolute path")))
+            }
+            (None, path) => Ok(path.map(|path| Password::File(path.into()))),
+        }
+    }
+
+    /// A certificate and its key, each in a file.
+    pub fn identity(&mut self, certificate: &str, key: &str) -> Result<Option<Identity>> {
+        match (self.text(certificate)?, self.text(key)?) {
+            (Some(certificate), Some(key)) => Ok(Some((certificate.into(), key.into()))),
+            (None, None) => Ok(None),
+            _ => Err(invalid(format!(
+                "`{certificate}` and `{key}` are given together or not at all"
+            ))),
+        }
+    }
+
+    /// The files of `ca`, `cert` and `key`, if the scheme means TLS.
+    pub fn tls(&mut self) -> Result<Option<Tls>> {
+        let tls = Tls {
+            ca: self.text("ca")?.map(PathBuf::from),
+            identity: self.identity("cert", "key")?,
+        };
+        match &self.tls {
+            Some((false, secure)) if tls != Tls::default() => Err(invalid(format!(
+                "`ca`, `cert` and `key` need a scheme that means TLS: {secure}:"
+            ))),
+            Some((true, _)) => Ok(Some(tls)),
+            // The store has another way to choose TLS.
+            _ => Ok(Some(tls).filter(|tls| *tls != Tls::default())),
+        }
+    }
+}
+
+/// The user that the store is asked as.
+#[derive(Debug, Clone)]
+pub struct Login {
+    /// The name of the user.
+    pub user: String,
+    /// The password of the user.
+    pub password: Password,
+}
+
+/// A password, or the file that contains it.
+#[derive(Debug, Clone)]
+pub enum Password {
+    /// The password is in the URL.
+    Given(SecretString),
+    /// The password is in this file.
+    File(PathBuf),
+}
+
+impl Password {
+    /// The password. A file is read each time, so that the password can be changed while the
+    /// process runs.
+    pub fn read(&self) -> Result<SecretString, Failure> {
+        let path = match self {
+            Self::Given(password) => return Ok(password.clone()),
+            Self::File(path) => path,
+        };
+        let text = input::read_file(path).map_err(|error| unreadable(path, error))?;
+        // Empty lines may follow the password, and may have blanks.
+        let last = text.trim_end().len();
+        match &text[..text[last..].find('\n').map_or(text.len(), |end| last + end)] {
+            "" => {
+                let detail = format!("{} contains no password", shown(path));
+                Err(Failure::new(ErrorKind::Invalid, detail))
+            }
+            password => Ok(SecretString::from(password.to_owned())),
+        }
+    }
+
+    /// The [doubt](doubt_of) about the password in a file.
+    #[must_use]
+    pub fn doubt(&self) -> Option<String> {
+        let Self::File(path) = self else { return None };
+        doubt_of(self.read().ok()?.expose_secret(), path)
+    }
+
+    /// Adds the [doubt](Self::doubt) to the refusal of a login.
+    pub fn explain<S>(&self, mut failure: Failure<S>) -> Failure<S> {
+        if failure.kind == ErrorKind::Denied
+            && let Some(doubt) = self.doubt()
+        {
+            failure.detail = format!("{}; {doubt}", failure.detail);
+        }
+        failure
+    }
+}
+
+/// Names text in a file that its author probably did not mean as a part of the password. The text
+/// is sent all the same, because a password may really have it.
+#[must_use]
+pub fn doubt_of(password: &str, file: &Path) -> Option<String> {
+    let is_in = |quote| password.starts_with(quote) && password.ends_with(quote);
+    let what = if password.contains('\n') {
+        "several lines"
+    } else if password.trim() != password {
+        "blanks around the password"
+    } else if password.contains(" #") {
+        "a comment after the password"
+    } else if is_in('"') || is_in('\'') {
+        "quotes around the password"
+    } else if input::printable(password) != password {
+        "invisible characters"
+    } else {
+        return None;
+    };
+    Some(format!("{} has {what}, and all of it counts as the password", shown(file)))
+}

@@ -1,0 +1,134 @@
+//! Shows who holds a key and who waits for it.
+
+use std::collections::{BTreeSet, HashMap};
+use std::time::Duration;
+
+use futures::stream::{self, StreamExt, TryStreamExt};
+use leasehold_core::line::holders;
+use leasehold_core::{Key, Line, LineHead};
+use leasehold_store::error::{ErrorKind, Result};
+
+use super::cluster::EtcdCluster;
+use super::layout::{self, Contender, LeaseId};
+use super::procedure::{RANGE, TIME_TO_LIVE};
+use super::proto::{LeaseRequest, RangeRequest};
+use super::{line, txn};
+
+/// How many keys one page of a listing has.
+const KEYS: i64 = 1000;
+/// How many keys the question for waiters reads. A holder asks it in each quantum.
+const FEW: i64 = 8;
+/// How many leases are asked for at once.
+const AT_ONCE: usize = 8;
+
+const INSPECT: &str = "inspect";
+
+impl EtcdCluster {
+    pub(super) async fn inspect(&self, key: &Key) -> Result<Line> {
+        Ok(self.head(key, usize::MAX).await?.line)
+    }
+
+    /// The first `most` holders of a key, its first `most` waiters, and how many others there are.
+    /// This reads the whole line, because the server would sort it in any case. But only the leases
+    /// of the first claims are looked at, since each of them costs a request.
+    pub(super) async fn head(&self, key: &Key, most: usize) -> Result<LineHead> {
+        let line = line::read(&self.wire, INSPECT, key).await?;
+        let (held, waiting) = line.split_at(holders(line.iter().map(Contender::share)));
+        let (held, more_holders) = held.split_at(held.len().min(most));
+        let (waiting, more_waiters) = waiting.split_at(waiting.len().min(most));
+        let shown = held.iter().chain(waiting);
+        let left = self.times_left(shown.map(|contender| contender.lease.0).collect()).await?;
+        let party = |contender: &Contender| {
+            let mut party = contender.party();
+            party.left = left.get(&contender.lease).copied().flatten();
+            party
+        };
+        let parties = |side: &[Contender]| side.iter().map(party).collect();
+        let line = Line::new(parties(held), parties(waiting));
+        let (more_holders, more_waiters) = (more_holders.len(), more_waiters.len());
+        Ok(LineHead { line, more_holders, more_waiters })
+    }
+
+    /// Whether a claim may wait for the key. With more than [`FEW`] keys below its name, the answer
+    /// is `true`, although all of them may hold, or may belong to other locks. The server counts
+    /// all these keys in its index, but reads and sends only a few.
+    pub(super) async fn is_awaited(&self, key: &Key) -> Result<bool> {
+        let few = RangeRequest { limit: FEW, ..txn::glance(&layout::below(key)) };
+        let page = self.wire.call(INSPECT, &RANGE, few).await?.body;
+        let line = line::contenders(key, page.kvs);
+        Ok(page.more || holders(line.iter().map(Contender::share)) < line.len())
+    }
+
+    /// The time that is left of these leases. See [`Self::time_left`].
+    async fn times_left(
+        &self,
+        leases: BTreeSet<i64>,
+    ) -> Result<HashMap<LeaseId, Option<Duration>>> {
+        let asked = leases
+            .into_iter()
+            .map(|id| async move { Ok((LeaseId(id), self.time_left(LeaseId(id)).await?)) });
+        stream::iter(asked).buffer_unordered(AT_ONCE).try_collect().await
+    }
+
+    /// The time that is left of a lease, in whole seconds. It is zero if the lease is gone, and
+    /// `None` if there is no lease or if nobody counts its time yet.
+    pub(super) async fn time_left(&self, lease: LeaseId) -> Result<Option<Duration>> {
+        if lease.0 == 0 {
+            return Ok(None);
+        }
+        match self.wire.call(INSPECT, &TIME_TO_LIVE, LeaseRequest { id: lease.0 }).await {
+            Ok(reply) => Ok(counted(reply.body.ttl)),
+            Err(error) if error.kind() == ErrorKind::SessionEnded => Ok(Some(Duration::ZERO)),
+            Err(error) => Err(error),
+        }
+    }
+
+    /// The keys that begin with `prefix` and have claims of leasehold, if they have `at_least` so
+    /// many contenders. Other data below the same names are skipped, but the server has to list
+    /// them.
+    pub(super) async fn keys(&self, prefix: &str, at_least: usize) -> Result<Vec<Key>> {
+        let (mut first, end) = layout::beginning_with(prefix);
+        let (mut keys, mut in_line) = (BTreeSet::new(), HashMap::<Vec<u8>, usize>::new());
+        loop {
+            let request = txn::names(first.clone(), end.clone(), KEYS);
+            let page = self.wire.call("list the keys", &RANGE, request).await?.body;
+            let named = page.kvs.iter().filter_map(|kv| layout::read_claim_key(&kv.key));
+            keys.extend(named.map(|(key, _)| key).filter(|key| key.as_str().starts_with(prefix)));
+            for kv in page.kvs.iter().filter(|_| at_least > 1) {
+                if let Some(slash) = kv.key.iter().rposition(|byte| *byte == b'/') {
+                    *in_line.entry(kv.key[..slash].to_vec()).or_default() += 1;
+                }
+            }
+            match page.kvs.into_iter().last() {
+                Some(last) if page.more => {
+                    first = last.key;
+                    first.push(0);
+                }
+                _ => break,
+            }
+        }
+        let all = |key: &Key| in_line.get(key.as_str().as_bytes()).copied().unwrap_or(1);
+        Ok(keys.into_iter().filter(|key| all(key) >= at_least).collect())
+    }
+}
+
+/// Reads the remaining seconds in an answer. They are negative for a lease that is gone. A new
+/// leader begins to count the time of the leases a moment after its election. Until then it answers
+/// with the longest duration of Go (`Lease.Remaining` in etcd's `lessor.go`).
+fn counted(seconds: i64) -> Option<Duration> {
+    const UNCOUNTED: i64 = i64::MAX / 1_000_000_000;
+    let left = Duration::from_secs(u64::try_from(seconds).unwrap_or_default());
+    (seconds < UNCOUNTED).then_some(left)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_lease_whose_time_nobody_counts_has_no_known_end() {
+        assert_eq!(counted(9_223_372_036), None, "292 years");
+        assert_eq!(counted(7), Some(Duration::from_secs(7)));
+        assert_eq!((counted(0), counted(-1)), (Some(Duration::ZERO), Some(Duration::ZERO)));
+    }
+}

@@ -1,0 +1,247 @@
+//! The claims that this process must remember: they wait, were granted while they waited, have
+//! passed from task to task, were refused and have not certainly ended, or have a request that may
+//! still arrive.
+
+use std::collections::HashMap;
+
+use leasehold_core::{Ahead, ClaimId, Fence};
+use leasehold_store::error::Result;
+use parking_lot::Mutex;
+
+use super::layout::LeaseId;
+use super::line::InTheWay;
+use super::watch::WatchHandle;
+
+/// The answer to one or more claims that are refused together: the index of the claim that has
+/// others ahead, and these others. The error says that a claim disagrees with its line.
+pub(super) type Refusal = Result<(usize, Ahead)>;
+
+#[derive(Debug)]
+struct RememberedClaim {
+    lease: LeaseId,
+    /// Whether an `enter` was sent of which a copy may still arrive.
+    doubtful: bool,
+    waiting: Option<WaitingClaim>,
+    /// See [`Claims::refuse`]. It is rare and large, so it is on the heap.
+    refusal: Option<Box<Refusal>>,
+    /// Whether the tasks of this process have the spare fences of the grant.
+    passed: bool,
+}
+
+impl RememberedClaim {
+    const fn new(lease: LeaseId) -> Self {
+        Self { lease, doubtful: false, waiting: None, refusal: None, passed: false }
+    }
+}
+
+#[derive(Debug, Default)]
+struct WaitingClaim {
+    /// When the claim's key was created.
+    created: i64,
+    /// Set at the grant and never changed, so that the same request again gets the same fence.
+    fence: Option<Fence>,
+    watch: Option<(InTheWay, Vec<WatchHandle>)>,
+}
+
+/// The claims of one store handle.
+#[derive(Debug, Default)]
+pub(super) struct Claims(Mutex<HashMap<ClaimId, RememberedClaim>>);
+
+/// The knowledge that ending a claim needs.
+#[derive(Debug, Default, Clone, Copy, PartialEq, Eq)]
+pub(super) struct Ending {
+    /// See [`Claims::sending`].
+    pub(super) doubtful: bool,
+    /// When the key of a waiting claim was created.
+    pub(super) created: Option<i64>,
+    pub(super) fence: Option<Fence>,
+}
+
+impl Claims {
+    /// Call this before an `enter` is sent. The claim is doubtful until [`Claims::answered`].
+    /// Returns whether it was doubtful before.
+    pub(super) fn sending(&self, claim: ClaimId, lease: LeaseId) -> bool {
+        let mut claims = self.0.lock();
+        let memory = claims.entry(claim).or_insert(RememberedClaim::new(lease));
+        std::mem::replace(&mut memory.doubtful, true)
+    }
+
+    /// The `enter` was answered, and no copy of it can still arrive.
+    pub(super) fn answered(&self, claim: ClaimId) {
+        let mut claims = self.0.lock();
+        if let Some(memory) = claims.get_mut(&claim) {
+            memory.doubtful = false;
+            if memory.waiting.is_none() && memory.refusal.is_none() && !memory.passed {
+                claims.remove(&claim);
+            }
+        }
+    }
+
+    /// When the claim's key was created, if the claim waits or has waited.
+    pub(super) fn created(&self, claim: ClaimId) -> Option<i64> {
+        self.0.lock().get(&claim)?.waiting.as_ref().map(|waiting| waiting.created)
+    }
+
+    /// Records that a claim waits, or has waited until now.
+    pub(super) fn waits(&self, claim: ClaimId, lease: LeaseId, created: i64) {
+        let mut claims = self.0.lock();
+        let memory = claims.entry(claim).or_insert(RememberedClaim::new(lease));
+        // A key that was created again belongs to a new wait.
+        if memory.waiting.as_ref().is_none_or(|waiting| waiting.created != created) {
+            memory.waiting = Some(WaitingClaim { created, ..WaitingClaim::default() });
+        }
+    }
+
+    /// Forgets the wait of a claim whose key is gone, or was created again.
+    pub(super) fn forget_wait(&self, claim: ClaimId) {
+        if let Some(memory) = self.0.lock().get_mut(&claim) {
+            memory.waiting = None;
+        }
+    }
+
+    /// Grants a waiting claim, unless it was granted before. Returns its fence, and whether this
+    /// call granted it. `None` if the claim does not wait any more, or has another key.
+    pub(super) fn grant(
+        &self,
+        claim: ClaimId,
+        created: i64,
+        fence: Fence,
+    ) -> Option<(Fence, bool)> {
+        let mut claims = self.0.lock();
+        let waiting = claims.get_mut(&claim)?.waiting.as_mut()?;
+        if waiting.created != created {
+            return None;
+        }
+        let first = waiting.fence.is_none();
+        Some((*waiting.fence.get_or_insert(fence), first))
+    }
+
+    /// Records the answer to a refused claim that the store has, or may still get. The answer stays
+    /// until the claim has certainly ended.
+    pub(super) fn refuse(&self, claim: ClaimId, lease: LeaseId, refusal: Refusal) {
+        let mut claims = self.0.lock();
+        let memory = claims.entry(claim).or_insert(RememberedClaim::new(lease));
+        memory.refusal = Some(Box::new(refusal));
+    }
+
+    /// The answer to a refused claim that has not certainly ended.
+    pub(super) fn refusal(&self, claim: ClaimId) -> Option<Refusal> {
+        self.0.lock().get(&claim)?.refusal.as_deref().cloned()
+    }
+
+    /// Whether the store has a refused claim, or may still get it.
+    pub(super) fn must_end(&self, claim: ClaimId) -> bool {
+        let claims = self.0.lock();
+        claims.get(&claim).is_some_and(|memory| memory.doubtful || memory.refusal.is_some())
+    }
+
+    /// The fence of a claim that was granted while it waited.
+    pub(super) fn fence(&self, claim: ClaimId, created: i64) -> Option<Fence> {
+        let claims = self.0.lock();
+        let waiting = claims.get(&claim)?.waiting.as_ref()?;
+        waiting.fence.filter(|_| waiting.created == created)
+    }
+
+    /// Whether the tasks of this process already have the spare fences of the grant.
+    pub(super) fn has_passed(&self, claim: ClaimId) -> bool {
+        self.0.lock().get(&claim).is_some_and(|memory| memory.passed)
+    }
+
+    /// Records that the tasks of this process get the spare fences of the grant. Returns `false` if
+    /// they already have them.
+    pub(super) fn pass(&self, claim: ClaimId, lease: LeaseId) -> bool {
+        let mut claims = self.0.lock();
+        let memory = claims.entry(claim).or_insert(RememberedClaim::new(lease));
+        !std::mem::replace(&mut memory.passed, true)
+    }
+
+    /// Whether the claim already has this watch.
+    pub(super) fn is_watching(&self, claim: ClaimId, watch: &InTheWay) -> bool {
+        let claims = self.0.lock();
+        let waiting = claims.get(&claim).and_then(|memory| memory.waiting.as_ref());
+        waiting.and_then(|waiting| waiting.watch.as_ref()).is_some_and(|(now, _)| now == watch)
+    }
+
+    /// Sets the watches of a waiting claim. Its old watches end.
+    pub(super) fn watch(&self, claim: ClaimId, watch: Option<(InTheWay, Vec<WatchHandle>)>) {
+        let mut claims = self.0.lock();
+        if let Some(waiting) = claims.get_mut(&claim).and_then(|memory| memory.waiting.as_mut()) {
+            waiting.watch = watch;
+        }
+    }
+
+    pub(super) fn ending(&self, claim: ClaimId) -> Ending {
+        let claims = self.0.lock();
+        let Some(memory) = claims.get(&claim) else { return Ending::default() };
+        Ending {
+            doubtful: memory.doubtful,
+            created: memory.waiting.as_ref().map(|waiting| waiting.created),
+            fence: memory.waiting.as_ref().and_then(|waiting| waiting.fence),
+        }
+    }
+
+    /// Forgets a claim that ended.
+    pub(super) fn forget(&self, claim: ClaimId) {
+        self.0.lock().remove(&claim);
+    }
+
+    /// Forgets all claims of a session that ended. Returns them.
+    pub(super) fn forget_all(&self, lease: LeaseId) -> Vec<ClaimId> {
+        let mut claims = self.0.lock();
+        claims.extract_if(|_, memory| memory.lease == lease).map(|(claim, _)| claim).collect()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_spare_fences_of_a_grant_are_given_once() {
+        let (claims, claim, lease) = (Claims::default(), ClaimId::from_random([1; 16]), LeaseId(1));
+        assert!(!claims.has_passed(claim) && claims.pass(claim, lease));
+        // The holder asks again for its place.
+        claims.sending(claim, lease);
+        claims.answered(claim);
+        assert!(claims.has_passed(claim) && !claims.pass(claim, lease));
+        claims.forget(claim);
+        assert!(!claims.has_passed(claim));
+    }
+
+    /// The holder acts with the fence that it was told first.
+    #[test]
+    fn a_claim_keeps_its_fence_as_long_as_its_key() {
+        let (claims, claim, lease) = (Claims::default(), ClaimId::from_random([1; 16]), LeaseId(1));
+        let [first, later] = [7, 9].map(Fence::new);
+        claims.waits(claim, lease, 5);
+        assert_eq!(claims.grant(claim, 5, first), Some((first, true)));
+        // The claim asks again for its place.
+        claims.sending(claim, lease);
+        claims.answered(claim);
+        claims.waits(claim, lease, 5);
+        assert_eq!(claims.grant(claim, 5, later), Some((first, false)));
+        // The key was deleted, and the claim waits again.
+        claims.waits(claim, lease, 6);
+        assert_eq!(claims.grant(claim, 6, later), Some((later, true)));
+    }
+
+    /// Otherwise the claim would not hear of the contender that is now ahead of it.
+    #[test]
+    fn a_claim_whose_line_changed_needs_another_watch() {
+        let (claims, claim) = (Claims::default(), ClaimId::from_random([1; 16]));
+        let any = |key: &str| InTheWay::Any(vec![key.into()]);
+        claims.waits(claim, LeaseId(1), 5);
+        claims.watch(claim, Some((any("k/1"), Vec::new())));
+        assert_eq!(["k/1", "k/2"].map(|key| claims.is_watching(claim, &any(key))), [true, false]);
+    }
+
+    #[test]
+    fn the_end_of_a_session_forgets_its_own_claims() {
+        let claims = Claims::default();
+        let [ended, other] = [1, 2].map(|n| ClaimId::from_random([n; 16]));
+        claims.waits(ended, LeaseId(1), 5);
+        claims.waits(other, LeaseId(2), 6);
+        assert_eq!(claims.forget_all(LeaseId(1)), [ended]);
+        assert_eq!([ended, other].map(|claim| claims.created(claim)), [None, Some(6)]);
+    }
+}

@@ -1,0 +1,113 @@
+//! The URL and its options.
+
+use std::fmt;
+use std::ops::RangeInclusive;
+use std::time::Duration;
+
+use leasehold_store::error::Result;
+use leasehold_store::tls::Tls;
+use leasehold_store::url::{self, Login, Member, StoreUrl, invalid};
+
+const PORT: u16 = 2379;
+const TIMEOUT: Duration = Duration::from_secs(3);
+const TIMEOUTS: RangeInclusive<Duration> = Duration::from_millis(10)..=Duration::from_mins(1);
+pub(crate) const OPTIONS: &[&str] = &["timeout", "ca", "cert", "key", "password_file"];
+
+/// Where a cluster is, and how to speak to it.
+#[derive(Clone)]
+pub(super) struct Config {
+    /// At least one.
+    pub(super) members: Vec<Member>,
+    pub(super) login: Option<Login>,
+    pub(super) tls: Option<Tls>,
+    /// How long one request may take at one member.
+    pub(super) timeout: Duration,
+}
+
+impl Config {
+    /// Reads a URL. Does no IO: the files are read at the first use.
+    pub(super) fn parse(text: &str) -> Result<Self> {
+        let url = StoreUrl::parse(text)?.secure_as("etcds");
+        if !matches!(url.scheme, "etcd" | "etcds") {
+            return Err(invalid("an etcd URL begins with etcd:// or, for TLS, etcds://"));
+        }
+        if !matches!(&*url.path, "" | "/") {
+            return Err(invalid("an etcd URL has no path: etcd://HOST:PORT,HOST:PORT"));
+        }
+        let mut options = url.options(OPTIONS)?;
+        Ok(Self {
+            members: url.members(PORT)?,
+            login: url.login(&mut options)?,
+            tls: options.tls()?,
+            timeout: options.duration("timeout", TIMEOUTS)?.unwrap_or(TIMEOUT),
+        })
+    }
+
+    pub(super) fn scheme(&self) -> &'static str {
+        if self.tls.is_some() { "etcds" } else { "etcd" }
+    }
+
+    /// The address that the HTTP/2 client wants: without a zone, which HTTP does not have.
+    pub(super) fn uri(&self, member: usize) -> String {
+        let scheme = if self.tls.is_some() { "https" } else { "http" };
+        let Member { host, port } = &self.members[member];
+        format!("{scheme}://{}", url::place(url::without_zone(host), *port))
+    }
+}
+
+/// The URL without its password.
+impl fmt::Display for Config {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let user = self.login.as_ref().map(|login| &*login.user);
+        f.write_str(&url::show(self.scheme(), user, &self.members))
+    }
+}
+
+impl fmt::Debug for Config {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "Config({self})")
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use leasehold_store::error::ErrorKind;
+    use secrecy::ExposeSecret as _;
+
+    use super::*;
+
+    #[test]
+    fn a_url_names_members_user_and_files() {
+        let config =
+            Config::parse("etcds://me:p%40ss@h1,h2:2400,[::1]:1/?ca=/a%20b&cert=c&key=k").unwrap();
+        assert_eq!(config.to_string(), "etcds://me@h1:2379,h2:2400,[::1]:1");
+        let login = config.login.as_ref().unwrap();
+        assert_eq!((&*login.user, login.password.read().unwrap().expose_secret()), ("me", "p@ss"));
+        let tls = Tls { ca: Some("/a b".into()), identity: Some(("c".into(), "k".into())) };
+        assert_eq!(config.tls, Some(tls));
+        assert_eq!(config.uri(1), "https://h2:2400");
+    }
+
+    #[test]
+    fn the_http_client_is_told_no_zone() {
+        let config = Config::parse("etcd://[fe80::1%25eth0]:1").unwrap();
+        assert_eq!(config.to_string(), "etcd://[fe80::1%25eth0]:1");
+        assert_eq!(config.uri(0), "http://[fe80::1]:1");
+        assert_eq!(config.members[0].host, "fe80::1%eth0");
+    }
+
+    #[test]
+    fn a_bad_url_is_refused() {
+        for bad in [
+            "redis://h1",
+            "etcd://h1/path",
+            "etcd://me@h1",
+            "etcd://:pass@h1",
+            "etcd://h1?timeout=2h",
+            "etcd://h1?colour=red",
+        ] {
+            let error = Config::parse(bad).expect_err(bad);
+            assert_eq!(error.kind(), ErrorKind::Invalid, "{bad}");
+        }
+    }
+}

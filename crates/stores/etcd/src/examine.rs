@@ -1,0 +1,289 @@
+//! The state of the members of the cluster, and its meaning for locks.
+
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+use async_trait::async_trait;
+use futures::future::join_all;
+use leasehold_store::error::Result;
+use leasehold_store::findings::{Examination, Examine, Examined, Finding};
+use leasehold_store::majority;
+
+use super::Etcd;
+use super::procedure::{MEMBERS, STATUS};
+use super::proto::{MemberInfo, StatusResponse};
+use super::session::version_numbers;
+use super::wire::{Failure, FailureExt as _, Wire};
+
+const EXAMINE: &str = "examine the store";
+/// The default quota of a database.
+const QUOTA: i64 = 2 << 30;
+/// A finding warns of the quota from this percentage on.
+const NEAR: i64 = 80;
+/// An addition to the quota of a member that does not report it.
+const UNTOLD: &str = " (the default quota, because etcd before 3.6 does not report its quota)";
+
+/// A member of the URL, and its answer.
+struct MemberStatus {
+    examined: Examined,
+    answer: Result<StatusResponse, Failure>,
+}
+
+#[async_trait]
+impl Examine for Etcd {
+    async fn examine(&self, ttl: Duration) -> Result<Examination> {
+        examine(&self.cluster.wire, ttl).await
+    }
+}
+
+/// Examines every member in the URL.
+async fn examine(wire: &Wire, ttl: Duration) -> Result<Examination> {
+    // This fails if no member serves. One member that serves knows all the others.
+    let members = wire.call(EXAMINE, &MEMBERS, ()).await?.body.members;
+    let asked = join_all((0..wire.config().members.len()).map(|at| ask(wire, at))).await;
+    let mut found = Examination::default();
+    let statuses = asked.iter().filter_map(|asked| asked.answer.as_ref().ok());
+    let statuses: Vec<StatusResponse> = statuses.cloned().collect();
+    for MemberStatus { examined, answer } in asked {
+        let findings = match answer {
+            Ok(status) => judge_member(&status),
+            Err(failure) => vec![silent(&failure)],
+        };
+        found.add_server(examined, findings);
+    }
+    found.findings.extend(judge_cluster(&members, &statuses, wire.config().members.len()));
+    if ttl.subsec_nanos() > 0 {
+        found.add(Finding::note(
+            "rounding",
+            format!(
+                "etcd counts leases in whole seconds. With a TTL of {ttl:?}, the locks of a \
+                 crashed holder become free up to a second after the TTL."
+            ),
+        ));
+    }
+    Ok(found)
+}
+
+async fn ask(wire: &Wire, at: usize) -> MemberStatus {
+    let mut examined = Examined::new(wire.config().members[at].to_string());
+    let answer = wire.ask(at, &STATUS, ()).await;
+    let Ok(status) = &answer else { return MemberStatus { examined, answer } };
+    examined.version = Some(status.version.clone());
+    let own = status.header.map(|header| header.member);
+    let role = match (status.learner, own == Some(status.leader)) {
+        (true, _) => "learner",
+        (_, true) => "leader",
+        _ => "follower",
+    };
+    examined.role = Some(role.to_owned());
+    let exchange = || async { wire.ask(at, &STATUS, ()).await.map(|_| None) };
+    match examined.clone().measure(exchange).await {
+        Ok(examined) => MemberStatus { examined, answer },
+        Err(failure) => MemberStatus { examined, answer: Err(failure) },
+    }
+}
+
+fn silent(failure: &Failure) -> Finding {
+    let reason = failure.in_full();
+    let reason = reason.escape_debug();
+    if !failure.is_of_member() {
+        let says = format!("The state of the member could not be read: {reason}.");
+        return Finding::unknown("member", says).change("etcdctl endpoint status   # as root");
+    }
+    majority::silent(&reason.to_string()).change("etcdctl endpoint health --cluster")
+}
+
+fn judge_member(status: &StatusResponse) -> Vec<Finding> {
+    let mut found = vec![judge_version(&status.version)];
+    found.extend(status.errors.iter().map(|error| judge_error(error)));
+    if status.leader == 0 {
+        found.push(Finding::danger(
+            "leader",
+            "The member knows no leader, so no lock can be taken or renewed there.",
+        ));
+    }
+    let (quota, told) = if status.quota > 0 { (status.quota, true) } else { (QUOTA, false) };
+    let size = status.size >> 20;
+    if status.size.saturating_mul(100) / quota >= NEAR {
+        let quota = quota >> 20;
+        let says = format!(
+            "The database uses {size} of {quota} MiB{}. When the database is full, no session can \
+             be opened.",
+            if told { "" } else { UNTOLD }
+        );
+        let defrag = "etcdctl compact REVISION; etcdctl defrag   # or raise --quota-backend-bytes";
+        found.push(Finding::warning("space", says).change(defrag));
+    } else if told {
+        let says = format!("The database uses {size} of {} MiB.", quota >> 20);
+        found.push(Finding::fine("space", says));
+    } else {
+        found.push(Finding::note(
+            "space",
+            format!(
+                "The database uses {size} MiB. Its quota is not known, because etcd reports the \
+                 quota only from 3.6 on. The default quota is 2048 MiB."
+            ),
+        ));
+    }
+    found
+}
+
+/// The status contains alarms as text. The examination does not ask for them by name, because a
+/// list of alarms is a write, after which members of 3.5.0 to 3.5.4 may not start again
+/// (etcd#14429).
+fn judge_error(error: &str) -> Finding {
+    if error.contains("NOSPACE") {
+        let says = "The alarm NOSPACE is raised, because the database reached its quota. So no \
+                    session can be opened.";
+        let repair = "etcdctl compact REVISION; etcdctl defrag; etcdctl alarm disarm";
+        return Finding::danger("alarm", says).change(repair);
+    }
+    if error.contains("CORRUPT") {
+        return Finding::danger(
+            "alarm",
+            "The alarm CORRUPT is raised, because the members have different data. So a lock may \
+             have two holders. Replace the member that has the wrong data.",
+        );
+    }
+    let says = format!("The member reports an error: {}.", error.escape_debug());
+    Finding::warning("alarm", says)
+}
+
+fn judge_version(version: &str) -> Finding {
+    let shown = version.escape_debug();
+    let newer = "upgrade to 3.4.31, 3.5.13, 3.6 or newer";
+    match version_numbers(version) {
+        [3, 5, 0..=2] => Finding::danger(
+            "version",
+            format!(
+                "The members of an etcd {shown} cluster may have different data after a crash \
+                 (fixed in 3.5.3). A lock may then have two holders."
+            ),
+        )
+        .change(newer),
+        [3, 4, 0..=30] | [3, 5, 3..=12] => Finding::warning(
+            "version",
+            format!(
+                "A leader of etcd {shown} with a slow disk or a busy machine may not notice that \
+                 it was replaced. Such a leader may end leases that are being renewed \
+                 (etcd#15247). Holders then lose their locks, and other clients may hold these \
+                 locks before the old holders know of the loss."
+            ),
+        )
+        .change(newer),
+        [0..=2, ..] => {
+            Finding::unknown("version", format!("The version {shown} could not be read."))
+        }
+        _ => Finding::fine(
+            "version",
+            format!("etcd {shown} has no known fault that ends leases early."),
+        ),
+    }
+}
+
+/// Judges the cluster as a whole.
+fn judge_cluster(
+    members: &[MemberInfo],
+    statuses: &[StatusResponse],
+    named: usize,
+) -> Vec<Finding> {
+    let voters: Vec<&MemberInfo> = members.iter().filter(|member| !member.learner).collect();
+    let heard: BTreeSet<u64> =
+        statuses.iter().filter_map(|status| Some(status.header?.member)).collect();
+    let unheard: Vec<&str> = voters
+        .iter()
+        .filter(|member| !heard.contains(&member.id))
+        .map(|member| member.addresses.first().unwrap_or(&member.name).as_str())
+        .collect();
+    // A member in the URL that does not answer has its own finding.
+    let silent = named.saturating_sub(statuses.len());
+    let mut found = vec![majority::judge_size(voters.len(), silent, "etcdctl member add")];
+    if unheard.len() > silent {
+        let unnamed = unheard.len() - silent;
+        found.push(majority::unnamed(unnamed, voters.len(), &unheard.join(", ")));
+    }
+    let leaders: BTreeSet<u64> = statuses.iter().map(|status| status.leader).collect();
+    if leaders.len() > 1 {
+        found.push(Finding::warning(
+            "leader",
+            "The members follow different leaders. An election is under way, or the network \
+             between the members is partitioned.",
+        ));
+    }
+    found.push(Finding::note(
+        "clock",
+        "etcd does not report its time. The leader's clock decides when leases end, and it cannot \
+         be compared with this machine's clock.",
+    ));
+    found.push(majority::durable("--unsafe-no-fsync"));
+    found
+}
+
+#[cfg(test)]
+mod tests {
+    use leasehold_store::findings::Severity::{self, Danger, Fine, Note, Unknown, Warning};
+
+    use super::super::proto::Header;
+    use super::*;
+
+    fn worst(found: &[Finding], topic: &str) -> Option<Severity> {
+        found.iter().filter(|found| found.topic == topic).map(|found| found.severity).max()
+    }
+
+    fn status(member: u64) -> StatusResponse {
+        let header = Some(Header { member, revision: 1 });
+        StatusResponse { header, version: "3.5.16".into(), leader: 1, ..Default::default() }
+    }
+
+    fn cluster(size: u64) -> Vec<MemberInfo> {
+        (1..=size)
+            .map(|id| MemberInfo { id, name: format!("m{id}"), ..Default::default() })
+            .collect()
+    }
+
+    #[test]
+    fn versions_with_faults_are_known() {
+        for (version, severity) in [
+            ("3.4.23", Warning),
+            ("3.4.30", Warning),
+            ("3.4.31", Fine),
+            ("3.5.0", Danger),
+            ("3.5.2", Danger),
+            ("3.5.3", Warning),
+            ("3.5.12", Warning),
+            ("3.5.13", Fine),
+            ("3.6.0-rc.1", Fine),
+            ("nonsense", Unknown),
+        ] {
+            assert_eq!(judge_version(version).severity, severity, "{version}");
+        }
+    }
+
+    #[test]
+    fn alarms_space_and_the_lack_of_a_leader_are_seen() {
+        let judged = |status: StatusResponse| judge_member(&status);
+        assert_eq!(judge_error("memberID:1 alarm:NOSPACE ").severity, Danger);
+        assert_eq!(judge_error("memberID:1 alarm:CORRUPT ").severity, Danger);
+        assert_eq!(judge_error("etcdserver: no leader").severity, Warning);
+        let lost = StatusResponse { leader: 0, ..status(1) };
+        assert_eq!(worst(&judged(lost), "leader"), Some(Danger));
+        for (size, quota, severity) in
+            [(100, 0, Note), (QUOTA / 10 * 8 + 8, 0, Warning), (79, 100, Fine), (80, 100, Warning)]
+        {
+            let status = StatusResponse { size, quota, ..status(1) };
+            assert_eq!(worst(&judged(status), "space"), Some(severity), "{size} of {quota}");
+        }
+    }
+
+    #[test]
+    fn a_member_under_two_names_counts_once() {
+        let found = judge_cluster(&cluster(3), &[status(1), status(1)], 2);
+        assert_eq!(worst(&found, "members"), Some(Unknown));
+    }
+
+    #[test]
+    fn members_that_follow_different_leaders_are_told() {
+        let split = [status(1), StatusResponse { leader: 2, ..status(2) }, status(3)];
+        assert_eq!(worst(&judge_cluster(&cluster(3), &split, 3), "leader"), Some(Warning));
+    }
+}

@@ -1,0 +1,124 @@
+#![doc = include_str!("../README.md")]
+
+mod browse;
+mod claims;
+mod cluster;
+mod config;
+mod enter;
+mod examine;
+mod fence;
+#[cfg(test)]
+mod garbage;
+mod grant;
+mod history;
+mod hold;
+mod layout;
+mod leave;
+mod line;
+mod procedure;
+mod proto;
+mod records;
+mod session;
+mod sessions;
+mod shelves;
+mod store;
+mod together;
+mod txn;
+mod watch;
+mod wire;
+
+use std::fmt;
+use std::sync::Arc;
+use std::time::Duration;
+
+use leasehold_core::{Claim, SessionId};
+use leasehold_store::Descriptor;
+use leasehold_store::error::Result;
+use leasehold_store::property::{Properties, Property};
+use leasehold_store::store::{Guarantees, LeaseScope};
+
+use self::cluster::EtcdCluster;
+use self::config::Config;
+use self::layout::LeaseId;
+
+/// The properties of this store. The page above has their conditions and the missing ones.
+const PROPERTIES: Properties = Properties::of(&[
+    Property::Processes,
+    Property::Machines,
+    Property::ForeignClients,
+    Property::Line,
+    Property::Wakes,
+    Property::Counting,
+    Property::Records,
+    Property::SurvivesCrash,
+    Property::SurvivesPowerLoss,
+    Property::SurvivesMemberLoss,
+    Property::FencesSurviveCrash,
+    Property::FencesSurviveFailover,
+]);
+
+const GUARANTEES: Guarantees = {
+    // A server with default settings grants no shorter lease.
+    let mut guarantees = Guarantees::new(Duration::from_secs(2), LeaseScope::Session);
+    guarantees.properties = PROPERTIES;
+    // The server looks for lapsed leases twice a second.
+    guarantees.lapse_delay = Duration::from_secs(1);
+    guarantees.reserves = true;
+    guarantees.enters_together = true;
+    guarantees.tells_time_left = true;
+    guarantees
+};
+
+/// This kind of store: its URLs, and how to open them.
+pub const DESCRIPTOR: Descriptor = {
+    let mut kind = Descriptor::new("etcd", &["etcd", "etcds"], |url| Ok(Arc::new(Etcd::new(url)?)));
+    kind.properties = PROPERTIES;
+    kind.help = &[("etcd://HOST,HOST,HOST", "an etcd cluster; etcds:// with TLS")];
+    kind.options = config::OPTIONS;
+    kind.examples = &["etcd://h", "etcds://h"];
+    kind.proxied = &[("etcd", 2379)];
+    kind
+};
+
+/// A handle to an etcd cluster. See the [module's documentation](self).
+pub struct Etcd {
+    cluster: Arc<EtcdCluster>,
+}
+
+impl Etcd {
+    /// The cluster in `url`. This only parses and checks; no IO happens before the store is used.
+    ///
+    /// # Errors
+    ///
+    /// [`ErrorKind::Invalid`](leasehold_store::ErrorKind::Invalid) for a URL that cannot be read.
+    pub fn new(url: &str) -> Result<Self> {
+        Ok(Self { cluster: EtcdCluster::new(Config::parse(url)?) })
+    }
+
+    /// The key of a claim, if its session belongs to this handle.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn key_of_claim(&self, session: &SessionId, claim: &Claim) -> Option<String> {
+        let lease =
+            Some(LeaseId::of(session)).filter(|lease| self.cluster.sessions.is_known(*lease))?;
+        String::from_utf8(lease.claim_key(&claim.key, &claim.id)).ok()
+    }
+}
+
+impl Drop for Etcd {
+    fn drop(&mut self) {
+        self.cluster.watches.close();
+    }
+}
+
+impl fmt::Display for Etcd {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.cluster.wire.config().fmt(f)
+    }
+}
+
+impl fmt::Debug for Etcd {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "Etcd({self})")
+    }
+}

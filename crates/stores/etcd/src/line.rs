@@ -1,0 +1,380 @@
+//! The line of a key: who is in it, the place of a claim, and the contenders that it must watch.
+
+use leasehold_core::line::{self, Share, holders};
+use leasehold_core::{Ahead, Fence, Key};
+use leasehold_store::error::{ErrorKind, Result};
+
+use super::layout::Contender;
+use super::procedure::{RANGE, TXN};
+use super::proto::{Header, KeyValue, Operation};
+use super::wire::Wire;
+use super::{fence, layout, txn};
+
+/// If a claim would need more watches than this, it watches the whole line.
+const WATCHED: usize = 16;
+/// How many names one request lists. The answer has about a megabyte.
+const NAMES: i64 = 10_000;
+/// How many contenders are read by their names. A server allows 128 operations in a transaction by
+/// default.
+const NAMED: usize = 100;
+
+/// The place of a claim.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(super) enum Judgement {
+    /// The units fit: the claim holds, or may hold.
+    Fits,
+    /// The claim has to wait.
+    Behind(Ahead, InTheWay),
+}
+
+/// The contenders whose end, or whose amendment, may let the claim in.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(super) enum InTheWay {
+    /// The contender directly ahead of an exclusive claim.
+    Next {
+        key: Vec<u8>,
+        /// Whether nobody is ahead of this contender. Its end is then the grant.
+        first: bool,
+    },
+    /// These contenders.
+    Any(Vec<Vec<u8>>),
+    /// All contenders.
+    Whole,
+}
+
+/// The contenders for `key`, the oldest first.
+pub(super) async fn read(wire: &Wire, attempt: &'static str, key: &Key) -> Result<Vec<Contender>> {
+    let page = wire.call(attempt, &RANGE, txn::glance(&layout::below(key))).await?.body;
+    if !page.more {
+        return Ok(contenders(key, page.kvs));
+    }
+    let (kvs, _) = read_whole(wire, attempt, key, &page.kvs, 0, b"").await?;
+    Ok(contenders(key, kvs))
+}
+
+/// Reads a line that does not fit on its first `page`: the contenders that came up to the revision
+/// `until` (0: no bound). They are read up to the key `own`, if it is there.
+///
+/// Returns also the revision of the last answer. The answers have different revisions, and a claim
+/// may have held and ended between two of them. So only the last one proves a grant. The key `own`
+/// is always in this answer.
+pub(super) async fn read_whole(
+    wire: &Wire,
+    attempt: &'static str,
+    key: &Key,
+    page: &[KeyValue],
+    until: i64,
+    own: &[u8],
+) -> Result<(Vec<KeyValue>, i64)> {
+    let is_crowded = page.iter().any(|kv| !layout::is_contender(key, &kv.key));
+    if is_crowded && let Some(found) = sift(wire, attempt, key, until).await? {
+        return Ok(found);
+    }
+    let below = layout::below(key);
+    // No key has an earlier revision.
+    let (mut line, mut from) = (Vec::new(), 1);
+    loop {
+        let page = wire.call(attempt, &RANGE, txn::page(&below, from, until)).await?.body;
+        let revision = revision_of(wire, attempt, page.header)?;
+        let is_last = !page.more || page.kvs.iter().any(|kv| kv.key == own);
+        let last = page.kvs.last().map(|kv| kv.create_revision);
+        txn::add_page(&mut line, page.kvs);
+        match last {
+            Some(last) if !is_last => from = last,
+            _ => return Ok((line, revision)),
+        }
+    }
+}
+
+/// Finds the contenders among many keys that are deeper, which are other locks or the data of an
+/// application. To leave out the values of these keys, the names of all keys are read first, and
+/// then the contenders, all at one revision. `None` if there are too many contenders for one
+/// request.
+async fn sift(
+    wire: &Wire,
+    attempt: &'static str,
+    key: &Key,
+    until: i64,
+) -> Result<Option<(Vec<KeyValue>, i64)>> {
+    let (mut first, end) = layout::below(key);
+    let mut names: Vec<Vec<u8>> = Vec::new();
+    let listed = loop {
+        let request = txn::names(first, end.clone(), NAMES);
+        let page = wire.call(attempt, &RANGE, request).await?.body;
+        let last = page.kvs.last().map(|kv| kv.key.clone());
+        let found = page.kvs.into_iter().map(|kv| kv.key);
+        names.extend(found.filter(|name| layout::is_contender(key, name)));
+        if names.len() > NAMED {
+            return Ok(None);
+        }
+        match last {
+            Some(mut next) if page.more => {
+                next.push(0);
+                first = next;
+            }
+            _ => break page.header,
+        }
+    };
+    if names.is_empty() {
+        return Ok(Some((Vec::new(), revision_of(wire, attempt, listed)?)));
+    }
+    let gets = names.iter().map(|name| Operation::Range(txn::get_until(name, until))).collect();
+    let reply = wire.call(attempt, &TXN, txn::txn(Vec::new(), gets, Vec::new())).await?.body;
+    let revision = revision_of(wire, attempt, reply.header)?;
+    Ok(Some((reply.ranges().flat_map(|found| found.kvs).collect(), revision)))
+}
+
+/// The revision of an answer. It may prove a grant, so it must not be missing.
+pub(super) fn revision_of(
+    wire: &Wire,
+    attempt: &'static str,
+    header: Option<Header>,
+) -> Result<i64> {
+    let missing = || wire.error(ErrorKind::Corrupt, attempt, "the server's answer has no revision");
+    header.map(|header| header.revision).ok_or_else(missing)
+}
+
+/// Finds the place of a claim of `own` behind the contenders `ahead`, the oldest first.
+pub(super) fn judge(ahead: &[Contender], own: Share) -> Judgement {
+    let shares = || ahead.iter().map(Contender::share);
+    let holding = holders(shares().chain([own]));
+    if holding > ahead.len() {
+        return Judgement::Fits;
+    }
+    let place = Ahead::new(
+        Some(u32::try_from(ahead.len() - holding).unwrap_or(u32::MAX)),
+        ahead.first().map(Contender::party),
+        ahead.iter().take(holding.max(1)).any(|contender| contender.label.is_none()),
+    );
+    Judgement::Behind(place, watch(ahead, own))
+}
+
+/// The limit of the line, if a new claim of `limit` disagrees with it. This is the limit of the
+/// first claim of leasehold. A claim that disagrees with it is about to withdraw. A foreign
+/// contender has no limit.
+pub(super) fn disagreement(ahead: &[Contender], limit: u32) -> Option<u32> {
+    let first = ahead.iter().find(|contender| contender.label.is_some());
+    line::disagreement(first.map(Contender::share), limit)
+}
+
+/// Whether the new value of a contender claims something else, and not only another note.
+pub(super) fn amended(key: &Key, before: Option<KeyValue>, now: KeyValue) -> bool {
+    let share = |kv| Contender::read(key, kv).map(|contender| contender.share());
+    let new = now.create_revision == now.mod_revision;
+    !new && before.and_then(share) != share(now)
+}
+
+fn watch(ahead: &[Contender], own: Share) -> InTheWay {
+    if let (true, Some(next)) = (own.units == own.limit, ahead.last()) {
+        return InTheWay::Next { key: next.key.clone(), first: ahead.len() == 1 };
+    }
+    // The nearest contenders, together with our own units, exceed our limit. As long as all of them
+    // keep their units, our claim cannot fit. So it is enough to watch them. A claim that watches
+    // only the contender directly ahead would miss the end of another contender. In a simulation
+    // this happened in 28,511 of 60,000 random lines.
+    let mut units = u64::from(own.units);
+    let mut nearest = Vec::new();
+    for contender in ahead.iter().rev() {
+        units += u64::from(contender.share().units);
+        nearest.push(contender.key.clone());
+        if units > u64::from(own.limit) {
+            break;
+        }
+    }
+    if nearest.len() > WATCHED { InTheWay::Whole } else { InTheWay::Any(nearest) }
+}
+
+/// The meaning of the end of a watched contender, at `revision`, for an exclusive claim. If this
+/// contender was certainly the last one ahead, the claim is granted. Otherwise the claim must look.
+pub(super) fn ended(
+    key: &Key,
+    first: bool,
+    revision: i64,
+    before: Option<KeyValue>,
+) -> Option<Fence> {
+    // A contender that held alone had nobody ahead, and new claims enter only at the end of the
+    // line.
+    let alone = || {
+        before
+            .and_then(|kv| Contender::read(key, kv))
+            .is_some_and(|contender| contender.held_alone())
+    };
+    (first || alone()).then(|| fence::of(revision))
+}
+
+/// The contenders among the keys below `K/`, the oldest first.
+pub(super) fn contenders(key: &Key, kvs: Vec<KeyValue>) -> Vec<Contender> {
+    let mut line: Vec<Contender> =
+        kvs.into_iter().filter_map(|kv| Contender::read(key, kv)).collect();
+    line.sort_by_key(|contender| contender.created);
+    line
+}
+
+/// Splits the keys below `K/` into the contenders ahead of the claim and the claim itself.
+pub(super) fn place(
+    key: &Key,
+    kvs: Vec<KeyValue>,
+    own: &[u8],
+) -> (Vec<Contender>, Option<Contender>) {
+    let mut line = contenders(key, kvs);
+    let Some(at) = line.iter().position(|contender| contender.key == own) else {
+        return (line, None);
+    };
+    let own = line.drain(at..).next();
+    (line, own)
+}
+
+#[cfg(test)]
+mod tests {
+    use leasehold_core::{Claim, ClaimId, Key, Note};
+    use proptest::prelude::*;
+    use std::num::NonZeroU32;
+
+    use super::super::fence::FenceMark;
+    use super::super::layout::{Label, LeaseId};
+    use super::*;
+
+    const MUTEX: Share = Share { units: 1, limit: 1 };
+
+    fn key() -> Key {
+        Key::new("k").unwrap()
+    }
+
+    fn kv(n: u8, share: Share, granted: Option<FenceMark>) -> KeyValue {
+        let id = ClaimId::from_random([n; 16]);
+        let [units, limit] = [share.units, share.limit].map(|n| NonZeroU32::new(n).unwrap());
+        let claim = Claim::counting(id, key(), Note::default(), units, limit).unwrap();
+        KeyValue {
+            key: LeaseId(1).claim_key(&key(), &id),
+            create_revision: i64::from(n),
+            mod_revision: i64::from(n),
+            value: Label::new("", &claim, granted).to_bytes(),
+            lease: 1,
+        }
+    }
+
+    fn contender(n: u8, share: Share) -> Contender {
+        Contender::read(&key(), kv(n, share, None)).unwrap()
+    }
+
+    fn foreign(n: u8) -> Contender {
+        let kv = KeyValue {
+            key: format!("k/{n}").into(),
+            create_revision: n.into(),
+            ..Default::default()
+        };
+        Contender::read(&key(), kv).unwrap()
+    }
+
+    #[test]
+    fn a_mutex_watches_the_one_right_ahead() {
+        let line = [contender(1, MUTEX), contender(2, MUTEX)];
+        let Judgement::Behind(ahead, watch) = judge(&line, MUTEX) else { panic!("it waits") };
+        assert_eq!((ahead.rank, ahead.foreign), (Some(1), false));
+        assert_eq!(ahead.holder, Some(line[0].party()));
+        assert_eq!(watch, InTheWay::Next { key: line[1].key.clone(), first: false });
+        let Judgement::Behind(_, watch) = judge(&line[..1], MUTEX) else { panic!("it waits") };
+        assert_eq!(watch, InTheWay::Next { key: line[0].key.clone(), first: true });
+        assert_eq!(judge(&[], MUTEX), Judgement::Fits);
+    }
+
+    #[test]
+    fn a_foreign_contender_counts_as_the_whole_limit() {
+        let of_nine = Share { units: 1, limit: 9 };
+        let line = [foreign(1)];
+        let Judgement::Behind(ahead, _) = judge(&line, of_nine) else { panic!("it waits") };
+        assert!(ahead.foreign);
+        assert_eq!(ahead.rank, Some(0));
+        let line = [contender(1, of_nine), foreign(2)];
+        assert!(matches!(judge(&line, of_nine), Judgement::Behind(..)));
+    }
+
+    #[test]
+    fn the_first_claim_of_leasehold_sets_the_limit() {
+        let of = |limit| Share { units: 1, limit };
+        assert_eq!(disagreement(&[], 5), None);
+        assert_eq!(disagreement(&[foreign(1)], 5), None, "it has no limit to disagree with");
+        assert_eq!(disagreement(&[contender(1, of(5))], 5), None);
+        assert_eq!(disagreement(&[contender(1, of(5))], 1), Some(5));
+        assert_eq!(disagreement(&[foreign(1), contender(2, of(5))], 7), Some(5));
+        // A claim that disagreed and has not withdrawn yet refuses nobody.
+        assert_eq!(disagreement(&[contender(1, of(5)), contender(2, of(7))], 5), None);
+    }
+
+    #[test]
+    fn fewer_units_are_news_and_a_note_is_none() {
+        let of_nine = |units| Share { units, limit: 9 };
+        let at = |revision, kv: KeyValue| KeyValue { mod_revision: revision, ..kv };
+        let before = kv(2, of_nine(5), None);
+        let marked = at(7, kv(2, of_nine(5), Some(FenceMark::Here)));
+        assert!(!amended(&key(), Some(before.clone()), marked.clone()));
+        assert!(amended(&key(), Some(before), at(7, kv(2, of_nine(1), Some(FenceMark::Here)))));
+        assert!(amended(&key(), None, marked), "what it was before is not known any more");
+        assert!(!amended(&key(), None, kv(3, of_nine(1), None)), "it only came");
+    }
+
+    #[test]
+    fn the_end_of_a_waiter_is_no_grant_while_others_are_ahead() {
+        let waiting = kv(2, MUTEX, None);
+        assert_eq!(ended(&key(), false, 9, Some(waiting.clone())), None);
+        assert_eq!(ended(&key(), false, 9, None), None, "what it was is not known");
+        let granted = Some(fence::of(9));
+        assert_eq!(ended(&key(), true, 9, Some(waiting)), granted);
+        assert_eq!(ended(&key(), false, 9, Some(kv(2, MUTEX, Some(FenceMark::At(7))))), granted);
+        assert_eq!(ended(&key(), false, 9, Some(kv(2, MUTEX, Some(FenceMark::Here)))), granted);
+        // The end of one reader does not tell whether other readers still hold.
+        let reader = Share { units: 1, limit: 9 };
+        assert_eq!(ended(&key(), false, 9, Some(kv(2, reader, Some(FenceMark::Here)))), None);
+    }
+
+    #[test]
+    fn a_claim_watches_as_many_contenders_as_are_in_its_way() {
+        let of = |units, limit| Share { units, limit };
+        let line = [contender(1, of(1, 5)), contender(2, of(2, 5))];
+        let Judgement::Behind(_, watch) = judge(&line, of(3, 5)) else { panic!("it waits") };
+        let both = [&line[1], &line[0]].map(|contender| contender.key.clone());
+        assert_eq!(watch, InTheWay::Any(both.into()), "the claim fits once one of them has ended");
+        let many: Vec<Contender> = (1..=17).map(|n| contender(n, of(1, 40))).collect();
+        let watches_all =
+            |units| matches!(judge(&many, of(units, 40)), Judgement::Behind(_, InTheWay::Whole));
+        assert_eq!([24, 25].map(watches_all), [true, false], "17 and 16 are in its way");
+    }
+
+    proptest! {
+        /// Watching only the claim directly ahead loses wake-ups if the limit is above 1.
+        #[test]
+        fn no_wake_up_is_lost_when_the_limit_is_above_one(
+            line in proptest::collection::vec((1_u32..4, 1_u32..6), 1..12),
+            ends in proptest::collection::vec((any::<prop::sample::Index>(), any::<bool>()), 24),
+        ) {
+            let line: Vec<Contender> = (1..).zip(line)
+                .map(|(n, (units, limit))| contender(n, Share { units: units.min(limit), limit }))
+                .collect();
+            let own = line.last().unwrap().share();
+            let mut ahead = line[..line.len() - 1].to_vec();
+            let mut standing = judge(&ahead, own);
+            for (end, amends) in ends {
+                let Judgement::Behind(_, watch) = &standing else { break };
+                let at = end.index(ahead.len());
+                let ended = if amends {
+                    let share = Share { units: 1, ..ahead[at].share() };
+                    let n = u8::try_from(ahead[at].created).unwrap();
+                    std::mem::replace(&mut ahead[at], contender(n, share))
+                } else {
+                    ahead.remove(at)
+                };
+                let told = match watch {
+                    InTheWay::Next { key, .. } => *key == ended.key,
+                    InTheWay::Any(keys) => keys.contains(&ended.key),
+                    InTheWay::Whole => true,
+                };
+                let now = judge(&ahead, own);
+                if told {
+                    standing = now;
+                } else {
+                    prop_assert!(now != Judgement::Fits, "slept through the end of {:?}", ended);
+                }
+            }
+        }
+    }
+}

@@ -1,0 +1,289 @@
+//! Records. Each has a key apart from every line, and the leases of records are separate.
+
+use std::time::Duration;
+
+use futures::future::OptionFuture;
+use leasehold_core::{Claim, Key, Provided, Reading, Record, Version, Written};
+use leasehold_store::clock;
+use leasehold_store::error::{Effect, Error, ErrorKind, Result};
+
+use super::cluster::EtcdCluster;
+use super::hold::ProvenHold;
+use super::layout::{self, LeaseId};
+use super::procedure::{RANGE, TXN};
+use super::proto::Operand::{Create, Mod};
+use super::proto::{Compare, KeyValue, Operation, Relation};
+use super::shelves::WantedLease;
+use super::txn;
+
+const READ: &str = "read the record of";
+/// How often a new lease is requested if the grant takes too long.
+const GRANTS: u32 = 4;
+const WRITE: &str = "write the record of";
+
+impl EtcdCluster {
+    pub(super) async fn read(&self, key: &Key) -> Result<Reading> {
+        let found = self.find_record(READ, key).await?;
+        let written = found.map(|kv| Written {
+            version: Version::new(kv.mod_revision.unsigned_abs()),
+            value: kv.value.into(),
+        });
+        // etcd does not show a clock.
+        Ok(Reading { written, at: None })
+    }
+
+    pub(super) async fn write(
+        &self,
+        key: &Key,
+        provided: Provided<'_>,
+        record: &Record,
+    ) -> Result<bool> {
+        match provided {
+            Provided::Unchanged(version) => self.replace_record(key, version, record).await,
+            Provided::Held(session, claim) if claim.key == *key => {
+                self.write_under(key, LeaseId::of(session), claim, record).await
+            }
+            Provided::Held(..) => Ok(false),
+        }
+    }
+
+    async fn replace_record(
+        &self,
+        key: &Key,
+        version: Option<Version>,
+        record: &Record,
+    ) -> Result<bool> {
+        let revision = match version.map(|version| i64::try_from(version.get())) {
+            None => 0,
+            Some(Ok(revision)) if revision > 0 => revision,
+            // No write can have made this version.
+            Some(_) => return Ok(false),
+        };
+        let wanted = self.wanted_lease(record);
+        let unknown = revision > 0 && self.shelves.find(wanted).is_none();
+        let reading = OptionFuture::from(unknown.then(|| self.find_record(WRITE, key)));
+        let lease = reading.await.transpose()?.flatten().map(|kv| LeaseId(kv.lease));
+        let same = txn::compare(&layout::record_key(key), Relation::Equal, Mod(revision));
+        self.put_record(key, record, (vec![same], None), lease).await
+    }
+
+    /// Writes over any record, but still compares the present one. A late copy of the request must
+    /// not overwrite a later write.
+    ///
+    /// The same step writes the fence into the key of the claim, if it is not there yet. So
+    /// everybody who sees the record of a new leader also sees its term.
+    async fn write_under(
+        &self,
+        key: &Key,
+        lease: LeaseId,
+        claim: &Claim,
+        record: &Record,
+    ) -> Result<bool> {
+        for _ in 0..txn::ROUNDS {
+            let (hold, found) = futures::try_join!(
+                self.find_hold(WRITE, lease, claim),
+                self.find_record(WRITE, key)
+            )?;
+            let Some(hold) = hold else { return Ok(false) };
+            let (revision, lease) =
+                found.map_or((0, None), |kv| (kv.mod_revision, Some(LeaseId(kv.lease))));
+            let with = (unchanged(key, &hold, revision), hold.mark());
+            if self.put_record(key, record, with, lease).await? {
+                return Ok(true);
+            }
+        }
+        let detail = "others change the record faster than it can be written; try again";
+        Err(self.wire.error(ErrorKind::Unavailable, WRITE, detail))
+    }
+
+    async fn find_record(&self, attempt: &'static str, key: &Key) -> Result<Option<KeyValue>> {
+        let request = txn::get(&layout::record_key(key));
+        Ok(self.wire.call(attempt, &RANGE, request).await?.body.first())
+    }
+
+    /// Writes if `compare` is true, and then also carries out `other`. `now` is the lease of the
+    /// present record.
+    async fn put_record(
+        &self,
+        key: &Key,
+        record: &Record,
+        (compare, other): (Vec<Compare>, Option<Operation>),
+        now: Option<LeaseId>,
+    ) -> Result<bool> {
+        let (own, wanted) = (layout::record_key(key), self.wanted_lease(record));
+        let (mut now, mut again) = (now, true);
+        loop {
+            let lease = self.shelf(wanted, now.take()).await?;
+            let write = txn::put(&own, record.value().to_vec(), lease.0);
+            let writes = other.clone().into_iter().chain([write]).collect();
+            let request = txn::txn(compare.clone(), writes, Vec::new());
+            match self.wire.call(WRITE, &TXN, request).await {
+                // An earlier copy of the request may have changed the record that this copy
+                // compared.
+                Ok(reply) if reply.copies && !reply.body.succeeded => {
+                    let detail = "a member did not answer, and may have written it; read it";
+                    let error = self.wire.error(ErrorKind::Unavailable, WRITE, detail);
+                    return Err(error.outcome_unknown());
+                }
+                Ok(reply) => return Ok(reply.body.succeeded),
+                // An operator revoked the lease.
+                Err(error) if error.kind() == ErrorKind::SessionEnded => {
+                    self.shelves.forget(lease);
+                    if error.effect() == Effect::None && std::mem::take(&mut again) {
+                        continue;
+                    }
+                    let detail = "somebody ends the leases of records; try again";
+                    let gone = self.wire.error(ErrorKind::Unavailable, WRITE, detail);
+                    return Err(match error.effect() {
+                        Effect::None => gone,
+                        Effect::Unknown => Error::outcome_unknown(gone),
+                    });
+                }
+                Err(error) => return Err(error),
+            }
+        }
+    }
+
+    /// A lease that is long enough for a record which is written now. It is a lease of this handle,
+    /// the lease of the present record, or a new one. Using the present lease avoids a new lease
+    /// for each process that writes once.
+    async fn shelf(&self, wanted: WantedLease, now: Option<LeaseId>) -> Result<LeaseId> {
+        for attempt in 0..GRANTS {
+            // This check also follows a grant, which may have taken so long that the lease is too
+            // short.
+            if let Some(lease) = self.shelves.find(wanted) {
+                return Ok(lease);
+            }
+            let from = clock::now();
+            if attempt == 0
+                && let Some(lease) = now
+                && let Some(left) = self.time_left(lease).await?
+                && wanted.is_met_by(left)
+            {
+                self.shelves.put(wanted, lease, from, left);
+                continue;
+            }
+            let from = clock::now();
+            let ttl = i64::try_from(wanted.span.as_secs()).unwrap_or(i64::MAX);
+            // If the grant had an effect, there is only a lease without a record.
+            let lease = self.new_lease(WRITE, ttl).await;
+            let lease = lease.map_err(|error| self.without_effect(error))?;
+            self.shelves.put(wanted, lease, from, wanted.span);
+        }
+        let detail = "the cluster takes too long to grant a lease for it; try again";
+        Err(self.wire.error(ErrorKind::Unavailable, WRITE, detail))
+    }
+
+    fn without_effect(&self, error: Error) -> Error {
+        let detail = "no lease was granted for it";
+        self.wire.error(error.kind(), WRITE, detail).because(error)
+    }
+
+    /// The requirements for a lease. No call takes longer than the slack: it goes to each member
+    /// once, to one of them twice, and once more with a new token.
+    fn wanted_lease(&self, record: &Record) -> WantedLease {
+        let config = self.wire.config();
+        let members = u32::try_from(config.members.len()).unwrap_or(u32::MAX);
+        let slack: Duration = config.timeout.saturating_mul(members.saturating_add(2));
+        WantedLease::new(record.keep(), slack)
+    }
+}
+
+/// Whether a claim still holds and the record still has this revision.
+fn unchanged(key: &Key, hold: &ProvenHold, revision: i64) -> Vec<Compare> {
+    let own = &hold.contender;
+    let there = txn::compare(&own.key, Relation::Equal, Create(own.created));
+    let same = txn::compare(&layout::record_key(key), Relation::Equal, Mod(revision));
+    vec![there, same]
+}
+
+#[cfg(test)]
+mod tests {
+    use leasehold_core::{ClaimId, Enter, Note, Place, Terms};
+    use leasehold_testbed::Etcd;
+
+    use super::super::config::Config;
+    use super::super::enter::tests::Opened;
+    use super::super::layout::Label;
+    use super::*;
+
+    /// A claim that waited for the end of another one, and has not asked again since.
+    async fn next_claim(opened: &Opened) -> Claim {
+        let [first, next] = [1, 2].map(|n| {
+            Claim::exclusive(ClaimId::from_random([n; 16]), "k".parse().unwrap(), Note::default())
+        });
+        assert!(matches!(opened.entering(&first).run().await, Ok(Place::Held(_))));
+        assert!(matches!(opened.entering(&next).run().await, Ok(Place::Waiting(_))));
+        opened.cluster.leave(opened.lease, &first).await.unwrap();
+        next
+    }
+
+    /// Without the fence, others would not see the leader who wrote the record.
+    #[tokio::test]
+    async fn a_record_under_a_hold_also_shows_the_fence_of_the_hold() {
+        let etcd = Etcd::start();
+        let opened = Opened::new(&etcd).await;
+        let (cluster, lease, next) = (&opened.cluster, opened.lease, next_claim(&opened).await);
+        let key = next.key.clone();
+        let Ok(Place::Held(fence)) = opened.entering(&next).run().await else { panic!("it holds") };
+        let shown = async || cluster.inspect(&key).await.unwrap().holders[0].fence;
+        while shown().await.is_none() {}
+        // This is the value of the key before the grant was recorded.
+        let waits = Label::new("", &next, None).to_bytes();
+        let own = txn::rewrite(&lease.claim_key(&key, &next.id), waits);
+        let unmark = txn::txn(Vec::new(), vec![own], Vec::new());
+        cluster.wire.call(WRITE, &TXN, unmark).await.unwrap();
+        assert_eq!(shown().await, None);
+
+        let record = Record::new(b"the leader", Duration::from_mins(10)).unwrap();
+        let session = lease.session();
+        let under = Provided::Held(&session, &next);
+        assert!(cluster.write(&key, under, &record).await.unwrap());
+        assert_eq!(shown().await, Some(fence));
+    }
+
+    /// Another process may have been told the fence, and may be about to record it.
+    #[tokio::test]
+    async fn a_record_gives_no_fence_to_a_hold_without_one() {
+        let etcd = Etcd::start();
+        // A message is no grant for a detached claim.
+        let opened = Opened::open(&etcd, true).await;
+        let (cluster, next) = (&opened.cluster, next_claim(&opened).await);
+        let record = Record::new(b"early", Duration::from_mins(10)).unwrap();
+        let session = opened.lease.session();
+        let under = Provided::Held(&session, &next);
+        assert!(cluster.write(&next.key, under, &record).await.unwrap());
+        assert_eq!(cluster.inspect(&next.key).await.unwrap().holders[0].fence, None);
+    }
+
+    /// The hold ends, or the record changes, between the look and the write.
+    #[tokio::test]
+    async fn what_changed_since_the_look_is_compared_again() {
+        let etcd = Etcd::start();
+        let cluster = EtcdCluster::new(Config::parse(&etcd.url()).unwrap());
+        let ttl = Duration::from_mins(10);
+        let terms = Terms { ttl, owner: Note::default(), detached: false };
+        let lease = cluster.open(&terms).await.unwrap();
+        let key: Key = "k".parse().unwrap();
+        let claim = Claim::exclusive(ClaimId::from_random([1; 16]), key.clone(), Note::default());
+        assert!(matches!(cluster.enter(lease, &claim, Enter::Wait).await, Ok(Place::Held(_))));
+        let record = |value: &[u8]| Record::new(value, ttl).unwrap();
+        let look = async || {
+            let hold = cluster.find_hold(WRITE, lease, &claim).await.unwrap().expect("it holds");
+            let revision =
+                cluster.find_record(WRITE, &key).await.unwrap().map_or(0, |kv| kv.mod_revision);
+            unchanged(&key, &hold, revision)
+        };
+        let late = look().await;
+        let session = lease.session();
+        let under = Provided::Held(&session, &claim);
+        assert!(cluster.write(&key, under, &record(b"newer")).await.unwrap());
+        // This is like the copy of a request that a member carries out late.
+        assert!(!cluster.put_record(&key, &record(b"older"), (late, None), None).await.unwrap());
+        let late = look().await;
+        cluster.leave(lease, &claim).await.unwrap();
+        assert!(!cluster.put_record(&key, &record(b"late"), (late, None), None).await.unwrap());
+        let kept = cluster.read(&key).await.unwrap().written.expect("kept");
+        assert_eq!(kept.value.as_ref(), b"newer");
+    }
+}

@@ -1,0 +1,319 @@
+//! Sessions: a lease of the server, and a key that exists as long as the lease.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use futures::stream::{self, StreamExt, TryStreamExt};
+use leasehold_core::{Claim, ClaimId, Renewed, Terms};
+use leasehold_store::error::{ErrorKind, Result};
+use leasehold_store::random;
+
+use super::cluster::EtcdCluster;
+use super::layout::LeaseId;
+use super::procedure::{GRANT, KEEP_ALIVE, PUT, RANGE, REVOKE, STATUS, TXN};
+use super::proto::{
+    GrantRequest, LeaseRequest, Operation, PutRequest, RangeRequest, StatusResponse,
+};
+use super::txn;
+use super::watch::{Registration, WatchPurpose};
+use super::wire::{Reply, Sign};
+
+/// The oldest supported server. Older ones do not let the client choose the ids of watches.
+const OLDEST: (u32, u32) = (3, 4);
+/// How many claims one transaction of a roll call contains. A server allows 128 by default.
+const ROLL: usize = 100;
+/// How many of these transactions run at once.
+const AT_ONCE: usize = 8;
+/// With up to this many claims, each renewal calls the roll. With more claims, each third renewal
+/// does, unless another client touched the session or a message about it may be lost.
+const SHORT_ROLL: usize = 1000;
+const EACH: u32 = 3;
+
+const OPEN: &str = "open a session";
+const RENEW: &str = "renew the session";
+
+impl EtcdCluster {
+    pub(super) async fn open(self: &Arc<Self>, terms: &Terms) -> Result<LeaseId> {
+        self.wire.hurry(terms.ttl);
+        self.checked.get_or_try_init(|| self.check_version()).await?;
+        let lease = self.new_lease(OPEN, seconds(terms.ttl)).await?;
+        let put = PutRequest {
+            key: lease.session_key(),
+            value: self.signature(),
+            lease: lease.0,
+            ignore_lease: false,
+        };
+        let revision = self.wire.call(OPEN, &PUT, put).await?.body.header;
+        let epoch = revision.map_or(0, |header| header.revision);
+        self.mailbox.expect_session(&lease.session());
+        let restores = self.wire.history.seen().restores;
+        let registration = Registration {
+            key: lease.session_key(),
+            end: Vec::new(),
+            from: epoch.saturating_add(1),
+            begun: false,
+            purpose: WatchPurpose::Session(lease),
+        };
+        let watch = self.watches.watch(registration, &self.wire, self);
+        // The session has no claims yet, so it does not matter if an event came before.
+        self.sessions.add(lease, terms, epoch, restores, watch);
+        Ok(lease)
+    }
+
+    /// Makes a lease that lasts for `ttl` seconds.
+    ///
+    /// The ids that a server chooses follow one another. The token of a detached hold contains the
+    /// id of its lease, and a lease is renewed by its id. So a caller of the gateway could renew
+    /// the leases of strangers. Nobody can guess a random id.
+    pub(super) async fn new_lease(&self, attempt: &'static str, ttl: i64) -> Result<LeaseId> {
+        self.make_lease(attempt, GrantRequest { ttl, id: random::positive()? }).await
+    }
+
+    /// Makes the lease of `request`, unless a copy of the request has made it. A copy may also
+    /// arrive after the end of the lease. The lease is then made again, without keys, and lapses.
+    async fn make_lease(&self, attempt: &'static str, request: GrantRequest) -> Result<LeaseId> {
+        let granted = match self.wire.send(&GRANT, request).await {
+            Ok(reply) => reply.body,
+            Err(failure) if failure.sign == Sign::Exists => return Ok(LeaseId(request.id)),
+            Err(failure) => return Err(failure.during(attempt, self.wire.config(), None)),
+        };
+        if granted.id != request.id || granted.ttl < request.ttl {
+            self.end_session(LeaseId(granted.id)).await?;
+            let detail = format!(
+                "the server granted another lease than it was asked for, of {} s instead of {} s",
+                granted.ttl, request.ttl
+            );
+            return Err(self.wire.error(ErrorKind::Unsupported, attempt, detail));
+        }
+        Ok(LeaseId(request.id))
+    }
+
+    async fn check_version(&self) -> Result<()> {
+        let version = version_in(self.wire.call(OPEN, &STATUS, ()).await)?;
+        if is_old(&version) {
+            let detail = format!(
+                "the server is etcd {version}, and {}.{} is the oldest that has what is needed",
+                OLDEST.0, OLDEST.1
+            );
+            return Err(self.wire.error(ErrorKind::Unsupported, OPEN, detail));
+        }
+        Ok(())
+    }
+
+    pub(super) async fn renew(self: &Arc<Self>, lease: LeaseId, roll: &[Claim]) -> Result<Renewed> {
+        // Clients on several runtimes may share the handle, and the task ends with one of them.
+        self.watches.ensure_task(&self.wire, self);
+        let (suspicions, number) = self.sessions.renewal(lease);
+        // This is read first, because another renewal may end the session meanwhile.
+        let restores = self.sessions.restores(lease);
+        let due = roll.len() <= SHORT_ROLL
+            || number.is_multiple_of(EACH)
+            || self.sessions.is_suspect(lease)
+            || !self.watches.is_live();
+        let calling =
+            async { if due { self.call_roll(lease, roll).await } else { Ok(Vec::new()) } };
+        // Both run at once, because each answer is true for a moment after this call began.
+        let (ttl, lost) = futures::try_join!(self.keep_alive(lease), calling)?;
+        let came_back =
+            restores.is_some_and(|restores| restores != self.wire.history.seen().restores);
+        if came_back {
+            // The lease is not revoked here. The holders act until they hear of the loss.
+            tracing::warn!(store = %self.wire.config(), "etcd came back with older data");
+        }
+        if ttl <= 0 || came_back {
+            self.forget_session(lease);
+            return Ok(Renewed::Ended);
+        }
+        if due {
+            self.sessions.allay(lease, suspicions);
+        }
+        for claim in &lost {
+            self.forget_lost(*claim);
+        }
+        Ok(Renewed::Extended { lost })
+    }
+
+    /// Renews a lease. Returns its remaining seconds, or none if it is gone.
+    ///
+    /// The leader answers alone, without the other members. A leader that was replaced and has not
+    /// noticed may acknowledge a lease that its successor lets lapse (etcd#15247).
+    async fn keep_alive(&self, lease: LeaseId) -> Result<i64> {
+        let (history, before) = (&self.wire.history, self.wire.history.seen());
+        let answer = self.wire.call(RENEW, &KEEP_ALIVE, LeaseRequest { id: lease.0 }).await?.body;
+        let revision = answer.header.map_or(0, |header| header.revision);
+        if revision >= before.revision {
+            history.answered(before, revision);
+        } else {
+            // Either this member is behind the others, or the cluster has gone back to older data.
+            // An answer that needs the consensus shows the difference. A member that is behind
+            // answers late, so the renewal does not wait for this answer.
+            let (wire, look) = (Arc::clone(&self.wire), txn::get(&lease.session_key()));
+            tokio::spawn(async move { wire.call(RENEW, &RANGE, look).await });
+        }
+        Ok(answer.ttl)
+    }
+
+    /// The claims of `roll` that do not exist any more.
+    async fn call_roll(&self, lease: LeaseId, roll: &[Claim]) -> Result<Vec<ClaimId>> {
+        let parts: Vec<_> = roll.chunks(ROLL).map(|part| self.call_part(lease, part)).collect();
+        let lost: Vec<Vec<ClaimId>> =
+            stream::iter(parts).buffer_unordered(AT_ONCE).try_collect().await?;
+        Ok(lost.concat())
+    }
+
+    async fn call_part(&self, lease: LeaseId, part: &[Claim]) -> Result<Vec<ClaimId>> {
+        let asked = part.iter().map(|claim| {
+            let key = lease.claim_key(&claim.key, &claim.id);
+            Operation::Range(RangeRequest { key, count_only: true, ..RangeRequest::default() })
+        });
+        let request = txn::txn(Vec::new(), asked.collect(), Vec::new());
+        let found = self.wire.call(RENEW, &TXN, request).await?.body.ranges();
+        let lost = part.iter().zip(found).filter(|(_, found)| found.count == 0);
+        Ok(lost.map(|(claim, _)| claim.id).collect())
+    }
+
+    pub(super) async fn close(&self, lease: LeaseId) -> Result<()> {
+        self.end_session(lease).await?;
+        self.forget_session(lease);
+        Ok(())
+    }
+
+    async fn end_session(&self, lease: LeaseId) -> Result<()> {
+        let request = LeaseRequest { id: lease.0 };
+        match self.wire.call("close the session", &REVOKE, request).await {
+            Err(error) if error.kind() != ErrorKind::SessionEnded => Err(error),
+            _ => Ok(()),
+        }
+    }
+}
+
+/// The version in the answer of a server. It is empty if the user may not know it: etcd 3.6.0 to
+/// 3.6.11 tell it only to administrators.
+fn version_in(answer: Result<Reply<StatusResponse>>) -> Result<String> {
+    match answer {
+        Err(error) if error.kind() == ErrorKind::Denied => Ok(String::new()),
+        answer => Ok(answer?.body.version),
+    }
+}
+
+/// The TTL in whole seconds, rounded up.
+fn seconds(ttl: Duration) -> i64 {
+    let seconds = ttl.as_secs() + u64::from(ttl.subsec_nanos() > 0);
+    i64::try_from(seconds).unwrap_or(i64::MAX)
+}
+
+/// The numbers of a version: 3, 5 and 0 for `3.5.0-rc.1`. They are 0 if it cannot be read.
+pub(super) fn version_numbers(version: &str) -> [u32; 3] {
+    let mut numbers = version.split(['.', '-']).map_while(|part| part.parse().ok());
+    [(); 3].map(|()| numbers.next().unwrap_or(0))
+}
+
+fn is_old(version: &str) -> bool {
+    let [major, minor, _] = version_numbers(version);
+    // A version that cannot be read is not known to be too old.
+    major > 0 && (major, minor) < OLDEST
+}
+
+#[cfg(test)]
+mod tests {
+    use leasehold_core::{Key, Note};
+    use leasehold_store::error::Error;
+    use leasehold_testbed::Etcd;
+
+    use super::super::enter::tests::Opened;
+    use super::*;
+
+    /// Nobody closes the session of a detached hold, because the hold may outlive its client. Once,
+    /// the handle had a watch for each of these sessions for ever.
+    #[tokio::test]
+    async fn a_detached_session_that_lapsed_is_forgotten() {
+        let etcd = Etcd::start();
+        let Opened { cluster, lease } = Opened::open(&etcd, true).await;
+        // As at the end of the TTL.
+        cluster.end_session(lease).await.unwrap();
+        let forgotten = async {
+            while cluster.sessions.is_known(lease) {
+                tokio::task::yield_now().await;
+            }
+        };
+        tokio::time::timeout(Duration::from_mins(1), forgotten).await.expect("nobody needs it");
+    }
+
+    /// A caller of the gateway knows the id of its own session. Once, the next ids were those of
+    /// strangers, and the caller could renew their sessions.
+    #[tokio::test]
+    async fn the_id_of_a_session_does_not_tell_the_next_one() {
+        let etcd = Etcd::start();
+        let [own, next] = [Opened::new(&etcd).await.lease, Opened::new(&etcd).await.lease];
+        assert!(own.0.abs_diff(next.0) > 1_u64 << 32, "{own:?} {next:?}");
+    }
+
+    /// The first answer was lost.
+    #[tokio::test]
+    async fn a_lease_that_is_asked_for_twice_is_the_same_lease() {
+        let etcd = Etcd::start();
+        let opened = Opened::new(&etcd).await;
+        let request = GrantRequest { ttl: 600, id: 7 };
+        for _ in 0..2 {
+            let lease = opened.cluster.make_lease(OPEN, request).await;
+            assert_eq!(lease.unwrap(), LeaseId(7));
+        }
+    }
+
+    #[tokio::test]
+    async fn a_lease_that_the_server_refuses_is_an_error() {
+        let etcd = Etcd::start();
+        let opened = Opened::new(&etcd).await;
+        opened.cluster.new_lease(OPEN, i64::MAX).await.expect_err("it is too long");
+    }
+
+    /// A client with many claims does not call the whole roll at each renewal, because the messages
+    /// of the server tell it of a revocation. Without messages, a lost hold would count for longer.
+    #[tokio::test]
+    async fn a_long_roll_is_called_while_no_messages_arrive() {
+        let etcd = Etcd::start();
+        let Opened { cluster, lease } = Opened::new(&etcd).await;
+        // The server has none of these claims.
+        let claim = |n: usize| {
+            let id = ClaimId::from_random((n as u128).to_be_bytes());
+            Claim::exclusive(id, Key::new("k").unwrap(), Note::default())
+        };
+        let roll: Vec<Claim> = (0..=SHORT_ROLL).map(claim).collect();
+        let listening = async {
+            while !cluster.watches.is_live() {
+                tokio::task::yield_now().await;
+            }
+        };
+        tokio::time::timeout(Duration::from_mins(1), listening).await.expect("it listens");
+        let renewed = cluster.renew(lease, &roll).await.unwrap();
+        assert_eq!(renewed, Renewed::Extended { lost: Vec::new() }, "the roll was not called");
+        cluster.watches.close();
+        let renewed = cluster.renew(lease, &roll).await.unwrap();
+        let Renewed::Extended { lost } = renewed else { panic!("the session lives") };
+        assert_eq!(lost.len(), roll.len());
+    }
+
+    #[test]
+    fn a_ttl_is_rounded_up() {
+        assert_eq!(seconds(Duration::from_secs(2)), 2);
+        assert_eq!(seconds(Duration::from_millis(2001)), 3);
+    }
+
+    /// The permissions of a user are for the keys of the locks.
+    #[test]
+    fn a_server_that_hides_its_version_is_not_too_old() {
+        let answer = |kind| Err(Error::new(kind, OPEN, "refused"));
+        assert!(!is_old(&version_in(answer(ErrorKind::Denied)).unwrap()));
+        assert!(version_in(answer(ErrorKind::Unavailable)).is_err());
+    }
+
+    #[test]
+    fn old_servers_are_told_by_their_version() {
+        for old in ["2.3.8", "3.3.27", "3.0"] {
+            assert!(is_old(old), "{old}");
+        }
+        for new in ["3.4.0", "3.4.23", "3.5.0-rc.1", "3.10.1", "4.0.0", "not decided"] {
+            assert!(!is_old(new), "{new}");
+        }
+    }
+}

@@ -1,0 +1,120 @@
+//! The leases under which records are kept.
+//!
+//! A lease for each write would double the commits of a client that writes often. So records with
+//! about the same time to keep share a lease, while it is long enough. It is never extended: a
+//! record is kept at least for its time, and at most five times as long.
+
+use std::collections::HashMap;
+use std::time::Duration;
+
+use leasehold_core::Moment;
+use leasehold_store::clock;
+use parking_lot::Mutex;
+
+use super::layout::LeaseId;
+
+/// The leases of one store handle, by the class of their time to keep.
+#[derive(Debug, Default)]
+pub(super) struct Shelves(Mutex<HashMap<u64, Shelf>>);
+
+/// A lease that lasts at least for `span` after `from`, by the server's clock.
+#[derive(Debug, Clone, Copy)]
+struct Shelf {
+    lease: LeaseId,
+    from: Moment,
+    span: Duration,
+}
+
+/// The requirements for a lease.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) struct WantedLease {
+    /// The class of records that share the lease. Their time to keep is at most this many seconds,
+    /// and more than half of it.
+    class: u64,
+    /// The shortest time that the lease must last.
+    pub(super) least: Duration,
+    /// The length of a new lease, in whole seconds.
+    pub(super) span: Duration,
+}
+
+impl WantedLease {
+    /// The lease for a record that is kept for `keep`, if the request takes at most `slack`.
+    pub(super) fn new(keep: Duration, slack: Duration) -> Self {
+        let seconds = keep.as_secs() + u64::from(keep.subsec_nanos() > 0);
+        let class = seconds.max(1).next_power_of_two();
+        let span = Duration::from_secs(class * 5 / 2 + slack.as_secs() + 1);
+        Self { class, least: keep + slack, span }
+    }
+
+    /// Whether a lease with this remaining time is long enough, and not much too long.
+    pub(super) fn is_met_by(self, left: Duration) -> bool {
+        (self.least..=self.span).contains(&left)
+    }
+}
+
+impl Shelves {
+    /// A lease that lasts long enough.
+    pub(super) fn find(&self, wanted: WantedLease) -> Option<LeaseId> {
+        self.find_at(clock::now(), wanted)
+    }
+
+    fn find_at(&self, now: Moment, wanted: WantedLease) -> Option<LeaseId> {
+        let kept = *self.0.lock().get(&wanted.class)?;
+        // The server's clock may run faster than ours, by up to a tenth.
+        let elapsed = now.since(kept.from) * 11 / 10;
+        (elapsed + wanted.least <= kept.span).then_some(kept.lease)
+    }
+
+    /// Records a lease that lasts for `span` after `from`.
+    pub(super) fn put(&self, wanted: WantedLease, lease: LeaseId, from: Moment, span: Duration) {
+        self.0.lock().insert(wanted.class, Shelf { lease, from, span });
+    }
+
+    /// Forgets a lease that is gone.
+    pub(super) fn forget(&self, gone: LeaseId) {
+        self.0.lock().retain(|_, shelf| shelf.lease != gone);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use proptest::prelude::*;
+
+    use super::*;
+
+    proptest! {
+        /// A record is kept for its time, even if the lease is used again at any time, the clock is
+        /// slow by up to a tenth, and the request is carried out late.
+        #[test]
+        fn a_record_is_kept_for_its_time(
+            keep in 100_u64..1_000_000,
+            other in 100_u64..1_000_000,
+            after in 0_u64..3_000_000,
+            slack in 10_u64..20_000,
+        ) {
+            let [keep, other, after, slack] = [keep, other, after, slack].map(Duration::from_millis);
+            let (from, shelves) = (Moment::from_nanos(1), Shelves::default());
+            let (first, second) = (WantedLease::new(other, slack), WantedLease::new(keep, slack));
+            shelves.put(first, LeaseId(7), from, first.span);
+            if shelves.find_at(from + after, second).is_some() {
+                prop_assert!(after * 11 / 10 + slack + keep <= first.span);
+            }
+            prop_assert!(second.span <= keep * 5 + slack + Duration::from_secs(7));
+            prop_assert!(shelves.find_at(from, first).is_some(), "a new one lasts long enough");
+        }
+    }
+
+    #[test]
+    fn a_lease_serves_many_writings() {
+        let (from, shelves) = (Moment::from_nanos(1), Shelves::default());
+        let wanted = WantedLease::new(Duration::from_secs(64), Duration::from_secs(6));
+        shelves.put(wanted, LeaseId(7), from, wanted.span);
+        assert_eq!(shelves.find_at(from + Duration::from_secs(64), wanted), Some(LeaseId(7)));
+        assert_eq!(shelves.find_at(from + Duration::from_secs(128), wanted), None);
+        assert!(wanted.is_met_by(Duration::from_secs(70)));
+        assert!(!wanted.is_met_by(Duration::from_secs(69)), "it would be forgotten too early");
+        assert!(!wanted.is_met_by(Duration::from_secs(1000)), "and here too late");
+        shelves.forget(LeaseId(7));
+        assert_eq!(shelves.find_at(from, wanted), None);
+    }
+}

@@ -1,0 +1,575 @@
+//! All watches of one store handle, on one stream that resumes after an interruption.
+
+use std::collections::{HashMap, HashSet};
+use std::sync::atomic::{AtomicBool, AtomicI64, Ordering};
+use std::sync::{Arc, Weak};
+use std::time::Duration;
+
+use futures::channel::mpsc::{UnboundedReceiver, UnboundedSender, unbounded};
+use futures::stream::StreamExt;
+use leasehold_core::Claim;
+use leasehold_store::random;
+use parking_lot::Mutex;
+
+use super::layout::{self, LeaseId};
+use super::proto::{
+    EventKind, Filter, KeyEvent, KeyValue, WatchCancel, WatchCreate, WatchOrder, WatchRequest,
+    WatchResponse,
+};
+use super::wire::{Failure, Preferred, Sign, Wire, next};
+
+/// The waits between attempts to open the stream.
+const BACKOFF: (Duration, Duration) = (Duration::from_millis(20), Duration::from_secs(2));
+
+/// The id in the server's refusal of a watch.
+const NO_WATCH: i64 = -1;
+
+/// The ids that a watch has on the stream. [`starts_now`] says why there are two.
+const fn ids(id: i64) -> [i64; 2] {
+    [2 * id, 2 * id + 1]
+}
+
+/// A claim of this handle in a line.
+#[derive(Debug, Clone)]
+pub(super) struct ClaimInLine {
+    pub(super) lease: LeaseId,
+    pub(super) claim: Arc<Claim>,
+    /// The revision that created the claim's key.
+    pub(super) created: i64,
+}
+
+/// The receiver of a watch's events.
+#[derive(Debug, Clone)]
+pub(super) enum WatchPurpose {
+    /// A waiting claim. The watch is for the end of a contender ahead of it. `first` is as in
+    /// [`super::line::InTheWay::Next`]. With `None` an end is only a hint, and so is an amendment
+    /// to fewer units.
+    Turn { waiting: ClaimInLine, first: Option<bool> },
+    /// The session with this lease. The watch is for any change of the session's key.
+    Session(LeaseId),
+}
+
+/// One watch.
+#[derive(Debug, Clone)]
+pub(super) struct Registration {
+    pub(super) key: Vec<u8>,
+    /// The end of the range. If it is empty, only `key` is watched.
+    pub(super) end: Vec<u8>,
+    /// The first revision that was not seen yet.
+    pub(super) from: i64,
+    /// Whether a server has begun the watch, on this stream or on an earlier one.
+    pub(super) begun: bool,
+    pub(super) purpose: WatchPurpose,
+}
+
+impl Registration {
+    /// Whether the watch is for this key.
+    fn covers(&self, key: &[u8]) -> bool {
+        if self.end.is_empty() {
+            return key == self.key;
+        }
+        (self.key.as_slice()..self.end.as_slice()).contains(&key)
+    }
+}
+
+/// An event of a watch.
+#[derive(Debug)]
+pub(super) enum WatchNews {
+    Put {
+        now: KeyValue,
+        before: Option<KeyValue>,
+    },
+    Deleted {
+        revision: i64,
+        before: Option<KeyValue>,
+    },
+    /// There may have been events that the watch did not see. The watch goes on.
+    Gap,
+}
+
+/// Receives the events of the watches.
+pub(super) trait WatchListener: Send + Sync + 'static {
+    fn seen(self: Arc<Self>, purpose: &WatchPurpose, seen: WatchNews);
+}
+
+#[derive(Debug, Default)]
+pub(super) struct Watches {
+    table: Mutex<HashMap<i64, Registration>>,
+    last: AtomicI64,
+    /// Whether the stream is open, so that events arrive at once.
+    live: AtomicBool,
+    orders: Mutex<Option<UnboundedSender<StreamOrder>>>,
+}
+
+/// A watch, which ends when this is dropped.
+#[derive(Debug)]
+pub(super) struct WatchHandle {
+    id: i64,
+    watches: Arc<Watches>,
+}
+
+impl Drop for WatchHandle {
+    fn drop(&mut self) {
+        if self.watches.table.lock().remove(&self.id).is_some()
+            && let Some(orders) = &*self.watches.orders.lock()
+        {
+            let _ = orders.unbounded_send(StreamOrder::Cancel(self.id));
+        }
+    }
+}
+
+#[derive(Debug, Clone, Copy)]
+enum StreamOrder {
+    Create(i64),
+    Cancel(i64),
+}
+
+impl Watches {
+    /// Begins a watch.
+    pub(super) fn watch<L: WatchListener>(
+        self: &Arc<Self>,
+        registration: Registration,
+        wire: &Arc<Wire>,
+        listener: &Arc<L>,
+    ) -> WatchHandle {
+        let id = self.last.fetch_add(1, Ordering::Relaxed) + 1;
+        self.table.lock().insert(id, registration);
+        self.ensure_task(wire, listener);
+        if let Some(orders) = &*self.orders.lock() {
+            // If the task ended in between, the next task finds the watch in the table.
+            let _ = orders.unbounded_send(StreamOrder::Create(id));
+        }
+        WatchHandle { id, watches: Arc::clone(self) }
+    }
+
+    /// Starts the task of the stream if there is none, or if it ended with its runtime.
+    pub(super) fn ensure_task<L: WatchListener>(
+        self: &Arc<Self>,
+        wire: &Arc<Wire>,
+        listener: &Arc<L>,
+    ) {
+        let mut orders = self.orders.lock();
+        if orders.as_ref().is_some_and(|orders| !orders.is_closed()) {
+            return;
+        }
+        let (sender, receiver) = unbounded();
+        let task = WatchTask {
+            watches: Arc::clone(self),
+            wire: Arc::clone(wire),
+            listener: Arc::downgrade(listener),
+            orders: receiver,
+        };
+        self.live.store(false, Ordering::Release);
+        tokio::spawn(task.run());
+        *orders = Some(sender);
+    }
+
+    /// Whether events arrive at once.
+    pub(super) fn is_live(&self) -> bool {
+        self.live.load(Ordering::Acquire)
+    }
+
+    /// Ends the task.
+    pub(super) fn close(&self) {
+        *self.orders.lock() = None;
+    }
+}
+
+/// The reason why a stream ended.
+enum StreamEnd {
+    /// The handle was dropped.
+    Closed,
+    /// The stream worked and then broke.
+    Broken,
+    /// The stream never worked.
+    Failed,
+}
+
+struct WatchTask<L> {
+    watches: Arc<Watches>,
+    wire: Arc<Wire>,
+    listener: Weak<L>,
+    orders: UnboundedReceiver<StreamOrder>,
+}
+
+impl<L: WatchListener> WatchTask<L> {
+    async fn run(mut self) {
+        let mut backoff = random::backoff(BACKOFF);
+        loop {
+            let end = self.stream().await;
+            self.watches.live.store(false, Ordering::Release);
+            match end {
+                StreamEnd::Closed => return,
+                StreamEnd::Broken => backoff.reset(),
+                StreamEnd::Failed => {}
+            }
+            let pause = tokio::time::sleep(backoff.next_wait());
+            tokio::pin!(pause);
+            loop {
+                tokio::select! {
+                    () = &mut pause => break,
+                    // The orders are also in the table.
+                    order = self.orders.next() => if order.is_none() { return },
+                }
+            }
+        }
+    }
+
+    /// Opens a stream at the preferred member with all watches, and listens until the stream ends.
+    async fn stream(&mut self) -> StreamEnd {
+        let (up, requests) = unbounded();
+        let mut created = self.create_all(&up);
+        // The server does not answer a stream without a request.
+        while created.is_empty() {
+            if self.orders.next().await.is_none() {
+                return StreamEnd::Closed;
+            }
+            created = self.create_all(&up);
+        }
+        let at = self.wire.preferred();
+        let mut down = match self.wire.watch(at, requests).await {
+            Ok(down) => down,
+            Err(failure) => return self.failed(at, &failure),
+        };
+        self.watches.live.store(true, Ordering::Release);
+        loop {
+            tokio::select! {
+                order = self.orders.next() => match order {
+                    Some(order) => self.obey(order, &up, &mut created),
+                    None => return StreamEnd::Closed,
+                },
+                message = next(&mut down) => match message {
+                    Ok(message) => if let Some(end) = self.hear(message) { return end },
+                    Err(failure) if failure.sign == Sign::Break => return StreamEnd::Broken,
+                    Err(failure) => { self.failed(at, &failure); return StreamEnd::Broken; }
+                },
+                () = self.wire.turned_from(at) => return StreamEnd::Broken,
+            }
+        }
+    }
+
+    /// Requests all watches. Returns their ids.
+    fn create_all(&self, up: &UnboundedSender<WatchRequest>) -> HashSet<i64> {
+        let mut created = HashSet::new();
+        for (id, registration) in self.watches.table.lock().iter() {
+            created.insert(*id);
+            for request in create(*id, registration) {
+                let _ = up.unbounded_send(request);
+            }
+        }
+        created
+    }
+
+    fn failed(&self, at: Preferred, failure: &Failure) -> StreamEnd {
+        let error = failure.in_full();
+        match failure.sign {
+            Sign::Token => self.wire.forget_token(),
+            Sign::Member | Sign::Break => {
+                tracing::debug!(error, "the stream of watches broke; resuming");
+                self.wire.turn_from(at);
+            }
+            Sign::Refused | Sign::NoUsers | Sign::Exists => {
+                tracing::warn!(error, "no wake-ups from etcd");
+                self.wire.turn_from(at);
+            }
+        }
+        StreamEnd::Failed
+    }
+
+    fn obey(
+        &self,
+        order: StreamOrder,
+        up: &UnboundedSender<WatchRequest>,
+        created: &mut HashSet<i64>,
+    ) {
+        let requests = match order {
+            StreamOrder::Create(id) => {
+                let table = self.watches.table.lock();
+                let new = table.get(&id).filter(|_| created.insert(id));
+                new.map(|entry| create(id, entry)).unwrap_or_default()
+            }
+            StreamOrder::Cancel(id) if created.remove(&id) => {
+                // The server ignores an id that it does not know.
+                let cancel = |watch_id| WatchOrder::Cancel(WatchCancel { watch_id });
+                ids(id).map(|id| WatchRequest { order: Some(cancel(id)) }).into()
+            }
+            StreamOrder::Cancel(_) => Vec::new(),
+        };
+        for request in requests {
+            // If the stream was closed meanwhile, the next stream starts with all watches of the
+            // table.
+            let _ = up.unbounded_send(request);
+        }
+    }
+
+    /// Passes on the events of a message. Returns the reason if the stream has to end.
+    fn hear(&self, mut message: WatchResponse) -> Option<StreamEnd> {
+        let (id, is_second) = (message.watch_id.div_euclid(2), message.watch_id % 2 == 1);
+        let revision = message.header.map_or(0, |header| header.revision);
+        if message.canceled && message.compact_revision > 0 {
+            self.skip_to(message.compact_revision);
+            // The server remembers the ids of the watches that it has cancelled, and does not
+            // accept them again on this stream.
+            return Some(StreamEnd::Broken);
+        }
+        let mut table = self.watches.table.lock();
+        let registration = match table.get_mut(&id) {
+            Some(registration) if !message.canceled => registration,
+            // This process cancelled the watch, but the server may not know it yet.
+            None if id != NO_WATCH => return None,
+            _ => {
+                // The watch is not permitted. Its stream has an old token and is about to be
+                // replaced.
+                tracing::warn!(reason = message.cancel_reason, "etcd refuses a watch");
+                self.wire.forget_token();
+                return Some(StreamEnd::Failed);
+            }
+        };
+        // `etcd grpc-proxy` gives the watches ids of its own. The end of a hold on one key would
+        // otherwise be the grant of another key.
+        let is_meant =
+            |event: &KeyEvent| event.kv.as_ref().is_some_and(|kv| registration.covers(&kv.key));
+        message.events.retain(is_meant);
+        let begins =
+            message.created && (is_second || !std::mem::replace(&mut registration.begun, true));
+        let late = begins && starts_now(&registration.purpose) && revision >= registration.from;
+        if late {
+            registration.from = revision.saturating_add(1);
+        }
+        // A member that is behind the others may send events that the claim has already seen.
+        let from = registration.from;
+        let last = message.events.iter().filter_map(|event| event.kv.as_ref());
+        let last = last.map(|kv| kv.mod_revision).max();
+        if let Some(seen) = last.or_else(|| (!message.created).then_some(revision)) {
+            registration.from = registration.from.max(seen.saturating_add(1));
+        }
+        let purpose = registration.purpose.clone();
+        drop(table);
+        if late {
+            self.tell(&purpose, WatchNews::Gap);
+        }
+        let is_news = |event: &KeyEvent| {
+            let kv = event.kv.as_ref();
+            kv.is_some_and(|kv| kv.mod_revision >= from && concerns(&purpose, &kv.key))
+        };
+        for event in message.events.into_iter().filter(is_news) {
+            self.pass_on(&purpose, event);
+        }
+        None
+    }
+
+    /// The server has forgotten the events before `revision`. The receivers that have not seen all
+    /// of them are told to look, and watch from there on.
+    fn skip_to(&self, revision: i64) {
+        let mut behind = Vec::new();
+        for registration in self.watches.table.lock().values_mut() {
+            if registration.from < revision {
+                registration.from = revision;
+                behind.push(registration.purpose.clone());
+            }
+        }
+        for purpose in behind {
+            self.tell(&purpose, WatchNews::Gap);
+        }
+    }
+
+    fn pass_on(&self, purpose: &WatchPurpose, event: KeyEvent) {
+        let Some(kv) = event.kv else { return };
+        let seen = if event.kind == i32::from(EventKind::Delete) {
+            WatchNews::Deleted { revision: kv.mod_revision, before: event.prev_kv }
+        } else {
+            WatchNews::Put { now: kv, before: event.prev_kv }
+        };
+        self.tell(purpose, seen);
+    }
+
+    fn tell(&self, purpose: &WatchPurpose, seen: WatchNews) {
+        if let Some(listener) = self.listener.upgrade() {
+            listener.seen(purpose, seen);
+        }
+    }
+}
+
+/// Whether the receiver needs the events of a key. The watch of a whole line also covers the keys
+/// that are deeper, which are other locks or the data of an application.
+fn concerns(purpose: &WatchPurpose, key: &[u8]) -> bool {
+    match purpose {
+        WatchPurpose::Turn { waiting, .. } => layout::is_contender(&waiting.claim.key, key),
+        WatchPurpose::Session(_) => true,
+    }
+}
+
+/// Whether a new watch starts at the present revision, and its receiver then looks once more.
+///
+/// A watch that starts in the past gets its events up to 100 ms late, because etcd serves such
+/// watches ten times a second (`syncWatchersLoop` in `mvcc/watchable_store.go`). Any write between
+/// the look at the line and the start of the watch would have this effect.
+///
+/// The server reads the present revision first and begins the watch afterwards (`recvLoop` in
+/// `api/v3rpc/watch.go`). A write in between has the same effect. So the client asks for two equal
+/// watches, one right after the other. If the second one begins at a later revision, the claim
+/// looks once more.
+const fn starts_now(purpose: &WatchPurpose) -> bool {
+    matches!(purpose, WatchPurpose::Turn { .. })
+}
+
+fn create(id: i64, registration: &Registration) -> Vec<WatchRequest> {
+    let turn = starts_now(&registration.purpose);
+    let is_new = turn && !registration.begun;
+    // Only the end of a contender can admit an exclusive claim, so other events are not needed.
+    let deaf = matches!(registration.purpose, WatchPurpose::Turn { first: Some(_), .. });
+    let order = |watch_id| {
+        WatchOrder::Create(WatchCreate {
+            key: registration.key.clone(),
+            range_end: registration.end.clone(),
+            start_revision: if is_new { 0 } else { registration.from },
+            // The server then reports its revision from time to time, so that an idle watch does
+            // not fall behind the compaction.
+            progress_notify: true,
+            filters: if deaf { vec![Filter::NoPut.into()] } else { Vec::new() },
+            prev_kv: turn,
+            watch_id,
+        })
+    };
+    let ids = ids(id).into_iter().take(if is_new { 2 } else { 1 });
+    ids.map(|id| WatchRequest { order: Some(order(id)) }).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use leasehold_core::{ClaimId, Key, Note};
+
+    use super::super::config::Config;
+    use super::super::proto::Header;
+    use super::*;
+
+    /// The revisions of the events, with 0 for a gap.
+    #[derive(Default)]
+    struct Heard(Mutex<Vec<i64>>);
+
+    impl WatchListener for Heard {
+        fn seen(self: Arc<Self>, _: &WatchPurpose, seen: WatchNews) {
+            self.0.lock().push(match seen {
+                WatchNews::Put { now, .. } => now.mod_revision,
+                WatchNews::Deleted { revision, .. } => revision,
+                WatchNews::Gap => 0,
+            });
+        }
+    }
+
+    fn task(watches: Arc<Watches>, heard: &Arc<Heard>) -> WatchTask<Heard> {
+        WatchTask {
+            watches,
+            wire: Arc::new(Wire::new(Config::parse("etcd://h").unwrap())),
+            listener: Arc::downgrade(heard),
+            orders: unbounded().1,
+        }
+    }
+
+    /// The messages to a claim that looked at the line at the revision 9. Both of its watches begin
+    /// at `begins`, and then report these events.
+    fn told(begins: i64, events: &[i64]) -> Vec<i64> {
+        told_of((b"k/ahead".to_vec(), Vec::new()), "k/ahead", [begins; 2], events)
+    }
+
+    /// The same if the claim watches these keys, and the events are about the key `about`.
+    fn told_of(
+        (key, end): (Vec<u8>, Vec<u8>),
+        about: &str,
+        begins: [i64; 2],
+        events: &[i64],
+    ) -> Vec<i64> {
+        let (watches, heard) = (Arc::new(Watches::default()), Arc::new(Heard::default()));
+        let id = ClaimId::from_random([1; 16]);
+        let claim = Claim::exclusive(id, Key::new("k").unwrap(), Note::default());
+        let waiting = ClaimInLine { lease: LeaseId(1), claim: Arc::new(claim), created: 8 };
+        let purpose = WatchPurpose::Turn { waiting, first: Some(true) };
+        let registration = Registration { key, end, from: 10, begun: false, purpose };
+        watches.table.lock().insert(1, registration);
+        let task = task(watches, &heard);
+        let message = |watch_id, revision, created, events| WatchResponse {
+            header: Some(Header { member: 1, revision }),
+            watch_id,
+            created,
+            events,
+            ..WatchResponse::default()
+        };
+        for (id, begins) in ids(1).into_iter().zip(begins) {
+            assert!(task.hear(message(id, begins, true, Vec::new())).is_none());
+        }
+        for revision in events {
+            let key = about.as_bytes().to_vec();
+            let kv = KeyValue { key, mod_revision: *revision, ..KeyValue::default() };
+            let event = KeyEvent { kind: EventKind::Delete.into(), kv: Some(kv), prev_kv: None };
+            for id in ids(1) {
+                let events = vec![event.clone()];
+                assert!(task.hear(message(id, *revision, false, events)).is_none());
+            }
+        }
+        drop(task);
+        std::mem::take(&mut *heard.0.lock())
+    }
+
+    #[test]
+    fn a_watch_that_begins_late_lets_its_claim_look_again() {
+        assert_eq!(told(9, &[10]), [10]);
+        assert_eq!(told(12, &[13]), [0, 13], "10 to 12 may have been the end of the holder");
+        assert!(told(i64::MAX, &[i64::MAX]).contains(&i64::MAX), "there is no greater revision");
+    }
+
+    /// The first watch may have begun in the past then, and would report the event late.
+    #[test]
+    fn a_write_between_both_watches_lets_the_claim_look_again() {
+        let told = |begins| {
+            let ahead = (b"k/ahead".to_vec(), Vec::new());
+            told_of(ahead, "k/ahead", begins, &[13])
+        };
+        assert_eq!(told([9, 10]), [0, 13]);
+        assert_eq!(told([12, 12]), [0, 13], "one look is enough");
+    }
+
+    /// The server does not tell which watch begins now, so it gets two requests for it.
+    #[test]
+    fn a_claim_watches_twice_and_a_session_once() {
+        let of = |begun, purpose| {
+            let (key, end) = (b"k/ahead".to_vec(), Vec::new());
+            create(1, &Registration { key, end, from: 10, begun, purpose }).len()
+        };
+        let turn = || {
+            let id = ClaimId::from_random([1; 16]);
+            let claim = Claim::exclusive(id, Key::new("k").unwrap(), Note::default());
+            let waiting = ClaimInLine { lease: LeaseId(1), claim: Arc::new(claim), created: 8 };
+            WatchPurpose::Turn { waiting, first: Some(true) }
+        };
+        assert_eq!([of(false, turn()), of(true, turn())], [2, 1]);
+        assert_eq!(of(false, WatchPurpose::Session(LeaseId(1))), 1);
+    }
+
+    #[test]
+    fn a_member_that_is_behind_repeats_no_event() {
+        assert_eq!(told(5, &[7, 9, 10]), [10]);
+    }
+
+    /// `etcd grpc-proxy` sends the events of one watch under the id of another one.
+    #[test]
+    fn the_end_of_a_hold_on_another_key_is_no_grant() {
+        let ahead = (b"k/ahead".to_vec(), Vec::new());
+        assert!(told_of(ahead, "other/ahead", [9; 2], &[10]).is_empty());
+    }
+
+    /// The last watch can end just before its stream opens. The next watch then waited for the time
+    /// limit of the stream.
+    #[tokio::test]
+    async fn no_stream_is_opened_without_a_watch() {
+        let mut task = task(Arc::default(), &Arc::default());
+        assert!(matches!(task.stream().await, StreamEnd::Closed));
+    }
+
+    /// The claim would read the whole line again.
+    #[test]
+    fn the_end_of_a_hold_on_a_deeper_key_wakes_no_claim() {
+        let line = || layout::below(&Key::new("k").unwrap());
+        assert_eq!(told_of(line(), "k/ahead", [9; 2], &[10]), [10]);
+        assert!(told_of(line(), "k/deeper/ahead", [9; 2], &[10]).is_empty());
+    }
+}

@@ -1,0 +1,461 @@
+//! Sends requests to a cluster, to any member that answers.
+
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::time::Duration;
+
+use futures::stream::Stream;
+use http::uri::PathAndQuery;
+use leasehold_core::Moment;
+use leasehold_store::clock;
+use leasehold_store::error::{Effect, Error, ErrorKind, Result, in_full};
+use leasehold_store::flight::Flights;
+use leasehold_store::pace::{Hurry, Pace};
+use leasehold_store::random;
+use leasehold_store::reach::Port;
+use leasehold_store::tls::{self, Tls};
+use leasehold_store::url::Member;
+use parking_lot::Mutex;
+use prost::Message;
+use rustls::client::danger::ServerCertVerifier;
+use tokio::sync::Notify;
+use tonic::client::Grpc;
+use tonic::metadata::MetadataValue;
+use tonic::transport::{Channel, ClientTlsConfig, Endpoint, Identity};
+use tonic::{Request, Streaming};
+use tonic_prost::ProstCodec;
+
+use super::config::Config;
+use super::history::Revisions;
+use super::procedure::{Procedure, WATCH};
+use super::proto::{WatchRequest, WatchResponse};
+
+mod connector;
+mod failure;
+mod login;
+
+use connector::Connector;
+pub(super) use failure::{Failure, FailureExt, Sign};
+use login::LoginToken;
+
+/// The events of the watch stream.
+pub(super) type Incoming = Streaming<WatchResponse>;
+
+/// How often a connection with a pending request is probed, and how long the answer may take. A
+/// server closes connections that probe more often than every 5 s (`grpc-keepalive-min-time`).
+const PROBE: Duration = Duration::from_secs(6);
+const PROBE_ANSWER: Duration = Duration::from_secs(4);
+/// If a caller drops a request after this time, the member counts as slow.
+const SLOW: Duration = Duration::from_millis(200);
+/// How often one request logs in again. Each change of a role or a user ends all tokens.
+const LOGINS: u32 = 8;
+/// The largest answer that the client reads. A page of a line is much smaller.
+const ANSWER: usize = 64 << 20;
+
+/// An answer, and whether an earlier copy of the request may still arrive.
+#[derive(Debug)]
+pub(super) struct Reply<T> {
+    pub(super) body: T,
+    pub(super) copies: bool,
+}
+
+/// The connections to the members. One member is preferred until it fails.
+#[derive(Debug)]
+pub(super) struct Wire {
+    config: Config,
+    channels: Vec<Mutex<Option<Channel>>>,
+    /// For each member: how often a new connection is made. All of them hurry together.
+    paces: Vec<Pace>,
+    /// For each member: the time, in nanoseconds, since which it owes an answer. 0 if it owes none.
+    silent_since: Vec<AtomicU64>,
+    preferred: Mutex<Preferred>,
+    /// Notified when the client turns to another member or connection.
+    turned: Notify,
+    /// How long one request may take at one member, in milliseconds.
+    patience: AtomicU64,
+    token: Mutex<LoginToken>,
+    /// The logins, by the member and the number of its connection.
+    logins: Flights<(usize, u64), LoginToken, Failure>,
+    pub(super) history: Revisions,
+}
+
+/// The member that requests go to, and how many connections were given up before.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) struct Preferred {
+    pub(super) member: usize,
+    turn: u64,
+}
+
+impl Wire {
+    pub(super) fn new(config: Config) -> Self {
+        // Each client begins with a random member. Otherwise all clients of a fleet would use the
+        // first member in the URL.
+        let first = random::below(config.members.len());
+        let token = if config.login.is_some() { LoginToken::Unknown } else { LoginToken::Unneeded };
+        let pace = Pace::default();
+        Self {
+            paces: config.members.iter().map(|_| pace.beside()).collect(),
+            channels: config.members.iter().map(|_| Mutex::default()).collect(),
+            silent_since: config.members.iter().map(|_| AtomicU64::default()).collect(),
+            patience: AtomicU64::new(millis(config.timeout)),
+            config,
+            preferred: Mutex::new(Preferred { member: first, turn: 0 }),
+            turned: Notify::new(),
+            token: Mutex::new(token),
+            logins: Flights::default(),
+            history: Revisions::default(),
+        }
+    }
+
+    pub(super) fn config(&self) -> &Config {
+        &self.config
+    }
+
+    /// Limits the time for an answer to a third of `ttl`. A dead connection must be noticed and
+    /// replaced while there is time for another renewal.
+    pub(super) fn hurry(&self, ttl: Duration) {
+        self.patience.fetch_min(millis(ttl / 3), Ordering::Relaxed);
+    }
+
+    /// Connects without long pauses until the result is dropped, because a hold depends on it.
+    pub(super) fn for_a_hold(&self) -> Hurry<'_> {
+        self.paces[0].hurry()
+    }
+
+    fn patience(&self) -> Duration {
+        Duration::from_millis(self.patience.load(Ordering::Relaxed))
+    }
+
+    /// Calls a procedure at the preferred member, and at the others if members fail.
+    ///
+    /// The request may be carried out more than once. `attempt` is a verb phrase for errors.
+    pub(super) async fn call<Q, A>(
+        &self,
+        attempt: &'static str,
+        procedure: &Procedure<Q, A>,
+        request: Q,
+    ) -> Result<Reply<A>>
+    where
+        Q: Message + Clone + 'static,
+        A: Message + Default + 'static,
+    {
+        let answer = self.send(procedure, request).await;
+        answer.map_err(|failure| failure.during(attempt, &self.config, None))
+    }
+
+    /// Does the same as [`Wire::call`]. The failure has a sign.
+    pub(super) async fn send<Q, A>(
+        &self,
+        procedure: &Procedure<Q, A>,
+        request: Q,
+    ) -> Result<Reply<A>, Failure>
+    where
+        Q: Message + Clone + 'static,
+        A: Message + Default + 'static,
+    {
+        // There is one more try than there are members, because a connection may be dead without
+        // notice.
+        let mut tries = self.channels.len() + 1;
+        let mut logins = if self.config.login.is_some() { LOGINS } else { 0 };
+        let (mut copies, mut stayed) = (false, false);
+        let before = self.history.seen();
+        loop {
+            let at = self.preferred();
+            let failure = match self.once(at, procedure, request.clone()).await {
+                Ok(body) => {
+                    if let Some(header) = (procedure.revision)(&body) {
+                        self.history.answered(before, header.revision);
+                    }
+                    return Ok(Reply { body, copies });
+                }
+                Err(failure) => failure,
+            };
+            let failure = if failure.is_of_member() {
+                copies |= !failure.had_no_effect() && procedure.writes;
+                if failure.sign == Sign::Break && !stayed {
+                    stayed = true;
+                    *self.channels[at.member].lock() = None;
+                } else {
+                    self.turn_from(at);
+                }
+                tries -= 1;
+                if tries > 0 {
+                    continue;
+                }
+                self.unavailable(at.member, failure).await
+            } else if failure.sign == Sign::Token && logins > 0 {
+                logins -= 1;
+                self.forget_token();
+                continue;
+            } else {
+                failure
+            };
+            return Err(if copies { failure.outcome_unknown() } else { failure });
+        }
+    }
+
+    /// Calls a procedure at one member, and at no other.
+    pub(super) async fn ask<Q, A>(
+        &self,
+        at: usize,
+        procedure: &Procedure<Q, A>,
+        request: Q,
+    ) -> Result<A, Failure>
+    where
+        Q: Message + Clone + 'static,
+        A: Message + Default + 'static,
+    {
+        let at = Preferred { member: at, ..self.preferred() };
+        match self.once(at, procedure, request.clone()).await {
+            Err(failure) if failure.sign == Sign::Token => {
+                self.forget_token();
+                self.once(at, procedure, request).await
+            }
+            answer => answer,
+        }
+    }
+
+    /// The failure for a caller when the last member that was tried does not serve.
+    async fn unavailable(&self, at: usize, failure: Failure) -> Failure {
+        if failure.kind != ErrorKind::Unavailable {
+            return Failure { effect: Effect::None, ..failure };
+        }
+        let members = &self.config.members;
+        let Member { host, port } = &members[at];
+        let port =
+            Port { scheme: self.config.scheme(), secure: Some("etcds"), host, number: *port };
+        // A cluster that has answered before speaks the right protocol. The caller may then have a
+        // lease to renew, so it does not wait for the answer of the port.
+        let is_known = self.history.seen().revision > 0;
+        if !is_known && let Some(mismatch) = port.mismatch().await {
+            return mismatch;
+        }
+        let detail = match members.len() {
+            1 => {
+                "the server does not answer, or has no leader; is it running and reachable?".into()
+            }
+            n => format!(
+                "none of the {n} members serves (last {}); has the cluster lost its quorum?",
+                members[at]
+            ),
+        };
+        Failure::new(ErrorKind::Unavailable, detail).because(failure.detail)
+    }
+
+    pub(super) fn error(
+        &self,
+        kind: ErrorKind,
+        attempt: &'static str,
+        detail: impl Into<String>,
+    ) -> Error {
+        Error::new(kind, attempt, detail).at(&self.config)
+    }
+
+    /// Opens the stream of watches at `at`, with `requests` as its upward stream. It resolves with
+    /// the first event, so `requests` must already contain a request.
+    pub(super) async fn watch(
+        &self,
+        at: Preferred,
+        requests: impl Stream<Item = WatchRequest> + Send + 'static,
+    ) -> Result<Incoming, Failure> {
+        let opening = async {
+            let (mut grpc, request) = self.prepare(at.member, requests).await?;
+            grpc.streaming(request, PathAndQuery::from_static(WATCH.path), ProstCodec::default())
+                .await
+                .map_err(|status| failure::read(&status))
+        };
+        let patience = self.patience();
+        let opened = tokio::time::timeout(patience, opening).await;
+        opened.unwrap_or_else(|_| Err(too_slow(patience))).map(tonic::Response::into_inner)
+    }
+
+    /// One attempt at one member, within the time limit.
+    async fn once<Q, A>(
+        &self,
+        at: Preferred,
+        procedure: &Procedure<Q, A>,
+        request: Q,
+    ) -> Result<A, Failure>
+    where
+        Q: Message + 'static,
+        A: Message + Default + 'static,
+    {
+        let mut impatience = Impatience::new(self, at);
+        let asking = async {
+            let (mut grpc, request) = self.prepare(at.member, request).await?;
+            Self::exchange(&mut grpc, procedure, request).await
+        };
+        let patience = self.patience();
+        let outcome = tokio::time::timeout(patience, asking).await;
+        impatience.answered();
+        if matches!(&outcome, Ok(answer) if !answer.as_ref().is_err_and(Failure::is_of_member)) {
+            self.paces[at.member].reset();
+        }
+        outcome.unwrap_or_else(|_| Err(too_slow(patience)))
+    }
+
+    /// One request, one answer, also for procedures that allow streams of them.
+    async fn exchange<Q, A>(
+        grpc: &mut Grpc<Channel>,
+        procedure: &Procedure<Q, A>,
+        request: Request<Q>,
+    ) -> Result<A, Failure>
+    where
+        Q: Message + 'static,
+        A: Message + Default + 'static,
+    {
+        let path = PathAndQuery::from_static(procedure.path);
+        let answer = grpc.unary(request, path, ProstCodec::default()).await;
+        answer.map(tonic::Response::into_inner).map_err(|status| failure::read(&status))
+    }
+
+    async fn prepare<T>(
+        &self,
+        at: usize,
+        message: T,
+    ) -> Result<(Grpc<Channel>, Request<T>), Failure> {
+        let mut request = Request::new(message);
+        let metadata = request.metadata_mut();
+        // Otherwise a member that is cut off from the others would keep a stream open.
+        metadata.insert("hasleader", MetadataValue::from_static("true"));
+        if let Some(token) = self.token(at).await? {
+            metadata.insert("token", token);
+        }
+        Ok((self.connection(at).await?, request))
+    }
+
+    async fn connection(&self, at: usize) -> Result<Grpc<Channel>, Failure> {
+        let mut grpc = Grpc::new(self.channel(at)?).max_decoding_message_size(ANSWER);
+        let ready = grpc.ready().await;
+        // A channel fails here only if its runtime was shut down. Then nothing was sent.
+        ready.map_err(|error| Failure::of_member(in_full(&error)))?;
+        Ok(grpc)
+    }
+
+    fn channel(&self, at: usize) -> Result<Channel, Failure> {
+        if let Some(channel) = &*self.channels[at].lock() {
+            return Ok(channel.clone());
+        }
+        let refused = |error: tonic::transport::Error| {
+            let detail = "the address or a certificate cannot be used";
+            Failure::new(ErrorKind::Invalid, detail).because(in_full(&error))
+        };
+        let mut endpoint = Endpoint::from_shared(self.config.uri(at))
+            .map_err(refused)?
+            .connect_timeout(self.patience() / 2)
+            .http2_keep_alive_interval(PROBE)
+            .keep_alive_timeout(PROBE_ANSWER)
+            .initial_stream_window_size(1 << 20)
+            .initial_connection_window_size(1 << 22);
+        if let Some(tls) = &self.config.tls {
+            let (tls, verifier) = certificates(tls)?;
+            endpoint = endpoint.tls_config_with_verifier(tls, verifier).map_err(refused)?;
+        }
+        let (member, pace) = (self.config.members[at].clone(), self.paces[at].clone());
+        let connector = Connector { member, pace, patience: self.patience() / 4 };
+        let channel = endpoint.connect_with_connector_lazy(connector);
+        Ok(self.channels[at].lock().insert(channel).clone())
+    }
+
+    pub(super) fn preferred(&self) -> Preferred {
+        *self.preferred.lock()
+    }
+
+    /// Gives up the connection `at`, and prefers another member if there is one. Does nothing if
+    /// another caller has already done so.
+    pub(super) fn turn_from(&self, at: Preferred) {
+        let mut preferred = self.preferred.lock();
+        if preferred.turn != at.turn {
+            return;
+        }
+        *self.channels[at.member].lock() = None;
+        if preferred.member == at.member {
+            let member = (at.member + 1) % self.channels.len();
+            *preferred = Preferred { member, turn: at.turn + 1 };
+            drop(preferred);
+            self.turned.notify_waiters();
+        }
+    }
+
+    /// Resolves when the connection `at` is given up. A stream on it may never end by itself.
+    pub(super) async fn turned_from(&self, at: Preferred) {
+        loop {
+            let turned = self.turned.notified();
+            tokio::pin!(turned);
+            // The waiter registers before it looks. Otherwise it could miss a change in between.
+            turned.as_mut().enable();
+            if self.preferred() != at {
+                return;
+            }
+            turned.await;
+        }
+    }
+}
+
+/// Reads the certificates for a new connection.
+fn certificates(files: &Tls) -> Result<(ClientTlsConfig, Arc<dyn ServerCertVerifier>), Failure> {
+    let verifier = tls::verifier(files.ca.as_deref(), "ca", &tls::provider())?;
+    let mut config = ClientTlsConfig::new();
+    if let Some((certificate, key)) = &files.identity {
+        config = config.identity(Identity::from_pem(tls::pem(certificate)?, tls::pem(key)?));
+    }
+    Ok((config, verifier))
+}
+
+fn too_slow(patience: Duration) -> Failure {
+    Failure::of_member(format!("no answer within {patience:.1?}")).outcome_unknown()
+}
+
+fn millis(time: Duration) -> u64 {
+    u64::try_from(time.as_millis()).unwrap_or(u64::MAX)
+}
+
+/// Turns away from a member when a caller stops waiting for its answer.
+struct Impatience<'a> {
+    wire: &'a Wire,
+    at: Preferred,
+    since: Moment,
+    answered: bool,
+}
+
+impl<'a> Impatience<'a> {
+    fn new(wire: &'a Wire, at: Preferred) -> Self {
+        let since = clock::now();
+        let order = Ordering::Relaxed;
+        // The time is already set if the member owes an answer to an earlier request.
+        let _ = wire.silent_since[at.member].compare_exchange(0, since.as_nanos(), order, order);
+        Self { wire, at, since, answered: false }
+    }
+
+    fn answered(&mut self) {
+        self.answered = true;
+        self.wire.silent_since[self.at.member].store(0, Ordering::Relaxed);
+    }
+
+    /// The time since which the member owes an answer. Callers that give up early and ask again
+    /// must not keep a dead connection in use.
+    fn silent_since(&self) -> Moment {
+        match self.wire.silent_since[self.at.member].load(Ordering::Relaxed) {
+            0 => self.since,
+            since => self.since.min(Moment::from_nanos(since)),
+        }
+    }
+}
+
+impl Drop for Impatience<'_> {
+    fn drop(&mut self) {
+        if !self.answered && clock::now().since(self.silent_since()) > SLOW {
+            self.wire.silent_since[self.at.member].store(0, Ordering::Relaxed);
+            self.wire.turn_from(self.at);
+        }
+    }
+}
+
+/// The next message of the watch stream.
+pub(super) async fn next(down: &mut Incoming) -> Result<WatchResponse, Failure> {
+    match down.message().await {
+        Ok(Some(message)) => Ok(message),
+        Ok(None) => Err(Failure::of_member("the stream ended").outcome_unknown()),
+        Err(status) => Err(failure::read(&status)),
+    }
+}

@@ -1,0 +1,50 @@
+//! Connects to one member.
+
+use std::io;
+use std::task::{Context, Poll};
+use std::time::Duration;
+
+use futures::future::{BoxFuture, FutureExt};
+use http::Uri;
+use hyper_util::rt::TokioIo;
+use leasehold_store::pace::Pace;
+use leasehold_store::reach;
+use leasehold_store::url::Member;
+use tokio::net::TcpStream;
+use tower_service::Service;
+
+/// Connects to an address of a member that answers. A URI is not enough for this, because it cannot
+/// contain a zone.
+#[derive(Debug, Clone)]
+pub(super) struct Connector {
+    pub(super) member: Member,
+    pub(super) pace: Pace,
+    /// How long a connection may wait for its turn.
+    pub(super) patience: Duration,
+}
+
+impl Service<Uri> for Connector {
+    type Response = TokioIo<TcpStream>;
+    type Error = io::Error;
+    type Future = BoxFuture<'static, io::Result<Self::Response>>;
+
+    fn poll_ready(&mut self, _: &mut Context<'_>) -> Poll<io::Result<()>> {
+        Poll::Ready(Ok(()))
+    }
+
+    fn call(&mut self, _: Uri) -> Self::Future {
+        let Self { member: Member { host, port }, pace, patience } = self.clone();
+        let connecting = async move {
+            if !pace.turn(patience).await {
+                return Err(io::Error::other("its last connections served no request"));
+            }
+            let stream = reach::tcp(&host, port).await;
+            if stream.as_ref().is_err_and(|it| it.kind() == io::ErrorKind::ConnectionRefused) {
+                // Such attempts cost nobody anything, and a restart is seen at once.
+                pace.reset();
+            }
+            stream.map(TokioIo::new)
+        };
+        connecting.boxed()
+    }
+}

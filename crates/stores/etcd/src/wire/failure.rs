@@ -1,0 +1,159 @@
+//! The meaning of errors of the gRPC client and of the server.
+
+use std::error::Error as _;
+
+use leasehold_store::error::ErrorKind;
+use leasehold_store::failure;
+use leasehold_store::tls;
+use tonic::{Code, ConnectError, Status};
+
+/// Why one attempt at one member failed.
+pub(crate) type Failure = failure::Failure<Sign>;
+
+/// The way to deal with a failure.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
+pub(crate) enum Sign {
+    /// Report it: the cluster refused the request, or the URL is wrong. The request had no effect.
+    #[default]
+    Refused,
+    /// Ask another member, because this member cannot serve.
+    Member,
+    /// Ask this member once more, and then another member, because an existing connection broke.
+    Break,
+    /// Authenticate again, because the token is no longer valid.
+    Token,
+    /// Do not authenticate, because the server has no users.
+    NoUsers,
+    /// Use the lease, because a copy of the request has made it.
+    Exists,
+}
+
+impl failure::Sign for Sign {}
+
+#[easy_ext::ext(FailureExt)]
+pub(crate) impl Failure {
+    /// This member cannot serve. The request had no effect.
+    fn of_member(detail: impl Into<String>) -> Self {
+        Self::new(ErrorKind::Unavailable, detail).with(Sign::Member)
+    }
+
+    /// Whether another member may serve.
+    fn is_of_member(&self) -> bool {
+        matches!(self.sign, Sign::Member | Sign::Break)
+    }
+}
+
+/// Reads an error. One code stands for several errors of etcd, so this compares their texts. The
+/// texts are the same since version 3.0 (`api/v3rpc/rpctypes/error.go`).
+pub(super) fn read(status: &Status) -> Failure {
+    let text = status.message();
+    let says = |part: &str| text.contains(part);
+    let (kind, detail) = match status.code() {
+        // A proxy answered with HTTP, perhaps because the member behind it restarts.
+        _ if says("mapped from HTTP status code") => return of_connection(status),
+        Code::Unauthenticated => return of_token(status),
+        // The users or roles were changed since the token was made.
+        Code::InvalidArgument if says("revision of auth store is old") => return of_token(status),
+        // If the URL has a user, the authentication was turned on after the first login.
+        Code::InvalidArgument if says("user name is empty") => {
+            let detail = "the cluster wants a user: etcd://user:password@host";
+            return Failure::new(ErrorKind::Denied, detail).because(text).with(Sign::Token);
+        }
+        Code::InvalidArgument if says("authentication failed") => {
+            (ErrorKind::Denied, "the cluster refused the user or the password")
+        }
+        Code::PermissionDenied => (
+            ErrorKind::Denied,
+            "the user needs a role with readwrite on the locks' keys, on the prefix \
+             `leasehold:session:` and, for elections, jobs and limiters, on `leasehold:record:`",
+        ),
+        Code::NotFound if says("lease not found") => {
+            (ErrorKind::SessionEnded, "its lease expired; open a new session")
+        }
+        Code::ResourceExhausted if says("space exceeded") => (
+            ErrorKind::Full,
+            "the database reached its quota: compact and defragment it, then disarm the alarm",
+        ),
+        Code::ResourceExhausted if says("too many requests") => return Failure::of_member(text),
+        Code::DataLoss => (ErrorKind::Corrupt, "the cluster raised its alarm of corruption"),
+        Code::Unimplemented => {
+            (ErrorKind::Unsupported, "the server does not know this request: is it etcd 3.4?")
+        }
+        Code::FailedPrecondition if says("is not enabled") => {
+            let detail = "the cluster has no users";
+            return Failure::new(ErrorKind::Invalid, detail).because(text).with(Sign::NoUsers);
+        }
+        Code::FailedPrecondition if says("lease already exists") => {
+            return Failure::new(ErrorKind::Invalid, text).with(Sign::Exists);
+        }
+        // The member is new and has not caught up with the others. Before etcd 3.6 the code of
+        // this answer was `Unavailable`.
+        Code::FailedPrecondition if says("not supported for learner") => {
+            return Failure::of_member(text);
+        }
+        Code::InvalidArgument
+        | Code::FailedPrecondition
+        | Code::OutOfRange
+        | Code::ResourceExhausted
+        | Code::NotFound
+        | Code::AlreadyExists => {
+            (ErrorKind::Invalid, "the server refused the request as it was made")
+        }
+        _ => return of_connection(status),
+    };
+    Failure::new(kind, detail).because(text)
+}
+
+fn of_token(status: &Status) -> Failure {
+    let detail = "the cluster refuses the token that it has just given";
+    Failure::new(ErrorKind::Denied, detail).because(status.message()).with(Sign::Token)
+}
+
+/// The member does not serve, or the way to it is broken.
+fn of_connection(status: &Status) -> Failure {
+    let (mut first, mut connected) = (None, true);
+    let mut source = status.source();
+    while let Some(error) = source {
+        connected &= !error.is::<ConnectError>();
+        first = Some(error);
+        source = error.source();
+    }
+    // The errors of the client are dumps of their fields. The first cause says what went wrong.
+    let words = first.map_or_else(|| status.message().to_owned(), ToString::to_string);
+    let failure = match tls::refused_certificate(status, "ca") {
+        Some(detail) => Failure::new(ErrorKind::Denied, detail).because(words),
+        // In TLS 1.3 the server refuses the client's certificate after the handshake. The HTTP/2
+        // client then keeps only the text of the error.
+        None if connected && words.contains("received fatal alert") => {
+            let detail =
+                "the server does not accept the client's certificate; give `?cert=` and `?key=`";
+            Failure::new(ErrorKind::Denied, detail).because(words)
+        }
+        None => Failure::new(ErrorKind::Unavailable, words),
+    };
+    // Errors that the member itself reports have no cause.
+    let broke = first.is_some() && connected;
+    let failure = failure.with(if broke { Sign::Break } else { Sign::Member });
+    if connected { failure.outcome_unknown() } else { failure }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_answer_of_a_proxy_is_no_answer_of_etcd() {
+        let text = "grpc-status header missing, mapped from HTTP status code 404";
+        for code in [Code::Unimplemented, Code::PermissionDenied, Code::Unauthenticated] {
+            assert_eq!(read(&Status::new(code, text)).kind, ErrorKind::Unavailable);
+        }
+    }
+
+    #[test]
+    fn another_member_is_asked_if_a_member_is_a_learner() {
+        let text = "etcdserver: rpc not supported for learner";
+        for code in [Code::Unavailable, Code::FailedPrecondition] {
+            assert!(read(&Status::new(code, text)).is_of_member(), "{code:?}");
+        }
+    }
+}

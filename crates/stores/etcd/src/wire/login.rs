@@ -1,0 +1,89 @@
+//! The token of the user.
+
+use std::time::Duration;
+
+use leasehold_store::error::{Effect, in_full};
+use secrecy::ExposeSecret as _;
+use tonic::Request;
+use tonic::client::Grpc;
+use tonic::metadata::{Ascii, MetadataValue};
+use tonic::transport::Channel;
+
+use super::failure::FailureExt as _;
+use super::{Failure, Sign, Wire};
+use crate::procedure::AUTHENTICATE;
+use crate::proto::AuthenticateRequest;
+
+/// How long a login may take.
+const LOGIN: Duration = Duration::from_secs(10);
+
+#[derive(Debug, Clone)]
+pub(super) enum LoginToken {
+    Unknown,
+    /// The URL has no user, or the cluster has no users.
+    Unneeded,
+    Known(MetadataValue<Ascii>),
+}
+
+impl Wire {
+    /// The user's token. Authenticates if there is none yet.
+    pub(super) async fn token(&self, at: usize) -> Result<Option<MetadataValue<Ascii>>, Failure> {
+        let known = || match self.token.lock().clone() {
+            LoginToken::Unknown => None,
+            LoginToken::Unneeded => Some(None),
+            LoginToken::Known(token) => Some(Some(token)),
+        };
+        if let Some(token) = known() {
+            return Ok(token);
+        }
+        let Some(login) = &self.config.login else { return Ok(None) };
+        let grpc = self.connection(at).await?;
+        let password = login.password.read()?;
+        let attempt = || {
+            let request = AuthenticateRequest {
+                name: login.user.clone(),
+                password: password.expose_secret().to_owned(),
+            };
+            log_in(grpc.clone(), request, self.config.to_string())
+        };
+        let token = self.logins.join(&(at, self.preferred().turn), attempt).await;
+        let token = token.map_err(|failure| login.password.explain(failure))?;
+        *self.token.lock() = token.clone();
+        // Another request may have forgotten the shared token again.
+        Ok(if let LoginToken::Known(token) = token { Some(token) } else { None })
+    }
+
+    /// Makes the next request authenticate again.
+    pub(crate) fn forget_token(&self) {
+        if self.config.login.is_some() {
+            *self.token.lock() = LoginToken::Unknown;
+        }
+    }
+}
+
+/// The server hashes the password, which takes a tenth of a second. Many clients may log in at the
+/// same time.
+async fn log_in(
+    mut grpc: Grpc<Channel>,
+    request: AuthenticateRequest,
+    store: String,
+) -> Result<LoginToken, Failure> {
+    // A clone of a channel is not ready, even if the original is.
+    grpc.ready().await.map_err(|error| Failure::of_member(in_full(&error)))?;
+    let exchange = Wire::exchange(&mut grpc, &AUTHENTICATE, Request::new(request));
+    let Ok(answer) = tokio::time::timeout(LOGIN, exchange).await else {
+        return Err(Failure::of_member("it did not answer the login"));
+    };
+    match answer {
+        Ok(answer) => {
+            let token = answer.token.parse().map(LoginToken::Known);
+            token.map_err(|_| Failure::of_member("the token is not one that can be sent"))
+        }
+        Err(failure) if failure.sign == Sign::NoUsers => {
+            tracing::warn!(store, "the cluster has no users; the user of the URL is ignored");
+            Ok(LoginToken::Unneeded)
+        }
+        // The request that needed the token was not sent.
+        Err(failure) => Err(Failure { effect: Effect::None, ..failure }),
+    }
+}

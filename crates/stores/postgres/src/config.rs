@@ -1,0 +1,205 @@
+//! The URL and its parameters.
+
+mod host;
+mod libpq;
+mod parameters;
+pub(super) mod passfile;
+
+use std::borrow::Cow;
+use std::fmt;
+use std::path::PathBuf;
+use std::time::Duration;
+
+use leasehold_store::error::Result;
+use leasehold_store::tls::Identity;
+use leasehold_store::url::{self, StoreUrl, invalid};
+use secrecy::SecretString;
+
+pub(super) use self::host::Host;
+pub(super) use self::parameters::{SCHEMA_NAMES, schema};
+
+/// The schema of the tables, unless the URL names another schema.
+const SCHEMA: &str = "leasehold";
+/// Says what `schema` means, because it means something else in the URLs of Prisma.
+pub(super) const OWN_SCHEMA: &str = "In the URL of this store, `schema` names the schema for \
+     leasehold's own tables, and not the schema of the application; leave `schema` out";
+
+/// The address of the server, the login, and the settings of the connection.
+#[derive(Debug, Clone)]
+pub(super) struct Config {
+    /// At least one host. The server that accepts writes is one of them.
+    pub(super) hosts: Vec<Host>,
+    pub(super) user: Option<String>,
+    pub(super) password: Option<SecretString>,
+    /// A file with passwords, one in each line.
+    pub(super) passfile: Option<PathBuf>,
+    pub(super) database: Option<String>,
+    pub(super) application: String,
+    /// Settings for the server, in the form of its command line.
+    pub(super) options: Option<String>,
+    /// The schema as SQL needs it: in quotes where necessary.
+    pub(super) schema: String,
+    /// A role that may own the schema, besides the role that connects and superusers.
+    pub(super) owner: Option<String>,
+    /// Whether each grant is on the disk before it is answered, with any TTL.
+    pub(super) on_disk: bool,
+    pub(super) tls: SslOptions,
+    pub(super) channel_binding: ChannelBinding,
+    pub(super) keepalives: Keepalives,
+    pub(super) connect_timeout: Duration,
+    pub(super) request_timeout: Duration,
+}
+
+/// The `sslmode` of libpq, and its files.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(super) struct SslOptions {
+    pub(super) mode: TlsMode,
+    /// Certificates to trust instead of the system's.
+    pub(super) ca: Option<PathBuf>,
+    /// The certificate for a server that wants to know the client.
+    pub(super) identity: Option<Identity>,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum TlsMode {
+    Disable,
+    Allow,
+    Prefer,
+    Require,
+    VerifyCa,
+    VerifyFull,
+}
+
+/// Whether the login is bound to the TLS connection, so that nobody can relay it.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum ChannelBinding {
+    Disable,
+    Prefer,
+    Require,
+}
+
+/// How the kernel detects that the peer is gone. `None` is the default of this store, or of the
+/// system.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(super) struct Keepalives {
+    pub(super) on: bool,
+    pub(super) idle: Option<Duration>,
+    pub(super) interval: Option<Duration>,
+    pub(super) count: Option<u32>,
+    pub(super) user_timeout: Option<Duration>,
+}
+
+/// This value of `sslrootcert` stands for the system's certificates.
+const SYSTEM: &str = "system";
+
+impl TlsMode {
+    fn read(text: &str) -> Option<Self> {
+        Some(match text {
+            "disable" => Self::Disable,
+            "allow" => Self::Allow,
+            "prefer" => Self::Prefer,
+            "require" => Self::Require,
+            "verify-ca" => Self::VerifyCa,
+            "verify-full" => Self::VerifyFull,
+            _ => return None,
+        })
+    }
+
+    /// The mode that follows from `sslmode` and the trusted certificates. Some combinations look as
+    /// if the server were verified, but let an impostor in. They are refused.
+    fn checked(mode: Option<Self>, roots: Option<&str>) -> Result<Self> {
+        match (mode, roots) {
+            // The same as in libpq from version 16 on. Anybody can have a certificate of a public
+            // authority, so it proves nothing without the name of the server.
+            (None, Some(SYSTEM)) => Ok(Self::VerifyFull),
+            (Some(weak), Some(SYSTEM)) if weak != Self::VerifyFull => Err(invalid(
+                "sslrootcert=system verifies nothing below sslmode=verify-full, because anybody \
+                 can have a certificate of a public authority; write sslmode=verify-full",
+            )),
+            (Some(Self::VerifyCa), None) => Err(invalid(
+                "sslmode=verify-ca needs sslrootcert=FILE: without the name of the server a \
+                 certificate of a public authority says nothing; name the authority, or write \
+                 sslmode=verify-full",
+            )),
+            // The same as in libpq: if an authority is named, it is checked.
+            (Some(Self::Require), Some(_)) => Ok(Self::VerifyCa),
+            (None | Some(Self::Disable | Self::Allow | Self::Prefer), Some(_)) => Err(invalid(
+                "sslrootcert=FILE keeps nobody out without sslmode=verify-full (or verify-ca, \
+                 which does not look at the server's name); add it, or leave sslrootcert out",
+            )),
+            (mode, _) => Ok(mode.unwrap_or(Self::Prefer)),
+        }
+    }
+}
+
+impl Config {
+    /// Reads a URL. If the URL leaves something out, libpq's environment variables are read.
+    pub(super) fn parse(text: &str) -> Result<Self> {
+        Self::read(text, &|name| std::env::var(name).ok())
+    }
+
+    fn read(text: &str, environment: &dyn Fn(&str) -> Option<String>) -> Result<Self> {
+        let url = StoreUrl::parse(text)?;
+        if !matches!(url.scheme, "postgres" | "postgresql") {
+            return Err(invalid("a PostgreSQL URL begins with postgres:// or postgresql://"));
+        }
+        let mut given = parameters::of(&url, text)?;
+        let borrowed = parameters::complete(&mut given, !url.hosts.is_empty(), environment)?;
+        let settings = Host::list(&url, &mut given)
+            .and_then(|hosts| parameters::settings(hosts, given, environment));
+        settings.map_err(|error| {
+            if borrowed.is_empty() {
+                return error;
+            }
+            error.because(format!("taken from the environment: {}", borrowed.join(", ")))
+        })
+    }
+
+    /// The name of the schema, without quotes.
+    pub(super) fn schema_name(&self) -> &str {
+        self.schema.trim_matches('"')
+    }
+
+    /// The role that connects, for the SQL in an advice.
+    pub(super) fn role(&self) -> String {
+        self.user.as_deref().map_or_else(|| "the_role".to_owned(), identifier)
+    }
+
+    /// The command that prints the SQL of the tables.
+    pub(super) fn schema_command(&self) -> String {
+        match self.schema_name() {
+            SCHEMA => "leasehold schema".to_owned(),
+            name => format!("leasehold schema --schema {name}"),
+        }
+    }
+}
+
+/// The schema as SQL needs it. Any name except the default may be a word of SQL, such as `order`.
+pub(super) fn quoted(schema: &str) -> Cow<'_, str> {
+    if schema == SCHEMA || schema.starts_with('"') {
+        return schema.into();
+    }
+    format!("\"{schema}\"").into()
+}
+
+/// Any name as SQL needs it. A control character must not reach a terminal.
+pub(super) fn identifier(name: &str) -> String {
+    format!("\"{}\"", name.replace('"', "\"\"").replace(char::is_control, "?"))
+}
+
+/// The name of the store. It distinguishes the store from others, and contains no password.
+impl fmt::Display for Config {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&url::show("postgres", self.user.as_deref(), &self.hosts))?;
+        if let Some(database) = &self.database {
+            write!(f, "/{}", url::encode(database))?;
+        }
+        if self.schema != SCHEMA {
+            write!(f, "?schema={}", self.schema_name())?;
+        }
+        Ok(())
+    }
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,73 @@
+//! The hosts of a URL.
+
+use std::fmt;
+
+use leasehold_store::error::Result;
+use leasehold_store::url::{self, Options, StoreUrl, invalid};
+
+const PORT: u16 = 5432;
+
+/// One of the hosts.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(in super::super) enum Host {
+    /// A name or an address, without brackets but with its zone, and the port.
+    Tcp(String, u16),
+    /// The directory of a socket with the name `.s.PGSQL.PORT`, and the port.
+    Socket(String, u16),
+}
+
+impl Host {
+    /// Reads `HOST[:PORT],HOST[:PORT]`, either before the path of the URL or in the parameter
+    /// `host`. The parameter `port` is for hosts without a port. It has one port for all hosts, or
+    /// one for each.
+    pub(super) fn list(url: &StoreUrl<'_>, given: &mut Options) -> Result<Vec<Self>> {
+        let hosts = match given.optional("host") {
+            Some(_) if !url.hosts.is_empty() => return Err(invalid("`host` is given twice")),
+            // The parameter is already decoded.
+            Some(hosts) => hosts.replace('%', "%25"),
+            None => url.hosts.to_owned(),
+        };
+        let hosts: Vec<&str> = hosts.split(',').collect();
+        let ports =
+            given.read("port", "a number from 1 to 65535, or one for each host", |text| {
+                let port = |text: &str| match text {
+                    "" => Some(PORT),
+                    text => text.parse().ok().filter(|port| *port != 0),
+                };
+                text.split(',').map(port).collect::<Option<Vec<u16>>>()
+            })?;
+        let ports = ports.unwrap_or_else(|| vec![PORT]);
+        if ports.len() != 1 && ports.len() != hosts.len() {
+            return Err(invalid(format!(
+                "port has {} numbers for {} hosts; give one for all, or one for each",
+                ports.len(),
+                hosts.len()
+            )));
+        }
+        hosts
+            .iter()
+            .zip(ports.iter().cycle())
+            .map(|(host, port)| Self::parse(host, *port))
+            .collect()
+    }
+
+    fn parse(text: &str, default: u16) -> Result<Self> {
+        // The same as in libpq: an address in a parameter has no brackets.
+        let (host, port) =
+            url::ipv6(text).map_or_else(|| url::host_and_port(text), |host| Ok((host, None)))?;
+        let port = port.unwrap_or(default);
+        Ok(match host.as_str() {
+            "" => Self::Tcp("localhost".to_owned(), port),
+            path if path.starts_with('/') => Self::Socket(host, port),
+            _ => Self::Tcp(host, port),
+        })
+    }
+}
+
+/// The form that a URL has.
+impl fmt::Display for Host {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let (Self::Tcp(host, port) | Self::Socket(host, port)) = self;
+        f.write_str(&url::place(host, *port))
+    }
+}

@@ -1,0 +1,82 @@
+//! The parameters of libpq that set nothing in this store. A URL that an application uses too may
+//! have them. A value is accepted if the store behaves as it asks, or if it means nothing for
+//! locks.
+
+use leasehold_store::error::Result;
+use leasehold_store::url::{Options, invalid};
+
+const GSSAPI: &str = "leasehold does not speak GSSAPI; use TLS (sslmode=verify-full)";
+const LOGIN: &str = "leasehold logs in with a password or a certificate only";
+const REVOKED: &str = "leasehold reads no lists of revoked certificates";
+const VERSIONS: &str = "leasehold takes the newer of TLS 1.2 and 1.3 that the server has";
+
+/// Each parameter with the values that are accepted, and the reason against all others.
+const LIMITED: &[(&str, &[&str], &str)] = &[
+    (
+        "target_session_attrs",
+        &["any", "read-write", "primary"],
+        "a standby cannot be written to, and the server that can is found among the hosts",
+    ),
+    ("sslnegotiation", &["postgres"], "TLS without a question is not supported"),
+    ("gssencmode", &["disable", "prefer"], GSSAPI),
+    ("sslsni", &["1"], "leasehold always sends the name of the server"),
+    ("sslcertmode", &["allow"], "leasehold sends the certificate of sslcert if the server asks"),
+    ("ssl_min_protocol_version", &["TLSv1", "TLSv1.1", "TLSv1.2"], VERSIONS),
+    ("ssl_max_protocol_version", &["TLSv1.3"], VERSIONS),
+    ("min_protocol_version", &["3.0"], "leasehold speaks version 3.0"),
+    ("replication", &["false", "off", "no", "0"], "locks need an ordinary connection"),
+    ("requiressl", &["0"], "write sslmode=require"),
+    ("hostaddr", &[], "write the address as the host"),
+    ("service", &[], "service files are not read; write their parameters into the URL"),
+    ("require_auth", &[], "channel_binding=require and sslmode=verify-full keep impostors out"),
+    ("requirepeer", &[], "leasehold does not check the user of the server's process"),
+    ("sslcrl", &[], REVOKED),
+    ("sslcrldir", &[], REVOKED),
+    ("sslpassword", &[], "sslkey must be a file without a password"),
+    ("sslkeylogfile", &[], "leasehold writes no keys to a file"),
+    ("scram_client_key", &[], LOGIN),
+    ("scram_server_key", &[], LOGIN),
+    ("oauth_issuer", &[], LOGIN),
+    ("oauth_client_id", &[], LOGIN),
+    ("oauth_client_secret", &[], LOGIN),
+    ("oauth_scope", &[], LOGIN),
+];
+
+/// Parameters that are accepted with any value.
+const WITHOUT_EFFECT: &[&str] = &[
+    // Prisma tunes its pool with these. This store has no pool, and notices poolers by itself.
+    "pgbouncer",
+    "connection_limit",
+    "pool_timeout",
+    "statement_cache_size",
+    // Only the host that accepts writes counts.
+    "load_balance_hosts",
+    // Keys are UTF-8, whatever the texts of an application are.
+    "client_encoding",
+    "sslcompression",
+    "max_protocol_version",
+    "krbsrvname",
+    "gsslib",
+    "gssdelegation",
+];
+
+/// The names of the parameters that `url` may have. An error about an unknown option lists all
+/// known names, and should not offer these.
+pub(super) fn named_in(url: &str) -> impl Iterator<Item = &'static str> {
+    let limited = LIMITED.iter().map(|(name, ..)| name);
+    limited.chain(WITHOUT_EFFECT).copied().filter(|name| url.contains(name))
+}
+
+/// Refuses the values that ask for something that the store does not do.
+pub(super) fn check(given: &mut Options) -> Result<()> {
+    for (name, accepted, why) in LIMITED {
+        if given.text(name)?.is_some_and(|value| !accepted.contains(&value.as_str())) {
+            let or = match accepted {
+                [] => String::new(),
+                _ => format!(", or give one of: {}", accepted.join(", ")),
+            };
+            return Err(invalid(format!("`{name}` cannot be met: {why}; leave it out{or}")));
+        }
+    }
+    Ok(())
+}

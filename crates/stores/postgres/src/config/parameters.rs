@@ -1,0 +1,207 @@
+//! The parameters of libpq, from a URL or from the environment.
+
+use std::path::PathBuf;
+use std::time::Duration;
+
+use leasehold_core::duration;
+use leasehold_store::error::Result;
+use leasehold_store::url::{Options, StoreUrl, invalid};
+use secrecy::ExposeSecret;
+
+use super::{
+    ChannelBinding, Config, Host, Keepalives, OWN_SCHEMA, SCHEMA, SYSTEM, SslOptions, TlsMode,
+    libpq, quoted,
+};
+
+/// How long it may take to make a connection, unless the URL says otherwise.
+const CONNECT_TIMEOUT: Duration = Duration::from_secs(10);
+/// How long a connection may owe an answer, unless the URL says otherwise.
+const REQUEST_TIMEOUT: Duration = Duration::from_secs(5);
+/// The limits of both time-outs.
+const TIMEOUTS: std::ops::RangeInclusive<Duration> =
+    Duration::from_millis(50)..=Duration::from_hours(1);
+
+/// The parameters, with the names of libpq if it has them, and the environment variables that are
+/// read if the URL does not give a parameter.
+const PARAMETERS: &[(&str, &str)] = &[
+    ("host", "PGHOST"),
+    ("port", "PGPORT"),
+    ("user", "PGUSER"),
+    ("password", "PGPASSWORD"),
+    ("passfile", "PGPASSFILE"),
+    ("dbname", "PGDATABASE"),
+    ("application_name", "PGAPPNAME"),
+    ("fallback_application_name", ""),
+    ("options", "PGOPTIONS"),
+    ("sslmode", "PGSSLMODE"),
+    // The same as in libpq, for users of JDBC: `ssl=true` is `sslmode=require`.
+    ("ssl", ""),
+    ("sslrootcert", "PGSSLROOTCERT"),
+    ("sslcert", "PGSSLCERT"),
+    ("sslkey", "PGSSLKEY"),
+    ("channel_binding", "PGCHANNELBINDING"),
+    ("gssencmode", "PGGSSENCMODE"),
+    ("target_session_attrs", "PGTARGETSESSIONATTRS"),
+    ("keepalives", ""),
+    ("keepalives_idle", ""),
+    ("keepalives_interval", ""),
+    ("keepalives_count", ""),
+    ("tcp_user_timeout", ""),
+    ("connect_timeout", "PGCONNECT_TIMEOUT"),
+    ("timeout", ""),
+    ("schema", ""),
+    ("owner", ""),
+    ("durability", ""),
+];
+
+/// Reads all parts of the URL as parameters, because in libpq the server and the user may be in
+/// either place.
+pub(super) fn of(url: &StoreUrl<'_>, text: &str) -> Result<Options> {
+    let known = PARAMETERS.iter().map(|(name, _)| *name).chain(libpq::named_in(text));
+    let known: Vec<_> = known.collect();
+    let mut given = url.options(&known)?;
+    let modes = "`true`; a mode is written as sslmode=require or sslmode=disable";
+    if given.read("ssl", modes, |text| (text == "true").then_some(()))?.is_some() {
+        given.add("sslmode", "require".to_owned())?;
+    }
+    let password = url.password.as_ref().map(|password| password.expose_secret().to_owned());
+    let database = url.path.strip_prefix('/').unwrap_or_default();
+    for (name, value) in [
+        ("user", url.user.clone()),
+        ("password", password),
+        ("dbname", Some(database.to_owned()).filter(|name| !name.is_empty())),
+    ] {
+        if let Some(value) = value {
+            given.add(name, value)?;
+        }
+    }
+    Ok(given)
+}
+
+/// Adds the missing parameters from the environment, as libpq does. Returns the variables that were
+/// used. `placed` says whether the URL has a host before its path.
+pub(super) fn complete(
+    given: &mut Options,
+    placed: bool,
+    environment: &dyn Fn(&str) -> Option<String>,
+) -> Result<Vec<&'static str>> {
+    let mut used = Vec::new();
+    for (name, variable) in PARAMETERS {
+        if variable.is_empty() || given.has(name) || (placed && *name == "host") {
+            continue;
+        }
+        if let Some(value) = environment(variable).filter(|value| !value.is_empty()) {
+            given.add(name, value)?;
+            used.push(*variable);
+        }
+    }
+    Ok(used)
+}
+
+/// Turns the parameters into settings.
+pub(super) fn settings(
+    hosts: Vec<Host>,
+    mut given: Options,
+    environment: &dyn Fn(&str) -> Option<String>,
+) -> Result<Config> {
+    libpq::check(&mut given)?;
+    let home = || environment("HOME").filter(|home| !home.is_empty());
+    let passfile = given.text("passfile")?.map(PathBuf::from);
+    let schema = given.read("schema", SCHEMA_NAMES, schema)?.unwrap_or_else(|| SCHEMA.to_owned());
+    // An application that comes later makes its tables there, and would find other tables.
+    if schema == quoted("public") {
+        return Err(invalid(format!("`schema` is `public`. {OWN_SCHEMA}")));
+    }
+    Ok(Config {
+        hosts,
+        tls: tls(&mut given)?,
+        schema,
+        owner: given.text("owner")?,
+        on_disk: given
+            .read(
+                "durability",
+                "lease (a crash of the server delays new grants for a moment) or commit (each grant \
+                 waits for the disk)",
+                |text| match text {
+                    "lease" => Some(false),
+                    "commit" => Some(true),
+                    _ => None,
+                },
+            )?
+            .unwrap_or(false),
+        channel_binding: given
+            .read("channel_binding", "one of: disable, prefer, require", |text| match text {
+                "disable" => Some(ChannelBinding::Disable),
+                "prefer" => Some(ChannelBinding::Prefer),
+                "require" => Some(ChannelBinding::Require),
+                _ => None,
+            })?
+            .unwrap_or(ChannelBinding::Prefer),
+        keepalives: keepalives(&mut given)?,
+        connect_timeout: given
+            .read("connect_timeout", SECONDS, seconds)?
+            .unwrap_or(CONNECT_TIMEOUT),
+        request_timeout: given.read("timeout", SECONDS, seconds)?.unwrap_or(REQUEST_TIMEOUT),
+        application: given.optional("application_name").or_else(|| given.optional("fallback_application_name")).unwrap_or_else(|| SCHEMA.to_owned()),
+        options: given.text("options")?,
+        user: given.optional("user"),
+        password: given.optional("password").map(Into::into),
+        passfile: passfile.or_else(|| Some(PathBuf::from(home()?).join(".pgpass"))),
+        database: given.optional("dbname"),
+    })
+}
+
+fn tls(given: &mut Options) -> Result<SslOptions> {
+    let identity = given.identity("sslcert", "sslkey")?;
+    let ca = given.text("sslrootcert")?;
+    let modes = "one of: disable, allow, prefer, require, verify-ca, verify-full";
+    let mode = TlsMode::checked(given.read("sslmode", modes, TlsMode::read)?, ca.as_deref())?;
+    let ca = ca.filter(|name| name != SYSTEM).map(PathBuf::from);
+    Ok(SslOptions { mode, ca, identity })
+}
+
+fn keepalives(given: &mut Options) -> Result<Keepalives> {
+    let on = given.read("keepalives", "1 (on) or 0 (off)", |text| match text {
+        "1" => Some(true),
+        "0" => Some(false),
+        _ => None,
+    })?;
+    // Zero stands for the default in all of these parameters.
+    let mut number = |name: &str, most| -> Result<_> {
+        Ok(given.number(name, 0..=most)?.filter(|number| *number != 0))
+    };
+    let seconds = |number: Option<u32>| number.map(|n| Duration::from_secs(n.into()));
+    Ok(Keepalives {
+        on: on.unwrap_or(true),
+        idle: seconds(number("keepalives_idle", 32_767)?),
+        interval: seconds(number("keepalives_interval", 32_767)?),
+        count: number("keepalives_count", 32_767)?.map(|count| count.min(127)),
+        user_timeout: number("tcp_user_timeout", u32::MAX)?
+            .map(|ms| Duration::from_millis(ms.into())),
+    })
+}
+
+/// The times that [`seconds`] can read.
+const SECONDS: &str = "a time from 50ms to 1h, such as 500ms or 2s, or a number of seconds";
+
+/// Reads a time. A number alone means seconds, as in all of libpq.
+fn seconds(text: &str) -> Option<Duration> {
+    // Not the other way round: `1m` with an `s` would be a millisecond.
+    let time = duration::parse(text).or_else(|_| duration::parse(&format!("{text}s")));
+    time.ok().filter(|time| TIMEOUTS.contains(time))
+}
+
+/// The names that [`schema`] accepts.
+pub(in super::super) const SCHEMA_NAMES: &str = "at most 30 lower-case letters, digits and \
+     underscores, begins with no digit, and not with pg_; the name `begin` is refused, because \
+     psql could not restore a dump";
+
+/// The name becomes a part of SQL, and a part of a channel's name, which has at most 63 bytes.
+/// `pg_dump` writes the schema `begin` without quotes. The word is a trap for psql (life.sql).
+pub(in super::super) fn schema(text: &str) -> Option<String> {
+    let first = text.starts_with(|first: char| first.is_ascii_lowercase() || first == '_');
+    let plain = |c: char| c.is_ascii_lowercase() || c.is_ascii_digit() || c == '_';
+    let free = text != "begin" && !text.starts_with("pg_");
+    let fits = first && text.chars().all(plain) && text.len() <= 30 && free;
+    fits.then(|| quoted(text).into_owned())
+}

@@ -1,0 +1,166 @@
+//! Passwords in a file, in the format of libpq: `HOST:PORT:DATABASE:USER:PASSWORD` in each line.
+//! <https://www.postgresql.org/docs/current/libpq-pgpass.html>
+
+use std::os::unix::fs::PermissionsExt;
+use std::path::Path;
+use std::{env, fs};
+
+use leasehold_store::error::ErrorKind;
+use leasehold_store::failure::Failure;
+use leasehold_store::input::{self, shown};
+use leasehold_store::url::doubt_of;
+use secrecy::{ExposeSecret, SecretSlice};
+
+use super::{Config, Host};
+
+/// The password for `host` in the file that the URL, `PGPASSFILE` or the home directory names. The
+/// file is read at each login, so a password can be changed while the process runs.
+pub(in super::super) fn password(config: &Config, host: &Host) -> Option<SecretSlice<u8>> {
+    entry(config, host).map(|entry| entry.password)
+}
+
+/// Adds to the refusal of a login what may be wrong with the line that gave the password.
+pub(in super::super) fn explain<S>(
+    config: &Config,
+    host: &Host,
+    mut failure: Failure<S>,
+) -> Failure<S> {
+    let doubt = || {
+        let (path, entry) = (config.passfile.as_deref()?, entry(config, host)?);
+        if entry.has_more {
+            let path = shown(path);
+            return Some(format!(
+                "a colon ends the password in {path}; write \\: for a colon in it"
+            ));
+        }
+        doubt_of(&String::from_utf8_lossy(entry.password.expose_secret()), path)
+    };
+    if failure.kind == ErrorKind::Denied
+        && config.password.is_none()
+        && let Some(doubt) = doubt()
+    {
+        failure.detail = format!("{}; {doubt}", failure.detail);
+    }
+    failure
+}
+
+/// The line of the file for a login.
+struct PassfileEntry {
+    password: SecretSlice<u8>,
+    /// Whether a colon follows the password.
+    has_more: bool,
+}
+
+fn entry(config: &Config, host: &Host) -> Option<PassfileEntry> {
+    let path = config.passfile.as_deref()?;
+    let text = private(path)?;
+    // The user that the driver takes if the URL names no user.
+    let system = || env::var("USER").or_else(|_| env::var("LOGNAME")).ok();
+    let user = config.user.clone().or_else(system).unwrap_or_default();
+    let database = config.database.as_deref().unwrap_or(&user);
+    find(&text, host, database, &user)
+}
+
+/// The content of the file, if the file exists and no other user can read it. libpq reads bytes, so
+/// comments and passwords may have any encoding.
+fn private(path: &Path) -> Option<Vec<u8>> {
+    let found = fs::metadata(path).ok()?;
+    let read = if !found.is_file() {
+        // `PGPASSFILE=/dev/null` is the usual way to have no file.
+        if path == Path::new("/dev/null") {
+            return None;
+        }
+        Err("it is not a plain file".to_owned())
+    } else if found.permissions().mode() & 0o077 != 0 {
+        Err("it may be read by others, and libpq does not use it either; chmod 600 it".to_owned())
+    } else {
+        fs::File::open(path).and_then(input::read_bytes).map_err(|error| error.to_string())
+    };
+    read.map_err(|why| tracing::warn!("the file of passwords {} is not used: {why}", shown(path)))
+        .ok()
+}
+
+fn find(text: &[u8], host: &Host, database: &str, user: &str) -> Option<PassfileEntry> {
+    let (names, port) = match host {
+        Host::Tcp(name, port) => ([name.as_str(), name], port),
+        // Both names are valid: libpq uses `localhost` for the default directory of the socket.
+        Host::Socket(path, port) => ([path.as_str(), "localhost"], port),
+    };
+    let port = port.to_string();
+    text.split(|byte| *byte == b'\n').filter(|line| !line.starts_with(b"#")).find_map(|line| {
+        let fields = fields(line);
+        let [of_host, of_port, of_database, of_user, password, ..] = &fields[..] else {
+            return None;
+        };
+        let is = |field: &[u8], value: &str| field == b"*" || field == value.as_bytes();
+        let matches = names.iter().any(|name| is(of_host, name))
+            && is(of_port, &port)
+            && is(of_database, database)
+            && is(of_user, user);
+        matches.then(|| PassfileEntry {
+            password: password.clone().into(),
+            has_more: fields.len() > 5,
+        })
+    })
+}
+
+/// The fields of a line. A colon ends the password too. After a backslash, a colon or another
+/// backslash is an ordinary character. A backslash at the end of the line stands for itself.
+fn fields(line: &[u8]) -> Vec<Vec<u8>> {
+    let (mut fields, mut field) = (Vec::new(), Vec::new());
+    let mut bytes = line.iter().copied();
+    while let Some(byte) = bytes.next() {
+        match byte {
+            b':' => fields.push(std::mem::take(&mut field)),
+            b'\\' => field.push(bytes.next().unwrap_or(byte)),
+            byte => field.push(byte),
+        }
+    }
+    fields.push(field);
+    fields
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_line_of_the_password_file_is_found_as_libpq_finds_it() {
+        let text = "# h:1:d:u:comment\n\
+                    nonsense\n\
+                    h:1:d:u:first\n\
+                    h:*:*:u:any\\:po\\\\rt\n\
+                    2001\\:db8\\:\\:1:5432:*:*:six\n\
+                    localhost:5432:d:u:by socket\n";
+        let host = |name: &str, port| Host::Tcp(name.to_owned(), port);
+        let found = |host: &Host, database, user| {
+            let found = find(text.as_bytes(), host, database, user)?;
+            String::from_utf8(found.password.expose_secret().to_vec()).ok()
+        };
+        assert_eq!(found(&host("h", 1), "d", "u").as_deref(), Some("first"));
+        assert_eq!(found(&host("h", 2), "d", "u").as_deref(), Some("any:po\\rt"));
+        assert_eq!(found(&host("2001:db8::1", 5432), "x", "y").as_deref(), Some("six"));
+        let socket = Host::Socket("/run/postgresql".to_owned(), 5432);
+        assert_eq!(found(&socket, "d", "u").as_deref(), Some("by socket"));
+        assert_eq!(found(&host("h", 1), "d", "v"), None);
+    }
+
+    #[test]
+    fn a_saved_file_gives_the_password_that_libpq_sends() {
+        let file = tempfile::NamedTempFile::new().unwrap();
+        let url = format!("postgres://u@h/d?passfile={}", file.path().display());
+        let config = Config::read(&url, &|_| None).unwrap();
+        for (saved, sent) in [
+            (&b"*:*:*:u:sesame:old\n"[..], &b"sesame"[..]),
+            (b"# Z\xfcrich\n*:*:*:u:sesame\n", b"sesame"),
+            (b"*:*:*:u:s\xe9same\n", b"s\xe9same"),
+            (b"*:*:*:u:sesame\\\n", b"sesame\\"),
+            (b"*:*:*:u:sesame \n", b"sesame "),
+            (b"\xef\xbb\xbf*:*:*:u:sesame\r\n", b"sesame"),
+        ] {
+            fs::write(&file, saved).unwrap();
+            let found = password(&config, &config.hosts[0]);
+            assert_eq!(found.as_ref().map(ExposeSecret::expose_secret), Some(sent), "{saved:?}");
+        }
+    }
+}

@@ -1,0 +1,254 @@
+//! Valid and invalid URLs.
+
+use leasehold_store::error::ErrorKind;
+use secrecy::ExposeSecret;
+
+use super::*;
+
+/// Reads a URL with an empty environment.
+fn read(url: &str) -> Result<Config> {
+    Config::read(url, &|_| None)
+}
+
+fn parse(url: &str) -> Config {
+    read(url).unwrap()
+}
+
+fn tcp(host: &str, port: u16) -> Host {
+    Host::Tcp(host.to_owned(), port)
+}
+
+#[test]
+fn every_part_of_a_url_is_read() {
+    let config = parse(
+        "postgresql://us%40er:p%3Aw%2F@h1:6000,[::1],h3/d%20b?sslmode=verify-full\
+         &sslrootcert=/ca.pem&sslcert=c&sslkey=k&connect_timeout=2&timeout=0.5s&schema=locks\
+         &application_name=me&port=77",
+    );
+    assert_eq!(config.hosts, [tcp("h1", 6000), tcp("::1", 77), tcp("h3", 77)]);
+    assert_eq!(config.user.as_deref(), Some("us@er"));
+    assert_eq!(config.password.as_ref().unwrap().expose_secret(), "p:w/");
+    assert_eq!(config.database.as_deref(), Some("d b"));
+    assert_eq!(config.tls.mode, TlsMode::VerifyFull);
+    assert_eq!(config.tls.ca, Some("/ca.pem".into()));
+    assert_eq!(config.tls.identity, Some(("c".into(), "k".into())));
+    assert_eq!(config.connect_timeout, Duration::from_secs(2));
+    assert_eq!(config.request_timeout, Duration::from_millis(500));
+    assert_eq!((config.schema_name(), config.application.as_str()), ("locks", "me"));
+    assert_eq!(config.to_string(), "postgres://us%40er@h1:6000,[::1]:77,h3:77/d%20b?schema=locks");
+}
+
+#[test]
+fn little_is_enough() {
+    let config = parse("postgres://");
+    assert_eq!(config.hosts, [tcp("localhost", 5432)]);
+    assert_eq!((config.user, config.password.is_none(), config.database), (None, true, None));
+    assert_eq!(config.tls, SslOptions { mode: TlsMode::Prefer, ca: None, identity: None });
+    assert_eq!(config.schema, "leasehold");
+}
+
+#[test]
+fn require_with_an_authority_checks_it_as_libpq_does() {
+    assert_eq!(parse("postgres://h?sslmode=require").tls.mode, TlsMode::Require);
+    let mode = parse("postgres://h?sslmode=require&sslrootcert=/ca").tls.mode;
+    assert_eq!(mode, TlsMode::VerifyCa);
+}
+
+#[test]
+fn the_systems_roots_are_trusted_only_with_the_name() {
+    for url in [
+        "postgres://h?sslrootcert=system",
+        "postgres://h?sslrootcert=system&sslmode=verify-full",
+        "postgres://h?sslmode=verify-full",
+    ] {
+        let SslOptions { mode, ca, .. } = parse(url).tls;
+        assert_eq!((mode, ca), (TlsMode::VerifyFull, None), "{url}");
+    }
+    for weak in ["disable", "prefer", "require", "verify-ca"] {
+        let error = read(&format!("postgres://h?sslrootcert=system&sslmode={weak}"));
+        assert!(error.unwrap_err().to_string().contains("write sslmode=verify-full"), "{weak}");
+    }
+    let error = read("postgres://h?sslmode=verify-ca").unwrap_err().to_string();
+    assert!(error.contains("verify-ca needs sslrootcert=FILE"), "{error}");
+}
+
+#[test]
+fn an_authority_that_would_not_be_looked_at_is_refused() {
+    for query in [
+        "sslrootcert=/ca",
+        "sslrootcert=/ca&sslmode=prefer",
+        "sslrootcert=/ca&sslmode=allow",
+        "sslrootcert=/ca&sslmode=disable",
+    ] {
+        let error = read(&format!("postgres://h?{query}")).expect_err(query);
+        assert!(error.to_string().contains("keeps nobody out"), "{query}: {error}");
+    }
+}
+
+#[test]
+fn an_empty_option_is_not_taken_for_none() {
+    for name in ["sslmode", "sslrootcert", "sslcert", "schema", "timeout"] {
+        let error = read(&format!("postgres://h?{name}=")).expect_err(name);
+        assert!(error.to_string().contains("has no value"), "{name}: {error}");
+    }
+}
+
+#[test]
+fn an_invalid_url_is_refused_without_repeating_it() {
+    for (url, says) in [
+        ("mysql://h/db", "begins with"),
+        ("postgres://h?sslmod=require", "option 1 of the URL is unknown"),
+        ("postgres://h?sslmode=alow", "verify-full"),
+        ("postgres://h?sslcert=c", "given together"),
+        ("postgres://h?schema=Drop", "lower-case"),
+        ("postgres://h?schema=a%22;drop", "lower-case"),
+        ("postgres://h?schema=pg_x", "pg_"),
+        ("postgres://h?schema=begin", "restore a dump"),
+        ("postgres://h?schema=public", "not the schema of the application"),
+        ("postgres://h?timeout=0", "`timeout` is a time"),
+        ("postgres://h?timeout=nan", "`timeout` is a time"),
+        ("postgres://h?connect_timeout=inf", "seconds"),
+        ("postgres://h:0/db", "port"),
+        ("postgres://h:s3cret/db", "port"),
+        ("postgres://u:s3cret@h:99999/db", "port"),
+        ("postgres://u:s3cret@[::1/db", "an IPv6 address"),
+        ("postgres://u:%00s3cret@h/db", "NUL"),
+        ("postgres://u:%ffs3cret@h/db", "UTF-8"),
+        ("postgres://u:p@h/db?user=v", "`user` is given twice"),
+        ("postgres://h?password=a&password=s3cret", "`password` is given twice"),
+    ] {
+        let error = read(url).expect_err(url);
+        assert_eq!(error.kind(), ErrorKind::Invalid, "{url}");
+        let text = format!("{error} {error:?}");
+        assert!(text.contains(says), "{url}: {text}");
+        assert!(!text.contains("s3cret"), "{url}: {text}");
+    }
+}
+
+/// Once, `1m` was read as a millisecond, and refused.
+#[test]
+fn only_a_time_without_a_unit_is_in_seconds() {
+    for (text, seconds) in [("2", 2), ("2s", 2), ("1m", 60), ("PT30S", 30)] {
+        let config = parse(&format!("postgres://h?connect_timeout={text}&timeout={text}"));
+        let times = [config.connect_timeout, config.request_timeout];
+        assert_eq!(times, [Duration::from_secs(seconds); 2], "{text}");
+    }
+}
+
+#[test]
+fn the_password_is_not_shown() {
+    for url in ["postgres://u:s3cret@h/db", "postgres://h/db?user=u&password=s3cret"] {
+        let config = parse(url);
+        assert!(!format!("{config} {config:?}").contains("s3cret"));
+    }
+}
+
+#[test]
+fn the_urls_of_providers_are_read() {
+    let config = parse(
+        "postgres://u:p@h/db?sslmode=require&channel_binding=require&gssencmode=disable\
+         &target_session_attrs=read-write&keepalives=1&keepalives_idle=30&keepalives_interval=10\
+         &keepalives_count=3&tcp_user_timeout=9000&options=endpoint%3Dabc",
+    );
+    assert_eq!(config.channel_binding, ChannelBinding::Require);
+    assert_eq!(config.options.as_deref(), Some("endpoint=abc"));
+    let expected = Keepalives {
+        on: true,
+        idle: Some(Duration::from_secs(30)),
+        interval: Some(Duration::from_secs(10)),
+        count: Some(3),
+        user_timeout: Some(Duration::from_secs(9)),
+    };
+    assert_eq!(config.keepalives, expected);
+    let prisma = "pgbouncer=true&connection_limit=1&pool_timeout=9&load_balance_hosts=random";
+    let url = format!("postgres://h/db?{prisma}&sslnegotiation=postgres");
+    assert_eq!(parse(&url).to_string(), "postgres://h:5432/db");
+    assert_eq!(parse("postgres://h?ssl=true").tls.mode, TlsMode::Require);
+    assert_eq!(parse("postgres://h?sslmode=allow").tls.mode, TlsMode::Allow);
+    for (query, says) in [
+        ("target_session_attrs=standby", "cannot be written to"),
+        ("target_session_attrs=x", "any, read-write, primary"),
+        ("gssencmode=require", "GSSAPI"),
+        ("sslnegotiation=direct", "is not supported"),
+        ("hostaddr=127.0.0.1", "write the address as the host"),
+        ("sslcrl=/crl.pem", "revoked certificates"),
+        ("ssl_min_protocol_version=TLSv1.3", "give one of: TLSv1, TLSv1.1, TLSv1.2"),
+        ("channel_binding=yes", "disable, prefer, require"),
+        ("keepalives=yes", "1 (on)"),
+        ("keepalives_idle=soon", "keepalives_idle"),
+    ] {
+        let error = read(&format!("postgres://h?{query}")).expect_err(query);
+        assert!(error.to_string().contains(says), "{query}: {error}");
+    }
+}
+
+#[test]
+fn harmless_parameters_of_libpq_are_accepted() {
+    let harmless = "client_encoding=LATIN1&sslsni=1&sslcompression=0&krbsrvname=postgres&\
+                    ssl_min_protocol_version=TLSv1.2&replication=false&sslcertmode=allow";
+    let url = format!("postgres://h?{harmless}&fallback_application_name=second");
+    assert_eq!(parse(&url).application, "second");
+    assert_eq!(parse(&format!("{url}&application_name=first")).application, "first");
+}
+
+#[test]
+fn hosts_may_have_a_port_each() {
+    let hosts = |url: &str| parse(url).hosts;
+    assert_eq!(hosts("postgres://a,b?port=1,2"), [tcp("a", 1), tcp("b", 2)]);
+    assert_eq!(hosts("postgres://a,b?port=7"), [tcp("a", 7), tcp("b", 7)]);
+    assert_eq!(hosts("postgres://?host=a,b:3&port=,2"), [tcp("a", 5432), tcp("b", 3)]);
+    let error = read("postgres://a,b,c?port=1,2").unwrap_err().to_string();
+    assert!(error.contains("2 numbers for 3 hosts"), "{error}");
+}
+
+#[test]
+fn the_environment_completes_the_url() {
+    let environment = |name: &str| {
+        let value = match name {
+            "PGHOST" => "h1,h2",
+            "PGPORT" => "6000,6001",
+            "PGUSER" => "anna",
+            "PGPASSWORD" => "s3cret",
+            "PGDATABASE" => "locks",
+            "PGSSLMODE" => "verify-full",
+            "PGPASSFILE" => "/passwords",
+            "PGAPPNAME" => "",
+            _ => return None,
+        };
+        Some(value.to_owned())
+    };
+    let config = Config::read("postgres://", &environment).unwrap();
+    assert_eq!(config.to_string(), "postgres://anna@h1:6000,h2:6001/locks");
+    assert_eq!(config.password.as_ref().unwrap().expose_secret(), "s3cret");
+    assert_eq!(config.tls.mode, TlsMode::VerifyFull);
+    assert_eq!(config.passfile, Some("/passwords".into()));
+    assert_eq!(config.application, "leasehold");
+    let url = "postgres://otto:mine@h:1/db?sslmode=disable";
+    let config = Config::read(url, &|name| environment(name).filter(|_| name != "PGPORT")).unwrap();
+    assert_eq!(config.to_string(), "postgres://otto@h:1/db");
+    assert_eq!(config.password.unwrap().expose_secret(), "mine");
+    assert_eq!(config.tls.mode, TlsMode::Disable);
+}
+
+#[test]
+fn an_error_names_the_variables_that_were_read() {
+    let environment = |name: &str| (name == "PGSSLMODE").then(|| "never".to_owned());
+    let error = Config::read("postgres://h", &environment).unwrap_err();
+    let source = std::error::Error::source(&error).unwrap().to_string();
+    assert!(error.to_string().contains("`sslmode` is one of"), "{error}");
+    assert!(source.contains("PGSSLMODE"), "{source}");
+}
+
+#[test]
+fn a_url_from_a_file_may_end_with_a_newline() {
+    assert_eq!(parse("postgres://h/db\n").to_string(), "postgres://h:5432/db");
+    assert_eq!(parse("postgres://h/db?schema=locks\r\n").schema_name(), "locks");
+}
+
+#[test]
+fn an_address_may_have_a_zone() {
+    let config = parse("postgres://[fe80::1%25eth0]:6000/db");
+    assert_eq!(config.hosts, [tcp("fe80::1%eth0", 6000)]);
+    assert_eq!(config.to_string(), "postgres://[fe80::1%25eth0]:6000/db");
+    assert!(read("postgres://[nonsense]/db").is_err());
+}

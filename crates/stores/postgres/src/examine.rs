@@ -1,0 +1,393 @@
+//! Judges the settings and the state of the server.
+
+use std::time::Duration;
+
+use async_trait::async_trait;
+use leasehold_store::error::Result;
+use leasehold_store::findings::{Examination, Examine, Examined, Finding};
+
+use super::Postgres;
+use super::config::Config;
+use super::wire::{Blocker, Facts, Failure, Life, POLL, Standby, Wire};
+
+/// A finding warns of a limit from this percentage on.
+const NEAR: i64 = 80;
+/// The server refuses writes after 2,146,483,648 transactions. A finding warns from this number on.
+const UNFROZEN: i64 = 1_500_000_000;
+/// A snapshot that is older than this many transactions slows down keys that are locked again and
+/// again, because each look at such a key passes the rows that were deleted since. A dump of some
+/// minutes does not count.
+const OLD_SNAPSHOT: i64 = 10_000;
+
+#[async_trait]
+impl Examine for Postgres {
+    async fn examine(&self, ttl: Duration) -> Result<Examination> {
+        examine(&self.wire, ttl).await.map_err(self.failed("examine the store"))
+    }
+}
+
+/// Examines the server that the store would use, for holds with this TTL.
+async fn examine(wire: &Wire, ttl: Duration) -> Result<Examination, Failure> {
+    let glance = wire.glance().await?;
+    let server = Examined::new(wire.config.to_string());
+    let mut server = server.measure(|| async { glance.time().await.map(Some) }).await?;
+    let mut facts = glance.facts(wire.config.schema_name()).await?;
+    let role = if facts.standby { "standby" } else { "primary" };
+    server.version = facts.setting("server_version").map(str::to_owned);
+    server.role = Some(role.to_owned());
+    // A pooler may have no backend for a second connection.
+    drop(glance);
+    // If this fails, the test lock reports it.
+    facts.life = wire.life().await.ok();
+    let mut findings = facts.judge(&wire.config, ttl);
+    let mut found = Examination::default();
+    if let Some(life) = &facts.life {
+        findings.extend(judge_link(&wire.config, wire.polls()));
+        found.detaches_probe = life.longest < ttl;
+        findings.extend(judge_life(life));
+    }
+    found.add_server(server, findings);
+    Ok(found)
+}
+
+fn judge_link(config: &Config, pooled: bool) -> Vec<Finding> {
+    let says = format!(
+        "The tables in the schema {} have the version that this leasehold uses.",
+        config.schema
+    );
+    let mut found = vec![Finding::fine("schema", says)];
+    if pooled {
+        let says = format!(
+            "The connection goes through a pooler, so waiters cannot be woken. The first one in \
+             line asks every {POLL:?} instead, and a hand-over takes up to {POLL:?}. Locks are as \
+             safe as without a pooler."
+        );
+        found.push(Finding::note("pooler", says).change("name the server itself in the URL"));
+    }
+    found
+}
+
+/// The effect of a crash of the server on locks, now and later.
+fn judge_life(Life { quarantine, forgets, service, is_subscriber, .. }: &Life) -> Vec<Finding> {
+    let mut found = Vec::new();
+    if !quarantine.is_zero() {
+        let says = format!(
+            "The server restarted or took over, so it may have forgotten holds. It grants no new \
+             locks for {}s. Existing holders keep their locks.",
+            quarantine.as_secs() + 1
+        );
+        found.push(Finding::note("quarantine", says));
+    }
+    if !forgets {
+        let says = "The tables of the locks are logged, although leasehold requested UNLOGGED \
+                    tables. So each grant waits for the disk, as with ?durability=commit.";
+        found.push(Finding::note("unlogged", says));
+    }
+    if let Some(service) = service {
+        let says = format!(
+            "The server is {service}, which treats UNLOGGED tables in its own way. So each grant \
+             waits for the storage, as with ?durability=commit."
+        );
+        found.push(Finding::note("service", says));
+    }
+    if *is_subscriber {
+        let says = "The tables get the changes of a publisher, but not its locks. A client here \
+                    and a client of the publisher can hold the same lock.";
+        let change = "name the publisher in the URL; after a switchover: ALTER SUBSCRIPTION … \
+                      DISABLE";
+        found.push(Finding::danger("subscription", says).change(change));
+    }
+    found
+}
+
+impl Facts {
+    fn judge(&self, config: &Config, ttl: Duration) -> Vec<Finding> {
+        let mut found = vec![self.role()];
+        found.extend(self.durability());
+        if !self.standby {
+            found.push(self.replication(config));
+        }
+        found.extend(self.publication(config));
+        found.extend(self.connections(config, ttl));
+        found.extend(self.upkeep());
+        found.extend(self.in_the_way.iter().map(Blocker::judge));
+        found
+    }
+
+    fn role(&self) -> Finding {
+        if self.standby {
+            let says = "The server is a standby, so no lock can be taken there.";
+            return Finding::danger("role", says)
+                .change("name the primary, or all servers: postgres://h1,h2/db");
+        }
+        Finding::fine("role", "The server is a primary, so it can grant locks.")
+    }
+
+    fn setting(&self, name: &str) -> Option<&str> {
+        self.settings.get(name).map(String::as_str)
+    }
+
+    /// Whether a crash may forget commits.
+    fn durability(&self) -> Vec<Finding> {
+        let mut found = Vec::new();
+        for (name, effect) in [
+            (
+                "fsync",
+                "A crash of the server's machine forgets data that keeps locks safe: the longest \
+                 TTL of the forgotten leases, the leases that are kept on the disk, and the \
+                 records. The crash may also damage the tables beyond repair.",
+            ),
+            (
+                "full_page_writes",
+                "A crash of the server's machine in the middle of a write damages the tables, also \
+                 the tables of the locks.",
+            ),
+        ] {
+            let service = self.life.as_ref().and_then(|life| life.service.as_deref());
+            match self.setting(name) {
+                Some("on") => {}
+                // Neon keeps its log and its pages in a storage of its own, and not in these files.
+                Some(_) if service == Some("Neon") => {}
+                Some(_) => found.push(
+                    Finding::danger("durability", format!("{name} is off. {effect}"))
+                        .change(set(&format!("{name} = on"))),
+                ),
+                None => found.push(Finding::unknown(
+                    "durability",
+                    format!("The server does not say whether {name} is on."),
+                )),
+            }
+        }
+        if found.is_empty() {
+            let says = "A crash does not give a lock to two clients. Holders put their holds back, \
+                        and the server grants no new locks until every forgotten lease has ended. \
+                        Records, and leases longer than a minute, are on the disk before the \
+                        server answers.";
+            found.push(Finding::fine("durability", says));
+        }
+        found
+    }
+
+    /// The data that is lost when a standby is promoted.
+    fn replication(&self, config: &Config) -> Finding {
+        let wanted = self.setting("synchronous_standby_names").unwrap_or_default();
+        let shown: Vec<String> = self.standbys.iter().map(Standby::show).collect();
+        let shown = shown.join(", ");
+        let name = self.standbys.iter().find_map(|standby| standby.name.as_deref());
+        let name = name.unwrap_or("standby1");
+        let synchronous =
+            |standby: &&Standby| matches!(standby.sync.as_deref(), Some("sync" | "quorum"));
+        if self.standbys.is_empty() && wanted.is_empty() {
+            let says = "The server has no standby, so no promotion can forget anything. While the \
+                        server is down, no lock can be taken. A standby that reads only archived \
+                        files is not seen here, and its promotion forgets the last records and the \
+                        last long holds.";
+            return Finding::note("replication", says);
+        }
+        if wanted.is_empty() {
+            let says = format!(
+                "The server answers before its standbys have the data ({shown}). So the promotion \
+                 of a standby forgets the last records and the last holds with a TTL above a \
+                 minute. Another client may then get such a lock, and only the fences distinguish \
+                 the two holders."
+            );
+            return Finding::warning("replication", says)
+                .change(set(&format!("synchronous_standby_names = 'ANY 1 (\"{name}\")'")));
+        }
+        let is_lacking = self.life.as_ref().is_some_and(|life| life.lacks_standby);
+        if !is_lacking && self.standbys.iter().any(|standby| standby.sync.is_none()) {
+            let role = config.role();
+            let says = "The server waits for a standby (synchronous_standby_names is set), but \
+                        this role has no permission to read whether the standby is connected. \
+                        Without a connected standby, no record and no hold with a TTL above a \
+                        minute can be written.";
+            return Finding::unknown("replication", says)
+                .change(format!("GRANT pg_read_all_stats TO {role};"));
+        }
+        if is_lacking || !self.standbys.iter().any(|standby| synchronous(&standby)) {
+            let says = format!(
+                "The server waits for standbys ({}), but too few of them are connected. So no \
+                 record and no hold with a TTL above a minute can be written.",
+                wanted.escape_debug()
+            );
+            return Finding::danger("replication", says)
+                .change("start the standby; its application_name has to be one of those names");
+        }
+        let says = format!(
+            "Records and long holds are on the disks of as many standbys as \
+             synchronous_standby_names requires before the server answers ({shown}). The promotion \
+             of the standby that has received the most data forgets no record and no long hold."
+        );
+        Finding::fine("replication", says)
+    }
+
+    fn publication(&self, config: &Config) -> Option<Finding> {
+        let says = format!(
+            "The publication {:?} sends the changes of all tables to subscribers, also those of \
+             the schema {}. A subscriber without these tables stops.",
+            self.publication.as_ref()?,
+            config.schema
+        );
+        let change = "name a database in the URL that has only the locks (CREATE DATABASE locks), \
+                      or make the tables on each subscriber";
+        Some(Finding::note("publication", says).change(change))
+    }
+
+    fn connections(&self, config: &Config, ttl: Duration) -> Vec<Finding> {
+        let mut found = Vec::new();
+        let number = |name: &str| self.setting(name).and_then(|value| value.parse::<i64>().ok());
+        let kept = ["superuser_reserved_connections", "reserved_connections"];
+        let kept: i64 = kept.into_iter().filter_map(number).sum();
+        let all = number("max_connections");
+        let limit = all.map(|all| (all - kept).max(1));
+        if let Some(limit) = limit.filter(|limit| self.connections * 100 / limit >= NEAR) {
+            let says = format!(
+                "The server allows {limit} connections for ordinary roles, and {} are open. The \
+                 server may refuse a process that connects or reconnects, and this process then \
+                 loses its holds.",
+                self.connections
+            );
+            let more = alter(&format!("max_connections = {}", (limit + kept) * 2));
+            let change = format!("{more}   -- and restart");
+            found.push(Finding::warning("clients", says).change(change));
+        }
+        let idle = self.setting("idle_session_timeout").and_then(|value| value.parse().ok());
+        if let Some(idle) = idle.filter(|idle| *idle > 0).map(Duration::from_millis) {
+            let says = format!(
+                "The server ends connections that are idle for {idle:?} (idle_session_timeout). \
+                 New connections are made when they are needed, which delays waiters and renewals."
+            );
+            let finding = if idle <= ttl / 3 {
+                let why = format!("The time between two renewals is not shorter than {idle:?}.");
+                Finding::warning("idle", format!("{says} {why}"))
+            } else {
+                Finding::note("idle", says)
+            };
+            let role = format!("ALTER ROLE {} SET idle_session_timeout = 0;", config.role());
+            found.push(finding.change(role));
+        }
+        found
+    }
+
+    /// Whether the server will be able to write in the future.
+    fn upkeep(&self) -> Vec<Finding> {
+        let mut found = Vec::new();
+        if self.setting("autovacuum") == Some("off") {
+            let says = "autovacuum is off, so the tables of the locks grow with every lock and get \
+                        slow. Without VACUUM, the server will refuse all writes one day.";
+            found.push(Finding::warning("autovacuum", says).change(set("autovacuum = on")));
+        }
+        if let Some((what, age)) = self.snapshot.as_ref().filter(|(_, age)| *age >= OLD_SNAPSHOT) {
+            let says = format!(
+                "An open snapshot ({}) keeps the rows that were deleted in the last {age} \
+                 transactions. So a key that is locked again and again gets slower with each lock.",
+                what.escape_debug()
+            );
+            let change = "end that transaction, or what holds the snapshot back; for sessions that \
+                          forget theirs: idle_in_transaction_session_timeout";
+            found.push(Finding::warning("snapshot", says).change(change));
+        }
+        if self.unfrozen > UNFROZEN {
+            let says = format!(
+                "The oldest rows were frozen {} transactions ago. At about 2,146,000,000 \
+                 transactions the server refuses all writes, so no lock can be taken or renewed.",
+                self.unfrozen
+            );
+            found.push(Finding::warning("wraparound", says).change("vacuumdb --all --freeze"));
+        }
+        found
+    }
+}
+
+impl Blocker {
+    fn judge(&self) -> Finding {
+        let says = format!(
+            "A transaction of {} has database locks that requests wait for. Holds that have ended \
+             may therefore still block other clients.",
+            self.name.escape_debug()
+        );
+        Finding::warning("blocked", says)
+            .change(format!("SELECT pg_terminate_backend({});", self.pid))
+    }
+}
+
+impl Standby {
+    fn show(&self) -> String {
+        let name = self.name.as_deref().unwrap_or("a standby with an unknown name").escape_debug();
+        let state = self.state.as_deref().unwrap_or("unknown state");
+        let sync = self.sync.as_deref().unwrap_or("unknown sync state");
+        match self.lag_ms {
+            Some(lag) => format!("{name}: {state}, {sync}, {lag} ms behind"),
+            None => format!("{name}: {state}, {sync}"),
+        }
+    }
+}
+
+fn alter(setting: &str) -> String {
+    format!("ALTER SYSTEM SET {setting};")
+}
+
+fn set(setting: &str) -> String {
+    format!("{}\nSELECT pg_reload_conf();", alter(setting))
+}
+
+#[cfg(test)]
+mod tests {
+    use leasehold_store::findings::Severity;
+
+    use super::*;
+
+    const TTL: Duration = Duration::from_secs(30);
+
+    fn facts(settings: &[(&str, &str)]) -> Facts {
+        let good = [("fsync", "on"), ("full_page_writes", "on"), ("max_connections", "100")];
+        let all = good.iter().chain(settings);
+        let settings = all.map(|(name, value)| ((*name).to_owned(), (*value).to_owned()));
+        Facts { settings: settings.collect(), connections: 3, ..Facts::default() }
+    }
+
+    fn severity(facts: &Facts, topic: &str) -> Option<Severity> {
+        let found = facts.judge(&Config::parse("postgres://app@h/db").unwrap(), TTL);
+        found.iter().filter(|finding| finding.topic == topic).map(|found| found.severity).max()
+    }
+
+    fn standby(sync: Option<&str>) -> Standby {
+        Standby { name: Some("s".into()), sync: sync.map(str::to_owned), ..Standby::default() }
+    }
+
+    #[test]
+    fn what_servers_rarely_show_is_judged_too() {
+        assert_eq!(severity(&facts(&[]), "durability"), Some(Severity::Fine));
+        assert_eq!(severity(&facts(&[("fsync", "off")]), "durability"), Some(Severity::Danger));
+        assert_eq!(severity(&Facts::default(), "durability"), Some(Severity::Unknown));
+        let full = Facts { connections: 80, ..facts(&[]) };
+        assert_eq!(severity(&full, "clients"), Some(Severity::Warning));
+        assert_eq!(severity(&Facts { connections: 79, ..full }, "clients"), None);
+        let old = Facts { unfrozen: 1_900_000_000, ..facts(&[]) };
+        assert_eq!(severity(&old, "wraparound"), Some(Severity::Warning));
+        let snapshot = |age| Facts { snapshot: Some(("x".into(), age)), ..facts(&[]) };
+        assert_eq!(severity(&snapshot(10_000), "snapshot"), Some(Severity::Warning));
+        assert_eq!(severity(&snapshot(9_999), "snapshot"), None);
+        for (millis, expected) in
+            [("0", None), ("10000", Some(Severity::Warning)), ("60000", Some(Severity::Note))]
+        {
+            assert_eq!(severity(&facts(&[("idle_session_timeout", millis)]), "idle"), expected);
+        }
+    }
+
+    #[test]
+    fn a_promotion_is_safe_only_with_a_present_synchronous_standby() {
+        let replication = |wanted: &str, standbys: Vec<Standby>| {
+            let facts = facts(&[("synchronous_standby_names", wanted)]);
+            severity(&Facts { standbys, ..facts }, "replication").unwrap()
+        };
+        assert_eq!(replication("", vec![]), Severity::Note);
+        assert_eq!(replication("", vec![standby(Some("async"))]), Severity::Warning);
+        assert_eq!(replication("", vec![standby(None)]), Severity::Warning);
+        assert_eq!(replication("s", vec![standby(None)]), Severity::Unknown);
+        assert_eq!(replication("s", vec![]), Severity::Danger);
+        assert_eq!(replication("s", vec![standby(Some("async"))]), Severity::Danger);
+        assert_eq!(replication("s", vec![standby(Some("sync"))]), Severity::Fine);
+        assert_eq!(replication("ANY 1 (s)", vec![standby(Some("quorum"))]), Severity::Fine);
+    }
+}

@@ -1,0 +1,115 @@
+#![doc = include_str!("../README.md")]
+
+mod config;
+mod examine;
+mod holds;
+mod schema;
+mod store;
+mod wire;
+
+use std::fmt;
+use std::sync::Arc;
+use std::time::Duration;
+
+use leasehold_store::Descriptor;
+use leasehold_store::error::Result;
+use leasehold_store::mailbox::Mailbox;
+use leasehold_store::property::{Properties, Property};
+use leasehold_store::random;
+use leasehold_store::store::{Guarantees, LeaseScope};
+
+use self::config::Config;
+use self::holds::Holds;
+pub use self::schema::{SCHEMA_SQL, schema_sql, setup_sql};
+use self::wire::{PostgresBatches, Wire};
+
+/// The properties of this store. The page above has their conditions and the missing ones.
+const PROPERTIES: Properties = Properties::of(&[
+    Property::Processes,
+    Property::Machines,
+    Property::Line,
+    Property::Wakes,
+    Property::Counting,
+    Property::Records,
+    Property::SurvivesCrash,
+    Property::SurvivesPowerLoss,
+    Property::FencesSurviveCrash,
+    Property::FencesSurviveDataLoss,
+]);
+
+/// With a shorter TTL, a renewal would have no second chance on a server that writes to a disk.
+const MIN_TTL: Duration = Duration::from_secs(1);
+/// How many claims one renewal may contain: 1.6 MB, and a tenth of a second of the server's time.
+const RENEW_BATCH: usize = 100_000;
+
+const GUARANTEES: Guarantees = {
+    let mut guarantees = Guarantees::new(MIN_TTL, LeaseScope::Session);
+    guarantees.properties = PROPERTIES;
+    guarantees.renew_batch = RENEW_BATCH;
+    guarantees.reserves = true;
+    guarantees.enters_together = true;
+    guarantees.takes_permits = true;
+    guarantees.tells_time_left = true;
+    guarantees
+};
+
+/// This kind of store: its URLs, and how to open them.
+pub const DESCRIPTOR: Descriptor = {
+    let mut kind =
+        Descriptor::new("PostgreSQL", &["postgres"], |url| Ok(Arc::new(Postgres::new(url)?)));
+    kind.properties = PROPERTIES;
+    kind.aliases = &["postgresql"];
+    kind.help =
+        &[("postgres://USER@HOST/DATABASE", "PostgreSQL, also with the parameters of libpq")];
+    kind.options = &["timeout", "schema", "owner", "durability", "sslmode", "passfile"];
+    kind.examples = &["postgres://h"];
+    kind.proxied = &[("postgres", 5432), ("postgresql", 5432)];
+    kind
+};
+
+/// A PostgreSQL server. See the [module's documentation](crate).
+///
+/// ```no_run
+/// # leasehold::doc_test(async {
+/// use leasehold::{Client, stores::Postgres};
+/// let client = Client::builder().store(Postgres::new("postgres://app@db.example/app")?).build()?;
+/// let guard = client.mutex("report")?.lock().await?;
+/// guard.release().await?;
+/// # Ok(()) });
+/// ```
+pub struct Postgres {
+    wire: Arc<Wire>,
+    batches: PostgresBatches,
+    mailbox: Arc<Mailbox>,
+    holds: Arc<Holds>,
+}
+
+impl Postgres {
+    /// The store at a `postgres://` URL. This only parses and checks; no IO happens before the
+    /// store is used.
+    ///
+    /// # Errors
+    ///
+    /// [`ErrorKind::Invalid`](leasehold_store::ErrorKind::Invalid) for a URL that cannot be read or
+    /// has an unknown parameter.
+    pub fn new(url: &str) -> Result<Self> {
+        let config = Config::parse(url)?;
+        let mailbox = Arc::new(Mailbox::default());
+        let holds = Arc::new(Holds::default());
+        let secret = random::token()?;
+        let wire = Wire::new(config, Arc::clone(&mailbox), Arc::clone(&holds), &secret);
+        Ok(Self { wire: Arc::new(wire), batches: PostgresBatches::new(), mailbox, holds })
+    }
+}
+
+impl fmt::Display for Postgres {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.wire.config.fmt(f)
+    }
+}
+
+impl fmt::Debug for Postgres {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "Postgres({self})")
+    }
+}

@@ -1,0 +1,355 @@
+//! The implementation of the contract.
+
+use std::num::NonZeroU32;
+use std::time::Duration;
+
+use async_trait::async_trait;
+use leasehold_core::table::NoEntry;
+use leasehold_core::{
+    Claim, ClaimId, Enter, Fences, Key, Left, Line, LineHead, Order, Place, Provided, Reading,
+    Record, Renewed, SessionId, Taken, Terms, Together, Waiting,
+};
+use leasehold_store::clock;
+use leasehold_store::error::{Error, Result};
+use leasehold_store::property::{Properties, Property};
+use leasehold_store::random;
+use leasehold_store::store::{Guarantees, Store};
+
+use super::holds::SessionUuid;
+use super::wire::{Entered, Failure, POLL};
+use super::{GUARANTEES, PROPERTIES, Postgres};
+
+/// A wake-up is lost only if its connection ends, and then every waiter is woken.
+const RECHECK: Duration = Duration::from_secs(5);
+/// How often the last claims of a long line ask if nobody can be woken.
+const SELDOM: Duration = Duration::from_secs(10);
+/// How many keys one transaction may lock, because other transactions wait for all of them until
+/// its commit.
+const TOGETHER: usize = 256;
+/// When a lease ends, a waiter further back in line asks this much later, up to the cap. Usually
+/// the waiter ahead has settled the line by then.
+const STAGGER: Duration = Duration::from_millis(20);
+const STAGGER_CAP: Duration = Duration::from_secs(1);
+
+const ENTER: &str = "enter the line of";
+
+impl Postgres {
+    pub(super) fn failed(&self, attempt: &'static str) -> impl FnOnce(Failure) -> Error {
+        move |failure| failure.into_error(attempt).at(self)
+    }
+
+    fn failed_on(&self, attempt: &'static str, key: &Key) -> impl FnOnce(Failure) -> Error {
+        move |failure| failure.into_error(attempt).at(self).about(key)
+    }
+
+    /// Renews a session. With `hears`, this handle gets the messages for the session from now on.
+    async fn extend(&self, session: &SessionId, roll: &[Claim], hears: bool) -> Result<Renewed> {
+        let Some(uuid) = SessionUuid::of(session) else {
+            return Ok(Renewed::Ended);
+        };
+        let (sent, _hurry) = (clock::now(), self.wire.pace.hurry());
+        let renewed = self.wire.renew(uuid, roll, hears).await;
+        let renewed = renewed.map_err(self.failed("renew the session"))?;
+        if self.holds.is_over(uuid) {
+            return Ok(Renewed::Ended);
+        }
+        match &renewed {
+            Renewed::Extended { lost } => self.holds.renewed(uuid, sent, lost),
+            Renewed::Ended => self.holds.closed(uuid),
+        }
+        Ok(renewed)
+    }
+
+    /// Enters a claim, in a batch if the handle is busy. A batch writes no hold to the disk.
+    async fn ask_to_enter(
+        &self,
+        session: SessionUuid,
+        claim: &Claim,
+        enter: Enter,
+    ) -> Result<Entered, Failure> {
+        let under_way = self.batches.entering.begin();
+        if under_way.is_among_many
+            && enter != Enter::Stay
+            && self.holds.has(session)
+            && let Some(fence) = self.batches.enter(&self.wire, session, claim).await?
+        {
+            return Ok(Entered::Held(fence));
+        }
+        self.wire.enter(session, claim, enter).await
+    }
+
+    /// Ends a claim after its own batch, and in a batch if the handle is busy.
+    async fn ask_to_leave(&self, session: SessionUuid, claim: &Claim) -> Result<Left, Failure> {
+        self.batches.entering.outwait(claim.id).await;
+        let under_way = self.batches.leaving.begin();
+        if under_way.is_among_many
+            && self.holds.has(session)
+            && self.batches.leave(&self.wire, session, claim).await?
+        {
+            return Ok(Left::Released);
+        }
+        self.wire.leave(session, claim).await
+    }
+
+    fn place(&self, claim: &Claim, entered: Entered) -> Result<Place> {
+        let place = match entered {
+            Entered::Held(fence) => Ok(Place::Held(fence)),
+            Entered::Refused(ahead) => Ok(Place::Refused(ahead)),
+            Entered::No(refusal) => Err(Error::no_entry(claim, refusal).at(self)),
+            Entered::Waiting(ahead, lapse) => {
+                let rank = ahead.rank.unwrap_or_default();
+                let longest = if self.wire.polls() {
+                    // Each turn begins with a question, so it takes longer than STAGGER. Up to
+                    // `limit` claims get their turn together.
+                    (POLL + STAGGER * (rank / claim.limit())).min(SELDOM)
+                } else {
+                    RECHECK
+                };
+                // The server does nothing when a lease ends, so a waiter must ask.
+                let stagger = STAGGER * rank;
+                let recheck = (lapse + stagger.min(STAGGER_CAP)).min(longest);
+                return Ok(Place::Waiting(Waiting { ahead, recheck }));
+            }
+        };
+        self.mailbox.forget(claim.id);
+        place
+    }
+}
+
+#[async_trait]
+impl Store for Postgres {
+    fn guarantees(&self) -> Guarantees {
+        let polls = self.wire.polls();
+        let lacks = if polls { Property::Wakes.into() } else { Properties::NONE };
+        let mut guarantees = GUARANTEES;
+        guarantees.properties = PROPERTIES - lacks;
+        guarantees
+    }
+
+    async fn open(&self, terms: &Terms) -> Result<SessionId> {
+        self.guarantees().admit(terms.ttl).map_err(|error| error.at(self))?;
+        let uuid = SessionUuid(random::claim_id()?);
+        let sent = clock::now();
+        let is_forgotten =
+            self.wire.open(uuid, terms).await.map_err(self.failed("open a session"))?;
+        if is_forgotten {
+            self.holds.opened(uuid, terms.clone(), sent);
+        }
+        let session = uuid.session();
+        self.mailbox.expect_session(&session);
+        Ok(session)
+    }
+
+    async fn renew(&self, session: &SessionId, roll: &[Claim]) -> Result<Renewed> {
+        self.extend(session, roll, true).await
+    }
+
+    /// Takes over no messages. Other claims of the session may wait in the process that opened it.
+    async fn renew_hold(&self, session: &SessionId, claim: &Claim) -> Result<bool> {
+        let renewed = self.extend(session, std::slice::from_ref(claim), false).await?;
+        Ok(renewed == Renewed::Extended { lost: Vec::new() })
+    }
+
+    async fn close(&self, session: &SessionId) -> Result<()> {
+        if let Some(uuid) = SessionUuid::of(session) {
+            self.holds.closed(uuid);
+            self.wire.close(uuid).await.map_err(self.failed("close the session"))?;
+        }
+        self.mailbox.forget_session(session);
+        Ok(())
+    }
+
+    async fn enter(&self, session: &SessionId, claim: &Claim, enter: Enter) -> Result<Place> {
+        let Some(uuid) = SessionUuid::of(session) else {
+            return Err(Error::no_entry(claim, NoEntry::NoSession).at(self));
+        };
+        // The message about the grant may arrive before the answer.
+        self.mailbox.expect(claim.id);
+        let entered = self.ask_to_enter(uuid, claim, enter).await;
+        let entered = entered.map_err(self.failed_on(ENTER, &claim.key))?;
+        match entered {
+            Entered::Held(fence) => self.holds.held(uuid, claim, fence),
+            Entered::No(NoEntry::NoSession) => self.holds.closed(uuid),
+            // A claim that was revoked may ask again. A crash must not make it a hold.
+            _ => self.holds.left(uuid, claim.id),
+        }
+        self.place(claim, entered)
+    }
+
+    async fn enter_all(&self, session: &SessionId, claims: &[Claim]) -> Result<Together> {
+        let Some(first) = claims.first() else { return Ok(Together::Held(Vec::new())) };
+        if claims.len() > TOGETHER {
+            return Ok(Together::Apart);
+        }
+        let Some(uuid) = SessionUuid::of(session) else {
+            return Err(Error::no_entry(first, NoEntry::NoSession).at(self));
+        };
+        let entered = self.wire.enter_all(uuid, claims).await;
+        let entered = entered.map_err(self.failed("enter several lines"))?;
+        if let Ok(Together::Held(fences)) = &entered {
+            for (claim, fence) in claims.iter().zip(fences) {
+                self.holds.held(uuid, claim, *fence);
+            }
+        }
+        entered.map_err(|(at, refusal)| Error::no_entry(&claims[at], refusal).at(self))
+    }
+
+    async fn changed(&self, session: &SessionId, claim: &Claim) -> Result<Option<Place>> {
+        let place = self.mailbox.told(claim.id).await;
+        if place.is_some() {
+            self.mailbox.forget(claim.id);
+        }
+        if let (Some(Place::Held(fence)), Some(uuid)) = (&place, SessionUuid::of(session)) {
+            self.holds.held(uuid, claim, *fence);
+        }
+        Ok(place)
+    }
+
+    async fn disturbed(&self, session: &SessionId) {
+        let told = self.mailbox.disturbed(session);
+        if self.wire.polls() {
+            // Behind a pooler no message about a revoked claim arrives. A renewal finds it out.
+            let _ = tokio::time::timeout(RECHECK, told).await;
+        } else {
+            told.await;
+        }
+    }
+
+    async fn leave(&self, session: &SessionId, claim: &Claim) -> Result<Left> {
+        let Some(uuid) = SessionUuid::of(session) else {
+            return Ok(Left::Gone);
+        };
+        let (_leaving, _hurry) = (self.mailbox.leaving(claim.id), self.wire.pace.hurry());
+        let left = self.ask_to_leave(uuid, claim).await;
+        let left = left.map_err(self.failed_on("release", &claim.key))?;
+        // Until the answer, a new connection may have to put the hold back. Otherwise a release
+        // after a crash would report a loss.
+        self.holds.left(uuid, claim.id);
+        Ok(left)
+    }
+
+    async fn amend(&self, session: &SessionId, claim: &Claim) -> Result<bool> {
+        let Some(uuid) = SessionUuid::of(session) else {
+            return Ok(false);
+        };
+        // This counts before the answer. Others may hold the rest of the units by then, and a crash
+        // must not bring it back.
+        self.holds.amended(uuid, claim);
+        let amended = self.wire.amend(uuid, claim).await;
+        amended.map_err(self.failed_on("amend the hold of", &claim.key))
+    }
+
+    async fn reserve(
+        &self,
+        session: &SessionId,
+        claim: &Claim,
+        count: NonZeroU32,
+    ) -> Result<Option<Fences>> {
+        let Some(uuid) = SessionUuid::of(session) else {
+            return Ok(None);
+        };
+        let reserved = self.wire.reserve(uuid, claim, count).await;
+        reserved.map_err(self.failed_on("reserve fences for", &claim.key))
+    }
+
+    async fn read(&self, key: &Key) -> Result<Reading> {
+        self.wire.read(key).await.map_err(self.failed_on("read the record of", key))
+    }
+
+    async fn write(&self, key: &Key, provided: Provided<'_>, record: &Record) -> Result<bool> {
+        // The end of a job must be recorded before its hold ends.
+        let _hurry = matches!(provided, Provided::Held(..)).then(|| self.wire.pace.hurry());
+        let written = self.wire.write(key, provided, record).await;
+        written.map_err(self.failed_on("write the record of", key))
+    }
+
+    async fn take(&self, key: &Key, order: &Order) -> Result<Taken> {
+        let taken = self.wire.take(key, order).await;
+        taken.map_err(self.failed_on("take from the record of", key))
+    }
+
+    async fn revoke(&self, key: &Key, claim: &ClaimId) -> Result<bool> {
+        self.wire.revoke(key, *claim).await.map_err(self.failed_on("revoke a claim on", key))
+    }
+
+    async fn inspect(&self, key: &Key) -> Result<Line> {
+        Ok(self.head(key, usize::MAX).await?.line)
+    }
+
+    async fn head(&self, key: &Key, most: usize) -> Result<LineHead> {
+        self.wire.inspect(key, most).await.map_err(self.failed_on("inspect", key))
+    }
+
+    async fn is_awaited(&self, key: &Key) -> Result<bool> {
+        self.wire.is_awaited(key).await.map_err(self.failed_on("inspect", key))
+    }
+
+    async fn keys(&self, prefix: &str) -> Result<Vec<Key>> {
+        self.wire.keys(prefix).await.map_err(self.failed("list the keys"))
+    }
+
+    async fn awaited(&self, prefix: &str) -> Result<Vec<Key>> {
+        self.wire.awaited(prefix).await.map_err(self.failed("list the keys"))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use futures::FutureExt as _;
+    use leasehold_core::{Fence, Note};
+
+    use super::*;
+
+    #[tokio::test]
+    async fn a_caller_that_gives_up_leaves_no_session() {
+        let store = Postgres::new("postgres://user@127.0.0.1:1/db").unwrap();
+        let ttl = Duration::from_secs(9);
+        let terms = Terms { ttl, owner: Note::default(), detached: false };
+        let mut opening = store.open(&terms);
+        assert!(futures::poll!(&mut opening).is_pending());
+        drop(opening);
+        assert!(store.mailbox.is_empty());
+    }
+
+    /// Once, the handle remembered a claim for ever that was left during a long outage.
+    #[tokio::test]
+    async fn a_claim_that_is_left_is_forgotten_without_an_answer() {
+        let store = Postgres::new("postgres://user@127.0.0.1:1/db").unwrap();
+        let id = random::claim_id().unwrap();
+        let claim = Claim::exclusive(id, Key::new("k").unwrap(), Note::default());
+        let session = SessionUuid(id).session();
+        // As while the claim waits.
+        store.mailbox.expect(id);
+        let mut leaving = store.leave(&session, &claim);
+        assert!(futures::poll!(&mut leaving).is_pending());
+        let told = store.mailbox.told(id).now_or_never();
+        assert_eq!(told, None, "a waiter would enter again before the release");
+        drop(leaving);
+        assert!(store.mailbox.is_empty());
+    }
+
+    /// Once, a crash brought a reader back as the writer that it had been. It did not fit beside
+    /// the other readers, and lost its hold.
+    #[tokio::test]
+    async fn units_that_were_given_back_are_not_put_back() {
+        let store = Postgres::new("postgres://user@127.0.0.1:1/db").unwrap();
+        let (id, ttl) = (random::claim_id().unwrap(), Duration::from_secs(9));
+        let terms = Terms { ttl, owner: Note::default(), detached: false };
+        let uuid = SessionUuid(id);
+        store.holds.opened(uuid, terms, clock::now());
+        let (key, all) = (Key::new("k").unwrap(), NonZeroU32::MAX);
+        let writer = Claim::counting(id, key, Note::default(), all, all).unwrap();
+        let reader = writer.amended(Note::default(), NonZeroU32::MIN);
+        store.holds.held(uuid, &writer, Fence::new(7));
+        let session = uuid.session();
+        // The answers are lost. The second request adds no units.
+        for claim in [&reader, &writer] {
+            assert!(futures::poll!(store.amend(&session, claim)).is_pending());
+        }
+        // The same grant once more.
+        store.holds.held(uuid, &writer, Fence::new(7));
+        let forgotten = store.holds.forgotten(clock::now());
+        let (claim, _) = &forgotten[0].held[0];
+        assert_eq!(claim.units(), 1);
+    }
+}

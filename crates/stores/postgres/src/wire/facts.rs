@@ -1,0 +1,246 @@
+//! Facts about the server: its settings, its standbys, and how close it is to its limits.
+
+use std::collections::HashMap;
+use std::sync::Arc;
+use std::time::Duration;
+
+use futures::FutureExt;
+use leasehold_store::reach::race;
+use tokio_postgres::SimpleQueryRow;
+
+use super::super::config::{Config, Host};
+use super::drive::NotificationInbox;
+use super::failure::FailureExt as _;
+use super::lane::{Dialer, Lane};
+use super::tables::PUBLICATION;
+use super::{Failure, Wire};
+
+/// The reasons why old row versions cannot be removed, with their age in transactions: an open
+/// snapshot, the feedback of a standby, a slot, a prepared transaction. Every role may read them.
+const SNAPSHOTS: &str = "SELECT what, age FROM ( \
+     SELECT format('the session of %s (pid %s, application %s)', usename, pid, \
+             coalesce(nullif(application_name, ''), 'unnamed')) AS what, age(backend_xmin) \
+       FROM pg_stat_activity WHERE pid <> pg_backend_pid() AND backend_xmin IS NOT NULL \
+         AND backend_type = 'client backend' \
+     UNION ALL SELECT format('the standby %s, by hot_standby_feedback', application_name), \
+             age(backend_xmin) FROM pg_stat_replication WHERE backend_xmin IS NOT NULL \
+     UNION ALL SELECT format('the replication slot %s', slot_name), age(xmin) \
+       FROM pg_replication_slots WHERE xmin IS NOT NULL \
+     UNION ALL SELECT format('the prepared transaction %s', gid), age(transaction) \
+       FROM pg_prepared_xacts) s WHERE age IS NOT NULL ORDER BY age DESC LIMIT 1";
+
+/// The transactions that others wait for, and that have locks of the schema.
+const IN_THE_WAY: &str = "SELECT DISTINCT l.virtualtransaction, l.pid, \
+         format('%s (pid %s, application %s)', coalesce(a.usename, 'somebody'), l.pid, \
+             coalesce(nullif(a.application_name, ''), 'unnamed')) \
+     FROM pg_locks w CROSS JOIN LATERAL unnest(pg_blocking_pids(w.pid)) AS b(pid) \
+     JOIN pg_locks l ON l.pid = b.pid AND l.granted \
+     JOIN pg_class c ON c.oid = l.relation JOIN pg_namespace n ON n.oid = c.relnamespace \
+     LEFT JOIN pg_stat_activity a ON a.pid = l.pid \
+     WHERE NOT w.granted AND l.database IN (SELECT oid FROM pg_database \
+         WHERE datname = current_database()) AND n.nspname = '{schema}' ORDER BY 2";
+/// No statement of leasehold takes this long. A transaction that others wait for longer is a
+/// problem.
+const TOO_LONG: Duration = Duration::from_millis(700);
+
+const TIME: &str = "SELECT (extract(epoch FROM clock_timestamp()) * 1000000)::bigint";
+
+/// `reset_val` is the value for a connection that does not set it, like the connections of this
+/// store.
+const SETTINGS: &str = "SELECT name, reset_val FROM pg_settings WHERE name IN (\
+     'server_version', 'fsync', 'full_page_writes', 'synchronous_commit', \
+     'synchronous_standby_names', 'autovacuum', 'idle_session_timeout', 'max_connections', \
+     'superuser_reserved_connections', 'reserved_connections')";
+
+/// A role that may not read the statistics of others sees the standbys, but only NULL in their
+/// other columns.
+const STANDBYS: &str = "SELECT application_name, state, sync_state, \
+     (extract(epoch FROM flush_lag) * 1000)::bigint FROM pg_stat_replication ORDER BY pid";
+
+const CONNECTIONS: &str = "SELECT sum(numbackends)::bigint FROM pg_stat_database";
+const UNFROZEN: &str = "SELECT max(age(datfrozenxid))::bigint FROM pg_database";
+const RECOVERY: &str = "SELECT pg_is_in_recovery()";
+
+/// The answers of a server.
+#[derive(Debug, Clone, Default)]
+pub(in super::super) struct Facts {
+    pub(in super::super) settings: HashMap<String, String>,
+    pub(in super::super) standbys: Vec<Standby>,
+    /// How many connections the server has.
+    pub(in super::super) connections: i64,
+    /// How many transactions ago the oldest row was frozen.
+    pub(in super::super) unfrozen: i64,
+    /// The reason that keeps the oldest row versions, and their age in transactions.
+    pub(in super::super) snapshot: Option<(String, i64)>,
+    /// The transactions that requests for locks must wait for.
+    pub(in super::super) in_the_way: Vec<Blocker>,
+    /// A publication of all tables that has subscribers.
+    pub(in super::super) publication: Option<String>,
+    /// Whether the server itself is a standby.
+    pub(in super::super) standby: bool,
+    /// `None` if the tables cannot be used.
+    pub(in super::super) life: Option<Life>,
+}
+
+/// A transaction that others wait for.
+#[derive(Debug, Clone)]
+pub(in super::super) struct Blocker {
+    pub(in super::super) pid: i32,
+    pub(in super::super) name: String,
+}
+
+/// A standby, as its primary sees it. `None` for facts that this role may not read.
+#[derive(Debug, Clone, Default)]
+pub(in super::super) struct Standby {
+    pub(in super::super) name: Option<String>,
+    pub(in super::super) state: Option<String>,
+    /// `async`, `potential`, `sync` or `quorum`.
+    pub(in super::super) sync: Option<String>,
+    /// The delay of the standby: the age of the last commit that it has flushed, if it is behind.
+    pub(in super::super) lag_ms: Option<i64>,
+}
+
+/// The data that the server may have forgotten, or will forget in a crash.
+#[derive(Debug, Clone, Default)]
+pub(in super::super) struct Life {
+    /// For how long nothing new is granted yet.
+    pub(in super::super) quarantine: Duration,
+    /// Whether a crash empties the tables of the locks.
+    pub(in super::super) forgets: bool,
+    /// The longest TTL of all leases that a crash may forget.
+    pub(in super::super) longest: Duration,
+    /// The service on which all holds are on the disk (life.sql).
+    pub(in super::super) service: Option<String>,
+    /// Whether a commit that waits for synchronous standbys would hang.
+    pub(in super::super) lacks_standby: bool,
+    /// Whether the tables get the changes of a publisher.
+    pub(in super::super) is_subscriber: bool,
+}
+
+/// A connection that only reads. It is not set up like the other connections, because the setup
+/// writes, and a standby cannot write.
+pub(in super::super) struct Glance {
+    lane: Lane,
+    pub(in super::super) standby: bool,
+}
+
+impl Wire {
+    /// Connects to the first server that is not a standby, or else to a standby.
+    pub(in super::super) async fn glance(&self) -> Result<Glance, Failure> {
+        let attempt = |host: Host| {
+            let config = Arc::clone(&self.config);
+            let looking = async move {
+                match Glance::at(&config, &host).await {
+                    Ok(glance) if !glance.standby => Ok(glance),
+                    Ok(standby) => Err(Ok(standby)),
+                    Err(failure) => Err(Err((host, failure))),
+                }
+            };
+            looking.boxed()
+        };
+        let others = match race(self.config.hosts.clone(), attempt).await {
+            Ok(glance) => return Ok(glance),
+            Err(others) => others,
+        };
+        let mut failures = Vec::new();
+        for other in others {
+            match other {
+                Ok(standby) => return Ok(standby),
+                Err(failure) => failures.push(failure),
+            }
+        }
+        Err(Failure::of_hosts(failures))
+    }
+
+    pub(in super::super) async fn life(&self) -> Result<Life, Failure> {
+        let link = self.link().await?;
+        let schema = &self.config.schema;
+        // Behind a pooler this may be the first request after a crash of the server.
+        let sql = format!(
+            "SET LOCAL synchronous_commit = off; SELECT {schema}.begin_life(); \
+             SELECT (extract(epoch FROM grants_from - clock_timestamp()) * 1000000)::bigint, \
+                    (SELECT relpersistence FROM pg_class WHERE oid = '{schema}.life'::regclass), \
+                    (SELECT (extract(epoch FROM longest) * 1000000)::bigint FROM {schema}.state), \
+                    {schema}.service(), {schema}.lacks_standby(), {schema}.is_subscriber() \
+             FROM {schema}.life"
+        );
+        let rows = link.control.look(&sql).await?;
+        let row = rows.last().ok_or_else(Failure::strange_answer)?;
+        let span = |at: usize| {
+            let micros = row.get(at).and_then(|micros| micros.parse().ok());
+            Duration::from_micros(micros.unwrap_or_default())
+        };
+        Ok(Life {
+            quarantine: span(0),
+            forgets: row.get(1) == Some("u"),
+            longest: span(2),
+            service: row.get(3).map(str::to_owned),
+            lacks_standby: row.get(4) == Some("t"),
+            is_subscriber: row.get(5) == Some("t"),
+        })
+    }
+}
+
+impl Glance {
+    async fn at(config: &Arc<Config>, host: &Host) -> Result<Self, Failure> {
+        // No messages arrive on this connection, and nobody must be told when it ends.
+        let inbox = Arc::new(NotificationInbox { mailbox: Arc::default(), channel: String::new() });
+        let lane = Dialer::new(config, host, &inbox).dial(true, Duration::ZERO).await?;
+        let standby = lane.look(RECOVERY).await?.first().and_then(|row| row.get(0)) == Some("t");
+        Ok(Self { lane, standby })
+    }
+
+    /// The server's clock, in microseconds since 1970.
+    pub(in super::super) async fn time(&self) -> Result<u64, Failure> {
+        self.number(TIME).await.map(i64::unsigned_abs)
+    }
+
+    pub(in super::super) async fn facts(&self, schema: &str) -> Result<Facts, Failure> {
+        let text = |row: &SimpleQueryRow, at| row.get(at).map(str::to_owned);
+        let pair = |row: &SimpleQueryRow| Some((text(row, 0)?, text(row, 1).unwrap_or_default()));
+        let standby = |row: &SimpleQueryRow| Standby {
+            name: text(row, 0),
+            state: text(row, 1),
+            sync: text(row, 2),
+            lag_ms: row.get(3).and_then(|lag| lag.parse().ok()),
+        };
+        let snapshot = |row: &SimpleQueryRow| Some((text(row, 0)?, row.get(1)?.parse().ok()?));
+        Ok(Facts {
+            settings: self.ask(SETTINGS).await?.iter().filter_map(pair).collect(),
+            standbys: self.ask(STANDBYS).await?.iter().map(standby).collect(),
+            connections: self.number(CONNECTIONS).await?,
+            unfrozen: self.number(UNFROZEN).await?,
+            snapshot: self.ask(SNAPSHOTS).await?.first().and_then(snapshot),
+            in_the_way: self.in_the_way(schema).await?,
+            publication: self.ask(PUBLICATION).await?.first().and_then(|row| text(row, 0)),
+            standby: self.standby,
+            life: None,
+        })
+    }
+
+    /// The transactions that are in the way now, and still are after [`TOO_LONG`].
+    async fn in_the_way(&self, schema: &str) -> Result<Vec<Blocker>, Failure> {
+        let sql = IN_THE_WAY.replace("{schema}", schema);
+        let before = self.ask(&sql).await?;
+        if before.is_empty() {
+            return Ok(Vec::new());
+        }
+        tokio::time::sleep(TOO_LONG).await;
+        let after = self.ask(&sql).await?;
+        let blocker = |row: &SimpleQueryRow| {
+            let same = |old: &&SimpleQueryRow| old.get(0) == row.get(0) && old.get(1) == row.get(1);
+            before.iter().find(same)?;
+            Some(Blocker { pid: row.get(1)?.parse().ok()?, name: row.get(2)?.to_owned() })
+        };
+        Ok(after.iter().filter_map(blocker).collect())
+    }
+
+    async fn ask(&self, sql: &str) -> Result<Vec<SimpleQueryRow>, Failure> {
+        self.lane.look(sql).await
+    }
+
+    async fn number(&self, sql: &str) -> Result<i64, Failure> {
+        let number = self.ask(sql).await?.first().and_then(|row| row.get(0)?.parse().ok());
+        number.ok_or_else(Failure::strange_answer)
+    }
+}

@@ -1,0 +1,386 @@
+//! The meaning of the driver's errors for a caller. The text that they quote is left out, because a
+//! row in the detail of an error would show a token.
+
+use leasehold_store::error::{ErrorKind, in_full};
+use leasehold_store::failure::{self, NO_CONNECTION};
+use leasehold_store::tls;
+use tokio_postgres::error::SqlState;
+
+use super::super::config::{Config, Host, identifier};
+use super::super::schema::grants;
+
+/// Why a request failed.
+pub(in super::super) type Failure = failure::Failure<Sign>;
+
+/// The error code of the server, if it answered with an error.
+#[derive(Debug, Clone, Default)]
+pub(in super::super) struct Sign(Option<SqlState>);
+
+impl failure::Sign for Sign {}
+
+const LOCKED: &str = "a transaction held the key's lock on the server for too long; nothing was \
+     done (`leasehold doctor` names it)";
+
+#[easy_ext::ext(FailureExt)]
+pub(crate) impl Failure
+where
+    Self: Sized,
+{
+    /// No answer came in time.
+    fn silent(detail: String) -> Self {
+        Self::new(ErrorKind::Unavailable, detail).outcome_unknown()
+    }
+
+    /// The caller read an answer late.
+    fn of_past_life() -> Self {
+        Self::silent("the server may have crashed since it answered".to_owned())
+    }
+
+    /// Another statement waits for the same lock.
+    fn locked() -> Self {
+        Self::new(ErrorKind::Unavailable, LOCKED).with(Sign(Some(SqlState::LOCK_NOT_AVAILABLE)))
+    }
+
+    fn not_postgres() -> Self {
+        Self::new(ErrorKind::Corrupt, "the server answers as PostgreSQL does not")
+    }
+
+    /// The answer cannot be read.
+    fn strange_answer() -> Self {
+        let detail = "the answer is not one of this version's functions; was the schema changed?";
+        Self::new(ErrorKind::Corrupt, detail).outcome_unknown()
+    }
+
+    /// The failure that an error code of the server means.
+    fn coded(code: &SqlState, config: &Config) -> Self {
+        let (kind, detail) = meaning(code, config);
+        Self::new(kind, detail).with(Sign(Some(code.clone())))
+    }
+
+    /// The failure of a request.
+    fn of_request(error: &tokio_postgres::Error, config: &Config) -> Self {
+        let Some(refusal) = error.as_db_error() else {
+            let lost = "the connection was lost; it is made anew with the next request";
+            let failure = Self::new(ErrorKind::Unavailable, lost).because(reason(error));
+            return failure.outcome_unknown();
+        };
+        let failure = Self::coded(refusal.code(), config).because(reason(error));
+        // If an error comes before the commit, the transaction is rolled back. But a backend that
+        // is being ended may already have committed, and may only have been waiting for a standby.
+        if ends_backend(refusal.code()) { failure.outcome_unknown() } else { failure }
+    }
+
+    /// The failure to make a connection.
+    fn of_connect(error: &tokio_postgres::Error, config: &Config) -> Self {
+        let failure = match error.as_db_error() {
+            // With the same code, the server refuses a setting of `options`.
+            Some(refusal) if *refusal.code() == SqlState::INSUFFICIENT_PRIVILEGE => {
+                let is_setting = refusal.file().is_some_and(|file| file.starts_with("guc"));
+                let setting = "the role may not change a setting of `options`; leave it out";
+                let detail = if is_setting { setting.to_owned() } else { shut_out(config) };
+                Self::new(ErrorKind::Denied, detail)
+            }
+            Some(refusal) => {
+                let code = refusal.code();
+                Self::coded(meant_by_pooler(code, refusal.message()).unwrap_or(code), config)
+            }
+            None => Self::of_handshake(error),
+        };
+        failure.because(reason(error))
+    }
+
+    /// The failure to reach the server, before the login.
+    fn unreachable(error: &std::io::Error) -> Self {
+        Self::new(ErrorKind::Unavailable, NO_CONNECTION).because(in_full(error))
+    }
+
+    /// No host of the URL works: the failure of the only host, or the answers of all of them. If
+    /// one of them may work again, it is worth waiting.
+    fn of_hosts(failures: Vec<(Host, Self)>) -> Self {
+        let of_all = failures
+            .iter()
+            .map(|(host, failure)| format!("{host}: {}", failure.in_full()))
+            .collect::<Vec<_>>()
+            .join("; ");
+        let one = failures.len() == 1;
+        let passing = failures.iter().position(|(_, one)| one.kind == ErrorKind::Unavailable);
+        let Some((_, failure)) = failures.into_iter().nth(passing.unwrap_or(0)) else {
+            return Self::new(ErrorKind::Invalid, "the URL names no host");
+        };
+        if one {
+            return failure;
+        }
+        let detail = format!("none of the servers of the URL can be used: {of_all}");
+        Self { detail, source: None, ..failure }
+    }
+
+    /// Combines this failure with the first failure. The two attempts differed only in their
+    /// encryption.
+    fn after(self, first: &Self) -> Self {
+        let (first, last) = (first.in_full(), self.in_full());
+        if first == last {
+            return self;
+        }
+        let detail = format!("{first}; and with the other choice of TLS: {last}");
+        Self { detail, source: None, ..self }
+    }
+
+    fn of_handshake(error: &tokio_postgres::Error) -> Self {
+        if let Some(detail) = tls::refused_certificate(error, "sslrootcert") {
+            return Self::new(ErrorKind::Denied, detail);
+        }
+        // The driver does not publish the kinds of its errors, so this compares the text of
+        // `Display`.
+        let text = error.to_string();
+        if in_full(error).contains("does not support TLS") {
+            // This is also the driver's error if a proxy speaks HTTP while the server restarts.
+            let detail = "the server answers without TLS: use sslmode=prefer";
+            return Self::new(ErrorKind::Unavailable, detail);
+        }
+        if text.contains("TLS") {
+            let detail = "TLS could not be agreed on; check sslmode, sslrootcert, sslcert and \
+                          sslkey in the URL against the server's ssl settings";
+            return Self::new(ErrorKind::Denied, detail);
+        }
+        if text.contains("authentication") || text.contains("configuration") {
+            let detail = "the server asks for a password, or a way to log in that the URL does \
+                          not offer (a password may be in PGPASSWORD, or in ~/.pgpass with mode \
+                          0600)";
+            return Self::new(ErrorKind::Denied, detail);
+        }
+        Self::new(ErrorKind::Unavailable, NO_CONNECTION)
+    }
+
+    /// Whether new requests need another connection after this failure of a request.
+    fn retires_connection(&self) -> bool {
+        // Without a code, the connection was lost.
+        self.sign.0.as_ref().is_none_or(ends_backend)
+            // Another server of the URL, or a new connection, may accept the request.
+            || self.is_one_of(&[
+                SqlState::READ_ONLY_SQL_TRANSACTION,
+                SqlState::UNDEFINED_FUNCTION,
+                SqlState::UNDEFINED_TABLE,
+                SqlState::INVALID_SCHEMA_NAME,
+            ])
+    }
+
+    /// Whether the request gave up a wait for a lock, or was ended because of a deadlock. Then it
+    /// had no effect, and can be repeated.
+    fn is_locked(&self) -> bool {
+        self.is_one_of(&[
+            SqlState::LOCK_NOT_AVAILABLE,
+            SqlState::T_R_DEADLOCK_DETECTED,
+            SqlState::T_R_SERIALIZATION_FAILURE,
+        ])
+    }
+
+    /// Whether the transaction had another isolation level than READ COMMITTED. Then the request
+    /// had no effect (leasehold.ready).
+    fn has_wrong_isolation(&self) -> bool {
+        self.is_one_of(&[SqlState::ACTIVE_SQL_TRANSACTION])
+    }
+
+    /// Whether the backend does not know the prepared statement. Then the request had no effect.
+    fn is_unprepared(&self) -> bool {
+        self.is_one_of(&[SqlState::INVALID_SQL_STATEMENT_NAME])
+    }
+
+    /// Whether the object to create already exists, or was created at the same time.
+    fn is_there(&self) -> bool {
+        self.is_one_of(&[
+            SqlState::DUPLICATE_SCHEMA,
+            SqlState::DUPLICATE_TABLE,
+            SqlState::UNIQUE_VIOLATION,
+        ])
+    }
+
+    /// Whether the connection may have been refused because of its settings at the start. PgBouncer
+    /// reports a protocol violation, RDS Proxy an unsupported feature. A server may also lack a
+    /// setting.
+    fn may_refuse_options(&self) -> bool {
+        self.is_one_of(&[
+            SqlState::PROTOCOL_VIOLATION,
+            SqlState::FEATURE_NOT_SUPPORTED,
+            SqlState::UNDEFINED_OBJECT,
+            SqlState::INVALID_PARAMETER_VALUE,
+        ])
+    }
+
+    fn is_one_of(&self, codes: &[SqlState]) -> bool {
+        self.sign.0.as_ref().is_some_and(|code| codes.contains(code))
+    }
+}
+
+fn ends_backend(code: &SqlState) -> bool {
+    let states = [
+        SqlState::ADMIN_SHUTDOWN,
+        SqlState::CRASH_SHUTDOWN,
+        SqlState::DATABASE_DROPPED,
+        // Supavisor uses this code if it loses the backend.
+        SqlState::INTERNAL_ERROR,
+    ];
+    states.contains(code) || code.code().starts_with("08")
+}
+
+/// Texts of PgBouncer, Supavisor and Neon's proxy when they refuse a login. Waiting does not help
+/// with any of these refusals.
+const REFUSED_LOGINS: [&str; 8] = [
+    "authentication failed",
+    "no such user",
+    "user not found",
+    "tenant/user",
+    "SSL connection is required",
+    "connection is insecure",
+    "Endpoint ID is not specified",
+    "endpoint cannot be found",
+];
+
+/// The meaning of a refusal by a pooler, from its text. PgBouncer uses one code for all refusals.
+/// Supavisor and Neon's proxy use another code, and the proxy replaces the codes of the PgBouncer
+/// behind it.
+fn meant_by_pooler(code: &SqlState, message: &str) -> Option<&'static SqlState> {
+    if ![SqlState::PROTOCOL_VIOLATION, SqlState::INTERNAL_ERROR].contains(code) {
+        return None;
+    }
+    let says = |text: &str| message.contains(text);
+    if REFUSED_LOGINS.into_iter().any(says) {
+        Some(&SqlState::INVALID_PASSWORD)
+    } else if says("no such database") || (says("database ") && says(" does not exist")) {
+        Some(&SqlState::INVALID_CATALOG_NAME)
+    } else if says("startup parameter") {
+        Some(&SqlState::PROTOCOL_VIOLATION)
+    } else {
+        None
+    }
+}
+
+/// The message of the server with its code, or the message of the operating system.
+fn reason(error: &tokio_postgres::Error) -> String {
+    match error.as_db_error() {
+        Some(refusal) => format!("{} ({})", refusal.message(), refusal.code().code()),
+        None => in_full(error),
+    }
+}
+
+/// The meaning of an error code of the server, and the advice to the user.
+fn meaning(code: &SqlState, config: &Config) -> (ErrorKind, String) {
+    use ErrorKind::{Corrupt, Denied, Full, Invalid, Unavailable, Unsupported};
+    let unavailable = |detail: &str| (Unavailable, detail.to_owned());
+    match *code {
+        SqlState::INVALID_PASSWORD | SqlState::INVALID_AUTHORIZATION_SPECIFICATION => {
+            (Denied, "the server refused the login; check user, password and pg_hba.conf".into())
+        }
+        SqlState::INVALID_CATALOG_NAME => {
+            (Invalid, "there is no such database; create it, or correct the URL".into())
+        }
+        SqlState::INSUFFICIENT_PRIVILEGE => (Denied, denied(config)),
+        SqlState::READ_ONLY_SQL_TRANSACTION => unavailable(
+            "the server is a standby (name the primary, or all servers: postgres://h1,h2/db), or \
+             its transactions are read-only (default_transaction_read_only)",
+        ),
+        SqlState::DISK_FULL => (Full, "the server's disk is full; make room".into()),
+        SqlState::TOO_MANY_CONNECTIONS => unavailable(
+            "the server has no connection left; raise max_connections, or the role's limit",
+        ),
+        SqlState::ADMIN_SHUTDOWN | SqlState::CRASH_SHUTDOWN | SqlState::CANNOT_CONNECT_NOW => {
+            unavailable("the server ended the connection, or is starting or stopping")
+        }
+        SqlState::LOCK_NOT_AVAILABLE | SqlState::QUERY_CANCELED => unavailable(LOCKED),
+        SqlState::ACTIVE_SQL_TRANSACTION => {
+            (Unsupported, "the server does not run transactions at READ COMMITTED".into())
+        }
+        SqlState::UNDEFINED_FUNCTION
+        | SqlState::UNDEFINED_TABLE
+        | SqlState::INVALID_SCHEMA_NAME => {
+            unavailable("the tables have gone; they are made again with the next connection")
+        }
+        SqlState::UNDEFINED_COLUMN => (
+            Corrupt,
+            "a table lacks a column: a newer leasehold has upgraded it, or it is damaged".into(),
+        ),
+        SqlState::UNIQUE_VIOLATION => {
+            (Invalid, "the claim's id was used before, for another key".into())
+        }
+        SqlState::PROGRAM_LIMIT_EXCEEDED => unavailable(
+            "the server does not write until its old rows were frozen: vacuumdb --all --freeze",
+        ),
+        SqlState::OBJECT_NOT_IN_PREREQUISITE_STATE => {
+            unavailable("the server does not take such requests now; see the cause")
+        }
+        SqlState::INTERNAL_ERROR => unavailable(
+            "the server, or a pooler in between, reports an internal error; see the cause",
+        ),
+        _ => match &code.code()[..2] {
+            // Connections, transactions that took too long, deadlocks and serialization, resources,
+            // operators, the system.
+            "08" | "25" | "40" | "53" | "57" | "58" => {
+                unavailable("the server could not do it now; it may work later")
+            }
+            "XX" => (Corrupt, "the server reports damaged data; see its log".into()),
+            _ => (Unsupported, "the server refused the request".into()),
+        },
+    }
+}
+
+fn denied(config: &Config) -> String {
+    let (schema, command) = (&config.schema, config.schema_command());
+    let grants = grants(schema, &config.role()).join("; ");
+    format!(
+        "the role lacks a right on the schema {schema}. It makes the schema itself if it has the \
+         right CREATE on the database. Otherwise let a role that may create schemas run `{command} \
+         | psql` once (leasehold::stores::postgres::SCHEMA_SQL in Rust), and then: {grants}; and \
+         unless that role is a superuser, name it among the options of the URL: ?owner=ITS_NAME"
+    )
+}
+
+/// The advice for a role that may not use the database at all.
+fn shut_out(config: &Config) -> String {
+    let database = config.database.as_deref().or(config.user.as_deref());
+    format!(
+        "the role may not connect to the database; let its owner run: GRANT CONNECT ON DATABASE {} \
+         TO {}; and then connect again",
+        database.map_or_else(|| "the_database".to_owned(), identifier),
+        config.role()
+    )
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn config() -> Config {
+        Config::parse("postgres://app@h/db").unwrap()
+    }
+
+    /// Once, `transaction_timeout` of an administrator ended waits for good.
+    #[test]
+    fn a_time_out_of_the_server_is_worth_another_try() {
+        for code in ["25P03", "25P04", "57014", "57P05"] {
+            let (kind, _) = meaning(&SqlState::from_code(code), &config());
+            assert_eq!(kind, ErrorKind::Unavailable, "{code}");
+        }
+    }
+
+    /// Supavisor and Neon's proxy use one code for everything. Once, a pooler that was full for a
+    /// moment ended every wait, and nobody could lock through the pooler of Neon.
+    #[test]
+    fn the_text_of_a_pooler_says_what_its_code_does_not() {
+        let refusal = |message| {
+            let code = SqlState::INTERNAL_ERROR;
+            Failure::coded(meant_by_pooler(&code, message).unwrap_or(&code), &config())
+        };
+        for (message, kind) in [
+            ("Max client connections reached", ErrorKind::Unavailable),
+            ("Couldn't connect to compute node", ErrorKind::Unavailable),
+            ("Tenant or user not found", ErrorKind::Denied),
+            ("password authentication failed for user 'app'", ErrorKind::Denied),
+            ("database \"nowhere\" does not exist", ErrorKind::Invalid),
+        ] {
+            let refused = refusal(message);
+            assert_eq!(refused.kind, kind, "{message}");
+            assert!(!refused.may_refuse_options(), "{message}");
+        }
+        let options = refusal("unsupported startup parameter in options: lock_timeout");
+        assert!(options.may_refuse_options());
+    }
+}

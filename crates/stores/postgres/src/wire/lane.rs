@@ -1,0 +1,341 @@
+//! One connection. Answers arrive in the order of the requests. Detects a server that does not
+//! answer any more.
+
+use std::pin::pin;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::Duration;
+
+use futures::stream::TryStreamExt as _;
+use leasehold_core::Moment;
+use leasehold_store::clock;
+use parking_lot::Mutex;
+use tokio_postgres::{Client, Row, SimpleQueryMessage, SimpleQueryRow, Statement};
+use tokio_util::sync::CancellationToken;
+
+use super::super::config::{Config, Host};
+use super::drive::{Ends, NotificationInbox, drive};
+use super::failure::{Failure, FailureExt as _};
+use super::login;
+use super::params::{Encoded, Param};
+use super::shortcuts::Shortcut;
+use super::turns::{Answer, Unanswered, at_read_committed, send};
+
+/// If a connection owes an answer for longer than this, plus the time that a statement may wait for
+/// a lock there, new requests use another connection. Otherwise they might wait for a dead peer.
+const SUSPICION: Duration = Duration::from_millis(450);
+
+/// Makes the connections of one link, all to the same server.
+pub(super) struct Dialer {
+    pub(super) config: Arc<Config>,
+    pub(super) host: Host,
+    pub(super) inbox: Arc<NotificationInbox>,
+    /// Cancelled when one of the connections becomes useless.
+    pub(super) retired: CancellationToken,
+}
+
+/// One connection.
+pub(super) struct Lane {
+    pub(super) config: Arc<Config>,
+    /// Whether a pooler may be in between. It gives the connection changing backends that others
+    /// use as well, so no setting may stay there. It also needs one request at a time (`turns.rs`).
+    pub(super) pooled: bool,
+    client: Arc<Client>,
+    /// The prepared statements, each with the call of a function that does the same.
+    prepared: Mutex<Vec<(String, Statement)>>,
+    ends: Ends,
+    suspicion: Duration,
+    owed: Arc<Mutex<OwedAnswers>>,
+    turn: Arc<tokio::sync::Mutex<()>>,
+    /// Whether the server behind the pooler has another default than READ COMMITTED.
+    sets_isolation: AtomicBool,
+}
+
+/// The answers that a connection owes. They arrive in the order of the requests.
+#[derive(Debug, Default)]
+struct OwedAnswers {
+    sent: u64,
+    answered: u64,
+    /// When the last answer arrived; or, if there was none since, when the first unanswered request
+    /// was sent.
+    life: Moment,
+}
+
+impl OwedAnswers {
+    fn begin(&mut self, now: Moment) -> u64 {
+        if self.sent == self.answered {
+            self.life = now;
+        }
+        self.sent += 1;
+        self.sent
+    }
+
+    fn answer(&mut self, request: u64, now: Moment) {
+        self.answered = self.answered.max(request);
+        self.life = now;
+    }
+
+    fn answer_all(&mut self, now: Moment) {
+        self.answer(self.sent, now);
+    }
+
+    fn is_owed(&self) -> bool {
+        self.sent > self.answered
+    }
+}
+
+impl Dialer {
+    pub(super) fn new(config: &Arc<Config>, host: &Host, inbox: &Arc<NotificationInbox>) -> Self {
+        let (config, inbox) = (Arc::clone(config), Arc::clone(inbox));
+        Self { config, host: host.clone(), inbox, retired: CancellationToken::new() }
+    }
+
+    /// Opens another connection through a pooler, and waits until it has a backend. In session mode
+    /// this may take as long as other clients stay. So the link does not end with this connection,
+    /// until [`Dialer::adopt`].
+    pub(super) async fn dial_apart(&self, lock_wait: Duration) -> Result<Lane, Failure> {
+        let lane = Self::new(&self.config, &self.host, &self.inbox).dial(true, lock_wait).await?;
+        lane.run("SELECT 1").await?;
+        Ok(lane)
+    }
+
+    /// Lets the link and a connection of [`Dialer::dial_apart`] end together.
+    pub(super) fn adopt(&self, lane: &Lane) {
+        let (link, own) = (self.retired.clone(), lane.ends.retired.clone());
+        tokio::spawn(async move {
+            tokio::select! {
+                () = link.cancelled() => own.cancel(),
+                () = own.cancelled() => link.cancel(),
+            }
+        });
+    }
+
+    /// Opens a connection, and moves its messages from now on. Unless it may be `pooled`, its
+    /// backend gets the settings of this store. `lock_wait` is how long the server waits for a lock
+    /// before it gives up a statement.
+    pub(super) async fn dial(&self, pooled: bool, lock_wait: Duration) -> Result<Lane, Failure> {
+        let Self { config, host, inbox, retired } = self;
+        let limit = config.connect_timeout;
+        let ends = Ends { retired: retired.clone(), dead: CancellationToken::new() };
+        let options = (!pooled).then(|| login::options(config, lock_wait));
+        let connecting = login::log_in(config, host, options.as_deref(), &ends.dead);
+        let connected = tokio::time::timeout(limit, connecting).await;
+        let (client, connection) = connected.map_err(|_| Failure::unanswered(limit))??;
+        tokio::spawn(drive(connection, Arc::clone(inbox), ends.clone()));
+        Ok(Lane {
+            config: Arc::clone(config),
+            pooled,
+            client: Arc::new(client),
+            prepared: Mutex::default(),
+            ends,
+            suspicion: SUSPICION + lock_wait,
+            owed: Arc::default(),
+            turn: Arc::default(),
+            sets_isolation: AtomicBool::new(false),
+        })
+    }
+}
+
+impl Lane {
+    /// Sends a request once the answer to the one before has ended. The request goes on if the
+    /// caller gives up, because only the end of its answer shows when the next one may be sent.
+    async fn in_turn<T: Send + 'static>(
+        &self,
+        request: impl Future<Output = Answer<T>> + Send + 'static,
+    ) -> Result<Vec<T>, Failure> {
+        let turn = Arc::clone(&self.turn).lock_owned().await;
+        let (owed, limit) = (Arc::clone(&self.owed), self.config.request_timeout * 2);
+        let unanswered = Unanswered::new(self.ends.clone(), turn);
+        let sending = async move {
+            let task = tokio::spawn(async move {
+                let Answer { outcome, has_ended } =
+                    tokio::time::timeout(limit, request).await.ok()?;
+                if has_ended {
+                    owed.lock().answer_all(clock::now());
+                    unanswered.ended();
+                }
+                Some(outcome)
+            });
+            match task.await {
+                Ok(Some(outcome)) => outcome,
+                // No answer came, or the runtime was shut down. The connection is dead.
+                _ => std::future::pending().await,
+            }
+        };
+        self.watch(sending).await
+    }
+
+    /// Prepares a statement. From now on, `ask` uses it in place of `call`.
+    pub(super) async fn prepare(
+        &self,
+        Shortcut { call, sql, types }: Shortcut,
+    ) -> Result<(), Failure> {
+        let statement = self.watch(self.client.prepare_typed(&sql, &types)).await?;
+        self.prepared.lock().push((call, statement));
+        Ok(())
+    }
+
+    fn prepared(&self, call: &str) -> Option<Statement> {
+        let prepared = self.prepared.lock();
+        prepared.iter().find(|(other, _)| other == call).map(|(_, statement)| statement.clone())
+    }
+
+    /// Sends one statement and waits for its rows.
+    pub(super) async fn ask(&self, sql: &str, params: &[&dyn Param]) -> Result<Vec<Row>, Failure> {
+        if let Some(statement) = self.prepared(sql) {
+            let params = params.iter().map(Encoded::of).collect::<Result<Vec<_>, _>>()?;
+            let values = params.into_iter().map(|(value, _)| value);
+            let request = async {
+                self.client.query_raw(&statement, values).await?.try_collect::<Vec<_>>().await
+            };
+            match self.watch(request).await {
+                // The backend is not the one that prepared the statement, so there is a pooler. The
+                // backend did nothing. From now on, this connection does without the statements.
+                Err(failure) if failure.is_unprepared() => self.prepared.lock().clear(),
+                answer => return answer,
+            }
+        }
+        // The statement is parsed, bound and executed in one message, which takes one round trip.
+        if !self.pooled {
+            let params: Vec<_> = params.iter().map(|param| param.typed()).collect();
+            return self.watch(self.client.query_typed(sql, &params)).await;
+        }
+        loop {
+            let sets_isolation = self.sets_isolation.load(Ordering::Relaxed);
+            let (client, sql) = (Arc::clone(&self.client), sql.to_owned());
+            let params = params.iter().map(Encoded::of).collect::<Result<Vec<_>, _>>()?;
+            let request = async move {
+                let asking = async { Answer::of(client.query_typed_raw(&sql, params).await).await };
+                if sets_isolation { at_read_committed(&client, asking).await } else { asking.await }
+            };
+            match self.in_turn(request).await {
+                // Nothing was done. This costs two more round trips, so only such a server gets it.
+                Err(failure) if !sets_isolation && failure.has_wrong_isolation() => {
+                    self.sets_isolation.store(true, Ordering::Relaxed);
+                }
+                answer => return answer,
+            }
+        }
+    }
+
+    /// Runs SQL before it is known whether the search path can be trusted. The rows are text.
+    pub(super) async fn look(&self, sql: &str) -> Result<Vec<SimpleQueryRow>, Failure> {
+        let sql = format!("SET LOCAL search_path = pg_catalog; {sql}");
+        let messages = self.simple(sql).await?;
+        let row = |message| match message {
+            SimpleQueryMessage::Row(row) => Some(row),
+            _ => None,
+        };
+        Ok(messages.into_iter().filter_map(row).collect())
+    }
+
+    /// Sends several statements without parameters, as one transaction.
+    pub(super) async fn run(&self, sql: &str) -> Result<(), Failure> {
+        self.simple(sql.to_owned()).await.map(drop)
+    }
+
+    async fn simple(&self, sql: String) -> Result<Vec<SimpleQueryMessage>, Failure> {
+        if !self.pooled {
+            return self.watch(self.client.simple_query(&sql)).await;
+        }
+        let client = Arc::clone(&self.client);
+        self.in_turn(async move { send(&client, &sql).await }).await
+    }
+
+    /// Waits for an answer as long as other answers arrive on the connection.
+    async fn watch<T>(
+        &self,
+        request: impl Future<Output = Result<T, tokio_postgres::Error>>,
+    ) -> Result<T, Failure> {
+        let (sent, timeout) = (clock::now(), self.config.request_timeout);
+        let number = self.owed.lock().begin(sent);
+        let suspect = Suspect(self);
+        let mut request = pin!(request);
+        loop {
+            // Earlier requests may still be in the queue. So this request may wait as long as any
+            // answers arrive.
+            let life = sent.max(self.owed.lock().life);
+            let patience = (life + timeout).since(clock::now());
+            tokio::select! {
+                biased;
+                answer = &mut request => {
+                    self.owed.lock().answer(number, clock::now());
+                    drop(suspect);
+                    return answer.map_err(|error| {
+                        let failure = Failure::of_request(&error, &self.config);
+                        if failure.retires_connection() {
+                            self.ends.retired.cancel();
+                        }
+                        failure
+                    });
+                }
+                () = tokio::time::sleep(patience), if !patience.is_zero() => {}
+                () = std::future::ready(()), if patience.is_zero() => {
+                    self.ends.end();
+                    let detail = format!("the server did not answer for {timeout:?}");
+                    return Err(Failure::silent(detail));
+                }
+            }
+        }
+    }
+
+    /// How many requests wait for their answers here.
+    pub(super) fn unanswered(&self) -> usize {
+        let owed = self.owed.lock();
+        usize::try_from(owed.sent - owed.answered).unwrap_or(usize::MAX)
+    }
+
+    /// How many requests have their turn behind a pooler, or wait for it.
+    pub(super) fn queued(&self) -> usize {
+        Arc::strong_count(&self.turn) - 1
+    }
+
+    /// Waits until the requests that are queued now have had their turns.
+    pub(super) async fn drained(&self) {
+        drop(self.turn.lock().await);
+    }
+
+    /// Resolves when the connection has owed an answer for too long.
+    pub(super) async fn suspected(&self) {
+        while let Some(trust) = self.trust() {
+            tokio::time::sleep(trust).await;
+        }
+    }
+
+    pub(super) fn is_retired(&self) -> bool {
+        self.ends.retired.is_cancelled()
+    }
+
+    /// Lets new requests use another connection.
+    pub(super) fn retire(&self) {
+        self.ends.retired.cancel();
+    }
+
+    /// How much longer the connection may owe its answer. `None` if it has already taken too long.
+    pub(super) fn trust(&self) -> Option<Duration> {
+        let owed = self.owed.lock();
+        let quiet = if owed.is_owed() { clock::now().since(owed.life) } else { Duration::ZERO };
+        self.suspicion.checked_sub(quiet).filter(|trust| !trust.is_zero())
+    }
+}
+
+impl Drop for Lane {
+    fn drop(&mut self) {
+        // Nobody waits for these answers any more, and they may never arrive.
+        if self.owed.lock().is_owed() {
+            self.ends.dead.cancel();
+        }
+    }
+}
+
+/// When a request ends or is dropped, checks whether new requests need another connection. The
+/// requests that are already running on this connection still get their answers.
+struct Suspect<'a>(&'a Lane);
+
+impl Drop for Suspect<'_> {
+    fn drop(&mut self) {
+        if self.0.trust().is_none() {
+            self.0.ends.retired.cancel();
+        }
+    }
+}

@@ -1,0 +1,329 @@
+//! The SQL: one statement for each method of the contract. Only this folder uses the driver.
+
+mod batches;
+mod drive;
+mod facts;
+mod failure;
+mod lane;
+mod link;
+mod login;
+mod names;
+mod params;
+mod queues;
+mod reclaim;
+mod records;
+mod setup;
+mod shortcuts;
+mod tables;
+mod tls;
+mod told;
+mod turns;
+
+use std::num::NonZeroU32;
+use std::sync::atomic::Ordering;
+use std::time::Duration;
+
+use leasehold_core::table::NoEntry;
+use leasehold_core::{
+    Ahead, Claim, ClaimId, Enter, Fence, Fences, Key, Left, LineHead, Renewed, Terms, Together,
+};
+use leasehold_store::clock;
+use tokio_postgres::Row;
+use tokio_postgres::types::FromSql;
+
+use super::holds::SessionUuid;
+pub(super) use batches::PostgresBatches;
+pub(super) use facts::{Blocker, Facts, Life, Standby};
+pub(super) use failure::{Failure, FailureExt};
+use lane::Lane;
+use link::ServerLink;
+pub(super) use link::Wire;
+use params::{Id, Param};
+use shortcuts::{ENTER, LEAVE};
+use told::{Told, ToldLine};
+
+/// How often the first waiter asks again if it cannot be woken.
+pub(super) const POLL: Duration = Duration::from_millis(200);
+
+/// How many fences may be reserved at once, because every eighth of them is a draw of the sequence.
+const MOST_RESERVED: NonZeroU32 = NonZeroU32::new(4096).unwrap();
+
+/// The answer of `enter`.
+#[derive(Debug)]
+pub(super) enum Entered {
+    Held(Fence),
+    /// The claim waits. Also contains how long it takes until the first lease ends, unless it is
+    /// renewed.
+    Waiting(Ahead, Duration),
+    Refused(Ahead),
+    No(NoEntry),
+}
+
+impl Wire {
+    /// Opens a session. Returns whether a crash of the server forgets it.
+    pub(super) async fn open(&self, session: SessionUuid, terms: &Terms) -> Result<bool, Failure> {
+        let link = self.link().await?;
+        let ttl = i64::try_from(terms.ttl.as_micros()).unwrap_or(i64::MAX);
+        let owner = terms.owner.as_str();
+        let channel = self.channel(&link);
+        // After a crash, a process that has ended cannot put its holds back. Behind a pooler a
+        // handle does not notice the crash. So these sessions must be on the disk.
+        let lasting = self.config.on_disk || terms.detached || link.is_pooled();
+        let name = session.0.to_hex();
+        let sql = "SELECT leasehold.open($1, $2, $3, $4, $5)";
+        let params: [&dyn Param; 5] = [&Id(session.0), &ttl, &owner, &channel, &lasting];
+        get(&self.one(&link, &link.control, &name, sql, &params).await?, 0)
+    }
+
+    /// The channel for messages to this handle. Empty if they cannot arrive.
+    fn channel(&self, link: &ServerLink) -> &str {
+        if link.is_pooled() { "" } else { &self.inbox.channel }
+    }
+
+    /// Renews a session. With `hears`, this handle gets the messages for the session from now on.
+    pub(super) async fn renew(
+        &self,
+        session: SessionUuid,
+        roll: &[Claim],
+        hears: bool,
+    ) -> Result<Renewed, Failure> {
+        let link = self.link().await?;
+        let channel = hears.then(|| self.channel(&link));
+        let keys: Vec<&str> = roll.iter().map(|claim| claim.key.as_str()).collect();
+        let roll: Vec<Id> = roll.iter().map(|claim| Id(claim.id)).collect();
+        let sql = "SELECT alive, lost FROM leasehold.renew($1, $2, $3, $4)";
+        let params: [&dyn Param; 4] = [&Id(session.0), &roll, &keys, &channel];
+        let row = self.one(&link, &link.control, &session.0.to_hex(), sql, &params).await?;
+        if !get::<bool>(&row, 0)? {
+            return Ok(Renewed::Ended);
+        }
+        let lost: Vec<Id> = get(&row, 1)?;
+        Ok(Renewed::Extended { lost: lost.into_iter().map(|Id(id)| id).collect() })
+    }
+
+    pub(super) async fn close(&self, session: SessionUuid) -> Result<(), Failure> {
+        let link = self.link().await?;
+        let params: [&dyn Param; 1] = [&Id(session.0)];
+        let name = session.0.to_hex();
+        let sql = "SELECT leasehold.close($1)";
+        let mut more: bool = get(&self.one(&link, &link.control, &name, sql, &params).await?, 0)?;
+        while more {
+            more = get(&self.row(&name, "SELECT leasehold.clear($1)", &params).await?, 0)?;
+        }
+        Ok(())
+    }
+
+    pub(super) async fn enter(
+        &self,
+        session: SessionUuid,
+        claim: &Claim,
+        enter: Enter,
+    ) -> Result<Entered, Failure> {
+        let (units, limit) = (i64::from(claim.units()), i64::from(claim.limit()));
+        let (key, note) = (claim.key.as_str(), claim.note.as_str());
+        let how = match enter {
+            Enter::Try => "try",
+            Enter::Wait => "wait",
+            Enter::Stay => "stay",
+        };
+        let params: [&dyn Param; 7] =
+            [&Id(session.0), &Id(claim.id), &key, &units, &limit, &note, &how];
+        let row = self.row(key, ENTER, &params).await?;
+        // The short way (enter.sql) answers with the fence alone.
+        if let Ok(held) = get::<&str>(&row, 0)?.parse() {
+            return Ok(Entered::Held(fence(held)?));
+        }
+        let told: Told<i64> = told::read(&row)?;
+        match told.outcome.as_str() {
+            "held" => Ok(Entered::Held(fence(told.held.ok_or_else(Failure::strange_answer)?)?)),
+            "waiting" => {
+                let lapse = micros(told.lapses.unwrap_or_default());
+                Ok(Entered::Waiting(told.ahead()?, lapse))
+            }
+            "refused" => Ok(Entered::Refused(told.ahead()?)),
+            _ => Ok(Entered::No(told.refusal()?)),
+        }
+    }
+
+    /// Enters all claims or none. If a claim may not enter, the error has its index.
+    pub(super) async fn enter_all(
+        &self,
+        session: SessionUuid,
+        claims: &[Claim],
+    ) -> Result<Result<Together, (usize, NoEntry)>, Failure> {
+        let each = claims.iter();
+        let ids: Vec<_> = each.clone().map(|claim| Id(claim.id)).collect();
+        let keys: Vec<_> = each.clone().map(|claim| claim.key.as_str()).collect();
+        let units: Vec<_> = each.clone().map(|claim| i64::from(claim.units())).collect();
+        let limits: Vec<_> = each.clone().map(|claim| i64::from(claim.limit())).collect();
+        let notes: Vec<_> = each.map(|claim| claim.note.as_str()).collect();
+        let params: [&dyn Param; 6] = [&Id(session.0), &ids, &keys, &units, &limits, &notes];
+        let sql = "SELECT pg_catalog.to_json(leasehold.enter_all($1, $2, $3, $4, $5, $6)) \
+                   ::pg_catalog.text";
+        let row = self.row(keys[0], sql, &params).await?;
+        let told: Told<Vec<i64>> = told::read(&row)?;
+        if told.outcome == "held" {
+            let fences = told.held.unwrap_or_default();
+            return Ok(Ok(Together::Held(
+                fences.into_iter().map(fence).collect::<Result<_, Failure>>()?,
+            )));
+        }
+        let at = told.which.filter(|at| *at < claims.len()).ok_or_else(Failure::strange_answer)?;
+        Ok(match told.outcome.as_str() {
+            "refused" => Ok(Together::Refused { at, ahead: told.ahead()? }),
+            _ => Err((at, told.refusal()?)),
+        })
+    }
+
+    pub(super) async fn leave(&self, session: SessionUuid, claim: &Claim) -> Result<Left, Failure> {
+        let key = claim.key.as_str();
+        let row = self.row(key, LEAVE, &[&Id(session.0), &Id(claim.id), &key]).await?;
+        match get::<&str>(&row, 0)? {
+            "released" => Ok(Left::Released),
+            "withdrawn" => Ok(Left::Withdrawn),
+            "gone" => Ok(Left::Gone),
+            _ => Err(Failure::strange_answer()),
+        }
+    }
+
+    pub(super) async fn amend(&self, session: SessionUuid, claim: &Claim) -> Result<bool, Failure> {
+        let (key, note, units) =
+            (claim.key.as_str(), claim.note.as_str(), i64::from(claim.units()));
+        let params: [&dyn Param; 5] = [&Id(session.0), &Id(claim.id), &key, &units, &note];
+        get(&self.row(key, "SELECT leasehold.amend($1, $2, $3, $4, $5)", &params).await?, 0)
+    }
+
+    pub(super) async fn reserve(
+        &self,
+        session: SessionUuid,
+        claim: &Claim,
+        count: NonZeroU32,
+    ) -> Result<Option<Fences>, Failure> {
+        let (key, count) = (claim.key.as_str(), count.min(MOST_RESERVED));
+        let params: [&dyn Param; 4] =
+            [&Id(session.0), &Id(claim.id), &key, &i64::from(count.get())];
+        let sql = "SELECT lowest, many FROM leasehold.reserve($1, $2, $3, $4)";
+        let row = self.row(key, sql, &params).await?;
+        let Some(lowest) = get::<Option<i64>>(&row, 0)? else { return Ok(None) };
+        let count = u32::try_from(get::<i64>(&row, 1)?).ok().and_then(NonZeroU32::new);
+        let count = count.ok_or_else(Failure::strange_answer)?;
+        Ok(Some(Fences { first: fence(lowest)?, count }))
+    }
+
+    pub(super) async fn revoke(&self, key: &Key, claim: ClaimId) -> Result<bool, Failure> {
+        let params: [&dyn Param; 2] = [&key.as_str(), &Id(claim)];
+        get(&self.row(key.as_str(), "SELECT leasehold.revoke($1, $2)", &params).await?, 0)
+    }
+
+    /// The first `most` holders and the first `most` waiters of a key, and how many others there
+    /// are.
+    pub(super) async fn inspect(&self, key: &Key, most: usize) -> Result<LineHead, Failure> {
+        let params: [&dyn Param; 2] = [&key.as_str(), &i64::try_from(most).unwrap_or(i64::MAX)];
+        let sql = "SELECT pg_catalog.to_json(leasehold.inspect($1, $2))::pg_catalog.text";
+        told::read::<ToldLine>(&self.row(key.as_str(), sql, &params).await?)?.head(most)
+    }
+
+    /// Whether a claim waits for the key, dead or alive. This locks nothing.
+    ///
+    /// The holders are the first claims of a line. So the last claim waits if any claim does, and
+    /// the others need not be read. Deleted claims stay in the index for a while, and most of them
+    /// were ahead of the last claim.
+    pub(super) async fn is_awaited(&self, key: &Key) -> Result<bool, Failure> {
+        let sql = "SELECT coalesce((SELECT fence IS NULL FROM leasehold.claims \
+                   WHERE key = $1 COLLATE \"C\" ORDER BY ticket DESC LIMIT 1), false)";
+        get(&self.row(key.as_str(), sql, &[&key.as_str()]).await?, 0)
+    }
+
+    pub(super) async fn keys(&self, prefix: &str) -> Result<Vec<Key>, Failure> {
+        self.list("SELECT key FROM leasehold.keys($1) AS k(key)", prefix).await
+    }
+
+    /// The keys that a claim waits for, and perhaps a few whose last waiter is dead.
+    pub(super) async fn awaited(&self, prefix: &str) -> Result<Vec<Key>, Failure> {
+        let sql = "SELECT DISTINCT key FROM leasehold.claims \
+                   WHERE fence IS NULL AND pg_catalog.starts_with(key, $1)";
+        self.list(sql, prefix).await
+    }
+
+    async fn list(&self, sql: &str, prefix: &str) -> Result<Vec<Key>, Failure> {
+        // A key cannot contain NUL, and the server would refuse the text.
+        if prefix.contains('\0') {
+            return Ok(Vec::new());
+        }
+        let lane = self.link().await?.listing().await;
+        let rows = self.send(&lane, sql, &[&prefix]).await?;
+        rows.iter()
+            .map(|row| Key::new(get(row, 0)?).map_err(|_| Failure::strange_answer()))
+            .collect()
+    }
+
+    /// Sends a statement over `quick`. If it had to wait for a lock there, it is sent again over
+    /// the patient connection, for as long as a request may take. Only one statement at a time runs
+    /// there for the same `subject`, which is a key or a session.
+    async fn ask(
+        &self,
+        link: &ServerLink,
+        quick: &Lane,
+        subject: &str,
+        sql: &str,
+        params: &[&dyn Param],
+    ) -> Result<Vec<Row>, Failure> {
+        let give_up = clock::now() + self.config.request_timeout;
+        let mut failure = Failure::locked();
+        if !link.queues.is_busy(subject) {
+            match self.send(quick, sql, params).await {
+                Err(locked) if locked.is_locked() => failure = locked,
+                answer => return answer,
+            }
+        }
+        let turn = link.queues.turn(subject);
+        let left = give_up.since(clock::now());
+        let Ok(_turn) = tokio::time::timeout(left, turn).await else { return Err(failure) };
+        // If no other connection can be made, the quick one is used.
+        let patient = link.patient().await;
+        let lane = patient.as_deref().unwrap_or(quick);
+        loop {
+            match self.send(lane, sql, params).await {
+                Err(locked) if locked.is_locked() && clock::now() < give_up => {}
+                answer => return answer,
+            }
+        }
+    }
+
+    /// Sends a statement about a claim, and returns its first row.
+    async fn row(&self, subject: &str, sql: &str, params: &[&dyn Param]) -> Result<Row, Failure> {
+        let link = self.link().await?;
+        let lane = link.claims().await;
+        self.one(&link, &lane, subject, sql, params).await
+    }
+
+    async fn one(
+        &self,
+        link: &ServerLink,
+        quick: &Lane,
+        subject: &str,
+        sql: &str,
+        params: &[&dyn Param],
+    ) -> Result<Row, Failure> {
+        let rows = self.ask(link, quick, subject, sql, params).await?;
+        link.has_served.store(true, Ordering::Relaxed);
+        // A caller may read its answer late. If the server has crashed since, the next link has put
+        // the holds back as they were before this answer.
+        if self.is_of_past_life(link) {
+            return Err(Failure::of_past_life());
+        }
+        rows.into_iter().next().ok_or_else(Failure::strange_answer)
+    }
+}
+
+fn fence(number: i64) -> Result<Fence, Failure> {
+    u64::try_from(number).map(Fence::new).map_err(|_| Failure::strange_answer())
+}
+
+fn micros(number: i64) -> Duration {
+    Duration::from_micros(number.try_into().unwrap_or_default())
+}
+
+fn get<'a, T: FromSql<'a>>(row: &'a Row, at: usize) -> Result<T, Failure> {
+    row.try_get(at).map_err(|_| Failure::strange_answer())
+}

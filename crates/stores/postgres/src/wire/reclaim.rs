@@ -1,0 +1,79 @@
+//! Puts back the sessions that the server forgot in a crash, before any other request.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use leasehold_store::{clock, metrics};
+use parking_lot::Mutex;
+
+use super::Failure;
+use super::failure::FailureExt as _;
+use super::lane::Lane;
+use super::params::{Id, Param};
+use crate::holds::{ForgottenSession, Holds};
+
+/// The life of a server (`life.sql`). A crash ends it, and another server has another one.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub(super) struct ServerLife(Option<Arc<str>>);
+
+/// Reads the life of the server, and how long its quarantine still lasts.
+pub(super) async fn read_life(lane: &Lane) -> Result<(ServerLife, Duration), Failure> {
+    let sql = format!(
+        "SELECT life, (extract(epoch FROM grants_from - clock_timestamp()) * 1000000)::bigint \
+         FROM {}.life",
+        lane.config.schema
+    );
+    let rows = lane.look(&sql).await?;
+    let column = |at: usize| rows.first().and_then(|row| row.get(at));
+    // After the end, the number is negative.
+    let left = column(1).and_then(|micros| micros.parse().ok()).unwrap_or_default();
+    Ok((ServerLife(column(0).map(Arc::from)), Duration::from_micros(left)))
+}
+
+/// Puts back the sessions of `holds`, if the server may have forgotten them. Returns the life of
+/// the server, and first writes it to `latest`.
+pub(super) async fn put_back(
+    lane: &Lane,
+    holds: &Holds,
+    channel: &str,
+    latest: &Mutex<ServerLife>,
+) -> Result<ServerLife, Failure> {
+    let (life, quarantine) = read_life(lane).await?;
+    latest.lock().clone_from(&life);
+    if !quarantine.is_zero() {
+        metrics::quarantined(quarantine);
+        for forgotten in holds.forgotten(clock::now()) {
+            reclaim(lane, &forgotten, channel).await?;
+        }
+    }
+    holds.returned(clock::now());
+    Ok(life)
+}
+
+async fn reclaim(lane: &Lane, forgotten: &ForgottenSession, channel: &str) -> Result<(), Failure> {
+    let ForgottenSession { session, terms, held } = forgotten;
+    let ttl = i64::try_from(terms.ttl.as_micros()).unwrap_or(i64::MAX);
+    let owner = terms.owner.as_str();
+    let each = held.iter().map(|(claim, _)| claim);
+    let ids: Vec<_> = each.clone().map(|claim| Id(claim.id)).collect();
+    let keys: Vec<_> = each.clone().map(|claim| claim.key.as_str()).collect();
+    let units: Vec<_> = each.clone().map(|claim| i64::from(claim.units())).collect();
+    let limits: Vec<_> = each.clone().map(|claim| i64::from(claim.limit())).collect();
+    let notes: Vec<_> = each.map(|claim| claim.note.as_str()).collect();
+    let fence = |fence: u64| i64::try_from(fence).unwrap_or(i64::MAX);
+    let fences: Vec<_> = held.iter().map(|(_, held)| fence(held.get())).collect();
+    let session = Id(session.0);
+    let params: [&dyn Param; 10] =
+        [&session, &ttl, &owner, &channel, &ids, &keys, &units, &limits, &notes, &fences];
+    let sql = format!(
+        "SELECT {}.reclaim($1, $2, $3, $4, $5, $6, $7, $8, $9, $10)::pg_catalog.text",
+        lane.config.schema
+    );
+    let give_up = clock::now() + lane.config.request_timeout;
+    loop {
+        match lane.ask(&sql, &params).await {
+            Err(failure) if failure.is_locked() && clock::now() < give_up => {}
+            answer => return answer.map(drop),
+        }
+    }
+}

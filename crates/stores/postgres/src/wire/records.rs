@@ -1,0 +1,76 @@
+//! The statements over records.
+
+use leasehold_core::rate::Numbers;
+use leasehold_core::{Claim, Key, Order, Provided, Reading, Record, Taken, Version, Written};
+
+use super::failure::FailureExt as _;
+use super::params::{Id, Param};
+use super::{Failure, Wire, get, micros};
+use crate::holds::SessionUuid;
+
+impl Wire {
+    pub(in super::super) async fn read(&self, key: &Key) -> Result<Reading, Failure> {
+        let sql = "SELECT at, value, version FROM leasehold.read($1)";
+        let row = self.row(key.as_str(), sql, &[&key.as_str()]).await?;
+        let (value, version) = (get::<Option<&[u8]>>(&row, 1)?, get::<Option<i64>>(&row, 2)?);
+        let written = match (value, version) {
+            (Some(value), Some(version)) => {
+                let version = u64::try_from(version).map_err(|_| Failure::strange_answer())?;
+                Some(Written { value: value.into(), version: Version::new(version) })
+            }
+            _ => None,
+        };
+        Ok(Reading { written, at: Some(micros(get(&row, 0)?)) })
+    }
+
+    pub(in super::super) async fn write(
+        &self,
+        key: &Key,
+        provided: Provided<'_>,
+        record: &Record,
+    ) -> Result<bool, Failure> {
+        let (expected, session, claim) = match provided {
+            // The sequence never reaches such a number, so no record has this version.
+            Provided::Unchanged(version) => {
+                let number = version.map(|it| i64::try_from(it.get()).unwrap_or(i64::MAX));
+                (number, None, None)
+            }
+            Provided::Held(session, Claim { id, .. }) => match SessionUuid::of(session) {
+                Some(session) => (None, Some(Id(session.0)), Some(Id(*id))),
+                // The session was not opened in this store, so it holds nothing.
+                None => return Ok(false),
+            },
+        };
+        let keep = i64::try_from(record.keep().as_micros()).unwrap_or(i64::MAX);
+        let sql = "SELECT leasehold.write($1, $2, $3, $4, $5, $6)";
+        let params: [&dyn Param; 6] =
+            [&key.as_str(), &record.value(), &keep, &expected, &session, &claim];
+        get(&self.row(key.as_str(), sql, &params).await?, 0)
+    }
+
+    pub(in super::super) async fn take(&self, key: &Key, order: &Order) -> Result<Taken, Failure> {
+        let signed = |number: u64| i64::try_from(number).unwrap_or(i64::MAX);
+        let Numbers { burst, per_us, each, each_rest, .. } = order.numbers();
+        let (head, burst) = (order.head(), i64::from(burst));
+        let [per_us, each, each_rest, most] =
+            [per_us, each, each_rest, leasehold_core::rate::Meter::MOST_OWED_US].map(signed);
+        let offers = order.offers().iter().flat_map(|offer| {
+            [offer.take, offer.step, offer.room, offer.stride, offer.more].map(i64::from)
+        });
+        let offers: Vec<i64> = offers.collect();
+        let params: [&dyn Param; 8] =
+            [&key.as_str(), &head.as_bytes(), &burst, &per_us, &each, &each_rest, &most, &offers];
+        let sql = "SELECT taken, at_us, owed_us, rest, before \
+                   FROM leasehold.take_permits($1, $2, $3, $4, $5, $6, $7, $8)";
+        let row = self.row(key.as_str(), sql, &params).await?;
+        let Some(taken) = get::<Option<i64>>(&row, 0)? else { return Ok(Taken::Apart) };
+        let number = |at: usize| {
+            get::<i64>(&row, at)?.try_into().map_err(|_| Failure::strange_answer())
+                as Result<u64, Failure>
+        };
+        let taken = u32::try_from(taken).map_err(|_| Failure::strange_answer())?;
+        let found = get::<Option<i64>>(&row, 4)?.and_then(|burst| u32::try_from(burst).ok());
+        let drawn = order.drawn(taken, number(1)?, (number(2)?, number(3)?), found);
+        drawn.map(Taken::Drawn).ok_or_else(Failure::strange_answer)
+    }
+}

@@ -1,0 +1,297 @@
+//! Makes the tables, or upgrades those of an earlier release, before a connection is used.
+
+use std::time::Duration;
+
+use leasehold_store::clock;
+use leasehold_store::error::ErrorKind;
+use leasehold_store::input::shown;
+use leasehold_store::url;
+use tokio_postgres::SimpleQueryRow;
+
+use super::super::config::OWN_SCHEMA;
+use super::super::schema::{grants, schema_sql};
+use super::failure::{Failure, FailureExt as _};
+use super::lane::Lane;
+
+/// The version of the tables that this build reads and writes. The SQL files have it too.
+const VERSION: i32 = 6;
+/// The versions of earlier releases (upgrade.sql).
+const RELEASED: [i32; 2] = [3, 1];
+/// A function that only this version has. A dump of single tables has no functions.
+const NEWEST_FUNCTION: &str = "recovered";
+
+/// How long an upgrade waits for a table. The clients of the old version wait behind it. But the
+/// server needs a second to end a deadlock with one of them.
+const TABLE_WAIT: Duration = Duration::from_millis(1500);
+
+/// The publication that sends the changes of all tables of this database to subscribers. A
+/// subscriber that lacks a table stops. Every role may read this.
+pub(super) const PUBLICATION: &str = "SELECT pubname FROM pg_publication WHERE puballtables \
+     AND EXISTS (SELECT FROM pg_replication_slots \
+         WHERE slot_type = 'logical' AND database = current_database()) ORDER BY pubname LIMIT 1";
+
+/// The contents of a schema.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum Contents {
+    /// There are no tables of leasehold.
+    Nothing,
+    /// The functions or the row with the version are missing.
+    Incomplete,
+    Older(i32),
+    Current,
+}
+
+/// Makes or upgrades the tables if necessary. If several clients do this at the same time, only one
+/// of them changes anything.
+pub(super) async fn prepare(lane: &Lane) -> Result<(), Failure> {
+    let schema = lane.config.schema.as_str();
+    let exists = check_owners(lane).await?;
+    let found = if exists { contents(lane).await? } else { Contents::Nothing };
+    if found != Contents::Current {
+        let begin = match found {
+            Contents::Nothing if exists => String::new(),
+            Contents::Nothing => {
+                check_subscribers(lane).await?;
+                // Without `IF NOT EXISTS`, because a schema that another role makes at this moment
+                // must be checked first.
+                format!("CREATE SCHEMA {schema};")
+            }
+            Contents::Older(version) => {
+                check_upgrade(lane, version).await?;
+                unless_done(schema)
+            }
+            Contents::Incomplete | Contents::Current => unless_done(schema),
+        };
+        let wait = TABLE_WAIT.min(lane.config.request_timeout / 2).as_millis();
+        let sql = format!(
+            "SET TRANSACTION ISOLATION LEVEL READ COMMITTED; \
+             SET LOCAL lock_timeout = {wait}; {begin} {}",
+            schema_sql(schema)
+        );
+        match (insist(lane, &sql).await, found) {
+            (Err(failure), _) if failure.is_there() => {}
+            (Err(failure), Contents::Older(older)) => return Err(unfinished(lane, older, failure)),
+            (made, _) => drop(made?),
+        }
+        check_owners(lane).await?;
+        if contents(lane).await? != Contents::Current {
+            return Err(damaged(lane, "the SQL that makes them has left them incomplete"));
+        }
+    }
+    // The new connection may lead to another server, which may have lost the last commits.
+    insist(lane, &format!("SELECT {schema}.begin_life(); SELECT {schema}.raise_fences()")).await?;
+    Ok(())
+}
+
+/// SQL that waits for the upgrade of another client, and then fails as if it had made a table
+/// twice.
+fn unless_done(schema: &str) -> String {
+    format!(
+        "LOCK TABLE {schema}.state IN SHARE UPDATE EXCLUSIVE MODE; \
+         DO $$ BEGIN IF to_regproc('{schema}.{NEWEST_FUNCTION}') IS NOT NULL \
+             AND to_regproc('{schema}.begin_life') IS NOT NULL \
+             AND to_regproc('{schema}.leave_each') IS NOT NULL \
+             AND EXISTS (SELECT FROM {schema}.state WHERE version >= {VERSION}) \
+         THEN RAISE duplicate_table; END IF; END $$;"
+    )
+}
+
+/// Some tables are logged, so a publication of all tables contains them. Their first change would
+/// stop the subscribers, and the publisher's disk would fill up. With an existing schema, somebody
+/// has asked for the tables.
+async fn check_subscribers(lane: &Lane) -> Result<(), Failure> {
+    let rows = insist(lane, PUBLICATION).await?;
+    let Some(publication) = rows.first().and_then(|row| row.get(0)) else { return Ok(()) };
+    let detail = format!(
+        "the publication {publication:?} sends the changes of all tables of this database to \
+         subscribers, and a subscriber stops if it lacks the tables of leasehold. Use a database \
+         for the locks alone: CREATE DATABASE locks, and name it in the URL. Or make the tables on \
+         each subscriber first, as the page of this store says, and then run here: CREATE SCHEMA \
+         {} AUTHORIZATION {}",
+        lane.config.schema,
+        lane.config.role()
+    );
+    Err(Failure::new(ErrorKind::Unsupported, detail))
+}
+
+/// Fails if an operator has to upgrade. This locks nothing, so the old clients notice nothing.
+async fn check_upgrade(lane: &Lane, older: i32) -> Result<(), Failure> {
+    let (schema, name) = (lane.config.schema.as_str(), lane.config.schema_name());
+    let sql = format!(
+        "SELECT pg_get_userbyid(relowner), pg_has_role(relowner, 'USAGE'), \
+             (SELECT min(pubname) FROM pg_publication_tables \
+                 WHERE schemaname = '{name}' AND tablename = 'state' \
+                     AND EXISTS (SELECT FROM pg_replication_slots \
+                         WHERE slot_type = 'logical' AND database = current_database())) \
+         FROM pg_class WHERE oid = '{schema}.state'::regclass"
+    );
+    let rows = insist(lane, &sql).await?;
+    let row = rows.first().ok_or_else(Failure::not_postgres)?;
+    let (outdated, command) = (outdated(lane, older), lane.config.schema_command());
+    if let Some(publication) = row.get(2) {
+        let detail = format!(
+            "{outdated}. The publication {publication:?} sends them to subscribers, which stop if \
+             they lack the new columns. Let the owner of the tables run `{command} | psql` on each \
+             subscriber and then here, and at last ALTER SUBSCRIPTION … REFRESH PUBLICATION on \
+             each subscriber"
+        );
+        return Err(Failure::new(ErrorKind::Unsupported, detail));
+    }
+    if row.get(1) != Some("t") {
+        let owner = row.get(0).unwrap_or_default();
+        let detail = format!(
+            "{outdated}. Only their owner {owner:?} or a superuser may upgrade them. Let one of \
+             them run `{command} | psql` in this database (leasehold::stores::postgres::SCHEMA_SQL \
+             in Rust), or connect once as {owner:?}. Holds, records and rights stay"
+        );
+        return Err(Failure::new(ErrorKind::Denied, detail));
+    }
+    Ok(())
+}
+
+fn outdated(lane: &Lane, older: i32) -> String {
+    format!(
+        "the tables in the schema {} are of an earlier release (version {older}), and this \
+         leasehold needs version {VERSION}",
+        lane.config.schema
+    )
+}
+
+/// Explains why an upgrade failed. It is one transaction, so the old tables are whole.
+fn unfinished(lane: &Lane, older: i32, failure: Failure) -> Failure {
+    let why = if failure.is_locked() {
+        "another transaction keeps a table locked, perhaps a dump; try again after it".to_owned()
+    } else if failure.kind == ErrorKind::Denied {
+        let command = lane.config.schema_command();
+        format!("the role lacks a right; let a superuser run `{command} | psql` in this database")
+    } else {
+        failure.detail.clone()
+    };
+    Failure { detail: format!("{}. The upgrade failed: {why}", outdated(lane, older)), ..failure }
+}
+
+/// Repeats a statement while another transaction is in the way, for as long as a request may take.
+/// An upgrade is in the way of reads too. Every new connection needs the rows that the statement
+/// locks. So its commit waits for no standby, also behind a pooler.
+async fn insist(lane: &Lane, sql: &str) -> Result<Vec<SimpleQueryRow>, Failure> {
+    let sql = format!("SET LOCAL synchronous_commit = off; {sql}");
+    let give_up = clock::now() + lane.config.request_timeout;
+    loop {
+        match lane.look(&sql).await {
+            Err(failure) if failure.is_locked() && clock::now() < give_up => {}
+            outcome => return outcome,
+        }
+    }
+}
+
+/// Makes sure that no other role's code runs with the rights of this client. The owner of a
+/// function decides what a call does, and the owner of a table decides what a write does. So does
+/// the owner of a trigger's function, because `GRANT ALL` on a table includes the right to make
+/// triggers. Returns whether the schema exists.
+async fn check_owners(lane: &Lane) -> Result<bool, Failure> {
+    let name = lane.config.schema_name();
+    let sql = format!(
+        "SELECT pg_get_userbyid(o.owner), current_user, (array_agg(o.what ORDER BY o.nth))[1], \
+                coalesce(bool_or(r.rolsuper), false) OR pg_get_userbyid(o.owner) = current_user, \
+                has_schema_privilege('{name}', 'USAGE') \
+         FROM (SELECT 1 AS nth, nspowner AS owner, 'the schema ' || nspname AS what \
+                 FROM pg_namespace WHERE nspname = '{name}' \
+               UNION ALL SELECT 2, proowner, 'the function ' || proname \
+                 FROM pg_proc p JOIN pg_namespace n ON n.oid = pronamespace \
+                 WHERE nspname = '{name}' \
+               UNION ALL SELECT 3, relowner, 'the table ' || relname \
+                 FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace \
+                 WHERE nspname = '{name}' AND relkind <> 'i' \
+               UNION ALL SELECT 4, proowner, 'the function of the trigger ' || tgname \
+                 FROM pg_trigger t JOIN pg_proc p ON p.oid = tgfoid \
+                 JOIN pg_class c ON c.oid = tgrelid JOIN pg_namespace n ON n.oid = relnamespace \
+                 WHERE nspname = '{name}' AND NOT tgisinternal) o \
+         LEFT JOIN pg_roles r ON r.oid = o.owner GROUP BY o.owner ORDER BY 3"
+    );
+    let rows = insist(lane, &sql).await?;
+    for row in &rows {
+        let column = |at| row.get(at).ok_or_else(Failure::not_postgres);
+        let (owner, user, what, trusted) = (column(0)?, column(1)?, column(2)?, column(3)?);
+        if trusted != "t" && lane.config.owner.as_deref() != Some(owner) {
+            let rights = if column(4)? == "t" {
+                String::new()
+            } else {
+                let grants = grants(&lane.config.schema, &lane.config.role()).join("; ");
+                format!(" let it run: {grants}; and")
+            };
+            let detail = format!(
+                "{} belongs to the role {owner:?}, which could do anything with the rights of \
+                 {user:?} if it were used. Connect as {owner:?}. Or, if that role is \
+                 trusted,{rights} say so among the options of the URL: ?owner={}",
+                shown(what),
+                url::encode(owner)
+            );
+            return Err(Failure::new(ErrorKind::Denied, detail));
+        }
+    }
+    Ok(!rows.is_empty())
+}
+
+/// Looks into the schema. Fails for tables that this build must leave alone.
+async fn contents(lane: &Lane) -> Result<Contents, Failure> {
+    let (schema, name) = (lane.config.schema.as_str(), lane.config.schema_name());
+    // An application may have a table with the name `state` too.
+    let sql = format!(
+        "SELECT EXISTS (SELECT FROM pg_attribute WHERE attrelid = to_regclass('{schema}.state') \
+                 AND attname = 'fence_base'), \
+             to_regprocedure('{schema}.begin_life()') IS NOT NULL \
+                 AND to_regproc('{schema}.leave_each') IS NOT NULL, \
+             to_regproc('{schema}.{NEWEST_FUNCTION}') IS NOT NULL, \
+             (SELECT relname FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace \
+                 WHERE nspname = '{name}' AND relkind IN ('r', 'p', 'f', 'v', 'm') \
+                 ORDER BY relname LIMIT 1)"
+    );
+    let rows = insist(lane, &sql).await?;
+    let row = rows.first().ok_or_else(Failure::not_postgres)?;
+    let [has_state, has_functions, has_newest] = [0, 1, 2].map(|at| row.get(at) == Some("t"));
+    if !has_state {
+        let Some(table) = row.get(3) else { return Ok(Contents::Nothing) };
+        if has_functions {
+            return Err(damaged(lane, "the table `state` is missing or was changed"));
+        }
+        let detail = format!(
+            "the schema {schema} has the table {table:?}, and no tables of leasehold. {OWN_SCHEMA}"
+        );
+        return Err(Failure::new(ErrorKind::Invalid, detail));
+    }
+    let mut found = written_version(lane).await?;
+    if found.is_none() && has_functions {
+        // Somebody emptied the tables, or restored a dump without rows. The function writes the row
+        // of its own version.
+        insist(lane, &format!("SELECT {schema}.begin_life()")).await?;
+        found = written_version(lane).await?;
+    }
+    match found {
+        Some(VERSION) if has_functions && has_newest => Ok(Contents::Current),
+        Some(VERSION) | None => Ok(Contents::Incomplete),
+        Some(older) if RELEASED.contains(&older) => Ok(Contents::Older(older)),
+        Some(newer) if newer > VERSION => {
+            let detail = format!(
+                "the tables in the schema {schema} are of version {newer}, and this leasehold \
+                 knows version {VERSION}: a newer schema; update leasehold here"
+            );
+            Err(Failure::new(ErrorKind::Corrupt, detail))
+        }
+        Some(other) => Err(damaged(lane, &format!("no release has written the version {other}"))),
+    }
+}
+
+async fn written_version(lane: &Lane) -> Result<Option<i32>, Failure> {
+    let rows = insist(lane, &format!("SELECT version FROM {}.state", lane.config.schema)).await?;
+    let read = |text: Option<&str>| text.and_then(|text| text.parse().ok());
+    let version = rows.first().map(|row| read(row.get(0)));
+    version.map(|read| read.ok_or_else(|| damaged(lane, "their version is no number"))).transpose()
+}
+
+fn damaged(lane: &Lane, why: &str) -> Failure {
+    let detail = format!(
+        "the tables in the schema {} are damaged: {why}; find out what changed them, and undo it",
+        lane.config.schema
+    );
+    Failure::new(ErrorKind::Corrupt, detail)
+}

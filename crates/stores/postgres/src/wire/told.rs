@@ -1,0 +1,185 @@
+//! The server's answers about the line of a key. They are JSON, because a row with many columns
+//! costs the server more than a grant.
+
+use leasehold_core::table::NoEntry;
+use leasehold_core::{Ahead, ClaimId, Line, LineHead, Note, Party};
+use serde::Deserialize;
+use serde::de::DeserializeOwned;
+use tokio_postgres::Row;
+
+use super::failure::FailureExt as _;
+use super::{Failure, fence, get, micros};
+
+/// The answer to a claim, or to several claims (`H` is a list of fences then).
+#[derive(Deserialize)]
+pub(super) struct Told<H> {
+    pub(super) outcome: String,
+    pub(super) held: Option<H>,
+    rank: Option<i64>,
+    pub(super) lapses: Option<i64>,
+    /// The index of the claim that is refused.
+    pub(super) which: Option<usize>,
+    holder: Option<Someone>,
+    /// How much longer the quarantine lasts.
+    pause: Option<i64>,
+    /// The limit with which the claim disagrees.
+    key_limit: Option<i64>,
+}
+
+/// The beginning of a line.
+#[derive(Deserialize)]
+pub(super) struct ToldLine {
+    /// How many claims hold in all, dead or alive.
+    holders: usize,
+    /// How many claims wait in all, dead or alive.
+    waiters: usize,
+    /// The first holders and the first waiters. `None` if there are none.
+    parties: Option<Vec<Someone>>,
+}
+
+/// A holder or a waiting claim.
+#[derive(Deserialize)]
+struct Someone {
+    id: String,
+    owner: String,
+    note: String,
+    fence: Option<i64>,
+    age: i64,
+    remaining: i64,
+    units: i64,
+    key_limit: i64,
+}
+
+/// Reads the JSON in the first column of a row.
+pub(super) fn read<T: DeserializeOwned>(row: &Row) -> Result<T, Failure> {
+    serde_json::from_str(get(row, 0)?).map_err(|_| Failure::strange_answer())
+}
+
+impl<H> Told<H> {
+    /// Why the claim may not enter.
+    pub(super) fn refusal(&self) -> Result<NoEntry, Failure> {
+        match self.outcome.as_str() {
+            "ended" => Ok(NoEntry::NoSession),
+            "gone" => Ok(NoEntry::NoClaim),
+            "disagrees" => {
+                let limit = self.key_limit.ok_or_else(Failure::strange_answer)?;
+                Ok(NoEntry::Disagrees { limit: count(limit) })
+            }
+            _ => Err(Failure::strange_answer()),
+        }
+    }
+
+    /// The first holder and the number of claims ahead.
+    pub(super) fn ahead(self) -> Result<Ahead, Failure> {
+        let rank = self.rank.ok_or_else(Failure::strange_answer)?;
+        let holder = match self.holder {
+            Some(holder) => Some(holder.party()?),
+            None => self.pause.map(|left| Party::forgotten(micros(left))),
+        };
+        Ok(Ahead::new(Some(count(rank)), holder, false))
+    }
+}
+
+impl ToldLine {
+    /// The answer to the question for `most` claims of each side.
+    pub(super) fn head(self, most: usize) -> Result<LineHead, Failure> {
+        let parties = self.parties.unwrap_or_default().into_iter().map(Someone::party);
+        let parties = parties.collect::<Result<Vec<_>, _>>()?;
+        let (holders, waiters) = parties.into_iter().partition(|party| party.fence.is_some());
+        let line = Line::new(holders, waiters);
+        // With fewer claims than wanted, the others are dead.
+        let others = |all: usize, shown: &[Party]| {
+            if shown.len() < most { 0 } else { all.saturating_sub(shown.len()) }
+        };
+        let more_holders = others(self.holders, &line.holders);
+        let more_waiters = others(self.waiters, &line.waiters);
+        Ok(LineHead { line, more_holders, more_waiters })
+    }
+}
+
+impl Someone {
+    fn party(self) -> Result<Party, Failure> {
+        // A text for people that cannot be read must not make the line unusable.
+        let note = |text: &str| Note::new(text).unwrap_or_default();
+        let mut party = Party::new(count(self.units), count(self.key_limit));
+        party.claim = Some(uuid(&self.id).ok_or_else(Failure::strange_answer)?);
+        (party.owner, party.note) = (note(&self.owner), note(&self.note));
+        party.fence = self.fence.map(fence).transpose()?;
+        party.age = Some(micros(self.age));
+        party.left = Some(micros(self.remaining));
+        Ok(party)
+    }
+}
+
+fn count(number: i64) -> u32 {
+    u32::try_from(number).unwrap_or(u32::MAX)
+}
+
+/// An id in PostgreSQL's format, with dashes.
+pub(super) fn uuid(text: &str) -> Option<ClaimId> {
+    ClaimId::from_hex(&text.replace('-', ""))
+}
+
+#[cfg(test)]
+mod tests {
+    use proptest::prelude::*;
+    use proptest::sample::select;
+
+    use super::*;
+
+    /// The answer of a function with any values in its columns.
+    fn answer() -> impl Strategy<Value = String> {
+        const TEXTS: [&str; 4] = ["outcome", "id", "owner", "note"];
+        const NUMBERS: &str = "held rank lapses which pause fence age remaining units key_limit";
+        let texts = vec![
+            "null",
+            r#""""#,
+            r#""held""#,
+            r#""ended""#,
+            r#""disagrees""#,
+            r#""\u0000""#,
+            r#""07070707-0707-0707-0707-070707070707""#,
+        ];
+        let numbers = vec!["null", "0", "1", "-1", "9223372036854775807", "-9223372036854775808"];
+        let texts = proptest::collection::vec(select(texts), TEXTS.len());
+        let numbers = proptest::collection::vec(select(numbers), NUMBERS.split(' ').count());
+        (texts, numbers).prop_map(|(texts, numbers)| {
+            let columns = TEXTS.into_iter().chain(NUMBERS.split(' '));
+            let columns = columns.zip(texts.iter().chain(&numbers));
+            let fields: Vec<_> =
+                columns.map(|(column, value)| format!(r#""{column}":{value}"#)).collect();
+            let fields = fields.join(",");
+            format!(r#"{{{fields},"holder":{{{fields}}}}}"#)
+        })
+    }
+
+    /// Once, nobody could wait behind such a claim.
+    #[test]
+    fn a_note_that_is_too_long_does_not_close_a_line() {
+        let long = "x".repeat(Note::MAX_BYTES + 1);
+        let holder = serde_json::json!({
+            "id": "07070707-0707-0707-0707-070707070707", "owner": long, "note": long,
+            "fence": 1, "age": 1, "remaining": 1, "units": 1, "key_limit": 1,
+        });
+        let holder: Someone = serde_json::from_value(holder).unwrap();
+        assert_eq!(holder.party().unwrap().note, Note::default());
+    }
+
+    proptest! {
+        #![proptest_config(ProptestConfig {
+            failure_persistence: None,
+            cases: ProptestConfig::default().cases.max(2_000),
+            ..ProptestConfig::default()
+        })]
+
+        #[test]
+        fn any_answer_of_a_server_can_be_read(answer in answer()) {
+            if let Ok(told) = serde_json::from_str::<Told<i64>>(&answer) {
+                let _ = (told.refusal().is_ok(), told.ahead().is_ok());
+            }
+            if let Ok(someone) = serde_json::from_str::<Someone>(&answer) {
+                let _ = someone.party().is_ok();
+            }
+        }
+    }
+}

@@ -1,0 +1,240 @@
+//! The nodes of a cluster: finds the node that serves a slot, and follows the slot when it moves.
+//!
+//! Each node has two connections, made when they are first needed: one for requests and one for
+//! messages. A node ends subscriptions by itself when it gives their slot away. On a common
+//! connection the driver would take this message for the answer to a request.
+
+mod listen;
+mod look;
+
+use std::collections::HashMap;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::Duration;
+
+use leasehold_core::Moment;
+use leasehold_store::clock;
+use leasehold_store::error::ErrorKind;
+use leasehold_store::flight::Flights;
+use leasehold_store::random;
+use leasehold_store::url::Member;
+use parking_lot::Mutex;
+use tokio::runtime::Handle;
+
+use self::listen::AtNode;
+use super::config::Config;
+use super::inbox::Inbox;
+use super::wire::{
+    Connection, Failure, FailureExt as _, LEAST, Listener as _, Live, Redirect, Topology, Visit,
+    named_at,
+};
+
+/// The waits between two attempts while a slot is being moved, or while nodes disagree.
+const AGAIN: (Duration, Duration) = (Duration::from_millis(2), Duration::from_millis(100));
+
+/// The waits between attempts to listen again. The first is also the shortest time between two
+/// questions for the topology.
+const RETRY: (Duration, Duration) = (Duration::from_millis(50), Duration::from_secs(2));
+
+/// A cluster, as one store handle knows it. Its *topology* says which node serves which slots.
+#[derive(Debug)]
+pub(super) struct Cluster {
+    config: Config,
+    /// The nodes in the URL.
+    seeds: Vec<Member>,
+    inbox: Arc<Inbox>,
+    state: Mutex<ClusterState>,
+    /// The running question for the topology, shared by all callers that need the answer.
+    looks: Flights<(), (), Failure>,
+    /// Taken while a background task asks for the topology.
+    refreshing: Arc<AtomicBool>,
+    /// Whether the log says that this cluster wakes nobody.
+    pub(super) told_deaf: AtomicBool,
+    /// Taken while a background task is about to listen to the channels of the sessions again.
+    listening: Arc<AtomicBool>,
+}
+
+#[derive(Debug, Default)]
+struct ClusterState {
+    topology: Option<Topology>,
+    connections: HashMap<(Member, Purpose), Arc<Connection>>,
+}
+
+/// The use of a connection to a node.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
+pub(super) enum Purpose {
+    Requests,
+    Messages,
+}
+
+impl Cluster {
+    pub(super) fn new(config: Config, seeds: Vec<Member>, inbox: Arc<Inbox>) -> Arc<Self> {
+        Arc::new(Self {
+            config,
+            seeds,
+            inbox,
+            state: Mutex::default(),
+            looks: Flights::default(),
+            refreshing: Arc::default(),
+            listening: Arc::default(),
+            told_deaf: AtomicBool::new(false),
+        })
+    }
+
+    pub(super) fn config(&self) -> &Config {
+        &self.config
+    }
+
+    /// Sends `request` to the node that serves a slot, within the time-out. The request is sent
+    /// again, to the same or another node, only if the node said that it did not carry it out.
+    pub(super) async fn request<T, F>(
+        self: &Arc<Self>,
+        purpose: Purpose,
+        slot: u16,
+        request: impl Fn(Visit) -> F,
+    ) -> Result<T, Failure>
+    where
+        F: Future<Output = Result<T, Failure>>,
+    {
+        let timeout = self.config.timeout;
+        let until = clock::now() + timeout;
+        let _given_up = GivenUp { cluster: self, began: clock::now() };
+        let mut backoff = random::backoff(AGAIN);
+        let (mut there, mut turns) = (None, 0);
+        loop {
+            let asking = there.is_some();
+            let at = match there.take() {
+                Some(there) => there,
+                None => self.serving(slot, until).await?,
+            };
+            let left = until.since(clock::now());
+            let node = self.connection(&at, purpose);
+            let outcome =
+                node.request_within(left, |live: Arc<Live>| request(Visit { live, asking })).await;
+            let failure = match outcome {
+                Ok(answer) => return Ok(answer),
+                Err(failure) => failure,
+            };
+            match failure.redirect() {
+                Some(Redirect::Moved(to)) => self.moved(slot, to, &at),
+                Some(Redirect::Ask(to)) if !asking => there = Some(named_at(&at.host, to)),
+                Some(_) => {}
+                None if failure.is_unavailable() => {
+                    if turns > 0
+                        || !failure.had_no_effect()
+                        || !self.replaced(&at, slot, until).await
+                    {
+                        self.refresh_soon();
+                        return Err(failure);
+                    }
+                }
+                None => return Err(failure),
+            }
+            turns += 1;
+            // The first redirection is followed at once. A second one means that a move is under
+            // way, and the move takes time.
+            if turns > 1 && there.is_none() {
+                let pause = backoff.next_wait();
+                // With too little time left, a healthy node would seem not to answer.
+                if clock::now() + pause + timeout / 4 > until {
+                    return Err(failure);
+                }
+                tokio::time::sleep(pause).await;
+            }
+        }
+    }
+
+    /// Whether another node serves the slot now, because `node` does not work any more. Asks the
+    /// other nodes.
+    async fn replaced(self: &Arc<Self>, node: &Member, slot: u16, until: Moment) -> bool {
+        let left = until.since(clock::now());
+        let refreshed = tokio::time::timeout(left, self.refresh()).await;
+        let serving = |state: &ClusterState| {
+            state.topology.as_ref()?.serving(slot).map(|serving| serving != node)
+        };
+        matches!(refreshed, Ok(Ok(()))) && serving(&self.state.lock()).unwrap_or(false)
+    }
+
+    /// The node that serves a slot. Asks the nodes if it is not known.
+    async fn serving(self: &Arc<Self>, slot: u16, until: Moment) -> Result<Member, Failure> {
+        let known = || self.state.lock().topology.as_ref()?.serving(slot).cloned();
+        if let Some(node) = known() {
+            return Ok(node);
+        }
+        let left = until.since(clock::now());
+        tokio::time::timeout(left, self.refresh()).await.unwrap_or_else(|_| {
+            let detail = format!("no node of the cluster answered within {left:.1?}");
+            Err(Failure::new(ErrorKind::Unavailable, detail))
+        })?;
+        known().ok_or_else(|| {
+            let detail = format!(
+                "no node of the cluster serves slot {slot}; see `redis-cli --cluster check`"
+            );
+            Failure::new(ErrorKind::Unavailable, detail)
+        })
+    }
+
+    /// The connections for requests to all nodes that serve slots.
+    pub(super) async fn primaries(self: &Arc<Self>) -> Result<Vec<Arc<Connection>>, Failure> {
+        self.refresh().await?;
+        let primaries = self.state.lock().topology.as_ref().map(Topology::primaries);
+        let primaries = primaries.unwrap_or_default();
+        Ok(primaries.iter().map(|node| self.connection(node, Purpose::Requests)).collect())
+    }
+
+    fn moved(self: &Arc<Self>, slot: u16, to: &Member, from: &Member) {
+        if let Some(topology) = &mut self.state.lock().topology {
+            topology.moved(slot, named_at(&from.host, to));
+        }
+        // If one slot has moved, others probably have, too.
+        self.refresh_soon();
+    }
+
+    fn connection(self: &Arc<Self>, node: &Member, purpose: Purpose) -> Arc<Connection> {
+        let mut state = self.state.lock();
+        let connection = state.connections.entry((node.clone(), purpose)).or_insert_with(|| {
+            let (cluster, inbox) = (Arc::downgrade(self), Arc::clone(&self.inbox));
+            let listener = Arc::new(AtNode { cluster, inbox });
+            Connection::new(self.config.at_node(node.clone()), listener)
+        });
+        Arc::clone(connection)
+    }
+}
+
+/// The turn of the only background task of its kind. It ends with the task, which may end early
+/// because its runtime does.
+struct BackgroundTurn(Arc<AtomicBool>);
+
+impl BackgroundTurn {
+    /// `None` if another task has the turn.
+    fn take(taken: &Arc<AtomicBool>) -> Option<Self> {
+        (!taken.swap(true, Ordering::AcqRel)).then(|| Self(Arc::clone(taken)))
+    }
+}
+
+impl Drop for BackgroundTurn {
+    fn drop(&mut self) {
+        self.0.store(false, Ordering::Release);
+    }
+}
+
+/// Asks for the topology if a caller gives up before it is known why a node does not answer.
+/// Otherwise no task would find out.
+struct GivenUp<'a> {
+    cluster: &'a Arc<Cluster>,
+    began: Moment,
+}
+
+impl Drop for GivenUp<'_> {
+    fn drop(&mut self) {
+        let Cluster { config, inbox, .. } = &**self.cluster;
+        let waited = clock::now().since(self.began);
+        // The patience depends on all sessions, so it is not computed after a quick answer.
+        if waited >= LEAST.min(config.timeout)
+            && waited >= inbox.stake().patience(config.timeout)
+            && Handle::try_current().is_ok()
+        {
+            self.cluster.refresh_soon();
+        }
+    }
+}

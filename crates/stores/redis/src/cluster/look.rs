@@ -1,0 +1,167 @@
+//! How the topology is found: the nodes are asked which of them serves which slots.
+
+use std::sync::Arc;
+
+use futures::future::FutureExt as _;
+use futures::stream::{FuturesUnordered, StreamExt as _};
+use leasehold_core::quorum::majority;
+use leasehold_store::url::Member;
+
+use super::super::wire::{Failure, FailureExt as _, Listener as _, Topology};
+use super::{BackgroundTurn, Cluster, Purpose, RETRY};
+
+impl Cluster {
+    /// Asks for the topology, or waits for the answer if somebody has asked already. The question
+    /// continues when the caller gives up, because the caller's deadline may be shorter than the
+    /// time-out of a node that is away.
+    pub(super) async fn refresh(self: &Arc<Self>) -> Result<(), Failure> {
+        let look = || {
+            let cluster = Arc::clone(self);
+            let looking = async move {
+                let looked = cluster.look().await;
+                // Later callers need a newer answer.
+                cluster.looks.forget(&());
+                looked
+            };
+            looking.boxed()
+        };
+        self.looks.join(&(), look).await
+    }
+
+    /// Asks all known nodes at once. When a majority of the nodes that serve slots has answered,
+    /// the newest answer counts. A failover needs the same majority. Without a majority, the
+    /// answers count that arrived in time.
+    async fn look(self: &Arc<Self>) -> Result<(), Failure> {
+        let timeout = self.config.timeout;
+        let patience = self.inbox.stake().patience(timeout).min(timeout / 2);
+        let known = self.known_nodes();
+        let voters = self.voters();
+        let asked = known.iter().map(async |at| {
+            let node = self.connection(at, Purpose::Requests);
+            let topology = node.request_within(patience, async |live| {
+                let (info, slots) = live.wire.cluster().await?;
+                Topology::read(&info, slots).ok_or_else(Failure::strange_answer)
+            });
+            (at, topology.await.map(|topology| topology.asked_at(&at.host)))
+        });
+        let mut asked: FuturesUnordered<_> = asked.collect();
+        let (mut newest, mut answers, mut failures) = (None::<Topology>, 0, Vec::new());
+        while answers < majority(voters.len())
+            && let Some((at, answer)) = asked.next().await
+        {
+            match answer {
+                Ok(topology) => {
+                    answers += usize::from(voters.contains(at));
+                    if newest.as_ref().is_none_or(|newest| topology.is_newer_than(newest)) {
+                        newest = Some(topology);
+                    }
+                }
+                Err(why) => failures.push(why),
+            }
+        }
+        match (newest, Failure::of_several(failures, known.len())) {
+            (Some(newest), _) => self.adopt(newest),
+            (None, Some(failure)) => {
+                return Err(failure.of("no node of the cluster could tell who serves what"));
+            }
+            (None, None) => {}
+        }
+        Ok(())
+    }
+
+    /// The nodes of which a majority must answer. Once the nodes that serve slots are known, a node
+    /// of the URL that is gone for ever does not count.
+    fn voters(&self) -> Vec<Member> {
+        let primaries = self.state.lock().topology.as_ref().map(Topology::primaries);
+        primaries.filter(|nodes| !nodes.is_empty()).unwrap_or_else(|| self.seeds.clone())
+    }
+
+    /// The nodes in the URL and the nodes that serve slots.
+    fn known_nodes(&self) -> Vec<Member> {
+        let mut known = self.seeds.clone();
+        let primaries = self.state.lock().topology.as_ref().map(Topology::primaries);
+        for node in primaries.unwrap_or_default() {
+            if !known.contains(&node) {
+                known.push(node);
+            }
+        }
+        known
+    }
+
+    /// Accepts a topology, and disconnects the nodes that serve no slots.
+    fn adopt(self: &Arc<Self>, topology: Topology) {
+        let primaries = topology.primaries();
+        let mut state = self.state.lock();
+        state.topology = Some(topology);
+        let serves_nothing =
+            |node: &Member| !primaries.contains(node) && !self.seeds.contains(node);
+        let left: Vec<_> =
+            state.connections.extract_if(|(node, _), _| serves_nothing(node)).collect();
+        drop(state);
+        if !left.is_empty() {
+            // Messages of these nodes may be lost. The connections to them end without a sign.
+            self.inbox.reconnected();
+            self.listen_again();
+        }
+    }
+
+    /// Asks for the topology in the background, because a node failed or sent a request elsewhere.
+    pub(super) fn refresh_soon(self: &Arc<Self>) {
+        let Some(turn) = BackgroundTurn::take(&self.refreshing) else { return };
+        let cluster = Arc::clone(self);
+        tokio::spawn(async move {
+            if let Err(failure) = cluster.refresh().await {
+                tracing::debug!(?failure, store = %cluster.config, "who serves what is not known");
+            }
+            // Many requests may fail at once, and all requests to a node fail while it is away.
+            // They need only one question.
+            tokio::time::sleep(RETRY.0).await;
+            drop(turn);
+        });
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use tokio::runtime::Builder;
+
+    use super::super::super::config::{Config, Location};
+    use super::*;
+
+    /// Once, the next caller got an error about the runtime of another caller.
+    #[test]
+    fn a_question_is_asked_again_when_its_runtime_has_ended() {
+        let config = Config::parse("redis+cluster://127.0.0.1:1").unwrap();
+        let Location::Cluster(seeds) = config.place.clone() else { panic!("not a cluster") };
+        let cluster = Cluster::new(config, seeds, Arc::default());
+        let runtime = || Builder::new_current_thread().enable_all().build().unwrap();
+        let begun = runtime().block_on(async { cluster.refresh().now_or_never() });
+        assert!(begun.is_none(), "nobody waits for the answer");
+        let failure = runtime().block_on(cluster.refresh()).unwrap_err();
+        assert!(failure.detail.starts_with("no node of the cluster"), "{failure}");
+    }
+
+    /// A node that lost its power does not end its connections. Once, the sessions that listened
+    /// there learned of no revocation before their next renewal.
+    #[tokio::test]
+    async fn sessions_listen_elsewhere_when_a_node_is_dropped() {
+        let config = Config::parse("redis+cluster://127.0.0.1:1").unwrap();
+        let cluster = Cluster::new(config, Vec::new(), Arc::default());
+        let node = Member { host: "127.0.0.1".to_owned(), port: 2 };
+        drop(cluster.connection(&node, Purpose::Messages));
+        cluster.adopt(Topology::default());
+        assert!(BackgroundTurn::take(&cluster.listening).is_none(), "no task listens again");
+    }
+
+    /// Once, no task asked for the topology any more after that.
+    #[test]
+    fn a_task_that_ended_with_its_runtime_has_no_turn() {
+        let config = Config::parse("redis+cluster://127.0.0.1:1").unwrap();
+        let cluster = Cluster::new(config, Vec::new(), Arc::default());
+        let runtime = Builder::new_current_thread().enable_all().build().unwrap();
+        runtime.block_on(async { cluster.refresh_soon() });
+        assert!(BackgroundTurn::take(&cluster.refreshing).is_none());
+        drop(runtime);
+        assert!(BackgroundTurn::take(&cluster.refreshing).is_some());
+    }
+}

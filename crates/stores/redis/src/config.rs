@@ -1,0 +1,340 @@
+//! The URL and its options.
+
+use std::fmt;
+use std::ops::RangeInclusive;
+use std::path::PathBuf;
+use std::time::Duration;
+
+use leasehold_core::Timing;
+use leasehold_store::error::{Error, ErrorKind, Result};
+use leasehold_store::failure::Failure;
+use leasehold_store::tls::Tls;
+use leasehold_store::url::{self, Member, Options, Password, StoreUrl, invalid};
+use secrecy::SecretString;
+
+const PORT: u16 = 6379;
+const SENTINEL_PORT: u16 = 26379;
+const TIMEOUT: Duration = Duration::from_secs(2);
+const TIMEOUTS: RangeInclusive<Duration> = Duration::from_millis(1)..=Duration::from_mins(10);
+const MAX_REPLICAS: u32 = 32;
+const GRACES: RangeInclusive<Duration> = Duration::from_secs(1)..=Timing::MAX_TTL;
+
+pub(crate) const SERVER: &[&str] =
+    &["timeout", "replicas", "grace", "ca", "cert", "key", "password_file"];
+/// A cluster has no `grace`, because a node can get slots from a node that forgot their locks.
+const CLUSTER: &[&str] = &["timeout", "replicas", "ca", "cert", "key", "password_file"];
+/// The options of a server behind a Unix socket, whose URL has no place for a login.
+const SOCKET: &[&str] =
+    &["timeout", "replicas", "grace", "db", "user", "password", "password_file"];
+/// The options of servers behind sentinels. The sentinels have a login of their own.
+const SENTINEL: &[&str] = &[
+    "timeout",
+    "replicas",
+    "grace",
+    "ca",
+    "cert",
+    "key",
+    "password_file",
+    "sentinel_user",
+    "sentinel_password",
+    "sentinel_password_file",
+];
+
+/// Where a Redis server is, and how to speak to it.
+#[derive(Clone)]
+pub struct Config {
+    pub scheme: String,
+    /// The scheme for TLS of the store that this server belongs to.
+    pub(super) secure: Option<&'static str>,
+    pub place: Location,
+    /// If the sentinels use TLS, so do the servers that they name.
+    pub(super) tls: Option<Tls>,
+    pub user: Option<String>,
+    password: Option<Password>,
+    pub database: u32,
+    /// How long one request may take, a new connection included.
+    pub timeout: Duration,
+    /// How many replicas must have a grant or a renewal before it counts.
+    pub(super) replicas: u32,
+    /// For how long a server that may have forgotten locks grants nothing new. No TTL may be
+    /// longer.
+    pub grace: Option<Duration>,
+}
+
+/// The sentinels, which know the primary.
+#[derive(Clone)]
+pub struct Sentinels {
+    /// The name of the group of servers at the sentinels.
+    pub(super) group: String,
+    /// How to speak to each sentinel.
+    pub(super) each: Vec<Config>,
+}
+
+/// How to find the server.
+#[derive(Clone, Debug)]
+pub enum Location {
+    /// The server is always at this address.
+    At(Address),
+    /// This sentinel is asked, and not a server.
+    Sentinel(Address),
+    /// The sentinels named this server, which must be a primary.
+    Primary(Address),
+    /// The server is this node of a cluster.
+    Node(Address),
+    /// These sentinels have to be asked for the primary.
+    Sentinels(Sentinels),
+    /// The servers are a cluster. These nodes know which node serves which slots.
+    Cluster(Vec<Member>),
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Address {
+    Tcp(Member),
+    Unix(PathBuf),
+}
+
+impl Config {
+    /// Reads a URL. Does no IO.
+    pub fn parse(text: &str) -> Result<Self> {
+        let url = StoreUrl::parse(text)?.secure_as("rediss");
+        match url.scheme {
+            "redis" | "rediss" => Self::of_server(&url),
+            "redis+unix" => Self::of_socket(&url),
+            "redis+sentinel" | "rediss+sentinel" => Self::of_sentinels(&url),
+            "redis+cluster" | "rediss+cluster" => Self::of_cluster(&url),
+            _ => Err(invalid(
+                "a Redis URL begins with redis: or rediss:, redis+unix:, redis+sentinel: or \
+                 rediss+sentinel:, redis+cluster: or rediss+cluster:",
+            )),
+        }
+    }
+
+    /// Reads `HOST:PORT/DATABASE`.
+    fn of_server(url: &StoreUrl<'_>) -> Result<Self> {
+        let mut servers = Self::each(url, PORT, &url.path, &mut url.options(SERVER)?)?;
+        match (servers.pop(), servers.is_empty()) {
+            (Some(server), true) => Ok(server),
+            _ => Err(invalid(
+                "a redis: URL names one host; several are behind redis+sentinel: or \
+                 redis+cluster:, or vote for redlock:",
+            )),
+        }
+    }
+
+    /// Reads the path of a socket.
+    fn of_socket(url: &StoreUrl<'_>) -> Result<Self> {
+        if !url.hosts.is_empty() || url.user.is_some() || url.password.is_some() {
+            return Err(invalid(
+                "a redis+unix: URL has a path only, redis+unix:///run/redis.sock; `user` and \
+                 `password` are options",
+            ));
+        }
+        if url.path.len() < 2 {
+            return Err(invalid("the URL has no path of a socket: redis+unix:///run/redis.sock"));
+        }
+        let mut options = url.options(SOCKET)?;
+        let login = login(&mut options, "user", "password");
+        let database = options.number("db", 0..=u32::MAX)?.unwrap_or(0);
+        let place = Location::At(Address::Unix(PathBuf::from(&url.path)));
+        Self::new(url, place, login, database, &mut options)
+    }
+
+    /// Reads `HOST:PORT,HOST:PORT/GROUP/DATABASE`.
+    fn of_sentinels(url: &StoreUrl<'_>) -> Result<Self> {
+        let mut options = url.options(SENTINEL)?;
+        let path = url.path.trim_start_matches('/');
+        let (group, database) = path.split_once('/').unwrap_or((path, ""));
+        if group.is_empty() {
+            return Err(invalid(
+                "the URL does not say what the sentinels call the servers: \
+                 redis+sentinel://HOST,HOST/mymaster",
+            ));
+        }
+        let (user, password) = login(&mut options, "sentinel_user", "sentinel_password");
+        let password = options.password(password, "sentinel_password_file")?;
+        if user.is_some() && password.is_none() {
+            return Err(invalid("`sentinel_user` needs `sentinel_password`"));
+        }
+        let common = Self::common(url, database, &mut options)?;
+        let sentinel = |sentinel| Self {
+            place: Location::Sentinel(Address::Tcp(sentinel)),
+            user: user.clone(),
+            password: password.clone(),
+            database: 0,
+            grace: None,
+            ..common.clone()
+        };
+        let each = url.members(SENTINEL_PORT)?.into_iter().map(sentinel).collect();
+        let sentinels = Sentinels { group: group.to_owned(), each };
+        Ok(Self { place: Location::Sentinels(sentinels), ..common })
+    }
+
+    /// Reads `HOST:PORT,HOST:PORT`: some nodes of a cluster.
+    fn of_cluster(url: &StoreUrl<'_>) -> Result<Self> {
+        let common = Self::common(url, &url.path, &mut url.options(CLUSTER)?)?;
+        if common.database != 0 {
+            return Err(invalid("a cluster has no other database than 0"));
+        }
+        Ok(Self { place: Location::Cluster(url.members(PORT)?), ..common })
+    }
+
+    /// A configuration for each server of the URL, at least one. They differ only in the address.
+    pub fn each(
+        url: &StoreUrl<'_>,
+        default_port: u16,
+        database: &str,
+        options: &mut Options,
+    ) -> Result<Vec<Self>> {
+        let common = Self::common(url, database, options)?;
+        let places = url.members(default_port)?.into_iter().map(Address::Tcp).map(Location::At);
+        Ok(places.map(|place| Self { place, ..common.clone() }).collect())
+    }
+
+    /// The configuration that all servers of the URL share, without an address.
+    fn common(url: &StoreUrl<'_>, database: &str, options: &mut Options) -> Result<Self> {
+        let database = match database.strip_prefix('/').unwrap_or(database) {
+            "" => 0,
+            text => text
+                .parse()
+                .map_err(|_| invalid("the database of the URL is not a number: redis://HOST/2"))?,
+        };
+        let login = (url.user.clone(), url.password.clone());
+        Self::new(url, Location::Cluster(Vec::new()), login, database, options)
+    }
+
+    fn new(
+        url: &StoreUrl<'_>,
+        place: Location,
+        (user, password): (Option<String>, Option<SecretString>),
+        database: u32,
+        options: &mut Options,
+    ) -> Result<Self> {
+        let tls = options.tls()?;
+        // A user with the rule `nopass` has an empty password.
+        let empty = || (user.is_some() && url.has_colon).then(|| Password::Given("".into()));
+        let password = options.password(password, "password_file")?.or_else(empty);
+        if user.is_some() && password.is_none() {
+            return Err(invalid(match place {
+                Location::At(Address::Unix(_)) => "`user` needs `password` or `password_file`",
+                _ => {
+                    "the URL has a user and no password; if the text before the `@` is the \
+                     password, put a colon before it: redis://:PASSWORD@HOST; otherwise write \
+                     redis://USER:PASSWORD@HOST, or add ?password_file=PATH"
+                }
+            }));
+        }
+        let timeout = options.duration("timeout", TIMEOUTS)?.unwrap_or(TIMEOUT);
+        let replicas = options.number("replicas", 0..=MAX_REPLICAS)?.unwrap_or(0);
+        let grace = options.duration("grace", GRACES)?;
+        let scheme = url.scheme.to_owned();
+        let secure = url.secure;
+        Ok(Self { scheme, secure, place, tls, user, password, database, timeout, replicas, grace })
+    }
+
+    /// Refuses leases that could outlast the quarantine of a server that forgot them.
+    pub fn admit(&self, ttl: Duration) -> Result<()> {
+        match self.grace {
+            Some(grace) if grace < ttl => Err(Error::new(
+                ErrorKind::Invalid,
+                "open a session",
+                format!(
+                    "the TTL of {ttl:?} is longer than `?grace={}s` of the store's URL; after a \
+                     crash, another client could hold too early",
+                    grace.as_secs_f32()
+                ),
+            )),
+            _ => Ok(()),
+        }
+    }
+
+    /// Whether the server is one of a quorum.
+    pub(super) fn votes(&self) -> bool {
+        self.scheme.starts_with("redlock")
+    }
+
+    /// The same configuration for one node of the cluster.
+    pub(super) fn at_node(&self, node: Member) -> Self {
+        Self { place: Location::Node(Address::Tcp(node)), ..self.clone() }
+    }
+
+    /// The address of the server. `None` if sentinels or nodes of a cluster must be asked for it.
+    pub(super) fn address(&self) -> Option<&Address> {
+        match &self.place {
+            Location::At(address)
+            | Location::Sentinel(address)
+            | Location::Primary(address)
+            | Location::Node(address) => Some(address),
+            Location::Sentinels(_) | Location::Cluster(_) => None,
+        }
+    }
+
+    pub(super) fn password(&self) -> Result<Option<SecretString>, Failure> {
+        self.password.as_ref().map(Password::read).transpose()
+    }
+
+    /// Adds to the refusal of a login what may be wrong with the password's file.
+    pub(super) fn explain<S>(&self, failure: Failure<S>) -> Failure<S> {
+        self.password.iter().fold(failure, |failure, password| password.explain(failure))
+    }
+}
+
+/// A login in two options. A user with the rule `nopass` has an empty password.
+fn login(
+    options: &mut Options,
+    user: &str,
+    password: &str,
+) -> (Option<String>, Option<SecretString>) {
+    let (user, is_given) = (options.optional(user), options.has(password));
+    let empty = || (is_given && user.is_some()).then(String::new);
+    let password = options.optional(password).or_else(empty).map(SecretString::from);
+    (user, password)
+}
+
+/// The URL without its password.
+impl fmt::Display for Config {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let Self { scheme, place, database, .. } = self;
+        let user = self.user.as_deref();
+        match place {
+            Location::At(Address::Unix(path)) => {
+                let path = url::encode_path(&path.to_string_lossy());
+                write!(f, "redis+unix://{path}?db={database}")
+            }
+            Location::At(address)
+            | Location::Sentinel(address)
+            | Location::Primary(address)
+            | Location::Node(address) => {
+                // One server of a cluster, or behind sentinels, is an ordinary server.
+                let scheme = if self.tls.is_some() { "rediss" } else { "redis" };
+                write!(f, "{}/{database}", url::show(scheme, user, [address]))
+            }
+            Location::Sentinels(Sentinels { group, each }) => {
+                let sentinels = each.iter().filter_map(Self::address);
+                let sentinels = url::show(scheme, user, sentinels);
+                write!(f, "{sentinels}/{}/{database}", url::encode(group))
+            }
+            Location::Cluster(nodes) => f.write_str(&url::show(scheme, user, nodes)),
+        }
+    }
+}
+
+impl fmt::Display for Address {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Tcp(server) => server.fmt(f),
+            Self::Unix(path) => write!(f, "{}", path.display()),
+        }
+    }
+}
+
+impl fmt::Debug for Sentinels {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Sentinels").field("group", &self.group).finish_non_exhaustive()
+    }
+}
+
+impl fmt::Debug for Config {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "Config({self})")
+    }
+}

@@ -1,0 +1,292 @@
+//! Enters lines: one line with waiting, or several lines in one step.
+
+use std::time::Duration;
+
+use leasehold_core::backoff::Random;
+use leasehold_core::table::NoEntry;
+use leasehold_core::{Claim, Enter, Place, SessionId, Together, Waiting};
+use leasehold_store::clock;
+use leasehold_store::error::{Error, Result};
+use leasehold_store::random;
+
+use super::inbox::channel_name;
+use super::servers::{RENEW_BATCH, Subscription};
+use super::session::SessionTerms;
+use super::wire::answers::{self, Entered, EnteredAll};
+use super::wire::{Failure, FailureExt as _, scripts};
+use super::{Redis, keys};
+
+const ENTER: &str = "enter the line of";
+
+/// How often the first waiting claim asks for a key with a foreign hold. Nobody announces the
+/// release of such a hold.
+const POLL: Duration = Duration::from_millis(50);
+
+/// How often a waiting claim asks without a message, because a message may have been lost.
+pub const RECHECK: Duration = Duration::from_secs(2);
+
+/// How much later a waiting claim asks for each turn ahead of it, up to [`SELDOM`]. Otherwise the
+/// questions of a line of 100,000 processes would be too much for a server. Hardly any turn is
+/// shorter than this. So a claim whose message is lost still asks within [`RECHECK`] of its turn.
+const TURN: Duration = Duration::from_millis(1);
+const SELDOM: Duration = Duration::from_secs(10);
+
+/// After a lease has ended, each waiting claim asks this much later than the claim before it.
+pub const STAGGER: Duration = Duration::from_millis(20);
+
+/// How many keys one script may enter. The server serves no other client while the script runs.
+const TOGETHER: usize = RENEW_BATCH;
+
+impl Redis {
+    pub(super) async fn enter_line(
+        &self,
+        session: &SessionId,
+        claim: &Claim,
+        enter: Enter,
+    ) -> Result<Place> {
+        let terms = self.entering(session, claim)?;
+        self.expect(session, claim);
+        let failed = |failure: Failure| failure.during(ENTER, self, Some(&claim.key));
+        loop {
+            let sent = clock::now();
+            let entered = self.ask_to_enter(session, &terms, claim, enter).await.map_err(failed)?;
+            self.inbox.renewed(claim.id, sent);
+            if enter != Enter::Try && matches!(entered, Entered::Held(_) | Entered::Behind(_)) {
+                // Another process may have opened the session. If the claim is gone, nobody ends
+                // the session here.
+                self.inbox.hear(session, &terms);
+            }
+            match entered {
+                Entered::Again => {}
+                Entered::Disagrees(limit) => {
+                    self.forget(claim.id);
+                    return Err(Error::disagrees(claim, limit).at(self));
+                }
+                Entered::Gone => {
+                    self.forget(claim.id);
+                    return Err(Error::no_entry(claim, NoEntry::NoClaim).at(self));
+                }
+                Entered::Closed => return Err(Error::no_entry(claim, NoEntry::NoSession).at(self)),
+                Entered::Held(fence) => {
+                    self.inbox.holds(claim.id, fence);
+                    return Ok(Place::Held(fence));
+                }
+                Entered::Behind(behind) if enter != Enter::Try => {
+                    let subscription = self.hear(&terms, claim).await;
+                    let subscription =
+                        subscription.map_err(|failure| failed(failure.outcome_unknown()))?;
+                    if subscription != Subscription::New {
+                        let is_deaf = subscription == Subscription::Deaf;
+                        let (rank, limit) = (behind.rank, claim.limit());
+                        let is_told = !behind.foreign && !is_deaf;
+                        let mut recheck = recheck(behind.lapse, rank, limit, is_told);
+                        if is_deaf {
+                            // Nobody tells the claim of its grant. So each turn begins with a
+                            // question, and takes longer than the stagger.
+                            recheck = recheck.min(POLL + STAGGER * (rank / limit));
+                        }
+                        return Ok(Place::Waiting(Waiting { ahead: behind.ahead(), recheck }));
+                    }
+                }
+                Entered::Behind(behind) => {
+                    self.forget(claim.id);
+                    return Ok(Place::Refused(behind.ahead()));
+                }
+            }
+        }
+    }
+
+    pub(super) async fn enter_together(
+        &self,
+        session: &SessionId,
+        claims: &[Claim],
+    ) -> Result<Together> {
+        let Some(first) = claims.first() else { return Ok(Together::Held(Vec::new())) };
+        if claims.len() > TOGETHER || !self.servers.are_together(claims) {
+            return Ok(Together::Apart);
+        }
+        let terms = self.entering(session, first)?;
+        for claim in claims {
+            keys::admit(&claim.key, ENTER, self)?;
+        }
+        for claim in claims {
+            self.expect(session, claim);
+        }
+        let failed = |failure: Failure| failure.during("enter several lines", self, None);
+        let refused = loop {
+            let sent = clock::now();
+            let answer = self.ask_to_enter_all(&terms, first, claims).await;
+            if answer.as_ref().is_err_and(Failure::is_across_slots) {
+                // The server is a proxy of a cluster.
+                break Ok(Together::Apart);
+            }
+            match answer.map_err(failed)? {
+                EnteredAll::Again => {}
+                EnteredAll::Held(fences) => {
+                    for (claim, fence) in claims.iter().zip(&fences) {
+                        self.inbox.renewed(claim.id, sent);
+                        self.inbox.holds(claim.id, *fence);
+                    }
+                    return Ok(Together::Held(fences));
+                }
+                EnteredAll::Behind(at, behind) => {
+                    break Ok(Together::Refused { at, ahead: behind.ahead() });
+                }
+                EnteredAll::Disagrees(at, limit) => {
+                    break Err(Error::disagrees(&claims[at], limit).at(self));
+                }
+            }
+        };
+        for claim in claims {
+            self.forget(claim.id);
+        }
+        refused
+    }
+
+    fn expect(&self, session: &SessionId, claim: &Claim) {
+        for ended in self.inbox.expect(session, claim) {
+            self.forget(ended);
+        }
+    }
+
+    /// The terms of the session for an `enter`, if it is not closed.
+    fn entering(&self, session: &SessionId, claim: &Claim) -> Result<SessionTerms> {
+        keys::admit(&claim.key, ENTER, self)?;
+        let terms = self.inbox.terms(session);
+        terms.ok_or_else(|| Error::no_entry(claim, NoEntry::NoSession).at(self))
+    }
+
+    async fn ask_to_enter(
+        &self,
+        session: &SessionId,
+        terms: &SessionTerms,
+        claim: &Claim,
+        enter: Enter,
+    ) -> Result<Entered, Failure> {
+        let under_way = self.batches.entering.begin();
+        if under_way.is_among_many && enter != Enter::Stay {
+            if let Some(fence) = self.batches.enter(terms, claim).await? {
+                return Ok(Entered::Held(fence));
+            }
+            // The end of the session has released its claims, and would miss a later request.
+            if self.inbox.terms(session).is_none() {
+                return Ok(Entered::Closed);
+            }
+        }
+        let names = keys::names(&claim.key);
+        let (token, ttl) = (claim.id.to_hex(), terms.millis());
+        let memory = terms.memory().as_millis().to_string();
+        let told_by = self.servers.told_by(terms, &claim.key);
+        let tail = keys::tail(&told_by, terms.owner(), &claim.note);
+        let mode = match enter {
+            Enter::Try => "try",
+            Enter::Wait => "wait",
+            Enter::Stay => "stay",
+        };
+        let (units, limit) = (claim.units().to_string(), claim.limit().to_string());
+        let arguments = [token.as_str(), &ttl, &memory, &tail, mode, &units, &limit];
+        // A mutex leaves out its units and its limit.
+        let arguments = if claim.limit() == 1 { &arguments[..5] } else { &arguments[..] };
+        let answer = self.servers.request(claim.key.as_str(), async |visit| {
+            let enter = (&*scripts::ENTER, &names[..], arguments);
+            let held = |entered: &Entered| matches!(entered, Entered::Held(_));
+            let read = |answer| answers::entered(answer, visit.quarantine());
+            visit.run_for_certain(enter, read, held).await
+        });
+        answer.await
+    }
+
+    async fn ask_to_enter_all(
+        &self,
+        terms: &SessionTerms,
+        first: &Claim,
+        claims: &[Claim],
+    ) -> Result<EnteredAll, Failure> {
+        let names: Vec<_> = claims.iter().flat_map(|claim| keys::names(&claim.key)).collect();
+        let mut arguments = vec![terms.millis()];
+        for claim in claims {
+            let told_by = self.servers.told_by(terms, &claim.key);
+            let tail = keys::tail(&told_by, terms.owner(), &claim.note);
+            let (units, limit) = (claim.units().to_string(), claim.limit().to_string());
+            arguments.extend([claim.id.to_hex(), tail, units, limit]);
+        }
+        let answer = self.servers.request(first.key.as_str(), async |visit| {
+            let enter = (&*scripts::ENTER_ALL, &names[..], &arguments[..]);
+            let read = |answer| answers::entered_all(answer, claims.len(), visit.quarantine());
+            let held = |entered: &EnteredAll| matches!(entered, EnteredAll::Held(_));
+            visit.run_for_certain(enter, read, held).await
+        });
+        answer.await
+    }
+
+    /// Listens to the channel on which a waiting claim is told of its grant.
+    async fn hear(&self, terms: &SessionTerms, claim: &Claim) -> Result<Subscription, Failure> {
+        // This comes first, because the subscription of an earlier claim may end right after this
+        // claim found it. The claim is then told to ask again, and subscribes anew.
+        let channel = channel_name(&self.servers.told_by(terms, &claim.key));
+        self.inbox.woken_by(claim.id, &channel);
+        self.servers.hear(terms, &claim.key).await
+    }
+}
+
+/// How long a waiting claim waits for a message before it asks again. After `lapse`, leases ahead
+/// of it may have ended. `is_told` says whether their release is announced. Up to `limit` claims
+/// get their turn together.
+pub fn recheck(lapse: Option<Duration>, rank: u32, limit: u32, is_told: bool) -> Duration {
+    let most = if is_told || rank > 0 {
+        (RECHECK + TURN * (rank / limit)).min(SELDOM)
+    } else {
+        let jitter = Random::new(random::seed()).fraction();
+        POLL.mul_f64(0.75 + 0.5 * jitter)
+    };
+    // A key still exists in the millisecond in which it expires.
+    let after = Duration::from_millis(1).saturating_add(STAGGER.saturating_mul(rank));
+    lapse.map_or(most, |lapse| lapse.saturating_add(after).min(most))
+}
+
+#[cfg(test)]
+mod tests {
+    use futures::FutureExt as _;
+    use leasehold_core::{ClaimId, Key, Note, Terms};
+    use leasehold_store::error::ErrorKind;
+    use leasehold_store::store::Store as _;
+
+    use super::*;
+    use crate::wire::Listener as _;
+
+    /// Once, such a claim was granted and not told of it. So nobody worked under the lock until the
+    /// claim asked again, two seconds later.
+    #[tokio::test]
+    async fn a_claim_is_told_when_the_channel_it_relies_on_ends() {
+        let store = Redis::new("redis+cluster://127.0.0.1:1").unwrap();
+        let ttl = Duration::from_secs(9);
+        let terms = Terms { ttl, owner: Note::default(), detached: false };
+        let session = SessionTerms::new("0123456789abcdef0123456789abcdef".into(), &terms);
+        let (id, key) = (ClaimId::from_random([1; 16]), Key::new("k").unwrap());
+        let claim = Claim::exclusive(id, key, Note::default());
+        store.expect(&session.id(), &claim);
+        let mut listening = Box::pin(store.hear(&session, &claim));
+        assert!(futures::poll!(&mut listening).is_pending());
+        let channel = channel_name(&store.servers.told_by(&session, &claim.key));
+        store.inbox.unsubscribed(channel.as_bytes());
+        assert_eq!(store.inbox.mailbox.told(claim.id).now_or_never(), Some(None));
+    }
+
+    /// The caller gets an error and no grant, so it does not end the session.
+    #[tokio::test]
+    async fn a_handle_does_not_hear_the_session_of_a_claim_that_ended() {
+        let server = leasehold_testbed::Redis::start();
+        let [opener, other] = [(); 2].map(|()| Redis::new(&server.url()).unwrap());
+        let ttl = Duration::from_mins(10);
+        let terms = Terms { ttl, owner: Note::default(), detached: true };
+        let session = opener.open(&terms).await.unwrap();
+        let (id, key) = (ClaimId::from_random([1; 16]), Key::new("k").unwrap());
+        let claim = Claim::exclusive(id, key, Note::default());
+        let ended = other.enter(&session, &claim, Enter::Stay).await.unwrap_err();
+        assert_eq!(ended.kind(), ErrorKind::SessionEnded, "{ended}");
+        assert!(other.inbox.channels().is_empty());
+        let held = opener.enter(&session, &claim, Enter::Try).await.unwrap();
+        assert_eq!(other.enter(&session, &claim, Enter::Stay).await.unwrap(), held);
+        assert_eq!(other.inbox.channels().len(), 1);
+    }
+}

@@ -1,0 +1,143 @@
+//! Judges the settings of the servers, and of a cluster as a whole.
+
+mod cluster;
+mod facts;
+
+use std::time::Duration;
+
+use async_trait::async_trait;
+use leasehold_store::error::Result;
+use leasehold_store::findings::{Examination, Examine, Examined, Finding, Severity};
+
+use self::facts::Facts;
+use super::Redis;
+use super::config::Config;
+use super::servers::Servers;
+use super::wire::{Failure, Wire, within};
+
+#[async_trait]
+impl Examine for Redis {
+    async fn examine(&self, _ttl: Duration) -> Result<Examination> {
+        let examined = servers(&self.servers).await;
+        examined.map_err(|failure| failure.during("examine the store", self, None))
+    }
+}
+
+/// Examines all servers that grant locks, and a cluster as a whole.
+async fn servers(servers: &Servers) -> Result<Examination, Failure> {
+    let mut found = Examination::default();
+    let all = servers.all().await?;
+    let (mut whole, mut asked) = (None, servers.config());
+    for one in &all {
+        let config = one.config();
+        let examined = async {
+            let live = one.request(async |live| Ok(live)).await?;
+            if matches!(servers, Servers::Many(_)) && whole.is_none() {
+                whole = Some(cluster::read(&live.wire, config.timeout).await?);
+                asked = config;
+            }
+            server(&live.wire, &config.to_string(), config).await
+        };
+        match examined.await {
+            Ok((server, findings, _)) => found.add_server(server, findings),
+            // The other nodes of the cluster can still be examined.
+            Err(failure) if all.len() > 1 => {
+                let says = format!(
+                    "The node could not be examined: {failure}. The keys in its slots cannot be \
+                     locked."
+                );
+                let down = vec![Finding::danger("node", says)];
+                found.add_server(Examined::new(config.to_string()), down);
+            }
+            Err(failure) => return Err(failure),
+        }
+    }
+    if let Servers::Many(_) = servers {
+        let findings = whole.unwrap_or_default().judge(asked, &found.servers);
+        for finding in findings {
+            // Replicas are not examined, and neither is a node that has just taken over.
+            if let Some(name) = &finding.server
+                && found.servers.iter().all(|server| server.name != *name)
+            {
+                found.servers.push(Examined::new(name));
+            }
+            found.add(finding);
+        }
+    }
+    Ok(found)
+}
+
+/// The meaning of a finding if the server grants nothing new after a restart.
+fn with_grace(finding: Finding, config: &Config) -> Finding {
+    match (config.grace, finding.topic, finding.severity) {
+        (Some(grace), "durability", Severity::Warning) => Finding::note(
+            "durability",
+            format!(
+                "A restart of the server may forget grants. So the server then grants nothing new \
+                 for {grace:?} (`grace`). By then every forgotten lease has ended or is back. The \
+                 locks of `leasehold acquire` and of the gateway do not come back, and neither do \
+                 forgotten records."
+            ),
+        ),
+        (Some(_), "durability", Severity::Fine) => Finding::fine(
+            "durability",
+            format!(
+                "{} So locks need the option `grace` only if a replica takes over, or if the \
+                 server loses its disk or returns with a backup.",
+                finding.says
+            ),
+        ),
+        _ => finding,
+    }
+}
+
+/// Examines the server behind a connection. Also returns what the server says about itself.
+pub async fn server(
+    wire: &Wire,
+    name: &str,
+    config: &Config,
+) -> Result<(Examined, Vec<Finding>, Facts), Failure> {
+    let patience = config.timeout;
+    let measured = Examined::new(name).measure(|| within(patience, wire.time())).await?;
+    let facts = Facts::read(wire, patience).await?;
+    let findings = facts.judge().into_iter().map(|finding| with_grace(finding, config));
+    let mut findings: Vec<_> = findings.collect();
+    if let Some(quarantine) = wire.quarantine() {
+        let says = format!(
+            "The server restarted or took over, so it may have forgotten holds. It grants no new \
+             locks for {}s. Existing holders keep their locks.",
+            quarantine.left().as_secs() + 1
+        );
+        findings.push(Finding::note("quarantine", says));
+    }
+    if measured.clock.is_none() {
+        let says = "The server refuses the command TIME, so its clock is not known. This clock \
+                    decides when leases end.";
+        findings.push(Finding::unknown("clock", says).change("ACL SETUSER <user> +time"));
+    }
+    let mut server = measured;
+    server.version = facts.version();
+    server.role = facts
+        .fact("role")
+        .map(|role| if role == "master" { "primary" } else { "replica" }.to_owned());
+    Ok((server, findings, facts))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_server_that_syncs_each_grant_needs_no_grace_to_restart() {
+        let judged = |url, finding| with_grace(finding, &Config::parse(url).unwrap());
+        let synced = Finding::fine("durability", "Every grant is on the disk.");
+        assert_eq!(judged("redis://host", synced.clone()), synced);
+        let found = judged("redis://host?grace=30s", synced.clone());
+        assert_eq!(found.severity, Severity::Fine);
+        assert!(found.says.starts_with(&synced.says), "{found:?}");
+        assert!(found.says.contains("`grace` only if a replica takes over"), "{found:?}");
+        // Such a server may forget grants.
+        let unknown = Finding::unknown("durability", "The server refuses CONFIG GET.");
+        assert_eq!(judged("redis://host?grace=30s", unknown.clone()), unknown);
+    }
+}

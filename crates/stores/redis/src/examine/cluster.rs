@@ -1,0 +1,278 @@
+//! Judges the cluster as a whole by the answers of its nodes.
+
+use std::time::Duration;
+
+use leasehold_store::findings::{Examined, Finding};
+use leasehold_store::url::Member;
+
+use super::super::config::Config;
+use super::super::wire::{Failure, Wire, fact, within};
+
+/// The permissions that this part of the examination needs.
+const ALLOW: &str = "ACL SETUSER <user> +cluster|info +cluster|nodes +config|get";
+
+/// The answers of one node about the cluster. `None` for an answer that it refused.
+#[derive(Debug, Default)]
+pub(super) struct ClusterFacts {
+    info: Option<String>,
+    /// One line for each node: its id, its role, and its slots.
+    nodes: Option<String>,
+    full_coverage: Option<String>,
+}
+
+pub(super) async fn read(wire: &Wire, patience: Duration) -> Result<ClusterFacts, Failure> {
+    Ok(ClusterFacts {
+        info: within(patience, wire.cluster_says("INFO")).await?,
+        nodes: within(patience, wire.cluster_says("NODES")).await?,
+        full_coverage: within(patience, wire.directive("cluster-require-full-coverage")).await?,
+    })
+}
+
+impl ClusterFacts {
+    /// `asked` is the configuration of the node that gave the answers, and `servers` are the
+    /// examined nodes.
+    pub(super) fn judge(&self, asked: &Config, servers: &[Examined]) -> Vec<Finding> {
+        let version = servers.iter().find_map(|server| server.version.as_deref());
+        let mut found = vec![self.state()];
+        found.extend(self.members(|node| node.name(asked, servers)));
+        found.extend(self.coverage());
+        found.push(wake_ups(version));
+        found
+    }
+
+    fn fact(&self, name: &str) -> Option<&str> {
+        fact(self.info.as_ref()?, name)
+    }
+
+    fn number(&self, name: &str) -> Option<u64> {
+        self.fact(name)?.parse().ok()
+    }
+
+    /// Whether the cluster works, and whether it serves all keys.
+    fn state(&self) -> Finding {
+        let Some(state) = self.fact("cluster_state") else {
+            let says =
+                "The node refuses CLUSTER INFO, so it is not known whether the cluster works.";
+            return Finding::unknown("cluster", says).change(ALLOW);
+        };
+        let served = self.number("cluster_slots_ok").unwrap_or_default();
+        let check = "redis-cli --cluster check HOST:PORT\nredis-cli --cluster fix HOST:PORT";
+        if state != "ok" {
+            let says = format!(
+                "The cluster is down (cluster_state {}), so no lock can be taken. It serves \
+                 {served} of the 16384 slots.",
+                state.escape_debug()
+            );
+            return Finding::danger("cluster", says).change(check);
+        }
+        if served < 16384 {
+            let says = format!(
+                "The cluster serves {served} of the 16384 slots. Keys in the other slots cannot be \
+                 locked."
+            );
+            return Finding::danger("cluster", says).change(check);
+        }
+        Finding::fine("cluster", "The cluster works, and every slot is served.")
+    }
+
+    /// Whether a failover is possible, and for which nodes.
+    fn members(&self, name: impl Fn(&NodeLine<'_>) -> String) -> Vec<Finding> {
+        let Some(nodes) = &self.nodes else {
+            let says = "The node refuses CLUSTER NODES. So it is not known which nodes the cluster \
+                        has, and whether each primary has a replica.";
+            return vec![Finding::unknown("members", says).change(ALLOW)];
+        };
+        let nodes: Vec<NodeLine> = nodes.lines().filter_map(NodeLine::read).collect();
+        let mut found = Vec::new();
+        let primaries: Vec<&NodeLine> = nodes.iter().filter(|node| node.serves).collect();
+        if primaries.len() < 3 {
+            let says = format!(
+                "The cluster has {} primaries, and a failover needs the votes of a majority. With \
+                 fewer than three primaries, no failover is possible while one primary is down.",
+                primaries.len()
+            );
+            found.push(Finding::warning("members", says).change("redis-cli --cluster add-node …"));
+        } else {
+            let says = format!("The cluster has {} primaries.", primaries.len());
+            found.push(Finding::fine("members", says));
+        }
+        for failing in nodes.iter().filter(|node| node.failing) {
+            let says = if failing.serves {
+                "The other nodes cannot reach this node. Until another node takes over its slots, \
+                 the keys in these slots cannot be locked."
+            } else {
+                "The other nodes cannot reach this node, so it cannot take over from its primary."
+            };
+            found.push(Finding::warning("node", says).at(name(failing)));
+        }
+        for alone in primaries.iter().filter(|primary| {
+            !nodes.iter().any(|node| node.replicates == Some(primary.id) && !node.failing)
+        }) {
+            let says = "No replica can take over from this primary. While the primary is down, the \
+                        keys in its slots cannot be locked.";
+            let change = "redis-cli --cluster add-node … --cluster-slave";
+            found.push(Finding::warning("replicas", says).at(name(alone)).change(change));
+        }
+        found
+    }
+
+    /// Whether the failure of one node stops all locks.
+    fn coverage(&self) -> Option<Finding> {
+        let Some(full) = &self.full_coverage else {
+            let says = "The node refuses CONFIG GET. So it is not known whether all locks stop \
+                        when some slots are not served.";
+            return Some(Finding::unknown("coverage", says).change(ALLOW));
+        };
+        (full != "no").then(|| {
+            let says = "The whole cluster stops when one slot is not served \
+                        (cluster-require-full-coverage). Then no lock can be taken or renewed.";
+            let change =
+                "CONFIG SET cluster-require-full-coverage no\nCONFIG REWRITE   # on every node";
+            Finding::note("coverage", says).change(change)
+        })
+    }
+}
+
+/// Whether the next claim in line is told of its grant.
+fn wake_ups(version: Option<&str>) -> Finding {
+    match version.and_then(|version| version.split('.').next()?.parse().ok()) {
+        Some(7..=u32::MAX) => {
+            let says = "The next claim in line is told of its grant by a sharded message, in the \
+                        slot of the key.";
+            Finding::fine("wake-ups", says)
+        }
+        Some(_) => {
+            let says = "The nodes are older than version 7.0, so they have no sharded messages. \
+                        The first claim in line asks every 50 ms, and the claims behind it ask now \
+                        and then.";
+            Finding::note("wake-ups", says)
+        }
+        None => {
+            let says = "The node refuses INFO, so it is not known whether the nodes have sharded \
+                        messages. Without them, the first claim in line asks every 50 ms.";
+            Finding::unknown("wake-ups", says).change("ACL SETUSER <user> +info")
+        }
+    }
+}
+
+/// `ID ADDRESS FLAGS PRIMARY PING PONG EPOCH LINK SLOTS…`
+#[derive(Debug)]
+struct NodeLine<'a> {
+    id: &'a str,
+    /// Whether this node gave the answer.
+    is_asked: bool,
+    ip: &'a str,
+    port: u16,
+    host_name: Option<&'a str>,
+    failing: bool,
+    replicates: Option<&'a str>,
+    serves: bool,
+}
+
+impl<'a> NodeLine<'a> {
+    fn read(line: &'a str) -> Option<Self> {
+        let fields: Vec<&str> = line.split_whitespace().collect();
+        let [id, address, flags, primary, _, _, _, _, slots @ ..] = fields.as_slice() else {
+            return None;
+        };
+        // `IP:PORT@BUS`, or `IP:PORT@BUS,NAME` for a node with a host name.
+        let (ip, rest) = address.rsplit_once(':')?;
+        let is = |flag: &str| flags.split(',').any(|has| has == flag);
+        Some(Self {
+            id,
+            is_asked: is("myself"),
+            ip,
+            port: rest.split('@').next()?.parse().ok()?,
+            host_name: rest.split(',').nth(1),
+            failing: is("fail") || is("fail?"),
+            replicates: (*primary != "-").then_some(*primary),
+            serves: is("master") && !slots.is_empty(),
+        })
+    }
+
+    /// The name of the node in `servers`. The cluster decides whether clients use the host names of
+    /// its nodes (`cluster-preferred-endpoint-type`).
+    fn name(&self, asked: &Config, servers: &[Examined]) -> String {
+        // The only node of a cluster was never told its own address.
+        if self.is_asked {
+            return asked.to_string();
+        }
+        let at = |host: &str| {
+            let node = Member { host: host.to_owned(), port: self.port };
+            asked.at_node(node).to_string()
+        };
+        let is_listed = |name: &String| servers.iter().any(|server| server.name == *name);
+        self.host_name.map(at).filter(is_listed).unwrap_or_else(|| at(self.ip))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use leasehold_store::findings::Severity;
+
+    use super::*;
+
+    const WELL: &str = "\
+        a 10.0.0.1:1@2 myself,master - 0 0 1 connected 0-5000\n\
+        b 10.0.0.2:1@2 master - 0 0 2 connected 5001-10000\n\
+        c 10.0.0.3:1@2,name master - 0 0 3 connected 10001-16383\n\
+        d 10.0.0.4:1@2 slave a 0 0 1 connected\n\
+        e 10.0.0.5:1@2 slave b 0 0 2 connected\n\
+        f 10.0.0.6:1@2 slave c 0 0 3 connected\n";
+
+    /// The configuration of the node `a`.
+    fn asked() -> Config {
+        let node = Member { host: "10.0.0.1".to_owned(), port: 1 };
+        Config::parse("redis+cluster://10.0.0.1").unwrap().at_node(node)
+    }
+
+    fn severities(nodes: &str, info: &str) -> Vec<(&'static str, Severity, Option<String>)> {
+        let facts = ClusterFacts {
+            info: Some(info.to_owned()),
+            nodes: Some(nodes.to_owned()),
+            full_coverage: Some("no".to_owned()),
+        };
+        let mut examined = Examined::new("redis://name:1/0");
+        examined.version = Some("7.0.15".to_owned());
+        let found = facts.judge(&asked(), &[examined]).into_iter();
+        found.map(|found| (found.topic, found.severity, found.server)).collect()
+    }
+
+    #[test]
+    fn problems_of_a_cluster_are_named_with_their_node() {
+        let ok = "cluster_state:ok\r\ncluster_slots_ok:16384\r\n";
+        let fine = ["cluster", "members", "wake-ups"].map(|topic| (topic, Severity::Fine, None));
+        assert_eq!(severities(WELL, ok), fine);
+        let gap = "cluster_state:ok\r\ncluster_slots_ok:16383";
+        assert_eq!(severities(WELL, gap)[0].1, Severity::Danger);
+        assert_eq!(severities(WELL, "cluster_state:fail")[0].1, Severity::Danger);
+        let failing = WELL
+            .replace("slave b", "slave,fail b")
+            .replace("slave c", "slave,fail c")
+            .replace("b 10.0.0.2:1@2 master", "b 10.0.0.2:1@2 master,fail?");
+        let said = severities(&failing, ok);
+        let at = |node: &str| Some(format!("redis://{node}/0"));
+        assert!(said.contains(&("node", Severity::Warning, at("10.0.0.2:1"))), "{said:?}");
+        assert!(said.contains(&("node", Severity::Warning, at("10.0.0.5:1"))), "{said:?}");
+        assert!(said.contains(&("replicas", Severity::Warning, at("10.0.0.2:1"))), "{said:?}");
+        assert!(said.contains(&("replicas", Severity::Warning, at("name:1"))), "{said:?}");
+        let two = WELL.replace(" 10001-16383", "");
+        assert!(severities(&two, ok).contains(&("members", Severity::Warning, None)));
+    }
+
+    /// Once, the finding named `redis://:1/0`, and a server of this name was listed.
+    #[test]
+    fn a_node_that_does_not_know_its_address_has_its_name() {
+        let only = "a :1@2 myself,master - 0 0 1 connected 0-16383";
+        let said = severities(only, "cluster_state:ok\r\ncluster_slots_ok:16384\r\n");
+        let node = Some("redis://10.0.0.1:1/0".to_owned());
+        assert!(said.contains(&("replicas", Severity::Warning, node)), "{said:?}");
+    }
+
+    #[test]
+    fn nothing_is_fine_that_was_not_read() {
+        let found = ClusterFacts::default().judge(&asked(), &[]);
+        assert_eq!(found.len(), 4);
+        assert!(found.iter().all(|finding| finding.severity == Severity::Unknown), "{found:?}");
+    }
+}

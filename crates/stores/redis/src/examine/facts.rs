@@ -1,0 +1,416 @@
+//! The answers of a server about itself, and their meaning for locks.
+
+use std::collections::HashMap;
+use std::time::Duration;
+
+use leasehold_store::findings::Finding;
+
+use super::super::wire::{Failure, Wire, fact, within};
+
+/// The permissions that the whole examination needs.
+const ALLOW: &str = "ACL SETUSER <user> +info +config|get";
+/// A finding warns of a limit from this percentage on.
+const NEAR: u64 = 80;
+/// The effect of a forgotten grant.
+const TWO: &str = "Two clients may then hold the same lock for up to a TTL, and only their fences \
+                   distinguish them.";
+
+/// The directives that are missing in `INFO`.
+const DIRECTIVES: [&str; 8] = [
+    "appendonly",
+    "appendfsync",
+    "no-appendfsync-on-rewrite",
+    "save",
+    "maxmemory",
+    "maxmemory-policy",
+    "maxclients",
+    "min-replicas-to-write",
+];
+
+/// The answers of a server. `None` for an answer that it refused.
+#[derive(Debug, Default)]
+pub struct Facts {
+    info: Option<String>,
+    directives: HashMap<&'static str, String>,
+}
+
+impl Facts {
+    pub(super) async fn read(wire: &Wire, patience: Duration) -> Result<Self, Failure> {
+        let info = within(patience, wire.info()).await?;
+        let mut directives = HashMap::new();
+        for name in DIRECTIVES {
+            // A user that may not read one directive may not read the others either.
+            let Some(value) = within(patience, wire.directive(name)).await? else { break };
+            directives.insert(name, value);
+        }
+        Ok(Self { info, directives })
+    }
+
+    pub fn fact(&self, name: &str) -> Option<&str> {
+        fact(self.info.as_ref()?, name)
+    }
+
+    /// The version of the server. Other servers than Redis name the version of Redis that they
+    /// imitate as `redis_version`, and their own version under their own name.
+    pub(super) fn version(&self) -> Option<String> {
+        let own = |name: &str| {
+            let version = self.fact(&format!("{}_version", name.to_lowercase()))?;
+            Some(format!("{version} ({name})"))
+        };
+        let other = ["Valkey", "Redict", "Dragonfly", "Garnet"].into_iter().find_map(own);
+        other.or_else(|| self.fact("redis_version").map(str::to_owned))
+    }
+
+    fn number(&self, name: &str) -> Option<u64> {
+        self.fact(name)?.parse().ok()
+    }
+
+    fn directive(&self, name: &str) -> Option<&str> {
+        self.directives.get(name).map(String::as_str)
+    }
+
+    pub(super) fn judge(&self) -> Vec<Finding> {
+        let mut found = Vec::new();
+        if self.info.is_none() {
+            found.push(
+                Finding::unknown(
+                    "info",
+                    "The server refuses the command INFO. So it is not known whether the server is \
+                     a primary, has replicas, or runs out of memory.",
+                )
+                .change(ALLOW),
+            );
+        }
+        found.extend(self.role());
+        found.extend(self.durability());
+        found.extend(self.eviction());
+        found.extend(self.replication());
+        found.extend(self.clients());
+        found
+    }
+
+    fn role(&self) -> Option<Finding> {
+        if self.fact("role")? == "master" {
+            return Some(Finding::fine("role", "The server is a primary, so it can grant locks."));
+        }
+        let primary = match (self.fact("master_host"), self.fact("master_port")) {
+            (Some(host), Some(port)) => format!("--store redis://{host}:{port}   # its primary"),
+            _ => "--store redis://PRIMARY".to_owned(),
+        };
+        let says = "The server is a replica, so it grants no locks. A replica that accepts writes \
+                    would grant locks that its primary does not know.";
+        Some(Finding::danger("role", says).change(primary))
+    }
+
+    /// Whether a restart forgets grants.
+    fn durability(&self) -> Vec<Finding> {
+        let appends = match (self.fact("aof_enabled"), self.directive("appendonly")) {
+            (Some(enabled), _) => enabled == "1",
+            (None, Some(value)) => value == "yes",
+            (None, None) => {
+                let says = "The server refuses INFO and CONFIG GET. So it is not known whether a \
+                            restart of the server forgets grants.";
+                return vec![Finding::unknown("durability", says).change(ALLOW)];
+            }
+        };
+        let mut found = vec![if appends { self.appending() } else { self.not_appending() }];
+        if appends && self.fact("aof_last_write_status").is_some_and(|status| status != "ok") {
+            found.push(Finding::danger(
+                "disk",
+                "The server could not write to its append-only file. So it refuses new locks, or a \
+                 restart forgets the locks that it granted. Read the server's log, and make room \
+                 on its disk.",
+            ));
+        }
+        if self.fact("rdb_last_bgsave_status").is_some_and(|status| status != "ok") {
+            found.push(Finding::warning(
+                "disk",
+                "The server's last snapshot failed. By default, the server then refuses writes, so \
+                 no lock can be taken. Read the server's log, and make room on its disk.",
+            ));
+        }
+        found
+    }
+
+    fn appending(&self) -> Finding {
+        let always = "CONFIG SET appendfsync always\nCONFIG REWRITE";
+        match self.directive("appendfsync") {
+            Some("always") if self.directive("no-appendfsync-on-rewrite") == Some("yes") => {
+                Finding::warning(
+                    "durability",
+                    format!(
+                        "While the server rewrites its append-only file, it answers before a grant \
+                         is on the disk. A crash of the machine then forgets such grants. {TWO}"
+                    ),
+                )
+                .change("CONFIG SET no-appendfsync-on-rewrite no\nCONFIG REWRITE")
+            }
+            Some("always") => Finding::fine(
+                "durability",
+                "Every grant is on the disk before the server answers, so a restart forgets no \
+                 grant.",
+            ),
+            Some("everysec") => Finding::warning(
+                "durability",
+                format!(
+                    "A crash of the machine forgets the grants of the last second or two \
+                     (appendfsync everysec). {TWO}"
+                ),
+            )
+            .change(always),
+            Some(other) => Finding::warning(
+                "durability",
+                format!(
+                    "A crash of the machine forgets the grants of up to half a minute (appendfsync \
+                     {}). {TWO}",
+                    other.escape_debug()
+                ),
+            )
+            .change(always),
+            None => Finding::unknown(
+                "durability",
+                "The server has an append-only file, but refuses CONFIG GET, as many providers do. \
+                 So it is not known how soon a grant is on the disk. Without `appendfsync always`, \
+                 a crash of the machine may forget the last grants.",
+            )
+            .change(ALLOW),
+        }
+    }
+
+    fn not_appending(&self) -> Finding {
+        let forgotten = match self.directive("save") {
+            Some("") => "all grants, because the server writes nothing to its disk",
+            Some(_) => "the grants since the last snapshot",
+            None => "the grants since the last snapshot, or all grants if there are no snapshots",
+        };
+        Finding::warning(
+            "durability",
+            format!(
+                "A crash or a restart of the server forgets {forgotten}. {TWO} The fences go on \
+                 growing."
+            ),
+        )
+        .change("CONFIG SET appendonly yes\nCONFIG SET appendfsync always\nCONFIG REWRITE")
+    }
+
+    /// Whether a full memory may evict locks, and whether the memory is full.
+    fn eviction(&self) -> Vec<Finding> {
+        let number = |name: &str| self.directive(name).and_then(|value| value.parse().ok());
+        let limit = self.number("maxmemory").or_else(|| number("maxmemory"));
+        let policy = self.fact("maxmemory_policy").or_else(|| self.directive("maxmemory-policy"));
+        let Some(policy) = policy else {
+            let says = "The server refuses INFO and CONFIG GET. So it is not known whether the \
+                        server deletes locks when its memory is full.";
+            return vec![Finding::unknown("eviction", says).change(ALLOW)];
+        };
+        let shown = policy.escape_debug();
+        let noeviction = "CONFIG SET maxmemory-policy noeviction\nCONFIG REWRITE";
+        let limited = limit.is_none_or(|limit| limit > 0);
+        let mut found = vec![match (policy, limited) {
+            ("noeviction", _) => Finding::fine(
+                "eviction",
+                "The server does not delete locks when its memory is full (noeviction).",
+            ),
+            (_, true) => {
+                let evicted = self.number("evicted_keys").filter(|keys| *keys > 0);
+                let already = evicted.map_or(String::new(), |keys| {
+                    format!(" The server has already deleted {keys} keys for this reason.")
+                });
+                Finding::danger(
+                    "eviction",
+                    format!(
+                        "When its memory is full, the server deletes keys, including locks \
+                         (maxmemory-policy {shown}). Another client can then take a deleted lock \
+                         at once.{already}"
+                    ),
+                )
+                .change(noeviction)
+            }
+            (_, false) => Finding::warning(
+                "eviction",
+                format!(
+                    "The server has no memory limit now. With a limit (`maxmemory`), it would \
+                     delete locks when its memory is full (maxmemory-policy {shown})."
+                ),
+            )
+            .change(noeviction),
+        }];
+        let used = self.number("used_memory");
+        if let (Some(limit), Some(used)) = (limit.filter(|limit| *limit > 0), used)
+            && policy == "noeviction"
+            && used.saturating_mul(100) / limit >= NEAR
+        {
+            let says = format!(
+                "The server uses {used} of the {limit} bytes that `maxmemory` allows. When this \
+                 memory is full, the server grants no locks."
+            );
+            found.push(
+                Finding::warning("memory", says).change("CONFIG SET maxmemory 0   # or more"),
+            );
+        }
+        found
+    }
+
+    /// The grants that a failover may forget.
+    fn replication(&self) -> Option<Finding> {
+        if self.fact("role")? != "master" {
+            return None;
+        }
+        let replicas = self.number("connected_slaves")?;
+        if replicas == 0 {
+            let says = "The server has no replica, so no failover can forget a grant. While the \
+                        server is down, no lock can be taken.";
+            return Some(Finding::note("replication", says));
+        }
+        let behind: Vec<String> = (0..replicas)
+            .filter_map(|number| self.fact(&format!("slave{number}")))
+            .filter_map(lag)
+            .collect();
+        let enough = self.directive("min-replicas-to-write");
+        let narrowed = enough.is_some_and(|enough| enough != "0");
+        let ignored = self.ignores_replicas();
+        let cut_off = if ignored {
+            "A primary that is cut off from its replicas goes on granting locks. Redis 6.2.7 and \
+             newer can limit this by `min-replicas-to-write`, but this version ignores it for \
+             scripts, and every grant is a script."
+        } else if narrowed {
+            "A primary that is cut off from its replicas soon stops granting locks, so fewer \
+             grants are forgotten."
+        } else {
+            "A primary that is cut off from its replicas goes on granting locks."
+        };
+        let finding = Finding::warning(
+            "replication",
+            format!(
+                "The server answers before its {replicas} {} a grant ({}), so a failover forgets \
+                 the last grants. {TWO} {cut_off} No setting makes a failover safe, but a store \
+                 that grants by majority does.",
+                if replicas == 1 { "replica has" } else { "replicas have" },
+                if behind.is_empty() { "lag unknown".to_owned() } else { behind.join(", ") },
+            ),
+        );
+        let narrow = "CONFIG SET min-replicas-to-write 1\nCONFIG SET min-replicas-max-lag 10\n\
+                      CONFIG REWRITE";
+        Some(if narrowed || ignored { finding } else { finding.change(narrow) })
+    }
+
+    /// Whether scripts may write without the replicas that `min-replicas-to-write` demands. See
+    /// <https://github.com/redis/redis/pull/10160>.
+    fn ignores_replicas(&self) -> bool {
+        self.fact("redis_version").is_some_and(|version| {
+            version.split('.').map_while(|part| part.parse::<u32>().ok()).lt([6_u32, 2, 7])
+        })
+    }
+
+    fn clients(&self) -> Option<Finding> {
+        let now = self.number("connected_clients")?;
+        let limit = self.number("maxclients");
+        let limit = limit.or_else(|| self.directive("maxclients")?.parse().ok())?;
+        if limit > 0 && now.saturating_mul(100) / limit < NEAR {
+            let says = format!("The server allows {limit} clients, and {now} are connected.");
+            return Some(Finding::fine("clients", says));
+        }
+        let says = format!(
+            "The server allows {limit} clients, and {now} are connected. The server may refuse a \
+             process that connects or reconnects, and this process then loses its holds."
+        );
+        let more = limit.saturating_mul(2).max(10_000);
+        Some(
+            Finding::warning("clients", says)
+                .change(format!("CONFIG SET maxclients {more}\nCONFIG REWRITE")),
+        )
+    }
+}
+
+/// Turns `ip=10.0.0.2,port=6379,state=online,offset=14,lag=1` into
+/// `10.0.0.2:6379 last answered 1 s ago`.
+fn lag(replica: &str) -> Option<String> {
+    let fields: HashMap<&str, &str> =
+        replica.split(',').filter_map(|field| field.split_once('=')).collect();
+    let (host, port) = (fields.get("ip")?, fields.get("port")?);
+    Some(match (fields.get("state"), fields.get("lag")) {
+        (Some(&"online"), Some(lag)) => format!("{host}:{port} last answered {lag} s ago"),
+        (state, _) => format!("{host}:{port} {}", state.unwrap_or(&"in an unknown state")),
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use leasehold_store::findings::Severity;
+
+    use super::*;
+
+    fn facts(info: &str, directives: &[(&'static str, &str)]) -> Facts {
+        let directives = directives.iter().map(|(name, value)| (*name, (*value).to_owned()));
+        Facts { info: Some(info.to_owned()), directives: directives.collect() }
+    }
+
+    fn severity(facts: &Facts, topic: &str) -> Option<Severity> {
+        let found = facts.judge();
+        found.iter().filter(|finding| finding.topic == topic).map(|found| found.severity).max()
+    }
+
+    #[test]
+    fn what_servers_rarely_show_is_judged_too() {
+        for (info, directives, topic, expected) in [
+            ("aof_enabled:1\r\n", &[("appendfsync", "no")][..], "durability", Severity::Warning),
+            ("aof_enabled:1", &[("appendfsync", "everysec")], "durability", Severity::Warning),
+            (
+                "aof_enabled:1",
+                &[("appendfsync", "always"), ("no-appendfsync-on-rewrite", "yes")],
+                "durability",
+                Severity::Warning,
+            ),
+            (
+                "aof_enabled:1",
+                &[("appendfsync", "always"), ("no-appendfsync-on-rewrite", "no")],
+                "durability",
+                Severity::Fine,
+            ),
+            ("aof_enabled:1\naof_last_write_status:err", &[], "disk", Severity::Danger),
+            ("aof_enabled:0\nrdb_last_bgsave_status:err", &[], "disk", Severity::Warning),
+            (
+                "maxmemory:100\nmaxmemory_policy:noeviction\nused_memory:80",
+                &[],
+                "memory",
+                Severity::Warning,
+            ),
+            ("maxmemory:0\nmaxmemory_policy:allkeys-lru", &[], "eviction", Severity::Warning),
+            // The limit is unknown, so the examination assumes that there is a limit.
+            ("maxmemory_policy:volatile-ttl", &[], "eviction", Severity::Danger),
+            ("connected_clients:8\nmaxclients:10", &[], "clients", Severity::Warning),
+            ("connected_clients:7", &[("maxclients", "10")], "clients", Severity::Fine),
+            ("role:master\nconnected_slaves:0", &[], "replication", Severity::Note),
+        ] {
+            assert_eq!(severity(&facts(info, directives), topic), Some(expected), "{info}");
+        }
+        let room = facts("maxmemory:100\nmaxmemory_policy:noeviction\nused_memory:79", &[]);
+        assert_eq!(severity(&room, "memory"), None);
+    }
+
+    #[test]
+    fn old_servers_do_not_wait_for_replicas_in_scripts() {
+        for (version, goes_on) in [("6.2.6", true), ("6.2.7", false), ("7.0.0", false)] {
+            let info = format!("role:master\nconnected_slaves:1\nredis_version:{version}");
+            let found = facts(&info, &[("min-replicas-to-write", "1")]).replication().unwrap();
+            assert_eq!(found.says.contains("goes on granting locks"), goes_on, "{version}");
+            assert_eq!(found.change, None, "{version}");
+        }
+    }
+
+    #[test]
+    fn nothing_is_fine_that_was_not_read() {
+        let found = Facts::default().judge();
+        let topics: Vec<_> = found.iter().map(|finding| finding.topic).collect();
+        assert_eq!(topics, ["info", "durability", "eviction"]);
+        assert!(found.iter().all(|finding| finding.severity == Severity::Unknown), "{found:?}");
+    }
+
+    #[test]
+    fn a_replica_is_shown_with_its_lag() {
+        let online = "ip=10.0.0.2,port=6379,state=online,offset=14,lag=1";
+        assert_eq!(lag(online).unwrap(), "10.0.0.2:6379 last answered 1 s ago");
+        assert_eq!(lag("ip=a,port=1,state=wait_bgsave").unwrap(), "a:1 wait_bgsave");
+        assert_eq!(lag("nonsense"), None);
+    }
+}

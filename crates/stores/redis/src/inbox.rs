@@ -1,0 +1,492 @@
+//! The sessions and claims that this handle knows, and the receiver of the server's messages.
+
+use std::collections::hash_map::Entry as Slot;
+use std::collections::{HashMap, HashSet, VecDeque};
+use std::num::NonZeroU32;
+use std::time::Duration;
+
+use leasehold_core::{Claim, ClaimId, Fence, Key, Moment, Place, SessionId, Timing};
+use leasehold_store::clock;
+use leasehold_store::mailbox::Mailbox;
+use leasehold_store::pace::Pace;
+use parking_lot::Mutex;
+
+use super::keys;
+use super::session::SessionTerms;
+use super::wire::{ForgottenHold, Listener, Stake};
+
+/// How many closed sessions are remembered, so that a late `enter` cannot use one.
+const CLOSED: usize = 256;
+
+/// With fewer claims than this, the handle does not look for claims that ended.
+const MANY: usize = 1024;
+
+/// A claim has ended if this handle sent no request for it during its TTL and this time. The last
+/// request may have been sent up to a TTL after [`KnownClaim::sent`].
+const IDLE: Duration = Duration::from_mins(1);
+
+/// The beginning of the names of the channels.
+const CHANNEL: &str = "leasehold:wake:";
+
+/// Sessions, claims and wake-ups of one store handle.
+#[derive(Debug, Default)]
+pub struct Inbox {
+    pub mailbox: Mailbox,
+    pub pace: Pace,
+    state: Mutex<InboxState>,
+}
+
+#[derive(Debug, Default)]
+struct InboxState {
+    /// The sessions that receive messages, by the names of their channels.
+    heard: HashMap<String, (SessionId, SessionTerms)>,
+    closed: VecDeque<SessionId>,
+    claims: HashMap<ClaimId, KnownClaim>,
+    /// How many of the claims each session has. Most sessions have none when they are closed. The
+    /// gateway has a session for each claim, and must not look at all claims for each release.
+    counts: HashMap<SessionId, usize>,
+    /// The number of claims from which on the handle looks for claims that ended.
+    look_from: usize,
+    /// For each claim that waits or has waited: the channel for this claim, or for the claims in
+    /// its slot.
+    channels: HashMap<ClaimId, String>,
+    /// For how many claims each of these channels is listened to.
+    wakes: HashMap<String, usize>,
+    /// How often the claims of a session were searched among all claims.
+    #[cfg(test)]
+    searches: std::sync::atomic::AtomicUsize,
+}
+
+impl InboxState {
+    fn insert(&mut self, known: KnownClaim) {
+        *self.counts.entry(known.session.clone()).or_default() += 1;
+        self.claims.insert(known.claim.id, known);
+    }
+
+    fn remove(&mut self, claim: ClaimId) {
+        if let Some(known) = self.claims.remove(&claim)
+            && let Some(count) = self.counts.get_mut(&known.session)
+        {
+            *count -= 1;
+            if *count == 0 {
+                self.counts.remove(&known.session);
+            }
+        }
+    }
+}
+
+/// The state of a claim that this handle requested.
+#[derive(Debug)]
+struct KnownClaim {
+    session: SessionId,
+    claim: Claim,
+    /// The fence of a claim that holds. Otherwise it was requested, or it waits.
+    held: Option<Fence>,
+    /// When the last acknowledged request that extended the lease was sent, or earlier.
+    sent: Moment,
+}
+
+impl KnownClaim {
+    fn ttl(&self) -> Duration {
+        SessionTerms::of(&self.session).map_or(Duration::ZERO, |terms| terms.ttl())
+    }
+
+    /// After its deadline, another client may have held the lock.
+    fn is_in_time(&self) -> bool {
+        clock::now() < self.sent + Timing::trusted(self.ttl())
+    }
+
+    /// Whether the claim ended without an answered release, because the server was away for longer
+    /// than the TTL. Or another process goes on with it, and will end it.
+    fn has_ended(&self) -> bool {
+        clock::now() > self.sent + self.ttl() * 2 + IDLE
+    }
+}
+
+/// A session that is being opened. If this is dropped before [`OpeningSession::done`], the servers
+/// refused the session or its caller gave up, and it receives no more messages.
+#[derive(Debug)]
+pub struct OpeningSession<'a> {
+    inbox: &'a Inbox,
+    terms: &'a SessionTerms,
+    is_done: bool,
+}
+
+impl OpeningSession<'_> {
+    /// The name of the session, which is open now.
+    pub fn done(mut self) -> SessionId {
+        self.is_done = true;
+        self.terms.id()
+    }
+}
+
+impl Drop for OpeningSession<'_> {
+    fn drop(&mut self) {
+        if !self.is_done {
+            self.inbox.close(&self.terms.id(), self.terms);
+        }
+    }
+}
+
+impl Inbox {
+    /// Begins to receive messages for a new session.
+    pub fn begin<'a>(&'a self, terms: &'a SessionTerms) -> OpeningSession<'a> {
+        self.hear(&terms.id(), terms);
+        OpeningSession { inbox: self, terms, is_done: false }
+    }
+
+    /// Begins to receive messages for a session, unless it receives them already or is closed.
+    pub fn hear(&self, id: &SessionId, terms: &SessionTerms) {
+        let mut state = self.state.lock();
+        if state.heard.contains_key(terms.channel()) || state.closed.contains(id) {
+            return;
+        }
+        let heard = (id.clone(), terms.clone());
+        state.heard.insert(terms.channel().to_owned(), heard);
+        drop(state);
+        self.mailbox.expect_session(id);
+    }
+
+    /// Whether a session receives messages here. This handle then opened the session or entered a
+    /// claim in it, and has not closed it.
+    pub(super) fn hears(&self, terms: &SessionTerms) -> bool {
+        self.state.lock().heard.contains_key(terms.channel())
+    }
+
+    /// Closes a session. Returns whether it received messages.
+    pub fn close(&self, id: &SessionId, terms: &SessionTerms) -> bool {
+        let mut state = self.state.lock();
+        if !state.closed.contains(id) {
+            if state.closed.len() == CLOSED {
+                state.closed.pop_front();
+            }
+            state.closed.push_back(id.clone());
+        }
+        let heard = state.heard.remove(terms.channel()).is_some();
+        drop(state);
+        self.mailbox.forget_session(id);
+        heard
+    }
+
+    /// The claims of a session that were requested and not left.
+    pub fn claims_of(&self, id: &SessionId) -> Vec<(ClaimId, Key)> {
+        let state = self.state.lock();
+        let Some(count) = state.counts.get(id) else { return Vec::new() };
+        #[cfg(test)]
+        state.searches.fetch_add(1, std::sync::atomic::Ordering::Relaxed);
+        let its_own = state.claims.iter().filter(|(_, known)| known.session == *id);
+        its_own.take(*count).map(|(id, known)| (*id, known.claim.key.clone())).collect()
+    }
+
+    /// The terms of a session that is not closed.
+    pub fn terms(&self, id: &SessionId) -> Option<SessionTerms> {
+        let state = self.state.lock();
+        // A session that receives messages is open. So the names are rarely read, and the closed
+        // sessions rarely searched.
+        match state.heard.get(SessionTerms::channel_in(id)) {
+            Some((heard, terms)) if heard == id => Some(terms.clone()),
+            _ if state.closed.contains(id) => None,
+            _ => SessionTerms::of(id),
+        }
+    }
+
+    /// Notes that a claim is about to be requested. Earlier messages for it are out of date then,
+    /// because a failover may have forgotten its grant.
+    ///
+    /// Returns other claims, which ended and which the caller has to forget.
+    pub fn expect(&self, session: &SessionId, claim: &Claim) -> Vec<ClaimId> {
+        self.mailbox.expect(claim.id);
+        let (mut state, now) = (self.state.lock(), clock::now());
+        // The request may be lost. An earlier lease then counts, if it has not ended.
+        let sent = match state.claims.get(&claim.id) {
+            Some(known) if now < known.sent + known.ttl() => known.sent,
+            _ => now,
+        };
+        state.remove(claim.id);
+        let (session, claim) = (session.clone(), claim.clone());
+        state.insert(KnownClaim { session, claim, held: None, sent });
+        if state.claims.len() < state.look_from {
+            return Vec::new();
+        }
+        let ended = state.claims.iter().filter(|(_, known)| known.has_ended());
+        let ended: Vec<_> = ended.map(|(claim, _)| *claim).collect();
+        state.look_from = MANY.max((state.claims.len() - ended.len()) * 2);
+        ended
+    }
+
+    /// Notes that a claim needs another channel besides the channel of its session.
+    pub(super) fn woken_by(&self, claim: ClaimId, channel: &str) {
+        let mut state = self.state.lock();
+        let InboxState { claims, channels, wakes, .. } = &mut *state;
+        if claims.contains_key(&claim)
+            && let Slot::Vacant(slot) = channels.entry(claim)
+        {
+            slot.insert(channel.to_owned());
+            *wakes.entry(channel.to_owned()).or_default() += 1;
+        }
+    }
+
+    /// Notes that a claim holds and that its owner knows it.
+    pub(super) fn holds(&self, claim: ClaimId, fence: Fence) {
+        if let Some(known) = self.state.lock().claims.get_mut(&claim) {
+            known.held = Some(fence);
+        }
+        self.mailbox.forget(claim);
+    }
+
+    /// Forgets a claim that has ended. Returns its channel if no other claim needs it.
+    pub fn forget(&self, claim: ClaimId) -> Option<String> {
+        self.mailbox.forget(claim);
+        let mut state = self.state.lock();
+        state.remove(claim);
+        let channel = state.channels.remove(&claim)?;
+        let count = state.wakes.get_mut(&channel)?;
+        *count -= 1;
+        if *count > 0 {
+            return None;
+        }
+        state.wakes.remove(&channel);
+        Some(channel)
+    }
+
+    /// Whether this handle requested the claim and does not know that it holds.
+    pub(super) fn is_waiting(&self, claim: ClaimId) -> bool {
+        self.state.lock().claims.get(&claim).is_some_and(|known| known.held.is_none())
+    }
+
+    /// Notes an answered request that was sent at `sent` and extended the lease.
+    pub fn renewed(&self, claim: ClaimId, sent: Moment) {
+        if let Some(known) = self.state.lock().claims.get_mut(&claim) {
+            known.sent = known.sent.max(sent);
+        }
+    }
+
+    /// Whether the deadline of a claim is ahead, as far as this handle knows.
+    pub(super) fn is_in_time(&self, claim: ClaimId) -> bool {
+        self.state.lock().claims.get(&claim).is_none_or(KnownClaim::is_in_time)
+    }
+
+    /// Notes the new note of a hold, and its new units if they are fewer.
+    pub(super) fn amended(&self, claim: &Claim) {
+        if let Some(known) = self.state.lock().claims.get_mut(&claim.id)
+            && known.held.is_some()
+        {
+            let units = NonZeroU32::new(claim.units()).unwrap_or(NonZeroU32::MIN);
+            known.claim = known.claim.amended(claim.note.clone(), units);
+        }
+    }
+}
+
+impl Listener for Inbox {
+    fn channels(&self) -> HashSet<String> {
+        self.state.lock().heard.keys().map(|channel| channel_name(channel)).collect()
+    }
+
+    fn stake(&self) -> Stake {
+        let state = self.state.lock();
+        let ttl = state.heard.values().map(|(_, terms)| terms.ttl()).min();
+        Stake { ttl, listens: !state.claims.is_empty() }
+    }
+
+    fn pace(&self) -> Pace {
+        self.pace.beside()
+    }
+
+    fn held(&self) -> Vec<ForgottenHold> {
+        let state = self.state.lock();
+        let held = state.claims.values().filter_map(|known| {
+            let terms = SessionTerms::of(&known.session).filter(|_| known.is_in_time())?;
+            Some(ForgottenHold { terms, claim: known.claim.clone(), fence: known.held? })
+        });
+        held.collect()
+    }
+
+    fn message(&self, channel: &[u8], text: &[u8]) {
+        let mut words = text.split(|byte| *byte == b' ');
+        let (what, claim) = (words.next(), words.next().and_then(keys::claim));
+        match (what, claim) {
+            (Some(b"held"), Some(claim)) => {
+                let fence = words.next().and_then(keys::number).map(Fence::new);
+                if let Some(known) = self.state.lock().claims.get_mut(&claim) {
+                    known.held = fence.or(known.held);
+                }
+                self.mailbox.tell(claim, fence.map(Place::Held));
+            }
+            (Some(b"lost"), Some(claim)) => {
+                self.mailbox.tell(claim, None);
+                let session = std::str::from_utf8(channel)
+                    .ok()
+                    .and_then(|name| self.state.lock().heard.get(session_in(name)?).cloned());
+                if let Some((session, _)) = session {
+                    self.mailbox.disturb(&session);
+                }
+            }
+            // Every client may publish, and a newer version may send other words.
+            _ => {}
+        }
+    }
+
+    fn unsubscribed(&self, channel: &[u8]) {
+        for (claim, own) in &self.state.lock().channels {
+            if own.as_bytes() == channel {
+                self.mailbox.tell(*claim, None);
+            }
+        }
+    }
+
+    fn reconnected(&self) {
+        self.mailbox.tell_all();
+    }
+}
+
+/// The name of a channel. `session` is the name of the session; in a cluster it begins with the
+/// slot of the channel.
+pub fn channel_name(session: &str) -> String {
+    format!("{CHANNEL}{session}")
+}
+
+/// The name of the session in the name of a channel.
+pub(super) fn session_in(channel: &str) -> Option<&str> {
+    channel.strip_prefix(CHANNEL)?.rsplit(':').next()
+}
+
+#[cfg(test)]
+mod tests {
+    use leasehold_core::{Note, Terms};
+    use leasehold_store::store::Store as _;
+
+    use super::*;
+    use crate::Redis;
+
+    /// A claim may be entered while its session is being closed.
+    #[test]
+    fn a_closed_session_receives_no_messages_again() {
+        let (inbox, ttl) = (Inbox::default(), Duration::from_secs(9));
+        let terms = Terms { ttl, owner: Note::default(), detached: false };
+        let session = SessionTerms::new("0123456789abcdef0123456789abcdef".into(), &terms);
+        let id = session.id();
+        inbox.hear(&id, &session);
+        assert_eq!(inbox.terms(&id).as_ref(), Some(&session));
+        assert!(inbox.close(&id, &session));
+        inbox.hear(&id, &session);
+        assert_eq!(inbox.terms(&id), None);
+        assert_eq!(inbox.stake().ttl, None);
+    }
+
+    /// While a server was away, nobody could release the claims of the callers that gave up. Once,
+    /// the handle remembered all of them for ever.
+    #[test]
+    fn claims_that_could_not_be_released_are_forgotten() {
+        let (inbox, session) = (Inbox::default(), SessionId::new("a session"));
+        let request = |number: usize| {
+            let id = ClaimId::from_random((number as u128).to_be_bytes());
+            inbox.expect(&session, &Claim::exclusive(id, Key::new("k").unwrap(), Note::default()))
+        };
+        assert!((1..MANY).all(|number| request(number).is_empty()));
+        inbox.state.lock().claims.values_mut().for_each(|known| known.sent = Moment::ORIGIN);
+        assert_eq!(request(MANY).len(), MANY - 1);
+    }
+
+    /// A claim asks again just before its lease ends, and holds then. With a long TTL, its first
+    /// renewal comes minutes later. A quorum would forget the hold meanwhile.
+    #[test]
+    fn a_hold_is_not_forgotten_before_its_first_renewal() {
+        let (inbox, ttl) = (Inbox::default(), Duration::from_mins(2));
+        let terms = Terms { ttl, owner: Note::default(), detached: false };
+        let session = SessionTerms::new("0123456789abcdef0123456789abcdef".into(), &terms).id();
+        let [held, other] = [[1; 16], [2; 16]].map(|id| {
+            let (id, key) = (ClaimId::from_random(id), Key::new("k").unwrap());
+            Claim::exclusive(id, key, Note::default())
+        });
+        inbox.expect(&session, &held);
+        let mut state = inbox.state.lock();
+        state.claims.get_mut(&held.id).unwrap().sent = clock::now() - ttl * 2;
+        state.look_from = 0;
+        drop(state);
+        assert!(inbox.expect(&session, &other).is_empty());
+    }
+
+    /// A waiting claim asks again, and the request is lost. Then a message tells it of its grant.
+    /// Once, the lease seemed to begin with the lost request. So a hold that had ended could come
+    /// back after a crash of the server.
+    #[test]
+    fn a_lost_request_extends_no_lease() {
+        let (inbox, ttl) = (Inbox::default(), Duration::from_hours(1));
+        let terms = Terms { ttl, owner: Note::default(), detached: false };
+        let session = SessionTerms::new("0123456789abcdef0123456789abcdef".into(), &terms).id();
+        let (id, key) = (ClaimId::from_random([1; 16]), Key::new("k").unwrap());
+        let claim = Claim::exclusive(id, key, Note::default());
+        let sent = || inbox.state.lock().claims[&id].sent;
+        inbox.expect(&session, &claim);
+        let first = sent();
+        inbox.expect(&session, &claim);
+        assert_eq!(sent(), first, "the request may be lost");
+        let answered = clock::now();
+        inbox.renewed(id, answered);
+        assert_eq!(sent(), answered);
+    }
+
+    /// A process may have 100,000 holds, and the inbox knows each of them.
+    #[test]
+    fn the_knowledge_about_a_claim_is_small() {
+        let size = size_of::<KnownClaim>();
+        assert!(size <= 96, "{size} bytes");
+    }
+
+    /// Once, a gateway with thousands of holds looked at all of them for each release.
+    #[test]
+    fn the_end_of_a_session_needs_no_look_at_the_claims_of_others() {
+        let inbox = Inbox::default();
+        let session = |number: u8| SessionId::new(&format!("session {number}"));
+        let claims = [1, 2, 3].map(|number| {
+            let (id, key) = (ClaimId::from_random([number; 16]), Key::new("k").unwrap());
+            let claim = Claim::exclusive(id, key, Note::default());
+            // The second request for a claim counts as the same claim.
+            for _ in 0..2 {
+                inbox.expect(&session(number), &claim);
+            }
+            claim
+        });
+        inbox.forget(claims[0].id);
+        assert!(inbox.claims_of(&session(1)).is_empty());
+        let searches = || inbox.state.lock().searches.load(std::sync::atomic::Ordering::Relaxed);
+        assert_eq!(searches(), 0);
+        assert_eq!(inbox.claims_of(&session(2)), [(claims[1].id, claims[1].key.clone())]);
+        assert_eq!(searches(), 1);
+    }
+
+    /// While a server was away, each caller that gave up left a session. Every later connection
+    /// subscribed to the channels of all of them.
+    #[tokio::test]
+    async fn a_caller_that_gives_up_leaves_no_session() {
+        let store = Redis::new("redis://127.0.0.1:1").unwrap();
+        let ttl = Duration::from_secs(9);
+        let terms = Terms { ttl, owner: Note::default(), detached: false };
+        let mut opening = store.open(&terms);
+        assert!(futures::poll!(&mut opening).is_pending());
+        assert_eq!(store.inbox.channels().len(), 1);
+        drop(opening);
+        assert!(store.inbox.channels().is_empty());
+    }
+
+    /// Once, a crash brought a reader back as the writer that it had been. Later readers were
+    /// refused until its hold ended.
+    #[tokio::test]
+    async fn units_that_were_given_back_are_not_put_back() {
+        let store = Redis::new("redis://127.0.0.1:1").unwrap();
+        let ttl = Duration::from_secs(9);
+        let terms = Terms { ttl, owner: Note::default(), detached: false };
+        let session = SessionTerms::new("0123456789abcdef0123456789abcdef".into(), &terms).id();
+        let (id, key) = (ClaimId::from_random([1; 16]), Key::new("k").unwrap());
+        let all = NonZeroU32::MAX;
+        let writer = Claim::counting(id, key, Note::default(), all, all).unwrap();
+        let reader = writer.amended(Note::default(), NonZeroU32::MIN);
+        store.inbox.expect(&session, &writer);
+        store.inbox.holds(id, Fence::new(7));
+        // The answers are lost. The second request adds no units.
+        for claim in [&reader, &writer] {
+            assert!(futures::poll!(store.amend(&session, claim)).is_pending());
+        }
+        assert_eq!(store.inbox.held()[0].claim.units(), 1);
+    }
+}

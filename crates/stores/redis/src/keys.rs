@@ -1,0 +1,209 @@
+//! The names of the keys beside a locked key, and the format of the data in them.
+
+use std::fmt;
+use std::time::Duration;
+
+use leasehold_core::slot::tag;
+use leasehold_core::{ClaimId, Fence, Key, Note, Party};
+use leasehold_store::error::{Error, ErrorKind, Result};
+
+/// All names of the store itself begin with this text.
+const OWN: &str = "leasehold:{";
+
+/// The names that belong to one locked key: the key itself, its memory (the last grant and fence),
+/// its line, the data of the claims in line, and the claims that hold beside each other.
+pub(super) fn names(key: &Key) -> [String; 5] {
+    let (key, tag) = (key.as_str(), tag(key.as_str()));
+    let beside = |kind| [OWN, tag, "}:", kind, ":", key].concat();
+    [key.to_owned(), beside("meta"), beside("line"), beside("wait"), beside("hold")]
+}
+
+/// The names that belong to the record of one key: the record, and its last version.
+pub(super) fn names_of_record(key: &Key) -> [String; 2] {
+    [name_beside(key, "record"), name_beside(key, "version")]
+}
+
+/// The name of data beside a locked key, in the same slot. The kinds that belong to claims have
+/// four letters.
+pub fn name_beside(key: &Key, kind: &str) -> String {
+    [OWN, tag(key.as_str()), "}:", kind, ":", key.as_str()].concat()
+}
+
+/// Refuses a key that could collide with the store's own names.
+pub fn admit(key: &Key, attempt: &'static str, store: &impl fmt::Display) -> Result<()> {
+    if key.as_str().starts_with(OWN) {
+        let detail = "keys that begin with `leasehold:{` are the store's own";
+        return Err(Error::new(ErrorKind::Invalid, attempt, detail).at(store).about(key));
+    }
+    Ok(())
+}
+
+/// The pattern for `SCAN` that finds the names beside the keys that begin with `prefix`. The kind
+/// `????` matches all kinds with four letters.
+pub fn pattern(kind: &str, prefix: &str) -> String {
+    let mut pattern = format!("leasehold:{{*}}:{kind}:");
+    for character in prefix.chars() {
+        if matches!(character, '*' | '?' | '[' | ']' | '\\') {
+            pattern.push('\\');
+        }
+        pattern.push(character);
+    }
+    pattern.push('*');
+    pattern
+}
+
+/// The locked key that a name of this kind belongs to.
+pub fn beside_as(kind: &str, name: &[u8]) -> Option<Key> {
+    let rest = std::str::from_utf8(name).ok()?.strip_prefix(OWN)?;
+    let (found, rest) = rest.split_once("}:")?;
+    let key = rest.strip_prefix(kind)?.strip_prefix(':')?;
+    (found == tag(key)).then(|| Key::new(key).ok())?
+}
+
+/// A name in the slot of a key.
+pub(super) fn in_slot_of(key: &Key, what: &str) -> String {
+    format!("{{{}}}:{what}", tag(key.as_str()))
+}
+
+/// The data of a claim that others can read: the `tail` of the scripts.
+pub fn tail(channel: &str, owner: &str, note: &Note) -> String {
+    format!("{channel} {} {owner}{}", owner.len(), note.as_str())
+}
+
+/// The holder in the memory of a key, with `left` of its TTL.
+pub(super) fn holder(memory: &[u8], now: u64, left: Option<Duration>) -> Option<Party> {
+    // The second character says whether a claim may stand in line. The last fence follows.
+    let is_ours = memory.starts_with(b"1- ") || memory.starts_with(b"1+ ");
+    grant(memory.get(BEFORE_GRANT..).filter(|_| is_ours)?, now, left)
+}
+
+/// The number of bytes before the grant in the memory of a key.
+const BEFORE_GRANT: usize = 20;
+
+/// A grant in the format that the Redis store and Redlock share, with `left` of its TTL.
+pub fn grant(text: &[u8], now: u64, left: Option<Duration>) -> Option<Party> {
+    let mut fields = text.splitn(5, |byte| *byte == b' ');
+    let fence = number(fields.next()?)?;
+    let since = number(fields.next()?)?;
+    let _ttl = fields.next()?;
+    let claim = claim(fields.next()?)?;
+    let mut party = Party::new(1, 1);
+    (party.owner, party.note) = owner_and_note(fields.next()?)?;
+    party.claim = Some(claim);
+    party.fence = Some(Fence::new(fence));
+    party.age = Some(Duration::from_micros(now.saturating_sub(since)));
+    party.left = left;
+    Some(party)
+}
+
+/// A claim that stands in line, waiting or holding, from its ticket and its entry.
+pub fn in_line(claim_id: &[u8], ticket: Option<u64>, entry: &[u8], now: u64) -> Option<Party> {
+    let mut fields = entry.splitn(7, |byte| *byte == b' ');
+    let expiry = number(fields.next()?)?;
+    let _ttl = fields.next()?;
+    let units = u32::try_from(number(fields.next()?)?).ok()?;
+    let limit = u32::try_from(number(fields.next()?)?).ok()?;
+    let fence = Some(number(fields.next()?)?).filter(|fence| *fence > 0).map(Fence::new);
+    let granted = number(fields.next()?)?;
+    let since = if fence.is_some() { Some(granted) } else { ticket };
+    let mut party = Party::new(units, limit);
+    (party.owner, party.note) = owner_and_note(fields.next()?)?;
+    party.claim = Some(claim(claim_id)?);
+    party.fence = fence;
+    party.age = since.map(|since| Duration::from_micros(now.saturating_sub(since)));
+    party.left = Some(Duration::from_millis(expiry.saturating_sub(now / 1000)));
+    Some(party)
+}
+
+fn owner_and_note(tail: &[u8]) -> Option<(Note, Note)> {
+    let mut fields = tail.splitn(3, |byte| *byte == b' ');
+    let _channel = fields.next()?;
+    let owner_length = usize::try_from(number(fields.next()?)?).ok()?;
+    let (owner, note) = fields.next()?.split_at_checked(owner_length)?;
+    let note_of = |text| Note::new(&String::from_utf8_lossy(text)).ok();
+    Some((note_of(owner)?, note_of(note)?))
+}
+
+/// A number that a script wrote.
+pub fn number(text: &[u8]) -> Option<u64> {
+    std::str::from_utf8(text).ok()?.parse().ok()
+}
+
+/// A claim id that a script wrote.
+pub fn claim(text: &[u8]) -> Option<ClaimId> {
+    ClaimId::from_hex(std::str::from_utf8(text).ok()?)
+}
+
+#[cfg(test)]
+mod tests {
+    use leasehold_core::slot::slot;
+
+    use super::*;
+
+    #[test]
+    fn a_name_leads_back_to_its_key_and_to_no_other() {
+        for text in ["k", "a}b", "{}x", "{u}:1", "a b", "a\nb", "*?[x]\\", "}:meta:x", "ключ"] {
+            let key = Key::new(text).unwrap();
+            let [_, meta, line, wait, hold] = names(&key);
+            let [record, version] = names_of_record(&key);
+            let channel = in_slot_of(&key, "x");
+            for beside in [&meta, &line, &wait, &hold, &record, &version, &channel] {
+                assert_eq!(slot(beside), slot(text), "{text:?} and {beside:?}");
+            }
+            for (kind, name) in [("meta", &meta), ("line", &line), ("record", &record)] {
+                assert_eq!(beside_as(kind, name.as_bytes()), Some(key.clone()), "{text:?}");
+            }
+            for other in [line, wait, hold, record, version] {
+                assert_eq!(beside_as("meta", other.as_bytes()), None, "{other:?}");
+            }
+        }
+        assert_eq!(beside_as("meta", b"leasehold:{zzzz}:meta:k"), None, "a tag of another slot");
+    }
+
+    #[test]
+    fn a_foreign_entry_is_no_claim() {
+        let id = b"000102030405060708090a0b0c0d0e0f";
+        let party = in_line(id, Some(4), b"30 20 2 3 17 5 ab 2 menote", 10_000).unwrap();
+        assert_eq!((party.owner.as_str(), party.note.as_str()), ("me", "note"));
+        assert_eq!((party.units, party.limit, party.fence), (2, 3, Some(Fence::new(17))));
+        assert_eq!(party.age, Some(Duration::from_micros(9_995)));
+        assert_eq!(party.left, Some(Duration::from_millis(20)));
+        let waits = in_line(id, Some(4), b"30 20 2 3 0 0 ab 2 menote", 10_000).unwrap();
+        assert_eq!((waits.fence, waits.age), (None, Some(Duration::from_micros(9_996))));
+        for strange in ["", "30 20 ab 2 me", "30 20 2 3 17 ab 2 me", "30 20 2 4294967296 0 0 ab 0 "]
+        {
+            assert_eq!(in_line(id, Some(4), strange.as_bytes(), 10_000), None, "{strange:?}");
+        }
+        assert_eq!(in_line(b"leasehold", Some(4), b"30 20 2 3 17 5 ab 2 me", 10_000), None);
+    }
+
+    #[test]
+    fn a_foreign_memory_is_no_holder() {
+        let good = b"1- 0000000000000019 17 5 1000 000102030405060708090a0b0c0d0e0f ab 2 menote with spaces";
+        let party = holder(good, 10, None).unwrap();
+        assert_eq!((party.owner.as_str(), party.note.as_str()), ("me", "note with spaces"));
+        assert_eq!(
+            (party.fence, party.age),
+            (Some(Fence::new(17)), Some(Duration::from_micros(5)))
+        );
+        for end in 0..good.len() - "note with spaces".len() - 2 {
+            assert_eq!(holder(&good[..end], 10, None), None, "{end}");
+        }
+        assert_eq!(
+            holder(
+                b"1- 0000000000000019 17 5 1000 000102030405060708090a0b0c0d0e0f ab 99 me",
+                10,
+                None
+            ),
+            None
+        );
+        assert_eq!(
+            holder(
+                b"2- 0000000000000019 17 5 1000 000102030405060708090a0b0c0d0e0f ab 2 me",
+                10,
+                None
+            ),
+            None
+        );
+    }
+}

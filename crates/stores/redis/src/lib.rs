@@ -1,0 +1,171 @@
+#![doc = include_str!("../README.md")]
+// The hidden modules are public only for `leasehold-redlock`, whose servers are Redis servers.
+#![allow(
+    missing_debug_implementations,
+    clippy::missing_panics_doc,
+    clippy::must_use_candidate,
+    clippy::return_self_not_must_use,
+    reason = "the hidden modules are no API"
+)]
+
+mod batches;
+mod cluster;
+#[doc(hidden)]
+pub mod config;
+#[doc(hidden)]
+pub mod enter;
+#[doc(hidden)]
+pub mod examine;
+#[doc(hidden)]
+pub mod inbox;
+#[doc(hidden)]
+pub mod keys;
+mod requests;
+mod servers;
+#[doc(hidden)]
+pub mod session;
+mod store;
+#[doc(hidden)]
+pub mod wire;
+
+use std::fmt;
+use std::sync::Arc;
+use std::time::Duration;
+
+use leasehold_store::Descriptor;
+use leasehold_store::error::Result;
+use leasehold_store::property::{Properties, Property};
+use leasehold_store::store::{Guarantees, LeaseScope, Store};
+
+use self::batches::RedisBatches;
+use self::config::Config;
+use self::inbox::Inbox;
+use self::servers::Servers;
+
+/// With a shorter TTL, a garbage collection, a `BGSAVE` or one retransmitted packet would end the
+/// lease.
+const MIN_TTL: Duration = Duration::from_millis(100);
+
+/// The properties of this store. The page above has their conditions and the missing ones.
+const PROPERTIES: Properties = Properties::of(&[
+    Property::Processes,
+    Property::Machines,
+    Property::ForeignClients,
+    Property::Line,
+    Property::Wakes,
+    Property::Counting,
+    Property::Records,
+    Property::FencesSurviveCrash,
+    Property::FencesSurviveDataLoss,
+    Property::FencesSurviveFailover,
+]);
+
+/// The properties that the option `grace` adds, because processes put their holds back. The server
+/// needs no disk for this, so a loss of power does not differ from a crash.
+const PUT_BACK: Properties =
+    Properties::of(&[Property::SurvivesCrash, Property::SurvivesPowerLoss]);
+
+const GUARANTEES: Guarantees = {
+    let mut guarantees = Guarantees::new(MIN_TTL, LeaseScope::Claim);
+    guarantees.properties = PROPERTIES;
+    guarantees.renew_batch = servers::RENEW_BATCH;
+    guarantees.reserves = true;
+    guarantees.enters_together = true;
+    guarantees.takes_permits = true;
+    guarantees.tells_time_left = true;
+    guarantees
+};
+
+/// This kind of store: its URLs, and how to open them.
+pub const DESCRIPTOR: Descriptor = {
+    let mut kind = Descriptor::new("Redis", SCHEMES, open);
+    kind.properties = PROPERTIES;
+    kind.aliases = &[
+        "valkey",
+        "valkeys",
+        "valkey+unix",
+        "valkey+sentinel",
+        "valkeys+sentinel",
+        "valkey+cluster",
+        "valkeys+cluster",
+    ];
+    kind.help = &[
+        ("redis://HOST[:PORT][/DB]", "one Redis; rediss:// with TLS; redis+unix://PATH"),
+        ("redis+sentinel://HOST,HOST/GROUP", "the primary that these sentinels name"),
+        ("redis+cluster://HOST,HOST,HOST", "a Redis Cluster"),
+    ];
+    kind.options = config::SERVER;
+    kind.examples = &[
+        "redis://h",
+        "rediss://h",
+        "redis+unix:///run/redis.sock",
+        "redis+sentinel://h/group",
+        "rediss+sentinel://h/group",
+        "redis+cluster://h",
+        "rediss+cluster://h",
+    ];
+    kind.proxied = &[("redis", 6379), ("valkey", 6379)];
+    kind
+};
+
+const SCHEMES: &[&str] = &[
+    "redis",
+    "rediss",
+    "redis+unix",
+    "redis+sentinel",
+    "rediss+sentinel",
+    "redis+cluster",
+    "rediss+cluster",
+];
+
+/// Valkey speaks the protocol of Redis: `valkeys+cluster:` is `rediss+cluster:`.
+fn open(url: &str) -> Result<Arc<dyn Store>> {
+    let renamed = url.strip_prefix("valkey").map(|rest| format!("redis{rest}"));
+    Ok(Arc::new(Redis::new(renamed.as_deref().unwrap_or(url))?))
+}
+
+/// A Redis server, or a cluster of them. Clones are handles that share one connection (in a
+/// cluster, two connections to each node). The connection is made for the first request, and made
+/// again when it ends or when the server does not answer on it any more. With `replicas=`, up to
+/// eight more connections carry the requests that wait for replicas.
+///
+/// ```no_run
+/// # async fn example() -> leasehold::Result<()> {
+/// use leasehold::{store::Store, stores::Redis};
+/// let store = Redis::new("redis://127.0.0.1/0?timeout=1s")?;
+/// for key in store.keys("jobs/").await? {
+///     println!("{key:?}: {:?}", store.inspect(&key).await?.holders);
+/// }
+/// # Ok(()) }
+/// ```
+#[derive(Clone)]
+pub struct Redis {
+    servers: Arc<Servers>,
+    inbox: Arc<Inbox>,
+    batches: Arc<RedisBatches>,
+}
+
+impl Redis {
+    /// The server at a URL. This only parses and checks; no IO happens before the store is used.
+    /// The documentation of this module describes the URLs.
+    ///
+    /// Fails with [`ErrorKind::Invalid`](leasehold_store::ErrorKind::Invalid) for a URL that cannot
+    /// be read.
+    pub fn new(url: &str) -> Result<Self> {
+        let inbox = Arc::new(Inbox::default());
+        let servers = Arc::new(Servers::new(Config::parse(url)?, &inbox));
+        Ok(Self { batches: RedisBatches::new(&servers), servers, inbox })
+    }
+}
+
+impl fmt::Display for Redis {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.servers.config().fmt(f)
+    }
+}
+
+impl fmt::Debug for Redis {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "Redis({self})")
+    }
+}

@@ -1,0 +1,279 @@
+//! The requests of the contract in the terms of the scripts.
+
+use std::collections::BTreeSet;
+use std::num::NonZeroU32;
+
+use futures::future::try_join_all;
+use leasehold_core::rate::Numbers;
+use leasehold_core::{
+    Claim, ClaimId, Fences, Key, Left, LineHead, Order, Provided, Reading, Record, Taken,
+};
+use leasehold_store::clock;
+
+use super::session::SessionTerms;
+use super::wire::scripts::{self, Script};
+use super::wire::{Failure, FailureExt as _, answers};
+use super::{Redis, keys};
+
+impl Redis {
+    /// Repeats a script as long as dead claims remain to be removed or more claims can be granted.
+    /// Returns the text of the first answer.
+    async fn ask_until_settled(
+        &self,
+        script: &Script,
+        key: &Key,
+        arguments: &[&str],
+    ) -> Result<Vec<u8>, Failure> {
+        let (names, mut steps) = (keys::names(key), answers::Steps::default());
+        loop {
+            let answer = self
+                .servers
+                .request(key.as_str(), async |visit| visit.run(script, &names, arguments).await);
+            if let Some(found) = steps.answered(answer.await)? {
+                return Ok(found);
+            }
+        }
+    }
+
+    /// Ends a claim, in a batch if the handle is busy.
+    pub(super) async fn leave_line(&self, claim: &Claim) -> Result<Left, Failure> {
+        self.batches.entering.outwait(claim.id).await;
+        let under_way = self.batches.leaving.begin();
+        if under_way.is_among_many && self.batches.leave(claim).await? {
+            self.forget(claim.id);
+            return Ok(Left::Released);
+        }
+        self.ask_to_leave(claim.id, &claim.key).await
+    }
+
+    pub(super) async fn ask_to_leave(&self, claim: ClaimId, key: &Key) -> Result<Left, Failure> {
+        let _hurry = (!self.inbox.is_waiting(claim)).then(|| self.inbox.pace.hurry());
+        let found = self.ask_until_settled(&scripts::LEAVE, key, &[&claim.to_hex()]).await?;
+        let left = answers::left(&found)?;
+        self.forget(claim);
+        Ok(left)
+    }
+
+    pub(super) async fn ask_to_amend(
+        &self,
+        terms: &SessionTerms,
+        claim: &Claim,
+    ) -> Result<bool, Failure> {
+        let told_by = self.servers.told_by(terms, &claim.key);
+        let tail = keys::tail(&told_by, terms.owner(), &claim.note);
+        let (token, units) = (claim.id.to_hex(), claim.units().to_string());
+        let arguments = [&*token, &units, &tail];
+        let found = self.ask_until_settled(&scripts::AMEND, &claim.key, &arguments).await?;
+        Ok(found == b"held")
+    }
+
+    pub(super) async fn ask_to_reserve(
+        &self,
+        claim: &Claim,
+        count: NonZeroU32,
+    ) -> Result<Option<Fences>, Failure> {
+        let names = keys::names(&claim.key);
+        let grace = self.servers.config().grace.unwrap_or_default().as_millis();
+        let answer = self.servers.request(claim.key.as_str(), async |visit| {
+            let quarantine = visit.live.wire.quarantine();
+            let (end, grace) = quarantine.map_or((0, 0), |it| (it.ends_there, grace));
+            let arguments =
+                [claim.id.to_hex(), count.to_string(), end.to_string(), grace.to_string()];
+            let reserve = (&*scripts::RESERVE, &names[..], &arguments[..]);
+            visit.run_for_certain(reserve, answers::reserved, Option::is_some).await
+        });
+        answer.await
+    }
+
+    pub(super) async fn ask_to_read(&self, key: &Key) -> Result<Reading, Failure> {
+        let (names, nothing): (_, [&str; 0]) = (keys::names_of_record(key), []);
+        let answer = self.servers.request(key.as_str(), async |visit| {
+            visit.run(&scripts::READ, &names[..1], &nothing).await
+        });
+        answers::read(answer.await?)
+    }
+
+    pub(super) async fn ask_to_write(
+        &self,
+        key: &Key,
+        provided: Provided<'_>,
+        record: &Record,
+    ) -> Result<bool, Failure> {
+        let names = [&keys::names(key)[..], &keys::names_of_record(key)[..]].concat();
+        // Rounds up to whole milliseconds, the unit of the server.
+        let keep = record.keep().as_nanos().div_ceil(1_000_000).to_string();
+        let (what, which) = match provided {
+            Provided::Unchanged(version) => {
+                let version = version.map(|version| format!("{:016}", version.get()));
+                ("version", version.unwrap_or_default())
+            }
+            Provided::Held(_, claim) => ("held", claim.id.to_hex()),
+        };
+        let arguments = [record.value(), keep.as_bytes(), what.as_bytes(), which.as_bytes()];
+        let answer = self.servers.request(key.as_str(), async |visit| {
+            let write = (&*scripts::WRITE, &names[..], &arguments[..]);
+            visit.run_for_certain(write, answers::written, |written| *written).await
+        });
+        answer.await
+    }
+
+    pub(super) async fn ask_to_take(&self, key: &Key, order: &Order) -> Result<Taken, Failure> {
+        let (names, arguments) = (keys::names_of_record(key), take_arguments(order));
+        let answer = self.servers.request(key.as_str(), async |visit| {
+            let take = (&*scripts::TAKE, &names[..], &arguments[..]);
+            let read = |value| answers::taken(value, order);
+            visit.run_for_certain(take, read, |(_, written)| *written).await
+        });
+        answer.await.map(|(taken, _)| taken)
+    }
+
+    pub(super) async fn ask_for_head(&self, key: &Key, most: usize) -> Result<LineHead, Failure> {
+        let (names, arguments) = (keys::names(key), [most.to_string()]);
+        let answer = self.servers.request(key.as_str(), async |visit| {
+            visit.run(&scripts::INSPECT, &names, &arguments).await
+        });
+        answers::inspected(answer.await?)
+    }
+
+    pub(super) async fn ask_for_waiters(&self, key: &Key) -> Result<bool, Failure> {
+        let [_, _, line, _, holds] = keys::names(key);
+        let (names, nothing): (_, [&str; 0]) = ([line, holds], []);
+        let answer = self.servers.request(key.as_str(), async |visit| {
+            visit.run(&scripts::AWAITED, &names, &nothing).await
+        });
+        answers::awaited(answer.await?)
+    }
+
+    pub(super) async fn ask_to_revoke(&self, key: &Key, claim: ClaimId) -> Result<bool, Failure> {
+        let token = claim.to_hex();
+        let session = self.ask_until_settled(&scripts::REVOKE, key, &[&token]).await?;
+        if session.is_empty() {
+            return Ok(false);
+        }
+        let session = String::from_utf8_lossy(&session);
+        self.servers.tell(&session, &format!("lost {token}")).await;
+        Ok(true)
+    }
+
+    /// Forgets a claim that has ended.
+    pub(super) fn forget(&self, claim: ClaimId) {
+        if let Some(channel) = self.inbox.forget(claim) {
+            self.servers.unhear(channel);
+        }
+    }
+
+    /// The lost claims of a roll of at most [`Guarantees::renew_batch`] claims. If the claims
+    /// `must_hold`, a claim that waits is lost.
+    pub(super) async fn beat(
+        &self,
+        terms: &SessionTerms,
+        roll: &[Claim],
+        must_hold: bool,
+    ) -> Result<Vec<ClaimId>, Failure> {
+        let has_hold = must_hold || roll.iter().any(|claim| !self.inbox.is_waiting(claim.id));
+        let _hurry = has_hold.then(|| self.inbox.pace.hurry());
+        let lost = self.beat_at_once(terms, roll, must_hold).await;
+        if roll.len() == 1 || !lost.as_ref().is_err_and(Failure::is_across_slots) {
+            return lost;
+        }
+        // The server is a proxy of a cluster.
+        let each = roll.chunks(1).map(|claim| self.beat_at_once(terms, claim, must_hold));
+        Ok(try_join_all(each).await?.concat())
+    }
+
+    /// The same in one request.
+    async fn beat_at_once(
+        &self,
+        terms: &SessionTerms,
+        roll: &[Claim],
+        must_hold: bool,
+    ) -> Result<Vec<ClaimId>, Failure> {
+        let Some(first) = roll.first() else { return Ok(Vec::new()) };
+        let names: Vec<String> = roll.iter().flat_map(|claim| keys::names(&claim.key)).collect();
+        let (ttl, tokens) =
+            (terms.millis(), roll.iter().map(|claim| claim.id.to_hex()).collect::<Vec<_>>());
+        let mut arguments = vec![ttl.as_str()];
+        // If another process opened the session, it also entered the claims. This handle does not
+        // know whether they still wait. In any other session, a claim that it does not know must
+        // hold: it may have been reported lost, and its owner may ask again without having heard.
+        let is_foreign = !self.inbox.hears(terms);
+        for (claim, token) in roll.iter().zip(&tokens) {
+            let may_wait = !must_hold && (is_foreign || self.inbox.is_waiting(claim.id));
+            arguments.extend([token.as_str(), if may_wait { "waiting" } else { "held" }]);
+        }
+        let sent = clock::now();
+        let answer = self.servers.request(first.key.as_str(), async |visit| {
+            let beat = (&*scripts::BEAT, &names[..], &arguments[..]);
+            let read = |answer| answers::flags(answer, roll.len());
+            let mut goes_on = visit.run_for_certain(beat, read, |_| true).await?;
+            if !visit.quarantine().is_zero() {
+                // The hold may have been put back after its deadline.
+                for (claim, goes_on) in roll.iter().zip(&mut goes_on) {
+                    *goes_on &= self.inbox.is_in_time(claim.id);
+                }
+            }
+            Ok(goes_on)
+        });
+        let goes_on = answer.await?;
+        for (claim, _) in roll.iter().zip(&goes_on).filter(|(_, goes_on)| **goes_on) {
+            self.inbox.renewed(claim.id, sent);
+        }
+        let lost = roll.iter().zip(goes_on).filter(|(_, goes_on)| !goes_on);
+        Ok(lost.map(|(claim, _)| claim.id).collect())
+    }
+
+    /// The keys that are held or awaited, and perhaps a few that no longer are. With the kind
+    /// `line`, only the keys that have a line.
+    pub(super) async fn names_beside(
+        &self,
+        kind: &str,
+        prefix: &str,
+    ) -> Result<BTreeSet<Key>, Failure> {
+        let (pattern, mut found) = (keys::pattern(kind, prefix), BTreeSet::new());
+        for server in self.servers.all().await? {
+            let mut cursor = 0;
+            loop {
+                let step = server.request(async |live| {
+                    let (next, names) = live.wire.scan(cursor, &pattern).await?;
+                    let matches = |key: &Key| key.as_str().starts_with(prefix);
+                    let of = |kind| {
+                        let keys = names.iter().filter_map(move |name| keys::beside_as(kind, name));
+                        keys.filter(matches).collect::<Vec<_>>()
+                    };
+                    // The memory of a key stays for an hour after its last lock. So the server is
+                    // first asked which of these keys exist.
+                    let (queued, remembered) = (of("line"), of("meta"));
+                    let exist = live.wire.exist(&remembered).await?;
+                    let locked = remembered.into_iter().zip(exist).filter(|(_, exists)| *exists);
+                    Ok((next, queued.into_iter().chain(locked.map(|(key, _)| key)).collect()))
+                });
+                let (next, keys): (u64, Vec<Key>) = step.await?;
+                found.extend(keys);
+                if next == 0 {
+                    break;
+                }
+                cursor = next;
+            }
+        }
+        Ok(found)
+    }
+}
+
+/// The order in the format of the script.
+fn take_arguments(order: &Order) -> Vec<String> {
+    let Numbers { burst, per_us, each, each_rest, full, full_rest } = order.numbers();
+    let numbers = [
+        burst.into(),
+        per_us,
+        each,
+        each_rest,
+        full,
+        full_rest,
+        leasehold_core::rate::Meter::MOST_OWED_US,
+    ];
+    let offers = order.offers().iter().flat_map(|offer| {
+        [offer.take, offer.step, offer.room, offer.stride, offer.more].map(u64::from)
+    });
+    let numbers = numbers.into_iter().chain(offers).map(|number| number.to_string());
+    std::iter::once(order.head()).chain(numbers).collect()
+}

@@ -1,0 +1,105 @@
+//! A session's name contains its terms. The server keeps nothing for a session, so any process that
+//! knows the name can continue it.
+
+use std::time::Duration;
+
+use leasehold_core::{Note, SessionId, Terms};
+use percent_encoding::{NON_ALPHANUMERIC, percent_decode_str, utf8_percent_encode};
+
+/// The terms of a session, and the channel on which it receives messages.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct SessionTerms {
+    channel: String,
+    ttl: Duration,
+    owner: Note,
+}
+
+impl SessionTerms {
+    /// The terms of a new session. `channel` is 32 random hexadecimal digits.
+    pub fn new(channel: String, terms: &Terms) -> Self {
+        // Rounds up to whole milliseconds, the unit of the server. The lease must never be shorter
+        // than its holder thinks.
+        let millis = terms.ttl.as_nanos().div_ceil(1_000_000);
+        let ttl = Duration::from_millis(u64::try_from(millis).unwrap_or(u64::MAX));
+        Self { channel, ttl, owner: terms.owner.clone() }
+    }
+
+    /// The name of the session.
+    pub fn id(&self) -> SessionId {
+        let owner = utf8_percent_encode(self.owner.as_str(), NON_ALPHANUMERIC);
+        SessionId::new(&format!("{}.{}.{owner}", self.channel, self.ttl.as_millis()))
+    }
+
+    /// Reads a name. `None` if it is not the name of a session of this store.
+    pub fn of(id: &SessionId) -> Option<Self> {
+        let (channel, rest) = id.as_str().split_once('.')?;
+        let (ttl, owner) = rest.split_once('.')?;
+        let random = channel.len() == 32 && channel.bytes().all(|byte| byte.is_ascii_hexdigit());
+        let ttl = Duration::from_millis(ttl.parse().ok()?);
+        let bounded = (super::MIN_TTL..=leasehold_core::Timing::MAX_TTL).contains(&ttl);
+        let owner = Note::new(&percent_decode_str(owner).decode_utf8().ok()?).ok()?;
+        (random && bounded).then(|| Self { channel: channel.to_owned(), ttl, owner })
+    }
+
+    /// The channel in the name of a session of this store. Only [`SessionTerms::of`] checks the
+    /// name.
+    pub(super) fn channel_in(id: &SessionId) -> &str {
+        id.as_str().split('.').next().unwrap_or_default()
+    }
+
+    pub fn channel(&self) -> &str {
+        &self.channel
+    }
+
+    /// The TTL in milliseconds, in the format of the scripts.
+    pub fn millis(&self) -> String {
+        self.ttl.as_millis().to_string()
+    }
+
+    /// How long the last fence of a key is remembered after a grant. This is longer than the TTL by
+    /// more than the largest step of the server's clock. The scripts use the same hour.
+    pub fn memory(&self) -> Duration {
+        const HOUR: Duration = Duration::from_hours(1);
+        self.ttl + HOUR
+    }
+
+    pub fn ttl(&self) -> Duration {
+        self.ttl
+    }
+
+    pub fn owner(&self) -> &str {
+        self.owner.as_str()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_name_carries_the_terms_and_strange_names_carry_none() {
+        let terms = Terms {
+            ttl: Duration::from_secs(3),
+            owner: Note::new("höst:1 .\n").unwrap(),
+            detached: true,
+        };
+        let session = SessionTerms::new("0123456789abcdef0123456789abcdef".into(), &terms);
+        assert!(session.id().as_str().is_ascii());
+        assert_eq!(SessionTerms::of(&session.id()), Some(session));
+        let odd = Terms { ttl: Duration::from_micros(100_001), ..terms };
+        assert_eq!(SessionTerms::new(String::new(), &odd).millis(), "101");
+        for strange in [
+            "",
+            ".",
+            "..",
+            "x.3000.",
+            "0123456789abcdef0123456789abcdef.0.",
+            "0123456789abcdef0123456789abcdef.3000",
+            "0123456789abcdef0123456789abcdef.-1.x",
+            "0123456789abcdef0123456789abcdef.99999999999.x",
+            "0123456789abcdef0123456789abcde*.3000.x",
+        ] {
+            assert_eq!(SessionTerms::of(&SessionId::new(strange)), None, "{strange}");
+        }
+    }
+}

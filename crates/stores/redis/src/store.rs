@@ -1,0 +1,238 @@
+//! The implementation of the contract.
+
+use std::num::NonZeroU32;
+
+use async_trait::async_trait;
+use futures::stream::{self, StreamExt, TryStreamExt};
+use leasehold_core::{
+    Claim, ClaimId, Enter, Fences, Key, Left, Line, LineHead, Order, Place, Provided, Reading,
+    Record, Renewed, SessionId, Taken, Terms, Together,
+};
+use leasehold_store::error::{Error, Result};
+use leasehold_store::property::{Properties, Property};
+use leasehold_store::random;
+use leasehold_store::store::{Guarantees, Store};
+
+use super::servers::Servers;
+use super::session::SessionTerms;
+use super::wire::{Failure, FailureExt as _};
+use super::{GUARANTEES, PROPERTIES, PUT_BACK, Redis, keys};
+
+/// How many requests of one call run at the same time.
+const AT_ONCE: usize = 256;
+
+/// How many fences a hold may reserve at once: the last tenth of a second of the server's clock. A
+/// server with old data does not know the last reservation, so a new one must not reach far back.
+const MOST_RESERVED: NonZeroU32 = NonZeroU32::new(100_000).unwrap();
+
+impl Redis {
+    /// Sends a request about a key. Its error says what was attempted. `request` makes the future,
+    /// which has 3 KB. A future as an argument would be copied twice.
+    async fn about<T, F: Future<Output = Result<T, Failure>>>(
+        &self,
+        key: &Key,
+        attempt: &'static str,
+        request: impl FnOnce() -> F,
+    ) -> Result<T> {
+        keys::admit(key, attempt, self)?;
+        request().await.map_err(|failure| failure.during(attempt, self, Some(key)))
+    }
+}
+
+#[async_trait]
+impl Store for Redis {
+    fn guarantees(&self) -> Guarantees {
+        // Nodes before 7.0 wake nobody in a cluster. The versions of the nodes are known only
+        // later.
+        let lacks = match &*self.servers {
+            Servers::Many(_) => Property::Wakes.into(),
+            Servers::One(_) => Properties::NONE,
+        };
+        let (lacks, put_back) = match self.servers.config().grace {
+            // During the quarantine the holders put back what the server forgot. But other
+            // libraries do not wait for the end of the quarantine.
+            Some(_) => (lacks | Property::ForeignClients, PUT_BACK),
+            None => (lacks, Properties::NONE),
+        };
+        let properties = (PROPERTIES | put_back) - lacks;
+        let renew_batch = self.servers.renew_batch();
+        let mut guarantees = GUARANTEES;
+        guarantees.properties = properties;
+        guarantees.put_back = put_back;
+        guarantees.renew_batch = renew_batch;
+        guarantees
+    }
+
+    async fn open(&self, terms: &Terms) -> Result<SessionId> {
+        GUARANTEES.admit(terms.ttl).map_err(|error| error.at(self))?;
+        self.servers.config().admit(terms.ttl).map_err(|error| error.at(self))?;
+        let terms = SessionTerms::new(random::token()?, terms);
+        let opening = self.inbox.begin(&terms);
+        let begun = self.servers.begin(&terms).await;
+        begun.map_err(|failure| failure.during("open a session", self, None))?;
+        Ok(opening.done())
+    }
+
+    async fn renew(&self, session: &SessionId, roll: &[Claim]) -> Result<Renewed> {
+        let Some(terms) = self.inbox.terms(session) else { return Ok(Renewed::Ended) };
+        let chunks = roll.chunks(self.servers.renew_batch());
+        let beats: Vec<_> = chunks.map(|chunk| self.beat(&terms, chunk, false)).collect();
+        let lost = stream::iter(beats).buffer_unordered(AT_ONCE).try_concat().await;
+        let lost = lost.map_err(|failure| failure.during("renew the session", self, None))?;
+        for claim in &lost {
+            self.forget(*claim);
+        }
+        Ok(Renewed::Extended { lost })
+    }
+
+    async fn renew_hold(&self, session: &SessionId, claim: &Claim) -> Result<bool> {
+        if self.inbox.is_waiting(claim.id) || !self.inbox.is_in_time(claim.id) {
+            // Another handle got the hold, or renewed it. This handle does not know its deadline.
+            self.forget(claim.id);
+        }
+        let Some(terms) = self.inbox.terms(session) else { return Ok(false) };
+        let lost = self.beat(&terms, std::slice::from_ref(claim), true).await;
+        let lost = lost.map_err(|failure| failure.during("renew the session", self, None))?;
+        if !lost.is_empty() {
+            self.forget(claim.id);
+        }
+        Ok(lost.is_empty())
+    }
+
+    async fn close(&self, session: &SessionId) -> Result<()> {
+        let Some(terms) = SessionTerms::of(session) else { return Ok(()) };
+        let heard = self.inbox.close(session, &terms);
+        let closed = stream::iter(self.inbox.claims_of(session))
+            .map(async |(claim, key)| {
+                self.batches.entering.outwait(claim).await;
+                let Err(failure) = self.ask_to_leave(claim, &key).await else { return Ok(None) };
+                // If the only server is away, no other claim can be released either. In a cluster,
+                // the other claims may be at other nodes.
+                let is_over = failure.is_unavailable() && matches!(&*self.servers, Servers::One(_));
+                let error = failure.during("close the session", self, Some(&key));
+                if is_over { Err(error) } else { Ok(Some(error)) }
+            })
+            .buffer_unordered(AT_ONCE)
+            .try_fold(None, async |first: Option<Error>, error| Ok(first.or(error)))
+            .await;
+        if heard {
+            // The session has ended even if this fails. The server then only keeps a
+            // subscription that nobody uses.
+            if let Err(failure) = self.servers.end(&terms).await {
+                tracing::debug!(?failure, store = %self, "could not unsubscribe");
+            }
+        }
+        closed?.map_or(Ok(()), Err)
+    }
+
+    async fn enter(&self, session: &SessionId, claim: &Claim, enter: Enter) -> Result<Place> {
+        self.enter_line(session, claim, enter).await
+    }
+
+    async fn enter_all(&self, session: &SessionId, claims: &[Claim]) -> Result<Together> {
+        self.enter_together(session, claims).await
+    }
+
+    async fn changed(&self, _session: &SessionId, claim: &Claim) -> Result<Option<Place>> {
+        let place = self.inbox.mailbox.told(claim.id).await;
+        if self.servers.config().replicas > 0 {
+            // The grant was written by the connection of another client. `WAIT` counts only the
+            // writes of its own connection, so the claim must ask again to know which replicas
+            // have the grant.
+            return Ok(None);
+        }
+        if let Some(Place::Held(fence)) = place {
+            self.inbox.holds(claim.id, fence);
+        }
+        Ok(place)
+    }
+
+    async fn disturbed(&self, session: &SessionId) {
+        self.inbox.mailbox.disturbed(session).await;
+    }
+
+    async fn leave(&self, _session: &SessionId, claim: &Claim) -> Result<Left> {
+        self.about(&claim.key, "release", || self.leave_line(claim)).await
+    }
+
+    async fn amend(&self, session: &SessionId, claim: &Claim) -> Result<bool> {
+        let Some(terms) = self.inbox.terms(session) else { return Ok(false) };
+        // This counts before the answer. Others may hold the rest of the units by then, and a crash
+        // must not bring it back.
+        self.inbox.amended(claim);
+        let amending = || self.ask_to_amend(&terms, claim);
+        self.about(&claim.key, "amend the hold of", amending).await
+    }
+
+    async fn reserve(
+        &self,
+        session: &SessionId,
+        claim: &Claim,
+        count: NonZeroU32,
+    ) -> Result<Option<Fences>> {
+        if self.inbox.terms(session).is_none() {
+            return Ok(None);
+        }
+        let count = count.min(MOST_RESERVED);
+        let reserving = || self.ask_to_reserve(claim, count);
+        self.about(&claim.key, "reserve fences for", reserving).await
+    }
+
+    async fn read(&self, key: &Key) -> Result<Reading> {
+        self.about(key, "read the record of", || self.ask_to_read(key)).await
+    }
+
+    async fn write(&self, key: &Key, provided: Provided<'_>, record: &Record) -> Result<bool> {
+        if let Provided::Held(session, _) = provided
+            && self.inbox.terms(session).is_none()
+        {
+            return Ok(false);
+        }
+        let writing = || self.ask_to_write(key, provided, record);
+        self.about(key, "write the record of", writing).await
+    }
+
+    async fn take(&self, key: &Key, order: &Order) -> Result<Taken> {
+        self.about(key, "take from the record of", || self.ask_to_take(key, order)).await
+    }
+
+    async fn revoke(&self, key: &Key, claim: &ClaimId) -> Result<bool> {
+        self.about(key, "revoke a claim on", || self.ask_to_revoke(key, *claim)).await
+    }
+
+    async fn inspect(&self, key: &Key) -> Result<Line> {
+        Ok(self.head(key, usize::MAX).await?.line)
+    }
+
+    /// The driver reads an answer with 10,000 claims more slowly than the server makes it.
+    async fn head(&self, key: &Key, most: usize) -> Result<LineHead> {
+        self.about(key, "inspect", || self.ask_for_head(key, most)).await
+    }
+
+    async fn is_awaited(&self, key: &Key) -> Result<bool> {
+        self.about(key, "inspect", || self.ask_for_waiters(key)).await
+    }
+
+    async fn keys(&self, prefix: &str) -> Result<Vec<Key>> {
+        let found = self.names_beside("????", prefix).await;
+        let found = found.map_err(|failure| failure.during("list the keys", self, None))?;
+        stream::iter(found)
+            .map(async |key| match self.ask_for_head(&key, 1).await {
+                Ok(head) => Ok((key, head.line)),
+                Err(failure) => Err(failure.during("inspect", self, Some(&key))),
+            })
+            .buffered(AT_ONCE)
+            .try_filter_map(async |(key, line)| {
+                let held = line.holders.iter().any(|holder| holder.claim.is_some());
+                Ok((held || !line.waiters.is_empty()).then_some(key))
+            })
+            .try_collect()
+            .await
+    }
+
+    async fn awaited(&self, prefix: &str) -> Result<Vec<Key>> {
+        let found = self.names_beside("line", prefix).await;
+        let found = found.map_err(|failure| failure.during("list the keys", self, None))?;
+        Ok(found.into_iter().collect())
+    }
+}

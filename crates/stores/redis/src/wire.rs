@@ -1,0 +1,454 @@
+//! One connection to the server, and the meaning of its answers. In this store, only this file and
+//! the folder `wire/` use the driver.
+
+pub mod answers;
+mod connection;
+mod dial;
+mod failure;
+#[cfg(test)]
+mod garbage;
+mod lanes;
+mod pulse;
+mod quarantine;
+mod reclaim;
+mod refusal;
+mod run;
+pub mod scripts;
+mod search;
+mod sentinel;
+mod topology;
+
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::Duration;
+
+use ::redis::aio::MultiplexedConnection;
+use ::redis::{
+    AsyncConnectionConfig, Cmd, FromRedisValue, ProtocolVersion, PushInfo, PushKind,
+    RedisConnectionInfo, RedisError, Value, cmd,
+};
+use futures::future::{FutureExt as _, join_all};
+use leasehold_core::Key;
+use leasehold_store::dial::Ends;
+use leasehold_store::error::ErrorKind;
+use leasehold_store::reach::Port;
+use leasehold_store::url::Member;
+use secrecy::ExposeSecret;
+use tokio::task::AbortHandle;
+
+pub(super) use self::connection::Visit;
+pub use self::connection::{Connection, Listener, Live};
+pub use self::failure::{Failure, FailureExt};
+pub(super) use self::failure::{Redirect, Sign, within};
+pub(super) use self::pulse::LEAST;
+pub use self::pulse::Stake;
+use self::pulse::{Felt, Pulse};
+pub(super) use self::reclaim::ForgottenHold;
+use self::refusal::{OLDEST, failed, refused};
+use self::run::KnownLife;
+use self::scripts::Form;
+pub(super) use self::topology::{Topology, named_at};
+use super::config::{Address, Config, Location};
+
+/// The primary according to one sentinel, and the epoch of this answer.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(super) struct Named {
+    pub(super) epoch: u64,
+    pub(super) server: Member,
+}
+
+/// A message that the server sends by itself. Messages are in the order in which the server sent
+/// them.
+#[derive(Debug)]
+pub(super) enum PushMessage<'a> {
+    Message {
+        channel: &'a [u8],
+        text: &'a [u8],
+    },
+    Subscribed(&'a [u8]),
+    /// The server also ends a subscription by itself, when it gives the slot of the channel away.
+    Unsubscribed(&'a [u8]),
+}
+
+/// A connection after its handshake. Dropping it closes the connection.
+#[derive(Debug)]
+pub struct Wire {
+    connection: MultiplexedConnection,
+    driver: AbortHandle,
+    pulse: Arc<Pulse>,
+    /// Whether channels are in slots, as in a cluster.
+    sharded: bool,
+    /// Whether the server has run a script since the handshake.
+    served: AtomicBool,
+    /// `None` without the option `grace`.
+    life: Option<KnownLife>,
+    /// The cure for a missing permission.
+    permissions: String,
+}
+
+impl Wire {
+    /// Connects, does the handshake, loads the scripts and subscribes to `channels`. This takes two
+    /// round trips.
+    ///
+    /// `heard` is called with each message that the server sends by itself. `ended` is called once,
+    /// when the connection has ended by itself.
+    pub(super) async fn connect(
+        config: &Config,
+        channels: &[String],
+        heard: impl Fn(PushMessage<'_>) + Send + Sync + 'static,
+        ended: impl FnOnce() + Send + 'static,
+    ) -> Result<Self, Failure> {
+        let address = config.address().ok_or_else(|| {
+            Failure::new(ErrorKind::Invalid, "others have to be asked for the address first")
+        })?;
+        let introduction = introduction(config)?;
+        let push = move |push: PushInfo| {
+            if let Some(told) = told(&push) {
+                heard(told);
+            }
+            Ok::<(), ()>(())
+        };
+        // The caller's time-out covers the handshake and each request. A time-out of the driver
+        // would hide it.
+        let options = AsyncConnectionConfig::new()
+            .set_connection_timeout(None)
+            .set_response_timeout(None)
+            .set_pipeline_buffer_size(1024)
+            .set_push_sender(push);
+        let permissions = refusal::permissions(config);
+        let connecting = async {
+            let (stream, ends) = dial::dial(address, config.tls.as_ref()).await?;
+            let (stream, pulse) = Felt::new(stream);
+            let made = MultiplexedConnection::new_with_config(&introduction, stream, options).await;
+            made.map(|made| (made, pulse, ends)).map_err(|error| {
+                config.explain(refused(error, &config.place).cured_by(&permissions))
+            })
+        };
+        let ((connection, driver), pulse, ends) = match address {
+            Address::Tcp(Member { host, port }) => {
+                let port =
+                    Port { scheme: &config.scheme, secure: config.secure, host, number: *port };
+                // A sentinel and a node of a cluster have half of the time-out.
+                port.connect(config.timeout / 2, connecting.boxed()).await?
+            }
+            Address::Unix(_) => connecting.await?,
+        };
+        let driver = tokio::spawn(async move {
+            driver.await;
+            ended();
+        });
+        let sharded = matches!(config.place, Location::Node(_));
+        let driver = driver.abort_handle();
+        let served = AtomicBool::new(false);
+        let mut wire = Self { connection, driver, pulse, sharded, served, permissions, life: None };
+        wire.greet(config, channels, ends).await?;
+        Ok(wire)
+    }
+
+    /// The second round trip of a connection, and with the option `grace` a third one.
+    async fn greet(
+        &mut self,
+        config: &Config,
+        channels: &[String],
+        ends: Option<Ends>,
+    ) -> Result<(), Failure> {
+        // A sentinel runs no scripts, and a server of a quorum runs others.
+        let runs_these = !matches!(config.place, Location::Sentinel(_)) && !config.votes();
+        let form = if config.grace.is_some() { Form::Guarded } else { Form::Plain };
+        let scripts = scripts::all().into_iter().filter(|_| runs_these);
+        let loads =
+            scripts.map(|script| cmd("SCRIPT").arg("LOAD").arg(&script.source(form).text).take());
+        let is_local = async {
+            let is_fixed = config.grace.is_some() && matches!(config.place, Location::At(_));
+            let ends = ends.filter(|(_, other)| is_fixed && other.ip().is_loopback())?;
+            let client = self.ask(cmd("CLIENT").arg("INFO").take()).await.ok()??;
+            Some(quarantine::is_local(&decode::<String>(client).ok()?, ends))
+        };
+        let (hello, _, subscribed, is_local) = futures::join!(
+            self.send(cmd("HELLO")),
+            // Without the permission to load scripts, each script is sent in full once.
+            join_all(loads.map(|load| self.send(load))),
+            join_all(channels.iter().map(|channel| self.subscribe(channel))),
+            is_local,
+        );
+        check(&config.place, &hello?)?;
+        subscribed.into_iter().collect::<Result<(), _>>()?;
+        if let Some(grace) = config.grace {
+            self.life = Some(self.meet_life(grace, is_local == Some(true)).await?);
+        }
+        Ok(())
+    }
+
+    /// Whether the connection was of use: the server has run a script since the handshake.
+    pub(super) fn has_served(&self) -> bool {
+        self.served.load(Ordering::Relaxed)
+    }
+
+    /// Whether the connection ended by itself.
+    pub(super) fn has_ended(&self) -> bool {
+        self.driver.is_finished()
+    }
+
+    /// For how long the server has not answered. Zero if no request is open.
+    pub(super) fn unanswered(&self) -> Duration {
+        self.pulse.unanswered()
+    }
+
+    /// Resolves when the server does not answer any more. `stake` says how much depends on the
+    /// connection.
+    pub(super) fn silent(
+        &self,
+        timeout: Duration,
+        stake: impl Fn() -> Stake + Send + 'static,
+    ) -> impl Future<Output = ()> + Send + 'static {
+        let (pulse, connection) = (Arc::clone(&self.pulse), self.connection.clone());
+        // Every server answers this command, even if only by a refusal, and every user of the store
+        // may send it. The driver gives an error only if the connection has ended.
+        let knock = move || {
+            let mut connection = connection.clone();
+            async move { connection.send_packed_command(&cmd("TIME")).await.is_ok() }
+        };
+        async move { pulse.stops(timeout, stake, knock).await }
+    }
+
+    pub(super) async fn subscribe(&self, channel: &str) -> Result<(), Failure> {
+        if self.sharded {
+            return self.send(cmd("SSUBSCRIBE").arg(channel).take()).await.map(drop);
+        }
+        self.connection.clone().subscribe(channel).await.map_err(|error| self.failed(&error))
+    }
+
+    pub async fn unsubscribe(&self, channel: &str) -> Result<(), Failure> {
+        if self.sharded {
+            return self.send(cmd("SUNSUBSCRIBE").arg(channel).take()).await.map(drop);
+        }
+        self.connection.clone().unsubscribe(channel).await.map_err(|error| self.failed(&error))
+    }
+
+    /// Publishes a message on a channel of a cluster.
+    pub(super) async fn publish(&self, channel: &str, text: &str) -> Result<(), Failure> {
+        self.send(cmd("SPUBLISH").arg(channel).arg(text).take()).await.map(drop)
+    }
+
+    /// The answers of a node to `CLUSTER INFO` and `CLUSTER SLOTS`.
+    pub(super) async fn cluster(&self) -> Result<(String, Value), Failure> {
+        let (state, slots) = futures::join!(
+            self.send(cmd("CLUSTER").arg("INFO").take()),
+            self.send(cmd("CLUSTER").arg("SLOTS").take())
+        );
+        Ok((decode(state?)?, slots?))
+    }
+
+    /// A `CLUSTER` command that answers with text. `None` if the server refuses it.
+    pub(super) async fn cluster_says(&self, what: &str) -> Result<Option<String>, Failure> {
+        self.ask(cmd("CLUSTER").arg(what).take()).await?.map(decode).transpose()
+    }
+
+    /// One step of a scan: the cursor of the next step, and the names.
+    pub async fn scan(&self, cursor: u64, pattern: &str) -> Result<(u64, Vec<Vec<u8>>), Failure> {
+        let scan = cmd("SCAN").arg(cursor).arg("MATCH").arg(pattern).arg("COUNT").arg(1000).take();
+        decode(self.send(scan).await?)
+    }
+
+    /// Whether each of these keys exists. `true` if the server refuses to say it.
+    pub(super) async fn exist(&self, keys: &[Key]) -> Result<Vec<bool>, Failure> {
+        if keys.is_empty() {
+            return Ok(Vec::new());
+        }
+        let mut all = ::redis::pipe();
+        for key in keys {
+            all.cmd("EXISTS").arg(key.as_str());
+        }
+        let answers = self.connection.clone().send_packed_commands(&all, 0, keys.len()).await;
+        let answers = answers.map_err(|error| self.failed(&error))?;
+        Ok(answers.iter().map(|answer| *answer != Value::Int(0)).collect())
+    }
+
+    /// The primary of a group, according to this sentinel.
+    pub(super) async fn named(&self, group: &str) -> Result<Named, Failure> {
+        let ask = cmd("SENTINEL").arg("MASTER").arg(group).take();
+        let group = group.escape_debug();
+        let answer = self.driver_send(ask).await.map_err(|error| match error.detail() {
+            Some(detail) if detail.contains("No such master") => {
+                let detail = format!("the sentinels know no group of servers called `{group}`");
+                Failure::new(ErrorKind::Invalid, detail)
+            }
+            _ => self.failed(&error),
+        })?;
+        let number = |name| field(&answer, name)?.parse().ok();
+        let named = || {
+            let port = u16::try_from(number("port")?).ok()?;
+            let server = Member { host: field(&answer, "ip")?, port };
+            Some(Named { epoch: number("config-epoch")?, server })
+        };
+        named().ok_or_else(Failure::strange_answer)
+    }
+
+    /// Waits until `replicas` replicas have the writes of this connection. Returns how many
+    /// replicas have them.
+    pub(super) async fn replicated(
+        &self,
+        replicas: u32,
+        patience: Duration,
+    ) -> Result<u32, Failure> {
+        // Zero would mean to wait for ever.
+        let patience = patience.as_millis().max(1).to_string();
+        decode(self.send(cmd("WAIT").arg(replicas).arg(patience).take()).await?)
+    }
+
+    /// The answer to `INFO`, one fact in each line. `None` if the server refuses it.
+    pub async fn info(&self) -> Result<Option<String>, Failure> {
+        self.ask(cmd("INFO")).await?.map(decode).transpose()
+    }
+
+    /// A directive of the server's configuration. `None` if the server refuses to tell it, empty if
+    /// there is no such directive.
+    pub(super) async fn directive(&self, name: &str) -> Result<Option<String>, Failure> {
+        let get = cmd("CONFIG").arg("GET").arg(name).take();
+        let Some(answer) = self.ask(get).await? else { return Ok(None) };
+        let found: Vec<(String, String)> = decode(answer)?;
+        Ok(Some(found.into_iter().map(|(_, value)| value).next().unwrap_or_default()))
+    }
+
+    /// The server's clock, in microseconds since 1970. `None` if the server refuses to tell it.
+    pub(super) async fn time(&self) -> Result<Option<u64>, Failure> {
+        let Some(answer) = self.ask(cmd("TIME")).await? else { return Ok(None) };
+        let (seconds, micros): (u64, u64) = decode(answer)?;
+        Ok(Some(seconds.saturating_mul(1_000_000).saturating_add(micros)))
+    }
+
+    /// Sends a command that the server may refuse, because of its access list or because a provider
+    /// disabled the command.
+    async fn ask(&self, command: Cmd) -> Result<Option<Value>, Failure> {
+        match self.driver_send(command).await {
+            Ok(answer) => Ok(Some(answer)),
+            Err(error) if error.code().is_some() => Ok(None),
+            Err(error) => Err(self.failed(&error)),
+        }
+    }
+
+    async fn send(&self, command: Cmd) -> Result<Value, Failure> {
+        self.driver_send(command).await.map_err(|error| self.failed(&error))
+    }
+
+    fn failed(&self, error: &RedisError) -> Failure {
+        failed(error).cured_by(&self.permissions)
+    }
+
+    async fn driver_send(&self, command: Cmd) -> Result<Value, RedisError> {
+        // A clone is a handle to the same connection.
+        match self.connection.clone().send_packed_command(&command).await? {
+            Value::ServerError(error) => Err(error.into()),
+            value => Ok(value),
+        }
+    }
+}
+
+impl Drop for Wire {
+    fn drop(&mut self) {
+        self.driver.abort();
+    }
+}
+
+/// Reads an answer.
+pub fn decode<T: FromRedisValue>(value: Value) -> Result<T, Failure> {
+    ::redis::from_redis_value(value).map_err(|_| Failure::strange_answer())
+}
+
+fn introduction(config: &Config) -> Result<RedisConnectionInfo, Failure> {
+    let mut info = RedisConnectionInfo::default()
+        .set_protocol(ProtocolVersion::RESP3)
+        .set_skip_set_lib_name()
+        .set_db(i64::from(config.database));
+    if let Some(user) = &config.user {
+        info = info.set_username(user);
+    }
+    if let Some(password) = config.password()? {
+        info = info.set_password(password.expose_secret());
+    }
+    Ok(info)
+}
+
+/// The meaning of a push message for the listeners.
+fn told(push: &PushInfo) -> Option<PushMessage<'_>> {
+    Some(match (&push.kind, push.data.as_slice()) {
+        (
+            PushKind::Message | PushKind::SMessage,
+            [Value::BulkString(channel), Value::BulkString(text)],
+        ) => PushMessage::Message { channel, text },
+        (PushKind::Subscribe | PushKind::SSubscribe, [Value::BulkString(channel), ..]) => {
+            PushMessage::Subscribed(channel)
+        }
+        (PushKind::Unsubscribe | PushKind::SUnsubscribe, [Value::BulkString(channel), ..]) => {
+            PushMessage::Unsubscribed(channel)
+        }
+        _ => return None,
+    })
+}
+
+/// Refuses a server that cannot keep the promises of the store.
+fn check(place: &Location, hello: &Value) -> Result<(), Failure> {
+    let version = field(hello, "version").ok_or_else(|| {
+        let detail = "the answer to HELLO names no version, so this is not Redis or Valkey; if it \
+                      is a proxy, connect to the server itself";
+        Failure::new(ErrorKind::Unsupported, detail)
+    })?;
+    let mut numbers = version.split('.').map_while(|number| number.parse::<u32>().ok());
+    if (numbers.next().unwrap_or(0), numbers.next().unwrap_or(0)) < OLDEST {
+        let detail = format!(
+            "the server is version {}; leasehold needs {}.{} or newer",
+            version.escape_debug(),
+            OLDEST.0,
+            OLDEST.1
+        );
+        return Err(Failure::new(ErrorKind::Unsupported, detail));
+    }
+    let (mode, role) = (field(hello, "mode"), field(hello, "role"));
+    let detail = match (place, mode.as_deref()) {
+        (Location::Node(_), Some("cluster")) | (Location::Sentinel(_), Some("sentinel")) => {
+            return Ok(());
+        }
+        (_, Some("cluster")) => {
+            "the server is a node of a cluster; name it by redis+cluster://HOST,HOST"
+        }
+        (_, Some("sentinel")) => {
+            "this is a sentinel, not a server; name it by redis+sentinel://HOST/GROUP"
+        }
+        (Location::Sentinel(_), _) => "this is a server, not a sentinel; name it by redis://HOST",
+        (Location::Node(_), _) => {
+            "the server is no node of a cluster; name it by redis://HOST (cluster-enabled no)"
+        }
+        (Location::Primary(_), _) if role.as_deref() != Some("master") => {
+            let detail = "the server that the sentinels name is not a primary (yet)";
+            return Err(Failure::new(ErrorKind::Unavailable, detail));
+        }
+        _ => return Ok(()),
+    };
+    Err(Failure::new(ErrorKind::Invalid, detail))
+}
+
+/// A fact in the answer to `INFO` or `CLUSTER INFO`, which has `name:value` in each line.
+pub(super) fn fact<'a>(info: &'a str, name: &str) -> Option<&'a str> {
+    info.lines().find_map(|line| line.trim_end().strip_prefix(name)?.strip_prefix(':'))
+}
+
+/// A field of an answer that is a map.
+fn field(map: &Value, name: &str) -> Option<String> {
+    map.as_map_iter()?.find_map(|(field, value)| {
+        let field: String = ::redis::from_redis_value_ref(field).ok()?;
+        (field == name).then(|| ::redis::from_redis_value_ref::<String>(value).ok())?
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Once, the error spoke of the answer of a script, and of damaged data.
+    #[test]
+    fn a_server_that_names_no_version_is_unsupported() {
+        let hello = Value::Map(vec![(Value::Int(1), Value::Int(2))]);
+        let refusal = check(&Location::Cluster(Vec::new()), &hello).unwrap_err();
+        assert_eq!(refusal.kind, ErrorKind::Unsupported, "{refusal}");
+    }
+}

@@ -1,0 +1,355 @@
+//! Translates the answers of the scripts into the terms of the contract.
+
+use std::collections::VecDeque;
+use std::num::NonZeroU32;
+use std::time::Duration;
+
+use ::redis::Value;
+use leasehold_core::{
+    Ahead, Fence, Fences, Left, Line, LineHead, Note, Order, Party, Reading, Taken, Version,
+    Written,
+};
+
+use super::super::keys;
+use super::decode;
+use super::failure::{Failure, FailureExt as _};
+
+/// The result of `enter`.
+#[derive(Debug)]
+pub(in super::super) enum Entered {
+    /// The claim holds.
+    Held(Fence),
+    /// The claim stands in line, or was refused.
+    Behind(Behind),
+    /// The script reached its limit of dead claims to remove. Another call must continue.
+    Again,
+    /// Other claims of the key have this limit.
+    Disagrees(u32),
+    /// The claim should stay, and has ended.
+    Gone,
+    /// The session was closed before the claim could ask. No script gives this answer.
+    Closed,
+}
+
+/// The result for several claims that were requested in one step.
+#[derive(Debug)]
+pub(in super::super) enum EnteredAll {
+    /// All claims hold, each under its fence.
+    Held(Vec<Fence>),
+    /// One claim was refused, and no claim was granted. The number of the refused claim counts from
+    /// 0.
+    Behind(usize, Behind),
+    Again,
+    /// Other claims of the key of this claim have this limit.
+    Disagrees(usize, u32),
+}
+
+/// The claims and holds ahead of a claim, and when the end of a lease may let it in.
+#[derive(Debug)]
+pub(in super::super) struct Behind {
+    pub(in super::super) rank: u32,
+    pub(in super::super) foreign: bool,
+    /// How long until enough leases may have ended to let the claim in, if nobody renews. `None`
+    /// for a foreign hold without a TTL.
+    pub(in super::super) lapse: Option<Duration>,
+    holder: Party,
+}
+
+impl Behind {
+    pub(in super::super) fn ahead(self) -> Ahead {
+        Ahead::new(Some(self.rank), Some(self.holder), self.foreign)
+    }
+}
+
+/// `quarantine` says how long the server grants nothing new.
+pub(in super::super) fn entered(value: Value, quarantine: Duration) -> Result<Entered, Failure> {
+    if let Value::BulkString(fence) = &value {
+        let fence = keys::number(fence).ok_or_else(Failure::strange_answer)?;
+        return Ok(Entered::Held(Fence::new(fence)));
+    }
+    let mut fields = Fields::of(value)?;
+    match fields.bytes()?.as_slice() {
+        b"again" => return Ok(Entered::Again),
+        b"gone" => return Ok(Entered::Gone),
+        b"disagrees" => {
+            let limit = u32::try_from(fields.number()?).map_err(|_| Failure::strange_answer())?;
+            return Ok(Entered::Disagrees(limit));
+        }
+        b"waiting" | b"refused" => {}
+        _ => return Err(Failure::strange_answer()),
+    }
+    let rank = u32::try_from(fields.number()?).unwrap_or(u32::MAX);
+    let lapse = fields.lapse()?;
+    let now = fields.number()?;
+    let memory = fields.bytes()?;
+    let (first, entry) = (fields.bytes()?, fields.bytes()?);
+    // The key has room, so the server refused it because of its quarantine. This may be over by
+    // now.
+    if memory == b"none" {
+        let holder = Party::forgotten(quarantine);
+        let lapse = Some(quarantine);
+        return Ok(Entered::Behind(Behind { rank, foreign: false, lapse, holder }));
+    }
+    let holder =
+        keys::holder(&memory, now, lapse).or_else(|| keys::in_line(&first, None, &entry, now));
+    let foreign = holder.is_none();
+    let holder = holder.unwrap_or_else(|| stranger(lapse, &memory));
+    Ok(Entered::Behind(Behind { rank, foreign, lapse, holder }))
+}
+
+pub(in super::super) fn entered_all(
+    value: Value,
+    claims: usize,
+    quarantine: Duration,
+) -> Result<EnteredAll, Failure> {
+    let (which, answer): (usize, Value) = decode(value)?;
+    let Some(at) = which.checked_sub(1) else {
+        let mut fields = Fields::of(answer)?;
+        let fences = (0..claims).map(|_| fields.number().map(Fence::new));
+        return Ok(EnteredAll::Held(fences.collect::<Result<_, _>>()?));
+    };
+    match entered(answer, quarantine)? {
+        Entered::Again => Ok(EnteredAll::Again),
+        Entered::Behind(behind) if at < claims => Ok(EnteredAll::Behind(at, behind)),
+        Entered::Disagrees(limit) if at < claims => Ok(EnteredAll::Disagrees(at, limit)),
+        _ => Err(Failure::strange_answer()),
+    }
+}
+
+/// The text that a script answers with, and whether another call must continue.
+pub(super) fn settled(value: Value) -> Result<(Vec<u8>, bool), Failure> {
+    match value {
+        Value::BulkString(found) => Ok((found, false)),
+        value => Ok((Fields::of(value)?.bytes()?, true)),
+    }
+}
+
+/// The answers of a script that may need several calls.
+#[derive(Debug, Default)]
+pub(in super::super) struct Steps {
+    /// The text of the first answer.
+    found: Option<Vec<u8>>,
+}
+
+impl Steps {
+    /// Takes the answer to a call. Returns the text of the first answer after the last call.
+    ///
+    /// The first call had an effect. So if a later call fails, the outcome is unknown, even if the
+    /// later call itself had no effect.
+    pub(in super::super) fn answered(
+        &mut self,
+        answer: Result<Value, Failure>,
+    ) -> Result<Option<Vec<u8>>, Failure> {
+        let is_first = self.found.is_none();
+        let answer = if is_first { answer } else { answer.map_err(Failure::outcome_unknown) };
+        let (found, again) = settled(answer?)?;
+        let found = self.found.take().unwrap_or(found);
+        if !again {
+            return Ok(Some(found));
+        }
+        self.found = Some(found);
+        Ok(None)
+    }
+}
+
+/// The result of `leave`.
+pub(in super::super) fn left(found: &[u8]) -> Result<Left, Failure> {
+    match found {
+        b"released" => Ok(Left::Released),
+        b"withdrawn" => Ok(Left::Withdrawn),
+        b"gone" => Ok(Left::Gone),
+        _ => Err(Failure::strange_answer()),
+    }
+}
+
+/// The fence of each claim of a batch that holds, in their order.
+pub(in super::super) fn entered_each(
+    value: Value,
+    claims: usize,
+) -> Result<Vec<Option<Fence>>, Failure> {
+    let Value::BulkString(mut fence) = value else { return Err(Failure::strange_answer()) };
+    let held = fence.split_off(fence.len().saturating_sub(claims));
+    let fence = keys::number(&fence).map(Fence::new).ok_or_else(Failure::strange_answer)?;
+    let held = flags(Value::BulkString(held), claims)?;
+    Ok(held.into_iter().map(|holds| holds.then_some(fence)).collect())
+}
+
+/// For which claims of a renewal or a batch the script did its work, in their order.
+pub(in super::super) fn flags(value: Value, claims: usize) -> Result<Vec<bool>, Failure> {
+    match value {
+        Value::BulkString(outcome) if outcome.len() == claims => {
+            Ok(outcome.into_iter().map(|outcome| outcome == b'1').collect())
+        }
+        _ => Err(Failure::strange_answer()),
+    }
+}
+
+/// The reserved fences. `None` if the claim does not hold, or if no fence is left.
+pub(in super::super) fn reserved(value: Value) -> Result<Option<Fences>, Failure> {
+    if matches!(&value, Value::BulkString(nothing) if nothing.is_empty()) {
+        return Ok(None);
+    }
+    let mut fields = Fields::of(value)?;
+    let first = Fence::new(fields.number()?);
+    let count = u32::try_from(fields.number()?).ok().and_then(NonZeroU32::new);
+    Ok(Some(Fences { first, count: count.ok_or_else(Failure::strange_answer)? }))
+}
+
+/// Whether a record was written.
+pub(in super::super) fn written(value: Value) -> Result<bool, Failure> {
+    decode(value)
+}
+
+/// A record: sixteen digits of its version, then its bytes.
+pub(in super::super) fn read(value: Value) -> Result<Reading, Failure> {
+    const DIGITS: usize = 16;
+    let (seconds, micros, record): (u64, u64, Option<Vec<u8>>) = decode(value)?;
+    let at = Duration::from_secs(seconds).saturating_add(Duration::from_micros(micros));
+    let written = record.map(|record| {
+        let (version, value) = record.split_at_checked(DIGITS)?;
+        let version = Version::new(keys::number(version)?);
+        Some(Written { value: value.into(), version })
+    });
+    match written {
+        Some(None) => Err(Failure::strange_record()),
+        written => Ok(Reading { written: written.flatten(), at: Some(at) }),
+    }
+}
+
+/// The permits that were taken from a meter, and whether its record was written.
+pub(in super::super) fn taken(value: Value, order: &Order) -> Result<(Taken, bool), Failure> {
+    let numbers: Vec<i64> = decode(value)?;
+    let number = |at: usize| numbers.get(at).and_then(|number| u64::try_from(*number).ok());
+    let Some(taken) = number(0) else { return Ok((Taken::Apart, false)) };
+    let strange = Failure::strange_answer;
+    let burst = number(4).and_then(|burst| u32::try_from(burst).ok());
+    let (Some(at), Some(owed), Some(rest)) = (number(1), number(2), number(3)) else {
+        return Err(strange());
+    };
+    let taken = u32::try_from(taken).map_err(|_| strange())?;
+    let drawn = order.drawn(taken, at, (owed, rest), burst).ok_or_else(strange)?;
+    Ok((Taken::Drawn(drawn), number(5) == Some(1)))
+}
+
+/// Whether a claim may wait.
+pub(in super::super) fn awaited(value: Value) -> Result<bool, Failure> {
+    decode(value)
+}
+
+pub(in super::super) fn inspected(value: Value) -> Result<LineHead, Failure> {
+    let mut fields = Fields::of(value)?;
+    let now = fields.number()?;
+    let held = fields.number()? == 1;
+    let lapse = fields.lapse()?;
+    let memory = fields.bytes()?;
+    let count = |number: u64| usize::try_from(number).unwrap_or(usize::MAX);
+    let (more_holders, more_waiters) = (count(fields.number()?), count(fields.number()?));
+    let mut line = Line::default();
+    if held {
+        let holder = keys::holder(&memory, now, lapse);
+        line.holders.push(holder.unwrap_or_else(|| stranger(lapse, &memory)));
+    }
+    while !fields.is_empty() {
+        let (claim, ticket, entry) = (fields.bytes()?, fields.number()?, fields.bytes()?);
+        let party = keys::in_line(&claim, Some(ticket), &entry, now);
+        let party = party.ok_or_else(Failure::strange_answer)?;
+        if party.fence.is_some() { &mut line.holders } else { &mut line.waiters }.push(party);
+    }
+    Ok(LineHead { line, more_holders, more_waiters })
+}
+
+/// A holder that does not use leasehold. A key without a TTL is rarely a lock: an application may
+/// keep its data under the same name, and then the wait never ends. `kind` is the type of the key,
+/// if the server told it.
+pub fn stranger(left: Option<Duration>, kind: &[u8]) -> Party {
+    let key = match kind {
+        b"hash" => "the key is a hash and has no TTL",
+        b"list" => "the key is a list and has no TTL",
+        b"set" => "the key is a set and has no TTL",
+        b"zset" => "the key is a sorted set and has no TTL",
+        b"stream" => "the key is a stream and has no TTL",
+        _ => "the key has no TTL",
+    };
+    let note = match left {
+        Some(_) => String::new(),
+        None => format!(
+            "{key}: it may be data of another program; use another key, or ?prefix=lock: in the URL"
+        ),
+    };
+    let mut party = Party::new(1, 1);
+    (party.left, party.note) = (left, Note::new(&note).unwrap_or_default());
+    party
+}
+
+/// The fields of an answer, in their order.
+pub struct Fields(VecDeque<Value>);
+
+impl Fields {
+    pub fn of(value: Value) -> Result<Self, Failure> {
+        match value {
+            Value::Array(fields) => Ok(Self(fields.into())),
+            _ => Err(Failure::strange_answer()),
+        }
+    }
+
+    pub fn is_empty(&self) -> bool {
+        self.0.is_empty()
+    }
+
+    pub fn bytes(&mut self) -> Result<Vec<u8>, Failure> {
+        match self.0.pop_front() {
+            Some(Value::BulkString(bytes)) => Ok(bytes),
+            _ => Err(Failure::strange_answer()),
+        }
+    }
+
+    pub fn number(&mut self) -> Result<u64, Failure> {
+        match self.0.pop_front() {
+            Some(Value::Int(number)) => u64::try_from(number).ok(),
+            Some(Value::BulkString(text)) => keys::number(&text),
+            _ => None,
+        }
+        .ok_or_else(Failure::strange_answer)
+    }
+
+    /// The answer to `PTTL`. It is negative for a key without a TTL.
+    pub fn lapse(&mut self) -> Result<Option<Duration>, Failure> {
+        match self.0.pop_front() {
+            Some(Value::Int(millis)) => Ok(u64::try_from(millis).ok().map(Duration::from_millis)),
+            _ => Err(Failure::strange_answer()),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use leasehold_store::error::ErrorKind;
+
+    use super::*;
+
+    /// Once, the caller was told to use another key, because this one belonged to another program.
+    #[test]
+    fn a_quarantine_that_ends_during_a_request_is_named() {
+        let text = |text: &str| Value::BulkString(text.into());
+        let now = text("1700000000000000");
+        let (rank, left) = (Value::Int(0), Value::Int(-2));
+        let refused = vec![text("refused"), rank, left, now, text("none"), text(""), text("")];
+        let entered = entered(Value::Array(refused), Duration::ZERO).unwrap();
+        let Entered::Behind(behind) = entered else { panic!("{entered:?}") };
+        assert!(behind.holder.note.as_str().contains("may have forgotten"), "{behind:?}");
+        assert!(!behind.foreign && behind.lapse.is_some(), "{behind:?}");
+    }
+
+    /// The caller would take the next answer, "gone", for the loss of the hold.
+    #[test]
+    fn a_release_that_fails_after_its_first_step_had_an_effect() {
+        let text = |text: &str| Value::BulkString(text.into());
+        let refused = || Err(Failure::new(ErrorKind::Unavailable, "a read-only replica"));
+        let mut steps = Steps::default();
+        assert!(steps.answered(refused()).unwrap_err().had_no_effect());
+        let first = Value::Array(vec![text("released"), text("again")]);
+        assert_eq!(steps.answered(Ok(first)).unwrap(), None);
+        assert!(!steps.answered(refused()).unwrap_err().had_no_effect());
+        assert_eq!(steps.answered(Ok(text("gone"))).unwrap(), Some(b"released".to_vec()));
+    }
+}

@@ -1,0 +1,372 @@
+//! The connection that a store handle shares: the other half of `search.rs`. It is made for the
+//! first request. It is replaced when it ends, or when the server does not answer on it any more.
+//!
+//! Callers give up after deadlines of their own. So the search for a connection and the judgement
+//! of a connection are separate tasks, which continue when a caller gives up.
+
+use std::collections::HashSet;
+use std::fmt;
+use std::pin::pin;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::Duration;
+
+use ::redis::{ToRedisArgs, Value};
+use futures::future::FutureExt as _;
+use leasehold_store::error::ErrorKind;
+use leasehold_store::pace::Pace;
+use leasehold_store::random;
+use parking_lot::Mutex;
+use tokio_util::sync::CancellationToken;
+use tokio_util::task::AbortOnDropHandle;
+
+use super::super::config::Config;
+use super::Wire;
+use super::failure::{Failure, FailureExt as _};
+use super::lanes::{Lane, Lanes};
+use super::pulse::Stake;
+use super::reclaim::ForgottenHold;
+use super::scripts::Script;
+use super::search::{Found, Search};
+
+/// The waits between attempts to reconnect in the background.
+const RETRY: (Duration, Duration) = (Duration::from_millis(50), Duration::from_secs(2));
+
+/// Receives the messages that the server publishes.
+pub trait Listener: fmt::Debug + Send + Sync + 'static {
+    /// The names of all channels to subscribe to.
+    fn channels(&self) -> HashSet<String>;
+
+    /// How much depends on the connection.
+    fn stake(&self) -> Stake;
+
+    /// A new pace, which hurries with the renewals of the handle.
+    fn pace(&self) -> Pace;
+
+    /// The holds that a server in its quarantine gets back, before any other request.
+    fn held(&self) -> Vec<ForgottenHold> {
+        Vec::new()
+    }
+
+    /// Receives a message of the server.
+    fn message(&self, channel: &[u8], text: &[u8]);
+
+    /// The server will send no more messages on a channel, although the connection continues. Only
+    /// a node of a cluster does this by itself.
+    fn unsubscribed(&self, _channel: &[u8]) {}
+
+    /// The connection ended. No messages arrive until there is another connection.
+    fn ended(&self) {}
+
+    /// There is another connection. Messages that were published in between are lost.
+    fn reconnected(&self);
+}
+
+/// The connection of a store handle. A request waits for it no longer than the time-out. In the
+/// background the search goes on without end, as long as there is a session that may receive
+/// messages.
+#[derive(Debug)]
+pub struct Connection {
+    search: Arc<Search>,
+    current: Mutex<Current>,
+}
+
+#[derive(Debug, Default)]
+struct Current {
+    live: Option<Arc<Live>>,
+    /// The running search, shared by all callers that need a connection.
+    search: Option<Found>,
+    /// The connections that ended since the last connection was made. A caller may still wait for
+    /// an answer on an ended connection.
+    ended: Vec<CancellationToken>,
+}
+
+/// A connection that works, as far as is known.
+#[derive(Debug)]
+pub struct Live {
+    pub wire: Wire,
+    pub(super) number: u64,
+    /// The subscriptions that the server confirmed, in the order of its answers.
+    pub(super) subscribed: Arc<Mutex<HashSet<Vec<u8>>>>,
+    /// The connections of the requests that wait for replicas.
+    pub(super) lanes: Lanes,
+    /// How to reach this server.
+    pub(super) config: Config,
+    /// Whether the connection ended, perhaps before its first use.
+    pub(super) over: Arc<AtomicBool>,
+    /// Cancelled when another connection works in place of this one.
+    pub(super) replaced: CancellationToken,
+    /// The tasks that watch this connection. They end with it.
+    pub(super) _watches: Vec<AbortOnDropHandle<()>>,
+}
+
+impl Live {
+    /// Subscribes to a channel, if it is not subscribed to. Returns whether the subscription is
+    /// new.
+    pub async fn subscribe(&self, channel: &str) -> Result<bool, Failure> {
+        let known = self.subscribed.lock().contains(channel.as_bytes());
+        if !known {
+            self.wire.subscribe(channel).await?;
+        }
+        Ok(!known)
+    }
+
+    /// Another connection to the same server, for one request that waits for replicas.
+    async fn lane(&self) -> Result<Lane<'_>, Failure> {
+        let connect = Wire::connect(&self.config, &[], |_| {}, || {});
+        self.lanes.take(self.config.timeout / 4, connect).await
+    }
+}
+
+/// A connection to the right server, for one request.
+#[derive(Debug)]
+pub(in super::super) struct Visit {
+    pub(in super::super) live: Arc<Live>,
+    /// The server is still taking over the slot. The request must say that its sender knows this
+    /// (`ASKING`).
+    pub(in super::super) asking: bool,
+}
+
+impl Visit {
+    /// How long the server grants nothing new.
+    pub(in super::super) fn quarantine(&self) -> Duration {
+        self.live.wire.quarantine().map_or(Duration::ZERO, |quarantine| quarantine.left())
+    }
+
+    pub(in super::super) async fn run(
+        &self,
+        script: &Script,
+        keys: &[String],
+        arguments: &[impl ToRedisArgs],
+    ) -> Result<Value, Failure> {
+        self.run_on(&self.live.wire, script, keys, arguments).await
+    }
+
+    /// Runs the script on another connection to the same server.
+    async fn run_on(
+        &self,
+        wire: &Wire,
+        script: &Script,
+        keys: &[String],
+        arguments: &[impl ToRedisArgs],
+    ) -> Result<Value, Failure> {
+        if self.asking {
+            wire.run_there(script, keys, arguments).await
+        } else {
+            wire.run(script, keys, arguments).await
+        }
+    }
+
+    /// Runs a script and reads its answer with `read`. If the script wrote something that must be
+    /// durable (`wrote`), waits until the replicas that the URL asks for have it.
+    pub(in super::super) async fn run_for_certain<T>(
+        &self,
+        (script, keys, arguments): (&Script, &[String], &[impl ToRedisArgs]),
+        read: impl FnOnce(Value) -> Result<T, Failure>,
+        wrote: impl FnOnce(&T) -> bool,
+    ) -> Result<T, Failure> {
+        let Config { replicas: wanted, timeout, .. } = self.live.config;
+        if wanted == 0 {
+            return read(self.run(script, keys, arguments).await?);
+        }
+        // This is on the heap, so that the futures of requests without replicas stay small.
+        let lane = Box::pin(self.live.lane()).await?;
+        if !lane.wire.continues(&self.live.wire) {
+            // Another server answers at this address by now, and it does not have our holds yet.
+            return Err(Failure::end_of_connection());
+        }
+        let answer = read(self.run_on(&lane.wire, script, keys, arguments).await?)?;
+        lane.served();
+        let had =
+            if wrote(&answer) { lane.wire.replicated(wanted, timeout / 2).await? } else { wanted };
+        lane.give_back();
+        if had >= wanted {
+            return Ok(answer);
+        }
+        let detail = format!(
+            "{had} of the {wanted} replicas that `replicas=` asks for have it; see to the replicas, or ask for fewer"
+        );
+        Err(Failure::new(ErrorKind::Unavailable, detail).outcome_unknown())
+    }
+}
+
+impl Connection {
+    pub fn new(config: Config, inbox: Arc<dyn Listener>) -> Arc<Self> {
+        Arc::new(Self { search: Search::new(config, inbox), current: Mutex::default() })
+    }
+
+    pub fn config(&self) -> &Config {
+        &self.search.config
+    }
+
+    /// Sends `request` over the connection, within the time-out.
+    pub fn request<T, F>(
+        self: &Arc<Self>,
+        request: impl FnOnce(Arc<Live>) -> F,
+    ) -> impl Future<Output = Result<T, Failure>>
+    where
+        F: Future<Output = Result<T, Failure>>,
+    {
+        self.request_within(self.config().timeout, request)
+    }
+
+    /// Sends `request` over the connection, within `limit`.
+    pub(in super::super) async fn request_within<T, F>(
+        self: &Arc<Self>,
+        limit: Duration,
+        request: impl FnOnce(Arc<Live>) -> F,
+    ) -> Result<T, Failure>
+    where
+        F: Future<Output = Result<T, Failure>>,
+    {
+        let mut time_is_up = pin!(tokio::time::sleep(limit));
+        let live = tokio::select! {
+            biased;
+            live = self.live() => live?,
+            () = &mut time_is_up => return Err(self.search.located(Failure::unanswered(limit))),
+        };
+        let forsaken = async {
+            live.replaced.cancelled().await;
+            tokio::time::sleep(self.search.patience()).await;
+        };
+        let answer = tokio::select! {
+            biased;
+            answer = request(Arc::clone(&live)) => answer,
+            // The server answers on another connection, but not on this one.
+            () = forsaken => Err(Failure::end_of_connection()),
+            () = &mut time_is_up => Err(self.timed_out(limit, &live)),
+        };
+        if answer.as_ref().is_err_and(Failure::is_end_of_connection) {
+            // The task of the connection cannot report the end if its runtime has ended.
+            self.ended(live.number);
+        }
+        answer
+    }
+
+    fn timed_out(self: &Arc<Self>, limit: Duration, live: &Live) -> Failure {
+        // The connection is about to be judged as dead. The next request does not wait for this.
+        if live.wire.unanswered() >= self.search.patience() * 3 / 4 {
+            self.ended(live.number);
+        }
+        self.search.located(Failure::unanswered(limit)).outcome_unknown()
+    }
+
+    /// Whether the server has not answered for longer than a search should take, or the handle
+    /// pauses before it connects again.
+    pub fn is_silent(&self) -> bool {
+        self.search.is_silent()
+            || (self.search.pace.is_pausing() && self.current.lock().live.is_none())
+    }
+
+    /// Searches for the server, if it is not connected, for the benefit of later requests.
+    pub fn seek(self: &Arc<Self>) {
+        let mut current = self.current.lock();
+        if current.live.is_none() {
+            self.searching(&mut current);
+        }
+    }
+
+    /// The live connection. Makes a connection if there is none.
+    async fn live(self: &Arc<Self>) -> Result<Arc<Live>, Failure> {
+        loop {
+            let search = {
+                let mut current = self.current.lock();
+                if let Some(live) = &current.live {
+                    return Ok(Arc::clone(live));
+                }
+                self.searching(&mut current).clone()
+            };
+            if let Some(found) = search.await {
+                return found;
+            }
+            // The runtime of the search has ended. If it is also the runtime of this request, a new
+            // search ends at once, and this request is dropped here.
+            tokio::task::yield_now().await;
+        }
+    }
+
+    /// The running search. Begins a search if there is none, or if it ended with its runtime.
+    fn searching<'a>(self: &Arc<Self>, current: &'a mut Current) -> &'a Found {
+        let has_ended = |search: &Found| matches!(search.clone().now_or_never(), Some(None));
+        if current.search.as_ref().is_some_and(has_ended) {
+            current.search = None;
+        }
+        current.search.get_or_insert_with(|| self.search.begin(Arc::downgrade(self)))
+    }
+
+    /// Ends a search. Its result is used from now on.
+    pub(super) fn searched(&self, found: &Result<Arc<Live>, Failure>) {
+        let mut current = self.current.lock();
+        current.search = None;
+        let Ok(live) = found else { return };
+        if !live.over.load(Ordering::Acquire) {
+            current.live = Some(Arc::clone(live));
+        }
+        let ended = std::mem::take(&mut current.ended);
+        drop(current);
+        ended.iter().for_each(CancellationToken::cancel);
+        if live.number > 0 {
+            // Messages that were published in between are lost.
+            self.search.inbox.reconnected();
+        }
+    }
+
+    /// Later requests do not use the connection any more. Another connection is made in the
+    /// background.
+    pub(super) fn ended(self: &Arc<Self>, number: u64) {
+        let mut current = self.current.lock();
+        let Some(ended) = current.live.take_if(|live| live.number == number) else { return };
+        current.ended.push(ended.replaced.clone());
+        drop(current);
+        if ended.wire.has_served() {
+            self.search.pace.reset();
+        }
+        // This may drop the connection, and with it the task that runs this code. So nothing may be
+        // awaited from here on.
+        self.search.inbox.ended();
+        if self.search.inbox.channels().is_empty() {
+            return;
+        }
+        tracing::debug!(store = %self.config(), "the connection ended; connecting again");
+        let connection = Arc::downgrade(self);
+        tokio::spawn(async move {
+            let mut backoff = random::backoff(RETRY);
+            loop {
+                let Some(connection) = connection.upgrade() else { return };
+                if connection.search.inbox.channels().is_empty()
+                    || connection.request(|_| async { Ok(()) }).await.is_ok()
+                {
+                    return;
+                }
+                drop(connection);
+                tokio::time::sleep(backoff.next_wait()).await;
+            }
+        });
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use leasehold_testbed::{Memory, Redis};
+
+    use super::super::scripts;
+    use super::*;
+    use crate::inbox::Inbox;
+
+    /// The first server was in its quarantine, too. Once, the second one was taken for it, and
+    /// called all holds of this client lost.
+    #[tokio::test]
+    async fn a_lane_to_another_server_in_its_quarantine_is_not_used() {
+        let server = Redis::start();
+        let url = format!("{}?replicas=1&grace=15m&timeout=10m", server.url());
+        let config = Config::parse(&url).unwrap();
+        let connection = Connection::new(config, Arc::new(Inbox::default()));
+        let live = connection.request(async |live| Ok(live)).await.unwrap();
+        let visit = Visit { live, asking: false };
+        server.restart(Memory::Lost);
+        let (keys, nothing): (_, [&str; 0]) = (["k".to_owned()], []);
+        let read = (&*scripts::READ, &keys[..], &nothing[..]);
+        let answer = visit.run_for_certain(read, Ok, |_| false).await;
+        assert!(answer.unwrap_err().is_end_of_connection());
+    }
+}

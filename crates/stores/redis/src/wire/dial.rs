@@ -1,0 +1,20 @@
+//! A byte stream to the server: TCP, TLS, or a Unix socket.
+
+use leasehold_store::dial::{self, Ends, Stream};
+use leasehold_store::tls::{Failure, Tls};
+use leasehold_store::url::Member;
+use tokio::net::UnixStream;
+
+use super::super::config::Address;
+
+pub(super) async fn dial(
+    address: &Address,
+    tls: Option<&Tls>,
+) -> Result<(Box<dyn Stream>, Option<Ends>), Failure> {
+    match address {
+        Address::Unix(path) => {
+            Ok((Box::new(UnixStream::connect(path).await.map_err(dial::unreachable)?), None))
+        }
+        Address::Tcp(Member { host, port }) => dial::dial_with_ends(host, *port, tls).await,
+    }
+}

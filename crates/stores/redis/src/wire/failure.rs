@@ -1,0 +1,185 @@
+//! The failure of a request, before the purpose of the request is known.
+
+use std::time::Duration;
+
+use leasehold_core::quorum::majority;
+use leasehold_store::error::ErrorKind;
+use leasehold_store::failure;
+use leasehold_store::url::Member;
+
+/// Why a request failed.
+pub type Failure = failure::Failure<Sign>;
+
+/// How the connection must react to the failure.
+#[derive(Debug, Clone, Default)]
+#[expect(clippy::struct_excessive_bools, reason = "each is a fact of its own")]
+pub struct Sign {
+    end_of_connection: bool,
+    redirect: Option<Redirect>,
+    across_slots: bool,
+    new_life: bool,
+    forbidden: bool,
+}
+
+impl failure::Sign for Sign {}
+
+/// The instruction of a cluster node for a request that it did not carry out. A node without a host
+/// is on the same host as the node that named it.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum Redirect {
+    /// Another node serves the slot from now on.
+    Moved(Member),
+    /// Another node is taking over the slot, and may already have the key.
+    Ask(Member),
+    /// Ask again.
+    Later,
+}
+
+#[easy_ext::ext(FailureExt)]
+pub impl Failure
+where
+    Self: Sized,
+{
+    /// A request that the node did not carry out, and how to send it again.
+    fn redirected(redirect: Redirect, detail: &str) -> Self {
+        let sign = Sign { redirect: Some(redirect), ..Sign::default() };
+        Self::new(ErrorKind::Unavailable, detail).with(sign)
+    }
+
+    fn redirect(&self) -> Option<&Redirect> {
+        self.sign.redirect.as_ref()
+    }
+
+    fn is_unavailable(&self) -> bool {
+        self.kind == ErrorKind::Unavailable
+    }
+
+    /// The handle pauses, because its last connections were of no use.
+    fn paused() -> Self {
+        let detail = "the server ends each new connection; if a proxy is in between, does its \
+                      server run?";
+        Self::new(ErrorKind::Unavailable, detail)
+    }
+
+    fn is_unsupported(&self) -> bool {
+        self.kind == ErrorKind::Unsupported
+    }
+
+    /// The connection ended before the answer.
+    fn end_of_connection() -> Self {
+        Self::new(ErrorKind::Unavailable, "the connection ended before the answer")
+            .outcome_unknown()
+            .at_the_wrong_server()
+    }
+
+    /// Marks the connection as useless although the server answered, because the server is not, or
+    /// no longer, the right server.
+    fn at_the_wrong_server(mut self) -> Self {
+        self.sign.end_of_connection = true;
+        self
+    }
+
+    /// Marks a request that the server did not carry out because its keys are in several slots. A
+    /// cluster behind a proxy looks like one server until then.
+    fn across_slots(mut self) -> Self {
+        self.sign.across_slots = true;
+        self
+    }
+
+    /// Whether the same request for one key at a time can succeed.
+    fn is_across_slots(&self) -> bool {
+        self.sign.across_slots
+    }
+
+    /// A script did nothing, because the server is not in the life that the connection met.
+    fn new_life() -> Self {
+        let detail = "the server behind the connection was replaced, or has lost its data";
+        let sign = Sign { new_life: true, end_of_connection: true, ..Sign::default() };
+        Self::new(ErrorKind::Unavailable, detail).with(sign)
+    }
+
+    fn is_new_life(&self) -> bool {
+        self.sign.new_life
+    }
+
+    /// The user lacks a permission.
+    fn forbidden(detail: &str) -> Self {
+        Self::new(ErrorKind::Denied, detail).with(Sign { forbidden: true, ..Sign::default() })
+    }
+
+    /// Adds the rules of an access list that cure the failure, if the user lacks a permission.
+    fn cured_by(mut self, rules: &str) -> Self {
+        if self.sign.forbidden {
+            self.detail = format!("{}; {rules}", self.detail);
+        }
+        self
+    }
+
+    /// The common failure if several of `asked` servers failed and a majority had to answer. A
+    /// failure that waiting cannot end counts only if the servers without such a failure are not a
+    /// majority.
+    fn of_several(failures: Vec<Self>, asked: usize) -> Option<Self> {
+        let final_ones = failures.iter().filter(|failure| !failure.kind.is_transient()).count();
+        let is_final = final_ones > asked.saturating_sub(majority(asked));
+        let tells = |failure: &Self| failure.kind.is_transient() != is_final;
+        let at = failures.iter().position(tells).unwrap_or_default();
+        failures.into_iter().nth(at)
+    }
+
+    /// The same failure, as a part of another failure.
+    fn of(self, whole: &str) -> Self {
+        Self { detail: format!("{whole}: {}", self.detail), ..self }
+    }
+
+    fn is_end_of_connection(&self) -> bool {
+        self.sign.end_of_connection
+    }
+
+    /// The answer of a script cannot be read, because another version of the script wrote it.
+    fn strange_answer() -> Self {
+        Self::new(ErrorKind::Corrupt, "the answer of the server's script has an unknown format")
+            .outcome_unknown()
+    }
+
+    /// The data under the name of the record is not a record.
+    fn strange_record() -> Self {
+        let detail = "the record is damaged: no version of leasehold writes it so; find the program \
+                      that wrote it, and restore the record from a backup";
+        Self::new(ErrorKind::Corrupt, detail)
+    }
+}
+
+/// Waits for an answer for `limit` at most.
+pub(in super::super) async fn within<T>(
+    limit: Duration,
+    request: impl Future<Output = Result<T, Failure>>,
+) -> Result<T, Failure> {
+    let answer = tokio::time::timeout(limit, request).await;
+    answer.unwrap_or_else(|_| Err(Failure::unanswered(limit)))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_failure_is_final_where_no_majority_is_left_without_it() {
+        use ErrorKind::{Denied, Full, Unavailable, Unsupported};
+        for (kinds, asked, kind) in [
+            (&[Unavailable, Denied][..], 3, Unavailable),
+            (&[Denied, Unavailable], 3, Unavailable),
+            (&[Denied, Full], 3, Full),
+            (&[Unavailable, Denied, Unsupported], 3, Denied),
+            (&[Denied, Denied], 5, Denied),
+            (&[Denied], 1, Denied),
+            (&[Unavailable, Denied], 2, Denied),
+            (&[Unavailable, Unavailable, Denied], 3, Unavailable),
+            (&[Unavailable, Denied, Denied, Denied], 5, Denied),
+        ] {
+            let failures = kinds.iter().map(|kind| Failure::new(*kind, "")).collect();
+            let whole = Failure::of_several(failures, asked).unwrap();
+            assert_eq!(whole.kind, kind, "{kinds:?} of {asked}");
+        }
+        assert!(Failure::of_several(Vec::new(), 3).is_none());
+    }
+}

@@ -1,0 +1,77 @@
+//! Connections for requests that wait for replicas. `WAIT` blocks its connection, and all requests
+//! on it, until the replicas have answered. It also counts only the writes of its own connection.
+
+use std::time::Duration;
+
+use leasehold_core::Moment;
+use leasehold_store::clock;
+use leasehold_store::error::ErrorKind;
+use leasehold_store::pace::Pace;
+use parking_lot::Mutex;
+use tokio::sync::{Semaphore, SemaphorePermit};
+
+use super::Wire;
+use super::failure::{Failure, FailureExt as _};
+
+/// How many requests may wait at the same time, each on its own connection.
+const LANES: usize = 8;
+
+/// A firewall may have forgotten a connection that was not used for so long.
+const IDLE: Duration = Duration::from_secs(10);
+
+#[derive(Debug)]
+pub(super) struct Lanes {
+    /// The idle connections. The last one was used most recently.
+    idle: Mutex<Vec<(Moment, Wire)>>,
+    free: Semaphore,
+    pace: Pace,
+}
+
+/// A connection for one request. If it is not given back, it ends, and with it the request on it.
+#[derive(Debug)]
+pub(super) struct Lane<'a> {
+    pub(super) wire: Wire,
+    lanes: &'a Lanes,
+    _turn: SemaphorePermit<'a>,
+}
+
+impl Lanes {
+    pub(super) fn new(pace: Pace) -> Self {
+        Self { idle: Mutex::default(), free: Semaphore::new(LANES), pace }
+    }
+
+    /// Takes an idle connection, or makes one. Waits at most `patience` if new connections fail.
+    pub(super) async fn take(
+        &self,
+        patience: Duration,
+        connect: impl Future<Output = Result<Wire, Failure>>,
+    ) -> Result<Lane<'_>, Failure> {
+        let turn = self.free.acquire().await;
+        let turn = turn.map_err(|_| Failure::new(ErrorKind::Unavailable, "no lane is left"))?;
+        let wire = match self.idle() {
+            Some(wire) => wire,
+            None if self.pace.turn(patience).await => connect.await?,
+            None => return Err(Failure::paused()),
+        };
+        Ok(Lane { wire, lanes: self, _turn: turn })
+    }
+
+    fn idle(&self) -> Option<Wire> {
+        let now = clock::now();
+        let mut idle = self.idle.lock();
+        idle.retain(|(used, wire)| now.since(*used) < IDLE && !wire.has_ended());
+        idle.pop().map(|(_, wire)| wire)
+    }
+}
+
+impl Lane<'_> {
+    /// Notes that the server has run a script on this connection.
+    pub(super) fn served(&self) {
+        self.lanes.pace.reset();
+    }
+
+    /// Keeps the connection for the next request. No request may be running on it.
+    pub(super) fn give_back(self) {
+        self.lanes.idle.lock().push((clock::now(), self.wire));
+    }
+}

@@ -1,0 +1,210 @@
+//! Detects a server that does not answer any more.
+//!
+//! A connection may fail without an error: a firewall forgot it, or the server lost its power.
+//! Requests then go out, and no answer comes. A caller cannot detect this, because most callers
+//! give up after a short deadline of their own. So each connection has a task that watches the
+//! bytes.
+
+use std::io;
+use std::pin::Pin;
+use std::sync::Arc;
+use std::task::{Context, Poll};
+use std::time::Duration;
+
+use leasehold_core::Moment;
+use leasehold_store::clock;
+use leasehold_store::dial::Stream;
+use parking_lot::Mutex;
+use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
+use tokio::sync::Notify;
+
+/// An answer may take this part of the TTL.
+const ANSWER: u32 = 6;
+/// After a silence of this part of the TTL, a question is sent. The silence and the wait for the
+/// answer together take less than a third of the TTL.
+const SILENCE: u32 = 8;
+/// A silence shorter than this may be the effect of a busy machine, and does not count.
+pub(in super::super) const LEAST: Duration = Duration::from_millis(200);
+/// If this process stood still, bytes may have arrived that it has not read yet.
+const SECOND_LOOK: Duration = Duration::from_millis(10);
+
+/// How much depends on a connection.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
+pub struct Stake {
+    /// The shortest TTL of the sessions.
+    pub ttl: Option<Duration>,
+    /// Whether a claim holds or waits, and needs the messages of the server.
+    pub listens: bool,
+}
+
+impl Stake {
+    /// How long an answer may take before the connection is judged to be dead.
+    pub(in super::super) fn patience(&self, timeout: Duration) -> Duration {
+        self.ttl.map_or(timeout, |ttl| (ttl / ANSWER).max(LEAST).min(timeout))
+    }
+
+    /// How often the sentinels are asked even if they send no message.
+    pub(super) fn look_again(&self) -> Duration {
+        const MOST: Duration = Duration::from_secs(5);
+        self.ttl.map_or(MOST, |ttl| MOST.min(ttl / 3))
+    }
+
+    /// The length of a silence after which a question is sent.
+    fn silence(&self) -> Option<Duration> {
+        self.ttl.filter(|_| self.listens).map(|ttl| (ttl / SILENCE).max(LEAST))
+    }
+}
+
+/// When bytes were sent and received.
+#[derive(Debug)]
+pub(super) struct Pulse {
+    last: Mutex<LastActivity>,
+    asked: Notify,
+}
+
+#[derive(Debug, Clone, Copy)]
+struct LastActivity {
+    heard: Moment,
+    /// When the first bytes were sent after that.
+    asked: Option<Moment>,
+}
+
+impl Pulse {
+    fn new() -> Arc<Self> {
+        let last = LastActivity { heard: clock::now(), asked: None };
+        Arc::new(Self { last: Mutex::new(last), asked: Notify::new() })
+    }
+
+    /// For how long the server has not answered. Zero if no request is open.
+    pub(super) fn unanswered(&self) -> Duration {
+        let asked = self.last.lock().asked;
+        asked.map_or(Duration::ZERO, |asked| clock::now().since(asked))
+    }
+
+    /// Resolves when the server does not answer any more. `knock` sends a question and returns
+    /// whether the connection still exists. `stake` says how much depends on the connection.
+    pub(super) async fn stops<F: Future<Output = bool>>(
+        &self,
+        timeout: Duration,
+        stake: impl Fn() -> Stake,
+        knock: impl Fn() -> F,
+    ) {
+        loop {
+            let stake = stake();
+            let patience = stake.patience(timeout);
+            let last = *self.last.lock();
+            let now = clock::now();
+            if let Some(asked) = last.asked {
+                let left = patience.saturating_sub(now.since(asked));
+                tokio::time::sleep(left.max(SECOND_LOOK)).await;
+                if left.is_zero() && self.last.lock().asked == Some(asked) {
+                    return;
+                }
+                continue;
+            }
+            let quiet = now.since(last.heard);
+            match stake.silence().map(|silence| silence.saturating_sub(quiet)) {
+                // If the answer takes longer, the next turn of the loop judges it. On a connection
+                // that has ended, every question fails at once, so this loop would never yield.
+                Some(Duration::ZERO) => {
+                    if tokio::time::timeout(patience, knock()).await == Ok(false) {
+                        return;
+                    }
+                }
+                left => {
+                    let look = left.unwrap_or(timeout);
+                    let _ = tokio::time::timeout(look, self.asked.notified()).await;
+                }
+            }
+        }
+    }
+
+    fn sent(&self) {
+        let mut last = self.last.lock();
+        if last.asked.is_none() {
+            last.asked = Some(clock::now());
+            drop(last);
+            self.asked.notify_one();
+        }
+    }
+
+    fn heard(&self) {
+        *self.last.lock() = LastActivity { heard: clock::now(), asked: None };
+    }
+}
+
+/// A byte stream that notes when bytes are sent and received.
+pub(super) struct Felt {
+    stream: Box<dyn Stream>,
+    pulse: Arc<Pulse>,
+}
+
+impl Felt {
+    pub(super) fn new(stream: Box<dyn Stream>) -> (Self, Arc<Pulse>) {
+        let pulse = Pulse::new();
+        (Self { stream, pulse: Arc::clone(&pulse) }, pulse)
+    }
+}
+
+impl AsyncRead for Felt {
+    fn poll_read(
+        mut self: Pin<&mut Self>,
+        context: &mut Context<'_>,
+        buffer: &mut ReadBuf<'_>,
+    ) -> Poll<io::Result<()>> {
+        let before = buffer.filled().len();
+        let read = Pin::new(&mut self.stream).poll_read(context, buffer);
+        if buffer.filled().len() > before {
+            self.pulse.heard();
+        }
+        read
+    }
+}
+
+impl AsyncWrite for Felt {
+    fn poll_write(
+        mut self: Pin<&mut Self>,
+        context: &mut Context<'_>,
+        bytes: &[u8],
+    ) -> Poll<io::Result<usize>> {
+        let written = Pin::new(&mut self.stream).poll_write(context, bytes);
+        if written.is_ready() {
+            self.pulse.sent();
+        }
+        written
+    }
+
+    fn poll_flush(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<io::Result<()>> {
+        Pin::new(&mut self.stream).poll_flush(context)
+    }
+
+    fn poll_shutdown(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<io::Result<()>> {
+        Pin::new(&mut self.stream).poll_shutdown(context)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::sync::mpsc;
+    use std::thread;
+
+    use super::*;
+
+    /// Such a question never waits, so a loop of questions would block its thread for ever.
+    #[test]
+    fn a_question_that_fails_at_once_ends_the_watch() {
+        let (done, ended) = mpsc::channel();
+        // If the watch does not end, neither does its thread.
+        thread::spawn(move || {
+            let runtime = tokio::runtime::Builder::new_current_thread().enable_time().build();
+            runtime.unwrap().block_on(async {
+                let pulse = Pulse::new();
+                pulse.last.lock().heard = Moment::ORIGIN;
+                let stake = || Stake { ttl: Some(Duration::from_secs(1)), listens: true };
+                pulse.stops(Duration::from_secs(1), stake, async || false).await;
+            });
+            done.send(()).unwrap();
+        });
+        ended.recv_timeout(Duration::from_secs(30)).expect("the watch ends");
+    }
+}

@@ -1,0 +1,87 @@
+//! Puts back the holds that a server forgot, while it grants nothing new.
+
+use std::iter;
+use std::time::Duration;
+
+use futures::future::try_join_all;
+use leasehold_core::{Claim, Fence};
+
+use super::super::keys;
+use super::super::session::SessionTerms;
+use super::Wire;
+use super::failure::{Failure, within};
+use super::quarantine::Quarantine;
+use super::scripts;
+
+/// How many holds are put back at the same time. After a crash, all clients do this at once, and
+/// the server has to answer each of these requests within the time-out.
+const AT_ONCE: usize = 256;
+
+/// A hold, with all that the server must know of it.
+#[derive(Debug)]
+pub struct ForgottenHold {
+    pub(in super::super) terms: SessionTerms,
+    pub(in super::super) claim: Claim,
+    pub(in super::super) fence: Fence,
+}
+
+/// Puts the holds back. Their old answers may still be on their way, but their holders act only
+/// until their deadlines, which are before the end of the quarantine. Each step may take `limit`.
+pub(super) async fn put_back(
+    wire: &Wire,
+    quarantine: Quarantine,
+    holds: Vec<ForgottenHold>,
+    limit: Duration,
+) -> Result<(), Failure> {
+    // The first one also tells the server the script.
+    let (first, others) = holds.split_at(holds.len().min(1));
+    for some in iter::once(first).chain(others.chunks(AT_ONCE)) {
+        let back = try_join_all(some.iter().map(|hold| reclaim(wire, quarantine, hold)));
+        within(limit, back).await?;
+    }
+    Ok(())
+}
+
+async fn reclaim(wire: &Wire, quarantine: Quarantine, hold: &ForgottenHold) -> Result<(), Failure> {
+    let ForgottenHold { terms, claim, fence } = hold;
+    let arguments = [
+        claim.id.to_hex(),
+        terms.millis(),
+        fence.get().to_string(),
+        quarantine.ends_there.to_string(),
+        keys::tail(terms.channel(), terms.owner(), &claim.note),
+        claim.units().to_string(),
+        claim.limit().to_string(),
+    ];
+    // If another claim holds by now, the next renewal tells our holder.
+    wire.run(&scripts::RECLAIM, &keys::names(&claim.key), &arguments).await.map(drop)
+}
+
+#[cfg(test)]
+mod tests {
+    use leasehold_core::{ClaimId, Key, Note, Terms};
+
+    use super::*;
+    use crate::config::Config;
+
+    /// The request may arrive late. Another client may have held the lock meanwhile.
+    #[tokio::test]
+    async fn a_hold_comes_back_only_during_the_quarantine() {
+        let server = leasehold_testbed::Redis::start();
+        let config = Config::parse(&server.url()).unwrap();
+        let wire = Wire::connect(&config, &[], |_| {}, || {}).await.unwrap();
+        let ttl = Duration::from_mins(10);
+        let terms = Terms { ttl, owner: Note::default(), detached: false };
+        let terms = SessionTerms::new("0123456789abcdef0123456789abcdef".into(), &terms);
+        let (id, key) = (ClaimId::from_random([1; 16]), Key::new("k").unwrap());
+        let claim = Claim::exclusive(id, key, Note::default());
+        // In 1970, and in 2255.
+        for (ends_there, exists) in [(1, "0"), (9_000_000_000_000, "1")] {
+            let (terms, claim) = (terms.clone(), claim.clone());
+            let hold = ForgottenHold { terms, claim, fence: Fence::new(7) };
+            let quarantine = Quarantine::new(Duration::ZERO, ends_there);
+            put_back(&wire, quarantine, vec![hold], ttl).await.unwrap();
+            assert_eq!(server.cli(&["EXISTS", "k"]), exists);
+        }
+    }
+}

@@ -1,0 +1,315 @@
+//! The meaning of the errors that a server answers with.
+
+use ::redis::{ErrorKind as DriverErrorKind, RedisError};
+use leasehold_store::error::ErrorKind;
+use leasehold_store::url::Member;
+
+use super::super::config::{Config, Location};
+use super::failure::{Failure, FailureExt as _, Redirect};
+
+/// The oldest version that has the commands of the scripts (`SET … PXAT`).
+pub(super) const OLDEST: (u32, u32) = (6, 2);
+
+/// The failure of a handshake with the server at `place`. The driver's error may repeat the
+/// password, so it is not passed on.
+pub(super) fn refused(error: RedisError, place: &Location) -> Failure {
+    match (error.code(), error.kind()) {
+        (Some("NOPERM"), _) => Failure::forbidden("the server's access list forbids a part of the login"),
+        // The driver keeps only the text of the server's answer to SELECT.
+        _ if error.detail().is_some_and(|detail| detail.contains("no permissions to run")) => {
+            Failure::forbidden("the server's access list forbids a part of the login")
+        }
+        (_, DriverErrorKind::AuthenticationFailed) | (Some("WRONGPASS" | "NOAUTH"), _) => {
+            if matches!(place, Location::Sentinel(_)) {
+                let detail = "the sentinel refused the login; sentinels have a login of their own, \
+                              see `?sentinel_user=` and `?sentinel_password=`";
+                return Failure::new(ErrorKind::Denied, detail);
+            }
+            wrong_login()
+        }
+        (_, DriverErrorKind::RESP3NotSupported) | (Some("NOPROTO"), _) => Failure::new(
+            ErrorKind::Unsupported,
+            format!("the server is too old; leasehold needs {}.{} or newer", OLDEST.0, OLDEST.1),
+        ),
+        // Envoy's proxy has a code of its own.
+        (Some("unsupported"), _) => Failure::new(
+            ErrorKind::Unsupported,
+            "a proxy in between does not know the command HELLO; connect to the server itself",
+        ),
+        (Some("ERR"), _) if is_unknown_command(&error) => Failure::new(
+            ErrorKind::Unsupported,
+            format!(
+                "the server does not know the command HELLO: it is older than {}.{}, or its administrator disabled or renamed that",
+                OLDEST.0, OLDEST.1
+            ),
+        ),
+        (Some("DENIED"), _) => Failure::new(
+            ErrorKind::Denied,
+            "the server is in protected mode and serves its own machine only; give it a password",
+        ),
+        (Some("LOADING" | "MASTERDOWN"), _) => failed(&error),
+        (Some(_), _) if error.detail().is_some_and(|detail| detail.contains("DB index")) => {
+            Failure::new(ErrorKind::Invalid, "the server has no database of that number")
+        }
+        (Some(_), _)
+            if error.detail().is_some_and(|detail| detail.contains("max number of clients")) =>
+        {
+            let detail =
+                "the server has as many clients as it allows; see CLIENT LIST, or raise maxclients";
+            Failure::new(ErrorKind::Unavailable, detail)
+        }
+        (Some(code), _) => Failure::new(
+            ErrorKind::Unavailable,
+            format!("the server refused the connection with {}", code.escape_debug()),
+        ),
+        (None, DriverErrorKind::Io) if error.to_string().contains("received fatal alert") => {
+            // In TLS 1.3 the server checks the client's certificate after the client has begun to
+            // send. So a refusal arrives only now.
+            Failure::new(
+                ErrorKind::Denied,
+                "the server does not accept the client's certificate; give `?cert=` and `?key=`",
+            )
+            .because(error)
+        }
+        // A proxy may answer while the server behind it restarts. So this ends no wait.
+        (None, DriverErrorKind::Parse) => Failure::new(
+            ErrorKind::Unavailable,
+            "the server does not speak the protocol of Redis; is the port right?",
+        ),
+        (None, _) => Failure::new(
+            ErrorKind::Unavailable,
+            "the connection ended before it was set up; if a proxy is in between, does its server run?",
+        )
+        .because(error),
+    }
+}
+
+/// The failure of a request that was sent.
+pub(super) fn failed(error: &RedisError) -> Failure {
+    let detail = error.detail().unwrap_or_default();
+    let code = match error.code() {
+        Some("ERR") => wrapped(detail),
+        code => code.unwrap_or_default(),
+    };
+    // The server refused before anything was written: a script that has begun to write may
+    // continue.
+    let none = |kind, detail: &str| Failure::new(kind, detail);
+    match code {
+        "" => Failure::end_of_connection().because(error.clone()),
+        "NOAUTH" | "WRONGPASS" => wrong_login(),
+        // This refusal may happen in the middle of a script.
+        "NOPERM" => Failure::forbidden("the server's access list forbids a part of it").outcome_unknown(),
+        "LOADING" => none(ErrorKind::Unavailable, "the server is still loading its data"),
+        "BUSY" => none(ErrorKind::Unavailable, "the server is busy with somebody's script"),
+        // Until now this server may have been the primary.
+        "READONLY" => none(ErrorKind::Unavailable, "the server is a read-only replica; name its primary")
+            .at_the_wrong_server(),
+        "MASTERDOWN" => none(ErrorKind::Unavailable, "the server is a replica that lost its primary")
+            .at_the_wrong_server(),
+        "NOREPLICAS" => none(ErrorKind::Unavailable, "the server has too few replicas to accept writes (min-replicas-to-write)"),
+        "OOM" => none(ErrorKind::Full, "the server is out of memory (maxmemory); give it more"),
+        "MISCONF" => none(ErrorKind::Full, "the server cannot save its data to disk and refuses writes; see its log"),
+        "MOVED" | "ASK" | "TRYAGAIN" => redirected(error),
+        "CLUSTERDOWN" => none(
+            ErrorKind::Unavailable,
+            "the cluster is down, or no node serves the slot of the key; see `redis-cli --cluster check`",
+        ),
+        "NORUNID" => none(
+            ErrorKind::Unsupported,
+            "the server does not tell its run_id, which the option `grace` needs",
+        ),
+        "CROSSSLOT" => {
+            none(ErrorKind::Invalid, "the server is a node of a cluster; name it by redis+cluster://HOST,HOST")
+                .across_slots()
+        }
+        "NEWER" => none(
+            ErrorKind::Corrupt,
+            "a newer version of leasehold wrote the data beside the key; upgrade this program",
+        ),
+        "NEWLIFE" => Failure::new_life(),
+        "CORRUPT" | "WRONGTYPE" => none(
+            ErrorKind::Corrupt,
+            "the data under `leasehold:` beside the key is damaged: no version of leasehold writes it so; find the program that wrote it, and stop it from using these names",
+        )
+        .outcome_unknown(),
+        "ERR" if is_unknown_command(error) => none(
+            ErrorKind::Unsupported,
+            "the server does not know a command that leasehold needs; its administrator disabled or renamed it",
+        )
+        .outcome_unknown(),
+        "ERR" if detail.contains("bad lua script") => none(
+            ErrorKind::Unsupported,
+            "the proxy before the servers refuses the script; if it is Alibaba Cloud's, set `script_check_enable` to 0",
+        ),
+        other => none(
+            ErrorKind::Unavailable,
+            &format!("the server answered with the error {}", harmless(other, detail)),
+        )
+        .outcome_unknown(),
+    }
+}
+
+/// An unknown error. Its text may repeat arguments, and with them tokens. So it ends where
+/// something is quoted, and has no words with long numbers.
+fn harmless(code: &str, detail: &str) -> String {
+    let words = std::iter::once(code).chain(detail.split_whitespace());
+    let words = words.take_while(|word| !word.starts_with(['\'', '"', '`'])).filter(|word| {
+        word.bytes().all(|byte| byte.is_ascii_graphic())
+            && word.split(|c: char| !c.is_ascii_hexdigit()).all(|digits| digits.len() < 16)
+    });
+    words.take(30).collect::<Vec<_>>().join(" ")
+}
+
+/// The code of the error that ended a script. Older servers wrap the error of the command: "ERR
+/// Error running script … -OOM command not allowed …".
+fn wrapped(detail: &str) -> &'static str {
+    let known = [
+        ("WRONGTYPE", "WRONGTYPE"),
+        ("OOM command", "OOM"),
+        ("MISCONF ", "MISCONF"),
+        ("READONLY ", "READONLY"),
+        ("NOREPLICAS ", "NOREPLICAS"),
+        ("MASTERDOWN ", "MASTERDOWN"),
+        // Before version 7.2, and since then.
+        ("The user executing the script ", "NOPERM"),
+        ("ACL failure in script", "NOPERM"),
+        // The proxy of Alibaba Cloud.
+        ("keys must be in same slot", "CROSSSLOT"),
+    ];
+    known.into_iter().find(|(sign, _)| detail.contains(sign)).map_or("ERR", |(_, code)| code)
+}
+
+/// Whether the server lacks a command. The error is "unknown command 'HELLO', with args …" for a
+/// command that was sent alone, and "Unknown Redis command called from script …" in a script.
+fn is_unknown_command(error: &RedisError) -> bool {
+    let detail = error.detail().unwrap_or_default();
+    detail.starts_with("unknown command")
+        || (detail.contains("Unknown ") && detail.contains(" command called from"))
+}
+
+/// The node did not carry out the request, because the slot of the key is at another node or is
+/// being moved.
+fn redirected(error: &RedisError) -> Failure {
+    let destination = || {
+        let (host, port) = error.redirect_node()?.0.rsplit_once(':')?;
+        // "?" means that the node has no host name although it should give one.
+        let host = if host == "?" { "" } else { host };
+        let host = host.trim_start_matches('[').trim_end_matches(']').to_owned();
+        Some(Member { host, port: port.parse().ok()? })
+    };
+    let moving = "the slot of the key is being moved to another node, and its keys are on both; \
+                  it goes on when that is done";
+    match (error.code(), destination()) {
+        (Some("MOVED"), Some(there)) => {
+            Failure::redirected(Redirect::Moved(there), "the nodes disagree on who serves the key")
+        }
+        (Some("ASK"), Some(there)) => Failure::redirected(Redirect::Ask(there), moving),
+        _ => Failure::redirected(Redirect::Later, moving),
+    }
+}
+
+fn wrong_login() -> Failure {
+    let detail = "the server refused the login; check the user and the password in the URL \
+                  (redis://USER:PASSWORD@HOST, or redis://:PASSWORD@HOST), or the password file";
+    Failure::new(ErrorKind::Denied, detail)
+}
+
+/// The permissions that a user of this URL needs, as the documentation of the store lists them.
+pub(super) fn permissions(config: &Config) -> String {
+    if matches!(config.place, Location::Sentinel(_)) {
+        return format!("give the user of the sentinels these rules by ACL SETUSER: `{SENTINEL}`");
+    }
+    let rules = [
+        (true, "~leasehold:* &leasehold:wake:*"),
+        (!config.votes(), SERVER),
+        (config.votes(), VOTER),
+        (matches!(config.place, Location::Node(_)), NODE),
+        (config.replicas > 0, "+wait"),
+        (config.grace.is_some(), "+info"),
+    ];
+    let rules: Vec<_> = rules.iter().filter(|(needed, _)| *needed).map(|(_, rule)| *rule).collect();
+    format!(
+        "give the user the names of its keys (such as ~jobs/*) and these rules by ACL SETUSER: `{}`; \
+         the server takes no other name after ~*, and no other channel after &*, so leave those out then",
+        rules.join(" ")
+    )
+}
+
+const SERVER: &str = "+script|load +evalsha +eval +scan +subscribe +unsubscribe +publish +select +get +mget +set +del \
+     +exists +type +pexpire +pexpireat +pttl +time +hget +hset +hdel +zadd +zrem +zrange +zrevrange +zrangebyscore +zrank +zscore +zcard";
+const NODE: &str = "+cluster|slots +cluster|info +ssubscribe +sunsubscribe +spublish +asking";
+const SENTINEL: &str = "+sentinel|master +subscribe &+switch-master";
+const VOTER: &str = "+evalsha +eval +subscribe +unsubscribe +publish +select +get +mget +set +del \
+     +exists +pexpire +pttl +time +zadd +zrem +zrank +zpopmin +scan";
+
+#[cfg(test)]
+mod tests {
+    use ::redis::{Value, parse_redis_value};
+
+    use super::*;
+
+    fn error(line: &str) -> RedisError {
+        match parse_redis_value(format!("-{line}\r\n").as_bytes()) {
+            Ok(Value::ServerError(error)) => error.into(),
+            other => panic!("{other:?}"),
+        }
+    }
+
+    /// The failure of a request that the server answered with this line.
+    fn answered(line: &str) -> Failure {
+        failed(&error(line))
+    }
+
+    #[test]
+    fn a_missing_permission_in_a_script_is_denied() {
+        for line in [
+            "NOPERM this user has no permissions to run the 'evalsha' command",
+            "ERR Error running script (call to f_5a): @user_script:1: @user_script: 1: \
+             -NOPERM The user executing the script can't run this command or subcommand",
+            "ERR The user executing the script can't run this command or subcommand script: 5a, \
+             on @user_script:1.",
+            "ERR ACL failure in script: User locker has no permissions to run the 'time' command \
+             script: 5a, on @user_script:1.",
+        ] {
+            assert_eq!(answered(line).kind, ErrorKind::Denied, "{line}");
+        }
+    }
+
+    #[test]
+    fn a_redirect_without_a_host_stays_on_the_same_host() {
+        for (line, host) in [
+            ("MOVED 1 ?:7001", ""),
+            ("MOVED 1 :7001", ""),
+            ("MOVED 1 ::1:7001", "::1"),
+            ("MOVED 1 redis-1.example:7001", "redis-1.example"),
+        ] {
+            let there = Member { host: host.to_owned(), port: 7001 };
+            assert_eq!(answered(line).redirect(), Some(&Redirect::Moved(there)), "{line}");
+        }
+    }
+
+    #[test]
+    fn the_refusals_of_proxies_end_a_wait() {
+        let place = Location::Cluster(Vec::new());
+        let hello = refused(error("unsupported command 'HELLO'"), &place);
+        assert_eq!(hello.kind, ErrorKind::Unsupported);
+        let checked = "ERR bad lua script for redis cluster, all the keys that the script uses \
+                       should be passed using the KEYS array";
+        assert_eq!(answered(checked).kind, ErrorKind::Unsupported);
+        assert!(answered("ERR eval/evalsha command keys must be in same slot").is_across_slots());
+    }
+
+    #[test]
+    fn an_unknown_error_is_shown_without_arguments() {
+        for (line, shown) in [
+            ("ERR max requests limit exceeded. Limit: 500000", "exceeded. Limit: 500000"),
+            ("ERR can't do TOKEN:x at all", "ERR can't do at all"),
+            ("ODD is 'TOKEN' and 'my secret'", "ODD is"),
+            ("ODD", "ODD"),
+        ] {
+            let failure = answered(&line.replace("TOKEN", &"0a".repeat(16)));
+            assert_eq!(failure.kind, ErrorKind::Unavailable);
+            assert!(failure.detail.ends_with(shown), "{}", failure.detail);
+        }
+    }
+}

@@ -1,0 +1,95 @@
+//! The scripts. Each script is one atomic step of the store.
+
+use std::sync::{LazyLock, OnceLock};
+
+/// A script, in each of its forms.
+#[derive(Debug)]
+pub struct Script {
+    body: &'static str,
+    forms: [OnceLock<Source>; 3],
+}
+
+/// The form of a script that a connection uses.
+#[derive(Debug, Clone, Copy)]
+pub(super) enum Form {
+    /// Without the option `grace`.
+    Plain,
+    /// The script first checks the life of the server.
+    Guarded,
+    /// The same without the right to grant, for a server in its quarantine.
+    Careful,
+}
+
+/// The text of a script, and the name by which the server knows it.
+#[derive(Debug)]
+pub(super) struct Source {
+    pub(super) text: String,
+    pub(super) hash: String,
+}
+
+impl Script {
+    pub fn new(body: &'static str) -> Self {
+        Self { body, forms: Default::default() }
+    }
+
+    pub(super) fn source(&self, form: Form) -> &Source {
+        const GUARD: &str = include_str!("../scripts/guard.lua");
+        self.forms[form as usize].get_or_init(|| {
+            let (guard, grants) = match form {
+                Form::Plain => ("", true),
+                Form::Guarded => (GUARD, true),
+                Form::Careful => (GUARD, false),
+            };
+            let text = format!("{guard}local GRANTS = {grants}\n{}", self.body);
+            Source { hash: ::redis::Script::new(&text).get_hash().to_owned(), text }
+        })
+    }
+}
+
+macro_rules! script {
+    ($($part:literal),+) => {
+        LazyLock::new(|| {
+            Script::new(concat!($(include_str!(concat!("../scripts/", $part, ".lua")), "\n"),+))
+        })
+    };
+}
+
+// The fast path comes before the functions that only contention needs, because defining functions
+// takes time on the server.
+pub static ENTER: LazyLock<Script> = script!("enter", "common", "line", "ask", "enter_contended");
+pub static ENTER_ALL: LazyLock<Script> = script!("common", "line", "ask", "enter_all");
+pub static LEAVE: LazyLock<Script> = script!("leave", "common", "line", "leave_contended");
+pub static ENTER_EACH: LazyLock<Script> = script!("enter_each");
+pub static LEAVE_EACH: LazyLock<Script> = script!("leave_each");
+pub static AMEND: LazyLock<Script> = script!("common", "line", "amend");
+pub static RESERVE: LazyLock<Script> = script!("common", "line", "reserve");
+pub static BEAT: LazyLock<Script> = script!("common", "line", "beat");
+pub static REVOKE: LazyLock<Script> = script!("common", "line", "revoke");
+pub static INSPECT: LazyLock<Script> = script!("common", "line", "inspect");
+pub static AWAITED: LazyLock<Script> = script!("awaited");
+pub static READ: LazyLock<Script> = script!("read");
+pub static WRITE: LazyLock<Script> = script!("common", "line", "record", "write");
+pub static TAKE: LazyLock<Script> = script!("common", "record", "take");
+
+/// These two are for the quarantine only, so they are not loaded in advance.
+pub static LIFE: LazyLock<Script> = script!("life");
+pub static RECLAIM: LazyLock<Script> = script!("common", "line", "reclaim");
+
+pub fn all() -> [&'static Script; 14] {
+    [
+        &*ENTER,
+        &*ENTER_ALL,
+        &*LEAVE,
+        &*ENTER_EACH,
+        &*LEAVE_EACH,
+        &*AMEND,
+        &*RESERVE,
+        &*BEAT,
+        &*REVOKE,
+        &*INSPECT,
+        &*AWAITED,
+        &*READ,
+        &*WRITE,
+        &*TAKE,
+    ]
+}

@@ -1,0 +1,237 @@
+//! The search for a server. It continues when the callers that wanted a connection give up, and
+//! ends with the store handle.
+
+use std::collections::HashSet;
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::sync::{Arc, Weak};
+use std::time::Duration;
+
+use futures::stream::{FuturesUnordered, StreamExt};
+use leasehold_store::flight::{self, Flight};
+use leasehold_store::metrics;
+use leasehold_store::pace::Pace;
+use parking_lot::Mutex;
+use tokio_util::sync::CancellationToken;
+use tokio_util::task::AbortOnDropHandle;
+
+use super::super::config::{Address, Config, Location};
+use super::connection::{Connection, Listener, Live};
+use super::failure::{Failure, FailureExt as _};
+use super::lanes::Lanes;
+use super::reclaim;
+use super::sentinel::SentinelWatch;
+use super::{PushMessage, Wire};
+
+/// The result of a search.
+pub(super) type Found = Flight<Result<Arc<Live>, Failure>>;
+
+/// The data that is needed to make a connection.
+#[derive(Debug)]
+pub(super) struct Search {
+    pub(super) config: Config,
+    pub(super) inbox: Arc<dyn Listener>,
+    pub(super) pace: Pace,
+    /// Why the last search failed.
+    last_failure: Mutex<Option<Failure>>,
+    made: AtomicU64,
+    /// Whether the server has not answered for longer than a search should take.
+    silent: AtomicBool,
+    /// The server that the sentinels named last.
+    last_primary: Mutex<Option<Address>>,
+    /// The epoch of their last answer that counted.
+    epoch: Arc<AtomicU64>,
+}
+
+impl Search {
+    pub(super) fn new(config: Config, inbox: Arc<dyn Listener>) -> Arc<Self> {
+        Arc::new(Self {
+            config,
+            pace: inbox.pace(),
+            last_failure: Mutex::default(),
+            inbox,
+            made: AtomicU64::new(0),
+            silent: AtomicBool::new(false),
+            last_primary: Mutex::default(),
+            epoch: Arc::default(),
+        })
+    }
+    pub(super) fn is_silent(&self) -> bool {
+        self.silent.load(Ordering::Acquire)
+    }
+
+    /// How long an answer may take before a connection is judged to be dead.
+    pub(super) fn patience(&self) -> Duration {
+        self.inbox.stake().patience(self.config.timeout)
+    }
+
+    /// Begins a task. The task ends when nothing refers to its result any more.
+    pub(super) fn begin(self: &Arc<Self>, connection: Weak<Connection>) -> Found {
+        let search = Arc::clone(self);
+        flight::begin(async move {
+            let found = search.find_in_turn(&connection).await;
+            if let Some(connection) = connection.upgrade() {
+                connection.searched(&found);
+            }
+            found
+        })
+    }
+
+    /// Searches after the pause. During a long pause, the callers get the last failure again before
+    /// their own time is up.
+    async fn find_in_turn(&self, connection: &Weak<Connection>) -> Result<Arc<Live>, Failure> {
+        if !self.pace.turn(self.patience() / 2).await {
+            return Err(self.last_failure.lock().clone().unwrap_or_else(Failure::paused));
+        }
+        let found = self.find(connection).await;
+        let failure = found.as_ref().err();
+        let asks_sentinels = matches!(self.config.place, Location::Sentinels(_));
+        if !asks_sentinels && failure.is_some_and(Failure::is_nobody_there) {
+            self.pace.reset();
+        }
+        *self.last_failure.lock() = failure.cloned();
+        found
+    }
+
+    /// Connects within the time-out, and then puts back the holds that the server forgot.
+    async fn find(&self, connection: &Weak<Connection>) -> Result<Arc<Live>, Failure> {
+        let limit = self.config.timeout;
+        let raced = tokio::time::timeout(limit, self.race(connection)).await;
+        let live = raced.unwrap_or_else(|_| Err(self.located(Failure::unanswered(limit))))?;
+        if let Some(quarantine) = live.wire.quarantine() {
+            metrics::quarantined(quarantine.left());
+            // A client may have 100,000 holds. So the time-out limits each step of this, and not
+            // the whole.
+            reclaim::put_back(&live.wire, quarantine, self.inbox.held(), limit).await?;
+        }
+        Ok(live)
+    }
+
+    /// The same failure, with the address of the server if the URL may not have it. In containers,
+    /// sentinels and nodes often name addresses that this client cannot reach.
+    pub(super) fn located(&self, failure: Failure) -> Failure {
+        match &self.config.place {
+            Location::Sentinels(_) => match &*self.last_primary.lock() {
+                Some(primary) => failure.of(&format!("the sentinels name {primary}")),
+                None => failure,
+            },
+            Location::Node(node) => failure.of(&format!("the node {node} of the cluster")),
+            _ => failure,
+        }
+    }
+
+    /// The result of the first attempt that ends. An attempt may get no answer because its packets
+    /// were lost, or because the server is slow. Therefore another attempt joins it after a while.
+    async fn race(&self, connection: &Weak<Connection>) -> Result<Arc<Live>, Failure> {
+        let mut attempts = FuturesUnordered::new();
+        let patience = self.patience();
+        let mut pause = patience;
+        loop {
+            attempts.push(self.attempt(connection));
+            if let Ok(Some(found)) = tokio::time::timeout(pause, attempts.next()).await {
+                self.silent.store(false, Ordering::Release);
+                return found;
+            }
+            self.silent.store(true, Ordering::Release);
+            // Longer pauses, so that a server that hangs does not get too many connections.
+            pause = (pause * 2).min(patience * 4);
+        }
+    }
+
+    /// The server that the sentinels name. If no sentinel answers, this is the server that they
+    /// named last, so that holds are not lost. The server must still say that it is a primary.
+    async fn primary(&self, sentinels: &mut SentinelWatch) -> Result<Address, Failure> {
+        match sentinels.primary().await {
+            Ok(primary) => {
+                *self.last_primary.lock() = Some(primary.clone());
+                Ok(primary)
+            }
+            Err(failure) if failure.is_unavailable() => {
+                self.last_primary.lock().clone().ok_or(failure)
+            }
+            Err(failure) => Err(failure),
+        }
+    }
+
+    async fn attempt(&self, connection: &Weak<Connection>) -> Result<Arc<Live>, Failure> {
+        let patience = self.patience().min(self.config.timeout / 2);
+        let number = self.made.fetch_add(1, Ordering::Relaxed);
+        let mut config = self.config.clone();
+        let mut sentinels = match &self.config.place {
+            Location::Sentinels(each) => {
+                Some(SentinelWatch::new(each.clone(), patience, Arc::clone(&self.epoch)))
+            }
+            _ => None,
+        };
+        if let Some(sentinels) = &mut sentinels {
+            config.place = Location::Primary(self.primary(sentinels).await?);
+        }
+        let channels: Vec<String> = self.inbox.channels().into_iter().collect();
+        let subscribed = Arc::new(Mutex::new(HashSet::new()));
+        let over = Arc::new(AtomicBool::new(false));
+        let (inbox, confirmed) = (Arc::clone(&self.inbox), Arc::clone(&subscribed));
+        let end =
+            ConnectionEnd { number, over: Arc::clone(&over), connection: Weak::clone(connection) };
+        let heard = move |heard: PushMessage<'_>| match heard {
+            PushMessage::Message { channel, text } => inbox.message(channel, text),
+            PushMessage::Subscribed(channel) => {
+                confirmed.lock().insert(channel.to_owned());
+            }
+            PushMessage::Unsubscribed(channel) => {
+                confirmed.lock().remove(channel);
+                inbox.unsubscribed(channel);
+            }
+        };
+        let ended = {
+            let end = end.clone();
+            move || end.comes()
+        };
+        let wire = Wire::connect(&config, &channels, heard, ended).await;
+        let wire = wire.map_err(|failure| self.located(failure))?;
+        let silent = end.clone().after(wire.silent(self.config.timeout, {
+            let inbox = Arc::clone(&self.inbox);
+            move || inbox.stake()
+        }));
+        let mut watches = vec![silent];
+        if let (Location::Primary(primary), Some(sentinels)) = (&config.place, sentinels) {
+            // After a failover the old primary may still run, cut off from the sentinels. It would
+            // then grant the same locks as the new primary. So this task leaves it.
+            let look_again = self.inbox.stake().look_again();
+            watches.push(end.after(sentinels.moved(primary.clone(), look_again)));
+        }
+        let replaced = CancellationToken::new();
+        Ok(Arc::new(Live {
+            wire,
+            number,
+            subscribed,
+            lanes: Lanes::new(self.inbox.pace()),
+            config,
+            over,
+            replaced,
+            _watches: watches,
+        }))
+    }
+}
+
+/// Marks a connection as ended, and replaces it.
+#[derive(Debug, Clone)]
+struct ConnectionEnd {
+    number: u64,
+    over: Arc<AtomicBool>,
+    connection: Weak<Connection>,
+}
+
+impl ConnectionEnd {
+    fn comes(&self) {
+        self.over.store(true, Ordering::Release);
+        if let Some(connection) = self.connection.upgrade() {
+            connection.ended(self.number);
+        }
+    }
+
+    fn after(self, sign: impl Future<Output = ()> + Send + 'static) -> AbortOnDropHandle<()> {
+        AbortOnDropHandle::new(tokio::spawn(async move {
+            sign.await;
+            self.comes();
+        }))
+    }
+}

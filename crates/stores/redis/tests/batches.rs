@@ -1,0 +1,122 @@
+//! The rules of the fast path also hold in a batch.
+
+use leasehold::ErrorKind;
+use leasehold_core::{Enter, Place};
+use leasehold_scenes::batches::BATCHED;
+use leasehold_testbed::{Memory, Redis};
+
+use crate::raw::Raw;
+use crate::{Node, ahead, claim, counted, fence};
+
+#[tokio::test]
+async fn a_batch_saves_all_but_three_of_eighteen_requests() {
+    let server = Redis::start();
+    let node = Node::new(&server.url()).await;
+    // Only the second time, the keys have a memory.
+    for _ in 0..2 {
+        let claims: Vec<_> = (0..18).map(|number| claim(&number.to_string())).collect();
+        server.cli(&["CONFIG", "RESETSTAT"]);
+        futures::future::join_all(claims.iter().map(|claim| node.acquire(claim))).await;
+        assert_eq!(counted(&server)["evalsha"], 3);
+        futures::future::join_all(claims.iter().map(|claim| node.leave(claim))).await;
+        assert_eq!(counted(&server)["evalsha"], 6);
+        assert_eq!(node.store.keys("").await.unwrap(), []);
+    }
+}
+
+#[tokio::test]
+async fn a_fence_of_a_batch_grows_if_the_clock_was_set_back() {
+    let server = Redis::start();
+    let (node, first) = (Node::new(&server.url()).await, claim("job"));
+    node.acquire(&first).await;
+    node.leave(&first).await;
+    let (_, last) = Raw::new(&server).put_the_last_fence_ahead();
+    let [place] = node.enter_among_many([&claim("job")], Enter::Try).await;
+    assert!(fence(&place.unwrap()).get() > last);
+}
+
+/// The hold has lapsed, and the first waiter has not noticed this yet.
+#[tokio::test]
+async fn a_batch_overtakes_no_waiter_even_without_the_memory() {
+    for has_memory in [true, false] {
+        let server = Redis::start();
+        let (node, mut raw) = (Node::new(&server.url()).await, Raw::new(&server));
+        node.acquire(&claim("job")).await;
+        node.waits(&claim("job")).await;
+        let memory = raw.only_key("*:meta:job");
+        raw.run::<u32>(&["DEL", "job", if has_memory { "job" } else { &memory }]);
+        let [place] = node.enter_among_many([&claim("job")], Enter::Try).await;
+        assert!(matches!(place, Ok(Place::Refused(_))), "{place:?}");
+    }
+}
+
+#[tokio::test]
+async fn a_batch_leaves_foreign_locks_and_data_alone() {
+    let server = Redis::start();
+    let (node, _) = Node::after_using(&server.url(), &["foreign", "damaged"]).await;
+    let mut raw = Raw::new(&server);
+    let memory = raw.only_key("*:meta:damaged");
+    raw.run::<()>(&["SET", "foreign", "token"]);
+    raw.run::<u32>(&["DEL", &memory]);
+    raw.run::<u32>(&["HSET", &memory, "field", "value"]);
+    let claims = ["foreign", "damaged"].map(claim);
+    let [foreign, damaged] = node.enter_among_many(claims.each_ref(), Enter::Try).await;
+    assert!(ahead(foreign.unwrap()).foreign);
+    assert_eq!(damaged.unwrap_err().kind(), ErrorKind::Corrupt);
+}
+
+/// The server refuses the whole script.
+#[tokio::test]
+async fn a_forbidden_key_fails_no_other_claim_of_its_batch() {
+    let rules = "~other/* ~allowed ~leasehold:* &* +@all";
+    let server = Redis::options().user("app", "secret", rules).start();
+    let node = Node::new(&server.url_as("app", "secret")).await;
+    let claims = ["allowed", "forbidden"].map(claim);
+    let [allowed, forbidden] = node.enter_among_many(claims.each_ref(), Enter::Try).await;
+    assert!(matches!(allowed, Ok(Place::Held(_))), "{allowed:?}");
+    assert_eq!(forbidden.unwrap_err().kind(), ErrorKind::Denied);
+}
+
+/// The batch does not serve the claim. Nobody would end it if it then went alone.
+#[tokio::test]
+async fn a_claim_of_a_batch_does_not_outlive_its_session() {
+    let server = Redis::start();
+    let (alice, bob) = (Node::new(&server.url()).await, Node::new(&server.url()).await);
+    bob.acquire(&claim("job")).await;
+    let late = claim("job");
+    let mut entering = Box::pin(alice.enter_among_many([&late], Enter::Wait));
+    assert!(futures::poll!(&mut entering).is_pending());
+    alice.store.close(&alice.session).await.unwrap();
+    assert_eq!(bob.store.keys("").await.unwrap(), std::slice::from_ref(&late.key));
+    let [place] = entering.await;
+    assert_eq!(place.unwrap_err().kind(), ErrorKind::SessionEnded);
+}
+
+/// The server refuses the whole script, because another claim of the batch needs memory.
+#[tokio::test]
+async fn a_full_server_still_refuses_a_try_of_a_batch() {
+    let server = Redis::start();
+    let node = Node::new(&server.url()).await;
+    node.acquire(&claim("job")).await;
+    node.waits(&claim("job")).await;
+    server.cli(&["CONFIG", "SET", "maxmemory", "1"]);
+    let [place] = node.enter_among_many([&claim("job")], Enter::Try).await;
+    assert!(matches!(place, Ok(Place::Refused(_))), "{place:?}");
+}
+
+#[tokio::test]
+async fn a_batch_grants_nothing_during_a_quarantine() {
+    let server = Redis::start();
+    server.restart(Memory::Lost);
+    let node = Node::with_ttl(&format!("{}?grace=15m", server.url()), BATCHED).await;
+    let [place] = node.enter_among_many([&claim("job")], Enter::Try).await;
+    assert!(matches!(place, Ok(Place::Refused(_))), "{place:?}");
+}
+
+#[tokio::test]
+async fn a_grant_of_a_batch_needs_the_replicas_too() {
+    let server = Redis::start();
+    let node = Node::new(&format!("{}?replicas=1&timeout=2s", server.url())).await;
+    let [place] = node.enter_among_many([&claim("job")], Enter::Try).await;
+    assert_eq!(place.unwrap_err().kind(), ErrorKind::Unavailable);
+}

@@ -1,0 +1,91 @@
+//! The Redis store against a real `redis-server`.
+
+mod access;
+mod batches;
+mod cluster;
+mod contract;
+mod cost;
+mod counting;
+mod cures;
+mod examine;
+mod formats;
+mod half_open;
+mod interoperation;
+mod line;
+mod lives;
+mod memory;
+mod outage;
+mod quarantine;
+mod random;
+mod raw;
+mod refusals;
+mod replicas;
+mod resource;
+mod sentinel;
+mod tls;
+mod urls;
+
+use leasehold_core::{Claim, Enter, Fence, Place};
+use leasehold_scenes::node::{Node, TTL, ahead, claim, fence, share, soon, store, terms};
+use leasehold_scenes::redis::counted;
+
+leasehold_contract::suite!(redis_server, contract::start);
+leasehold_contract::suite!(valkey, contract::start_valkey);
+leasehold_contract::suite!(redis_sentinel, contract::sentinel::start);
+leasehold_contract::suite!(redis_cluster, contract::cluster::start);
+leasehold_contract::suite!(shard, leasehold_scenes::redis::start_shards);
+leasehold_contract::worker!(leasehold::stores::connect);
+
+trait RedisNode {
+    /// Waits for a message, or until the claim should ask again after this answer.
+    async fn woken(&self, claim: &Claim, place: Place) -> Option<Fence>;
+}
+
+impl RedisNode for Node {
+    async fn woken(&self, claim: &Claim, place: Place) -> Option<Fence> {
+        let Place::Waiting(waiting) = place else { panic!("does not wait: {place:?}") };
+        self.store.woken(&self.session, claim, waiting).await.unwrap()
+    }
+}
+
+/// Asks until the store answers, like a session.
+async fn held_in_the_end(node: &Node, claim: &Claim) -> Fence {
+    soon(async {
+        loop {
+            match node.store.enter(&node.session, claim, Enter::Wait).await {
+                Ok(Place::Held(fence)) => return fence,
+                Ok(_) => {}
+                Err(error) => assert!(error.is_transient(), "{error}"),
+            }
+            // sleep: the failover takes a while, so the test asks again.
+            tokio::time::sleep(std::time::Duration::from_millis(20)).await;
+        }
+    })
+    .await
+}
+
+/// Waits until the lease of `claim` has ended, by the server's clock.
+async fn lapsed(node: &Node, claim: &Claim) {
+    soon(async {
+        loop {
+            let line = node.store.inspect(&claim.key).await.unwrap();
+            let mut parties = line.holders.iter().chain(&line.waiters);
+            if parties.all(|party| party.claim != Some(claim.id)) {
+                return;
+            }
+            // sleep: no event tells it, so the test looks at the line again.
+            tokio::time::sleep(std::time::Duration::from_millis(20)).await;
+        }
+    })
+    .await;
+}
+
+#[track_caller]
+fn rank(place: &Place) -> u32 {
+    ahead(place.clone()).rank.unwrap()
+}
+
+#[track_caller]
+fn foreign(place: &Place) -> bool {
+    ahead(place.clone()).foreign
+}

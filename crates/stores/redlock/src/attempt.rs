@@ -1,0 +1,254 @@
+//! One try for a majority. It asks all servers at once, and leaves nothing behind if it fails.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use leasehold_core::quorum::{Attempt, Step, Vote as Told, proposal};
+use leasehold_core::{Claim, Enter, Fence, Timing};
+use leasehold_redis::session::SessionTerms;
+use leasehold_redis::wire::Failure;
+use leasehold_store::clock;
+use leasehold_store::error::{Error, ErrorKind, Result};
+use leasehold_store::random;
+use tokio::sync::mpsc::{UnboundedSender, unbounded_channel};
+use tokio::sync::watch;
+use tokio::task::JoinHandle;
+
+use super::inbox::{QuorumHold, SPLIT};
+use super::quorum::{Answers, Quorum, end_at};
+use super::view::View;
+use super::votes::Vote;
+use super::wire::{self, Ending, Server, Tenure};
+
+/// The attempt, as errors name it.
+pub(super) const ENTER: &str = "enter the line of";
+
+/// The result of a try.
+#[derive(Debug)]
+pub(super) enum AttemptOutcome {
+    Granted(Fence),
+    /// Other claims hold at so many servers that this claim cannot get a majority. Contains the
+    /// answers of the servers, and how many claims wait ahead of this claim.
+    Contended(View, u32),
+}
+
+#[derive(Debug)]
+enum Reply {
+    Acquired(wire::ClaimVote),
+    Raised { to: u64, at: Option<u64> },
+}
+
+/// The answer of the server with this index.
+type ServerAnswer = (usize, Result<Reply, Failure>);
+
+/// Whether a try keeps its tokens: `true` keeps them, `false` gives them back. If the sender is
+/// dropped without a decision, the tokens are given back too.
+type Keep = watch::Receiver<Option<bool>>;
+
+/// Tries to get a majority for a claim. Returns an error only if too few servers answered, or if
+/// the majority granted too late.
+///
+/// Clients that try at the same moment may split the votes, so that none of them holds. A claim
+/// that waits asks again later. A claim that does not wait would be refused although the key is
+/// free. So its try is repeated, for the time-out of one request at most.
+///
+/// If the future is dropped, the try gives back the tokens that it has, and also those that arrive
+/// later.
+pub(super) async fn attempt(
+    quorum: &Quorum,
+    terms: &SessionTerms,
+    claim: &Claim,
+    enter: Enter,
+) -> Result<AttemptOutcome> {
+    let until = clock::now() + quorum.patience(terms.ttl(), 4);
+    let mut splits = None;
+    loop {
+        let outcome = attempt_once(quorum, terms, claim, enter).await?;
+        let is_split = enter == Enter::Try
+            && matches!(&outcome, AttemptOutcome::Contended(view, _) if view.holder().is_none());
+        if !is_split {
+            return Ok(outcome);
+        }
+        let pause = splits.get_or_insert_with(|| random::backoff(SPLIT)).next_wait();
+        if clock::now() + pause >= until {
+            return Ok(outcome);
+        }
+        tokio::time::sleep(pause).await;
+    }
+}
+
+async fn attempt_once(
+    quorum: &Quorum,
+    terms: &SessionTerms,
+    claim: &Claim,
+    enter: Enter,
+) -> Result<AttemptOutcome> {
+    let (sent, number) = (clock::now(), quorum.next_attempt());
+    let ticket = (enter == Enter::Wait).then(|| quorum.inbox.asks(claim.id, number));
+    let tenure = Tenure::new(terms, claim, number, proposal(clock::wall_micros()), ticket);
+    let (keep, kept) = watch::channel(None);
+    let mut running = Try::begin(quorum, terms, &Arc::new(tenure), claim, number, &kept);
+    let fence = running.decide().await;
+    let late = clock::now().since(sent) >= Timing::trusted(terms.ttl());
+    if let Some(fence) = fence.filter(|_| !late) {
+        quorum.inbox.holds(claim.id, QuorumHold::new(quorum.servers.len(), fence, number));
+        let _ = keep.send(Some(true));
+        return Ok(AttemptOutcome::Granted(fence));
+    }
+    let _ = keep.send(Some(false));
+    running.hear_out().await;
+    running.given_back().await;
+    if fence.is_some() {
+        let detail = "a majority granted it so late that it was given back; the servers answer too \
+                      slowly for this TTL";
+        let error = Error::new(ErrorKind::Unavailable, ENTER, detail).at(&quorum.config);
+        return Err(error.outcome_unknown());
+    }
+    running.answers.are_enough(ENTER, quorum)?;
+    Ok(AttemptOutcome::Contended(running.seen, running.before))
+}
+
+/// A running try.
+struct Try<'a> {
+    quorum: &'a Quorum,
+    claim: &'a Claim,
+    /// How long to wait for the answers of each round.
+    patience: Duration,
+    attempt: Attempt,
+    /// The tasks of the servers that may have given the token.
+    asked: Vec<Option<JoinHandle<()>>>,
+    tell: UnboundedSender<ServerAnswer>,
+    answers: Answers<Reply>,
+    seen: View,
+    before: u32,
+}
+
+impl<'a> Try<'a> {
+    fn begin(
+        quorum: &'a Quorum,
+        terms: &SessionTerms,
+        tenure: &Arc<Tenure>,
+        claim: &'a Claim,
+        number: u64,
+        kept: &Keep,
+    ) -> Self {
+        let (tell, told) = unbounded_channel();
+        let servers = quorum.servers.iter().cloned().enumerate();
+        let asked = servers.map(|(index, server)| {
+            let (tell, tenure, kept) = (tell.clone(), Arc::clone(tenure), kept.clone());
+            let (claim, inbox) = (claim.clone(), Arc::clone(&quorum.inbox));
+            Some(tokio::spawn(async move {
+                // While the client connects to a server again, the release waits like this request,
+                // and may arrive first. The server would then keep the token until its TTL ends, or
+                // the claim among those that it tells of a release.
+                let (decided, id, waits) = (kept.clone(), claim.id, tenure.has_ticket());
+                let is_over =
+                    move || (waits || *decided.borrow() == Some(true)) && !inbox.wants(id);
+                let vote = server.acquire(&tenure, is_over).await;
+                let has = match &vote {
+                    Ok(wire::ClaimVote::Granted(_)) => true,
+                    Ok(wire::ClaimVote::Denied(..)) => false,
+                    Err(failure) => !failure.had_no_effect(),
+                };
+                let _ = tell.send((index, vote.map(Reply::Acquired)));
+                if has {
+                    give_back_unless(kept, &server, &claim, number).await;
+                }
+            }))
+        });
+        let asked: Vec<_> = asked.collect();
+        let patience = quorum.patience(terms.ttl(), 4);
+        Self {
+            attempt: Attempt::new(asked.len()),
+            answers: Answers::new(quorum, told, patience),
+            seen: View::new(asked.len()),
+            before: 0,
+            quorum,
+            claim,
+            patience,
+            asked,
+            tell,
+        }
+    }
+
+    /// The fence, if a majority grants the claim.
+    async fn decide(&mut self) -> Option<Fence> {
+        loop {
+            match self.attempt.step() {
+                Step::Granted(fence) => return Some(fence),
+                Step::Failed => return None,
+                Step::Raise { servers, fence } => self.raise(&servers, fence),
+                Step::Wait => match self.answers.next().await {
+                    Some((server, Ok(reply))) => self.hears(server, reply),
+                    Some((server, Err(_))) => self.attempt.gave_up(server),
+                    None => (0..self.asked.len()).for_each(|server| self.attempt.gave_up(server)),
+                },
+            }
+        }
+    }
+
+    fn hears(&mut self, server: usize, reply: Reply) {
+        match reply {
+            Reply::Acquired(wire::ClaimVote::Granted(counter)) => {
+                self.attempt.answered(server, Told::Granted(counter));
+            }
+            Reply::Acquired(wire::ClaimVote::Denied(party, before)) => {
+                self.answers.says(server, Vote::Denied);
+                self.before = self.before.max(before);
+                self.seen.add(Some(party));
+                self.attempt.answered(server, Told::Denied);
+            }
+            Reply::Raised { to, at } => {
+                if at.is_none() {
+                    self.answers.says(server, Vote::Denied);
+                }
+                self.attempt.raised(server, to, at.map_or(Told::Denied, Told::Granted));
+            }
+        }
+    }
+
+    /// Asks servers to raise their counters to the fence. This is another round trip, with a new
+    /// time limit.
+    fn raise(&mut self, servers: &[usize], fence: u64) {
+        for &index in servers {
+            let (server, tell) = (Arc::clone(&self.quorum.servers[index]), self.tell.clone());
+            let (key, claim) = (self.claim.key.clone(), self.claim.id);
+            tokio::spawn(async move {
+                let raised = server.raise(&key, claim, fence).await;
+                let _ = tell.send((index, raised.map(|at| Reply::Raised { to: fence, at })));
+            });
+        }
+        self.answers.wait_longer(self.patience);
+    }
+
+    /// Waits until the reason for the missing majority is clear: either other claims hold, or too
+    /// few servers answer. The try may fail before that is known.
+    async fn hear_out(&mut self) {
+        while self.answers.answered() < self.quorum.majority()
+            && self.answers.heard().contains(&false)
+        {
+            match self.answers.next().await {
+                Some((server, Ok(reply))) => self.hears(server, reply),
+                Some((_, Err(_))) => {}
+                None => return,
+            }
+        }
+    }
+
+    /// Waits until the servers that answered have the token back. The others get it back when they
+    /// answer.
+    async fn given_back(&mut self) {
+        let answered = self.answers.heard();
+        let asked = self.asked.iter_mut().zip(answered).filter(|(_, answered)| *answered);
+        let ended = asked.filter_map(|(task, _)| task.take());
+        let _ = tokio::time::timeout(self.patience, futures::future::join_all(ended)).await;
+    }
+}
+
+/// Ends the tenure that the try began at a server, unless the try became a hold.
+async fn give_back_unless(mut kept: Keep, server: &Server, claim: &Claim, number: u64) {
+    let decided = kept.wait_for(Option::is_some).await.is_ok_and(|kept| *kept == Some(true));
+    if !decided {
+        end_at(server, &Ending::give_back(&claim.key, claim.id, number)).await;
+    }
+}

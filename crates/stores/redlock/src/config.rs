@@ -1,0 +1,152 @@
+//! The URL and its options.
+
+use std::fmt;
+use std::time::Duration;
+
+use leasehold_redis::config::{Address, Config as Server, Location};
+use leasehold_store::error::Result;
+use leasehold_store::url::{self, StoreUrl, invalid};
+
+const PORT: u16 = 6379;
+/// More servers would not make a lock safer, but each attempt slower.
+const MOST: usize = 15;
+/// The options of a Redis server without `replicas`, because a quorum does not rely on the replicas
+/// of its servers.
+pub(crate) const OPTIONS: &[&str] = &["timeout", "grace", "ca", "cert", "key", "password_file"];
+/// The counter of a server may be 10 s ahead of its clock. A server that forgot the counter must
+/// not vote before its clock has passed it.
+const LEAST_GRACE: Duration = Duration::from_secs(20);
+
+/// The addresses of the servers, and how to speak to them.
+#[derive(Debug)]
+pub(super) struct Config {
+    /// An odd number of different servers.
+    pub(super) servers: Vec<Server>,
+}
+
+impl Config {
+    /// Reads a URL. Does no IO.
+    pub(super) fn parse(text: &str) -> Result<Self> {
+        let url = StoreUrl::parse(text)?.secure_as("redlocks");
+        if !matches!(url.scheme, "redlock" | "redlocks") {
+            return Err(invalid(
+                "servers that vote are named by redlock://HOST,HOST,HOST, or over TLS by redlocks:",
+            ));
+        }
+        let servers = Server::each(&url, PORT, &url.path, &mut url.options(OPTIONS)?)?;
+        check(&servers)?;
+        if servers[0].grace.is_some_and(|grace| grace < LEAST_GRACE) {
+            return Err(invalid(format!("`grace` is at least {LEAST_GRACE:?} for a quorum")));
+        }
+        Ok(Self { servers })
+    }
+
+    /// The configuration that all servers share.
+    pub(super) fn common(&self) -> &Server {
+        &self.servers[0]
+    }
+}
+
+/// Refuses servers that cannot be a quorum.
+fn check(servers: &[Server]) -> Result<()> {
+    let count = servers.len();
+    if count == 1 {
+        return Err(invalid(
+            "one server is no quorum: name at least 3, or use redis://HOST for a single one",
+        ));
+    }
+    if count.is_multiple_of(2) {
+        return Err(invalid(format!(
+            "{count} servers survive no more failures than {} do, and have one more that can fail: \
+             name an odd number, such as 3 or 5",
+            count - 1
+        )));
+    }
+    if count > MOST {
+        return Err(invalid(format!("{count} servers are too many; name {MOST} at most")));
+    }
+    for (index, server) in servers.iter().enumerate() {
+        let name = name_of(server);
+        if servers[..index].iter().any(|other| name_of(other).eq_ignore_ascii_case(&name)) {
+            return Err(invalid(format!(
+                "`{name}` is named twice: its vote would count twice, and two could hold"
+            )));
+        }
+    }
+    Ok(())
+}
+
+/// `HOST:PORT`
+pub(super) fn name_of(server: &Server) -> String {
+    match &server.place {
+        Location::At(address) => address.to_string(),
+        // A server that votes always has an address.
+        _ => String::new(),
+    }
+}
+
+/// The host of a server, for comparison with the other hosts.
+pub(super) fn host_of(server: &Server) -> Option<String> {
+    match &server.place {
+        Location::At(Address::Tcp(server)) => Some(server.host.to_ascii_lowercase()),
+        _ => None,
+    }
+}
+
+/// The URL without its password.
+impl fmt::Display for Config {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let Server { scheme, user, database, .. } = self.common();
+        let names = self.servers.iter().map(name_of);
+        write!(f, "{}/{database}", url::show(scheme, user.as_deref(), names))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use leasehold_store::error::ErrorKind;
+
+    use super::*;
+
+    #[test]
+    fn common_settings_appear_once() {
+        let url = "redlock://me:s%40fe@a,b:7000,[::1]:7001/3?timeout=500ms";
+        let config = Config::parse(url).unwrap();
+        assert_eq!(config.to_string(), "redlock://me@a:6379,b:7000,[::1]:7001/3");
+        assert!(config.servers.iter().all(|server| server.timeout == Duration::from_millis(500)));
+        let tls = Config::parse("redlocks://a,b,c?ca=/ca.pem").unwrap();
+        assert_eq!(tls.to_string(), "redlocks://a:6379,b:6379,c:6379/0");
+    }
+
+    #[test]
+    fn an_address_may_have_a_zone_and_the_url_a_newline() {
+        let config = Config::parse("redlock://[fe80::1%25a],[fe80::1%25b],c/3\n").unwrap();
+        let shown = "redlock://[fe80::1%25a]:6379,[fe80::1%25b]:6379,c:6379/3";
+        assert_eq!(config.to_string(), shown);
+    }
+
+    #[test]
+    fn servers_that_are_no_quorum_are_refused_with_the_reason() {
+        for (url, reason) in [
+            ("redlock://a", "one server is no quorum"),
+            ("redlock://a,b", "an odd number"),
+            ("redlock://a,b,c,d", "an odd number"),
+            ("redlock://a,b,A", "`A:6379` is named twice"),
+            ("redlock://a,b,a:6379", "named twice"),
+            ("redlock://a,b,c?replicas=1", "the store has: timeout, grace, ca, cert, key"),
+            ("redlock://a,b,", "lacks the name of a host"),
+            ("redlock://a,b,c?timeout=0s", "`timeout` is a time from 1ms"),
+            ("redlock://a,b,c?grace=5s", "at least 20s"),
+            ("redlock://a,b,c?ca=/ca.pem", "need a scheme that means TLS"),
+            ("redlock://a,b,c/x", "database of the URL is not a number"),
+            ("redis://a,b,c", "redlock://HOST,HOST,HOST"),
+            ("redlock://1,2,3,4,5,6,7,8,9,10,11,12,13,14,15,16,17", "15 at most"),
+        ] {
+            let error = Config::parse(url).map(|_| ()).expect_err(url);
+            assert_eq!(error.kind(), ErrorKind::Invalid, "{url}: {error}");
+            assert!(error.to_string().contains(reason), "{url}: {error}");
+        }
+        let error = Config::parse("redlock://:hunter2@a,b").map(|_| ()).expect_err("even");
+        assert!(!format!("{error} {error:?}").contains("hunter2"), "{error}");
+    }
+}

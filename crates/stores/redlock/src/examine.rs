@@ -1,0 +1,207 @@
+//! Examines each server, and judges them together as a quorum.
+
+use std::collections::HashMap;
+use std::time::Duration;
+
+use async_trait::async_trait;
+use leasehold_core::quorum::PROPOSAL_AHEAD;
+use leasehold_redis::examine as one;
+use leasehold_redis::wire::Failure;
+use leasehold_store::error::Result;
+use leasehold_store::findings::{Examination, Examine, Examined, Finding, Severity};
+
+use super::quorum::Quorum;
+use super::{Redlock, config};
+
+/// The findings about one server.
+#[derive(Debug)]
+struct ServerFindings {
+    server: Examined,
+    findings: Vec<Finding>,
+    /// The id that the server gave itself at its start.
+    run_id: Option<String>,
+}
+
+#[async_trait]
+impl Examine for Redlock {
+    async fn examine(&self, _ttl: Duration) -> Result<Examination> {
+        examine(&self.quorum).await
+    }
+}
+
+/// Examines every server, and then all of them together.
+async fn examine(quorum: &Quorum) -> Result<Examination> {
+    // Each server gets a few dozen questions, one after the other.
+    let patience = quorum.config.common().timeout * 4;
+    let mut answers = quorum.ask(patience, |server| async move {
+        let (live, config) = (server.live().await?, server.config());
+        let (server, findings, facts) = one::server(&live.wire, &server.name, config).await?;
+        let run_id = facts.fact("run_id").map(str::to_owned);
+        Ok::<_, Failure>(ServerFindings { server, findings, run_id })
+    });
+    let mut found: Vec<Option<ServerFindings>> = quorum.servers.iter().map(|_| None).collect();
+    let mut reasons = vec!["no answer".to_owned(); found.len()];
+    while let Some((server, examined)) = answers.next().await {
+        match examined {
+            Ok(one) => found[server] = Some(one),
+            Err(failure) => reasons[server] = failure.in_full(),
+        }
+    }
+    answers.are_enough("examine the store", quorum)?;
+    let mut all = Examination::default();
+    all.add(margin(quorum, &found));
+    all.findings.extend(independence(quorum, &found));
+    all.findings.extend(clocks(&found));
+    for ((server, one), reason) in quorum.servers.iter().zip(found).zip(reasons) {
+        if let Some(ServerFindings { server, findings, .. }) = one {
+            all.add_server(server, findings.into_iter().map(for_a_quorum).collect());
+        } else {
+            let says = format!("The vote of the server is missing ({reason}).");
+            let down = vec![Finding::warning("reachable", says)];
+            all.add_server(Examined::new(&server.name), down);
+        }
+    }
+    Ok(all)
+}
+
+/// How many more servers may fail.
+fn margin(quorum: &Quorum, found: &[Option<ServerFindings>]) -> Finding {
+    let (count, majority) = (found.len(), quorum.majority());
+    let up = found.iter().flatten().count();
+    let more = up - majority;
+    let says = if more == 0 {
+        format!(
+            "{up} of {count} servers answer, and {majority} must agree. After one more failure, no \
+             lock can be taken or renewed."
+        )
+    } else {
+        format!(
+            "{up} of {count} servers answer, and {majority} must agree. So {more} more may fail."
+        )
+    };
+    if up < count { Finding::warning("quorum", says) } else { Finding::fine("quorum", says) }
+}
+
+/// Whether the votes are independent.
+fn independence(quorum: &Quorum, found: &[Option<ServerFindings>]) -> Vec<Finding> {
+    let ids = quorum
+        .servers
+        .iter()
+        .zip(found)
+        .filter_map(|(server, one)| Some((one.as_ref()?.run_id.clone()?, server.name.clone())));
+    let mut findings = Vec::new();
+    for (_, names) in repeated(ids) {
+        let says = format!(
+            "{} are one server under several names. The server's vote counts more than once, so \
+             two clients may hold the same lock.",
+            names.join(" and ")
+        );
+        findings.push(
+            Finding::danger("independence", says)
+                .change("--store redlock://A,B,C   # each of them once"),
+        );
+    }
+    let hosts = quorum
+        .config
+        .servers
+        .iter()
+        .filter_map(|server| Some((config::host_of(server)?, config::name_of(server))));
+    for (host, names) in repeated(hosts) {
+        let says = format!(
+            "{} are on one host, {}. One failure of this host takes {} votes at once.",
+            names.join(" and "),
+            host.escape_debug(),
+            names.len()
+        );
+        let majority_at_once = names.len() > found.len() - quorum.majority();
+        let finding = if majority_at_once {
+            let says = format!(
+                "{says} Then no majority is left, so the quorum is no safer than one server."
+            );
+            Finding::danger("independence", says)
+        } else {
+            Finding::warning("independence", says)
+        };
+        findings.push(finding.change(
+            "Run each server on a machine of its own, without a common disk, rack or hypervisor.",
+        ));
+    }
+    if findings.is_empty() {
+        let says = "The URL names different servers on different hosts. The examination cannot see \
+                    whether the hosts share a machine, or whether a replica can take over from one \
+                    of the servers.";
+        findings.push(Finding::note("independence", says));
+    }
+    findings
+}
+
+/// The values that several servers share, and the names of these servers.
+fn repeated(each: impl Iterator<Item = (String, String)>) -> Vec<(String, Vec<String>)> {
+    let mut by: HashMap<String, Vec<String>> = HashMap::new();
+    for (common, name) in each {
+        by.entry(common).or_default().push(name);
+    }
+    let mut repeated: Vec<_> = by.into_iter().filter(|(_, names)| names.len() > 1).collect();
+    repeated.sort();
+    repeated
+}
+
+/// Whether the clocks of the servers are close enough for one round trip.
+fn clocks(found: &[Option<ServerFindings>]) -> Option<Finding> {
+    let offsets: Vec<_> = found.iter().flatten().filter_map(|one| one.server.clock).collect();
+    let ahead = |clock: &&leasehold_store::findings::ClockOffset| clock.ahead_micros;
+    let (first, last) = (offsets.iter().min_by_key(ahead)?, offsets.iter().max_by_key(ahead)?);
+    let apart = Duration::from_micros(last.ahead_micros.abs_diff(first.ahead_micros));
+    let certain = apart.saturating_sub(first.uncertainty + last.uncertainty);
+    let bound = Duration::from_micros(PROPOSAL_AHEAD / 2);
+    Some(if certain > bound {
+        let says = format!(
+            "The servers' clocks are {apart:.1?} apart. Fences stay unique, but the servers do not \
+             agree on the next fence at once. So each lock costs two round trips instead of one."
+        );
+        Finding::warning("clocks-apart", says).change("Run chrony or another NTP client on each.")
+    } else {
+        Finding::fine("clocks-apart", format!("The servers' clocks are {apart:.1?} apart."))
+    })
+}
+
+/// The meaning of a finding about a single server for a quorum.
+fn for_a_quorum(finding: Finding) -> Finding {
+    match (finding.topic, finding.severity) {
+        ("durability", Severity::Fine | Severity::Unknown) => finding,
+        // The option `grace` makes this a note about the locks that a single server forgets.
+        ("durability", Severity::Note) => {
+            let says = "A restart of the server may forget its votes. So the server does not vote \
+                        until every lease that it forgot has ended (`grace`).";
+            Finding::fine("durability", says)
+        }
+        ("durability", _) => {
+            let says = "A restart of the server may forget grants and counters. If one server of \
+                        the majority forgets them, two clients may hold the same lock, and the \
+                        later fence may be equal or smaller. Write each answer to the disk first \
+                        (appendfsync always), or keep the server offline after a crash until every \
+                        lease has ended and its clock has passed every fence. This takes the \
+                        longest TTL or 10 s, whichever is more, plus twice the difference between \
+                        the clocks.";
+            let mut finding = finding;
+            finding.severity = Severity::Danger;
+            says.clone_into(&mut finding.says);
+            finding
+        }
+        ("replication", Severity::Note) => {
+            let says = "The server has no replica. This is right for a quorum, because a failover \
+                        would forget votes.";
+            Finding::fine("replication", says)
+        }
+        ("replication", _) => {
+            let says = "The server has replicas. A replica that takes over does not know the \
+                        server's last votes. Two clients may then hold the same lock, with fences \
+                        that do not grow.";
+            Finding::danger("replication", says).change(
+                "Fail over by hand only, and only after the longest TTL or 10 s, whichever is \
+                     more.",
+            )
+        }
+        _ => finding,
+    }
+}

@@ -1,0 +1,92 @@
+#![doc = include_str!("../README.md")]
+
+mod attempt;
+mod config;
+mod examine;
+mod inbox;
+mod quorum;
+mod renew;
+mod store;
+mod view;
+mod votes;
+mod wire;
+
+use std::fmt;
+use std::sync::Arc;
+use std::time::Duration;
+
+use leasehold_store::Descriptor;
+use leasehold_store::error::Result;
+use leasehold_store::property::{Properties, Property};
+use leasehold_store::store::{Guarantees, LeaseScope};
+
+use self::config::Config;
+use self::quorum::Quorum;
+pub use votes::{Vote, Votes};
+
+/// The properties of this store. The page above has their conditions and the missing ones.
+const PROPERTIES: Properties =
+    Properties::of(&[Property::Processes, Property::Machines, Property::ForeignClients]);
+
+const GUARANTEES: Guarantees = {
+    // A part of the TTL must be enough for the slowest server of a majority.
+    let mut guarantees = Guarantees::new(Duration::from_millis(250), LeaseScope::Claim);
+    guarantees.properties = PROPERTIES;
+    // This takes about a millisecond on each server.
+    guarantees.renew_batch = 256;
+    guarantees.reserves = true;
+    guarantees.tells_time_left = true;
+    guarantees
+};
+
+/// This kind of store: its URLs, and how to open them.
+pub const DESCRIPTOR: Descriptor = {
+    let mut kind = Descriptor::new("Redlock", &["redlock", "redlocks"], |url| {
+        Ok(Arc::new(Redlock::new(url)?))
+    });
+    kind.properties = PROPERTIES;
+    kind.help = &[("redlock://HOST,HOST,HOST", "a quorum of independent Redis servers")];
+    kind.options = config::OPTIONS;
+    kind.examples = &["redlock://a,b,c", "redlocks://a,b,c"];
+    kind.proxied = &[("redlock", 6379)];
+    kind
+};
+
+/// Independent Redis servers that vote. Clones are handles that share one connection to each
+/// server.
+///
+/// ```no_run
+/// # async fn example() -> leasehold::Result<()> {
+/// use leasehold::{Client, stores::Redlock};
+/// let store = Redlock::new("redlock://a.internal,b.internal,c.internal,d.internal,e.internal")?;
+/// let client = Client::builder().store(store).build()?;
+/// let guard = client.mutex("jobs/42")?.lock().await?;
+/// # Ok(()) }
+/// ```
+#[derive(Clone)]
+pub struct Redlock {
+    quorum: Arc<Quorum>,
+}
+
+impl Redlock {
+    /// The servers at a URL. This only parses and checks; no IO happens before the store is used.
+    /// The documentation of this module describes the URLs.
+    ///
+    /// Fails with [`ErrorKind::Invalid`](leasehold_store::ErrorKind::Invalid) for a URL that cannot
+    /// be read, or whose servers cannot be a quorum.
+    pub fn new(url: &str) -> Result<Self> {
+        Ok(Self { quorum: Arc::new(Quorum::new(Config::parse(url)?)) })
+    }
+}
+
+impl fmt::Display for Redlock {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.quorum.config.fmt(f)
+    }
+}
+
+impl fmt::Debug for Redlock {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "Redlock({self})")
+    }
+}

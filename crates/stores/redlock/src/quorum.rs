@@ -1,0 +1,391 @@
+//! All servers together. Each request goes to all servers at once, in a task for each server.
+
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::time::Duration;
+
+use futures::FutureExt as _;
+use leasehold_core::quorum::{Ballot, majority};
+use leasehold_core::{ClaimId, Fences, Key, Moment};
+use leasehold_redis::wire::{Failure, FailureExt as _};
+use leasehold_store::clock;
+use leasehold_store::error::{Error, ErrorKind, Result};
+use leasehold_store::random;
+use tokio::sync::mpsc::error::TrySendError;
+use tokio::sync::mpsc::{Receiver, UnboundedReceiver, channel, unbounded_channel};
+
+use super::config::Config;
+use super::inbox::{Inbox, ServerInbox};
+use super::view::View;
+use super::votes::{Vote, Votes};
+use super::wire::{Ending, MissedRelease, Server};
+
+/// How many times a server is asked to take back the token of an attempt if it does not answer.
+const ENDINGS: usize = 4;
+/// The waits between these requests, and between the requests of a repeated release.
+const RETRY: (Duration, Duration) = (Duration::from_millis(50), Duration::from_secs(1));
+/// How long a release is repeated. This is enough for a restart. Without the release, a server that
+/// comes back with its data has the token until the TTL ends.
+const REPEATED_FOR: Duration = Duration::from_mins(1);
+/// How many releases are repeated at one server. Otherwise the releases of a busy client would fill
+/// its memory while a server is away.
+const MOST_REPEATED: usize = 10_000;
+
+#[derive(Debug)]
+pub(super) struct Quorum {
+    pub(super) config: Config,
+    pub(super) servers: Vec<Arc<Server>>,
+    pub(super) inbox: Arc<Inbox>,
+    attempts: AtomicU64,
+}
+
+impl Quorum {
+    pub(super) fn new(config: Config) -> Self {
+        let inbox = Arc::new(Inbox::new(config.servers.len()));
+        let inbox_of = |server| ServerInbox { server, inbox: Arc::clone(&inbox) };
+        let servers = Server::each(&config.servers, inbox_of);
+        Self { servers, inbox, attempts: AtomicU64::new(0), config }
+    }
+
+    pub(super) fn majority(&self) -> usize {
+        majority(self.servers.len())
+    }
+
+    /// The number of the next attempt. It is greater than all earlier numbers, also than those of
+    /// other processes that request the same claim.
+    pub(super) fn next_attempt(&self) -> u64 {
+        let clock = clock::wall_micros();
+        let next = |last: u64| Some(clock.max(last + 1));
+        let before = self.attempts.fetch_update(Ordering::Relaxed, Ordering::Relaxed, next);
+        before.map_or(clock, |last| clock.max(last + 1))
+    }
+
+    /// How long to wait for a server: at most the TTL divided by `part`.
+    pub(super) fn patience(&self, ttl: Duration, part: u32) -> Duration {
+        self.config.common().timeout.min(ttl / part)
+    }
+
+    /// Asks every server. If the answers are dropped, the requests still continue, so that no
+    /// request is cut off in the middle.
+    pub(super) fn ask<T, F>(
+        &self,
+        patience: Duration,
+        request: impl Fn(Arc<Server>) -> F,
+    ) -> Answers<T>
+    where
+        T: Send + 'static,
+        F: Future<Output = Result<T, Failure>> + Send + 'static,
+    {
+        let (told, answers) = unbounded_channel();
+        for (index, server) in self.servers.iter().enumerate() {
+            let (told, request) = (told.clone(), request(Arc::clone(server)));
+            // An async block would keep room for two copies of the request.
+            tokio::spawn(request.map(move |answer| {
+                let _ = told.send((index, answer));
+            }));
+        }
+        Answers::new(self, answers, patience)
+    }
+
+    /// Ends a claim on every server, and does not wait for slow servers, which are asked again in
+    /// the background. Returns whether a majority had the claim, or an error if too few servers
+    /// answered to know it.
+    pub(super) async fn end(
+        &self,
+        attempt: &'static str,
+        ending: Ending,
+        patience: Duration,
+    ) -> Result<bool> {
+        // A busy client must not hurry all the time because of a minority.
+        let speak = self.servers.iter().filter(|server| !server.is_silent()).count();
+        let _hurry = (speak < self.majority()).then(|| self.inbox.sessions.pace.hurry());
+        let ending = Arc::new(ending);
+        let answers = self.ask(patience, |server| {
+            let ending = Arc::clone(&ending);
+            async move {
+                let ended = server.release(&ending).await;
+                if ended.as_ref().is_err_and(|failure| failure.kind.is_transient()) {
+                    repeat(&server, ending);
+                }
+                ended
+            }
+        });
+        self.decide(attempt, answers).await
+    }
+
+    /// Reserves fences for a hold. Returns whether a majority did, or an error if too few servers
+    /// answered to know it.
+    pub(super) async fn reserve(
+        &self,
+        (key, claim): (&Key, ClaimId),
+        fences: Fences,
+        patience: Duration,
+    ) -> Result<bool> {
+        let answers = self.ask(patience, |server| {
+            let key = key.clone();
+            async move { server.reserve(&key, claim, fences).await }
+        });
+        self.decide("reserve fences for", answers).await
+    }
+
+    /// Waits until a majority has decided a question.
+    async fn decide(&self, attempt: &'static str, mut answers: Answers<bool>) -> Result<bool> {
+        let mut ballot = Ballot::new(self.servers.len());
+        while let Some((server, answer)) = answers.next().await {
+            let Ok(says_yes) = answer else { continue };
+            if !says_yes {
+                answers.says(server, Vote::Denied);
+            }
+            ballot.told(server, says_yes);
+            if let Some(result) = ballot.result() {
+                return Ok(result);
+            }
+        }
+        Err(answers.too_few(attempt, self))
+    }
+
+    /// The holder of each key, according to the servers that answer in time.
+    pub(super) async fn look(
+        &self,
+        attempt: &'static str,
+        keys: Vec<Key>,
+        patience: Duration,
+    ) -> Result<Vec<View>> {
+        let keys = Arc::new(keys);
+        let mut views = vec![View::new(self.servers.len()); keys.len()];
+        let mut answers = self.ask(patience, |server| {
+            let keys = Arc::clone(&keys);
+            async move { server.inspect(&keys).await }
+        });
+        while !views.iter().all(View::is_certain)
+            && let Some((_, seen)) = answers.next().await
+        {
+            for (view, party) in views.iter_mut().zip(seen.unwrap_or_default()) {
+                view.add(party);
+            }
+        }
+        answers.are_enough(attempt, self)?;
+        Ok(views)
+    }
+
+    /// Stops listening to a channel, in the background.
+    pub(super) fn listen_no_more(&self, channel: &str) {
+        let channel: Arc<str> = channel.into();
+        let _ = self.ask(Duration::ZERO, |server| {
+            let channel = Arc::clone(&channel);
+            async move { server.unsubscribe(&channel).await }
+        });
+    }
+}
+
+/// Asks a server to take back the token of an attempt, until it has answered, but only a limited
+/// number of times. A release is repeated for longer, by [`repeat`].
+pub(super) async fn end_at(server: &Server, ending: &Ending) {
+    let mut backoff = random::backoff(RETRY);
+    for _ in 0..ENDINGS {
+        if server.release(ending).await.is_ok() {
+            return;
+        }
+        tokio::time::sleep(backoff.next_wait()).await;
+    }
+}
+
+/// Repeats a release that a server did not answer, in the background. One task does this for each
+/// server, because a busy client releases thousands of claims while a server is away.
+fn repeat(server: &Arc<Server>, ending: Arc<Ending>) {
+    let release = MissedRelease { ending, until: clock::now() + REPEATED_FOR };
+    let mut missed = server.missed.lock();
+    if let Err(TrySendError::Closed(first)) = missed.try_send(release) {
+        let (later, others) = channel(MOST_REPEATED);
+        *missed = later;
+        tokio::spawn(repeat_each(Arc::clone(server), first, others));
+    }
+}
+
+async fn repeat_each(
+    server: Arc<Server>,
+    first: MissedRelease,
+    mut others: Receiver<MissedRelease>,
+) {
+    let (mut next, mut backoff) = (Some(first), random::backoff(RETRY));
+    while let Some(MissedRelease { ending, until }) = next {
+        while clock::now() < until
+            && server.release(&ending).await.is_err_and(|failure| failure.kind.is_transient())
+        {
+            tokio::time::sleep(backoff.next_wait()).await;
+        }
+        next = others.try_recv().ok();
+        if next.is_none() {
+            // From now on, a missed release begins another task. One may have come just before.
+            others.close();
+            next = others.recv().await;
+        }
+    }
+}
+
+/// The answers of the servers to one request, in the order of their arrival.
+#[derive(Debug)]
+pub(super) struct Answers<T> {
+    told: UnboundedReceiver<(usize, Result<T, Failure>)>,
+    until: Moment,
+    votes: Vec<Vote>,
+    failures: Vec<Failure>,
+}
+
+impl<T> Answers<T> {
+    pub(super) fn new(
+        quorum: &Quorum,
+        told: UnboundedReceiver<(usize, Result<T, Failure>)>,
+        patience: Duration,
+    ) -> Self {
+        Self {
+            told,
+            until: clock::now() + patience,
+            votes: vec![Vote::Silent(patience); quorum.servers.len()],
+            failures: Vec::new(),
+        }
+    }
+
+    /// The next answer. `None` once all answers have arrived, or the time is over.
+    pub(super) async fn next(&mut self) -> Option<(usize, Result<T, Failure>)> {
+        let left = self.until.since(clock::now());
+        let (server, answer) = tokio::time::timeout(left, self.told.recv()).await.ok()??;
+        match &answer {
+            Ok(_) => self.says(server, Vote::Granted),
+            Err(failure) => {
+                self.says(server, Vote::from(failure));
+                self.failures.push(failure.clone());
+            }
+        }
+        Some((server, answer))
+    }
+
+    pub(super) fn says(&mut self, server: usize, vote: Vote) {
+        self.votes[server] = vote;
+    }
+
+    pub(super) fn answered(&self) -> usize {
+        self.votes.iter().filter(|vote| matches!(vote, Vote::Granted | Vote::Denied)).count()
+    }
+
+    /// Waits until a majority has answered.
+    pub(super) async fn of_majority(
+        &mut self,
+        attempt: &'static str,
+        quorum: &Quorum,
+    ) -> Result<()> {
+        while self.answered() < quorum.majority() && self.next().await.is_some() {}
+        self.are_enough(attempt, quorum)
+    }
+
+    /// Fails if no majority has answered so far.
+    pub(super) fn are_enough(&self, attempt: &'static str, quorum: &Quorum) -> Result<()> {
+        if self.answered() < quorum.majority() {
+            return Err(self.too_few(attempt, quorum));
+        }
+        Ok(())
+    }
+
+    /// Which servers have answered or failed so far.
+    pub(super) fn heard(&self) -> Vec<bool> {
+        self.votes.iter().map(|vote| !matches!(vote, Vote::Silent(_))).collect()
+    }
+
+    /// Begins a new time limit.
+    pub(super) fn wait_longer(&mut self, patience: Duration) {
+        self.until = clock::now() + patience;
+    }
+
+    /// The error if too few servers answered to know the result of the request.
+    pub(super) fn too_few(&self, attempt: &'static str, quorum: &Quorum) -> Error {
+        let names = quorum.servers.iter().map(|server| server.name.clone());
+        let votes = Votes::new(names.zip(self.votes.iter().cloned()));
+        let asked = self.votes.len();
+        let silent = votes.each().filter(|(_, vote)| matches!(vote, Vote::Silent(_))).count();
+        let no_effect = self.failures.iter().all(Failure::had_no_effect);
+        let mut failures = self.failures.clone();
+        failures.resize(failures.len() + silent, Failure::new(ErrorKind::Unavailable, "silent"));
+        let kind = Failure::of_several(failures, asked).map(|why| why.kind);
+        let detail = format!(
+            "{} of {asked} servers answered, and {} have to agree",
+            votes.answered(),
+            quorum.majority()
+        );
+        let nothing_done = no_effect && silent == 0 && votes.answered() == 0;
+        let error = Error::new(kind.unwrap_or(ErrorKind::Unavailable), attempt, detail);
+        let error = error.at(&quorum.config).because(votes);
+        if nothing_done { error } else { error.outcome_unknown() }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Three servers that do not run.
+    fn nobody() -> Quorum {
+        Quorum::new(Config::parse("redlock://127.0.0.1:1,127.0.0.2:1,127.0.0.3:1").unwrap())
+    }
+
+    /// A busy client releases thousands of claims while a server is away.
+    #[tokio::test]
+    async fn releases_that_servers_miss_need_few_tasks() {
+        let (quorum, key) = (nobody(), Key::new("k").unwrap());
+        for number in 0..100 {
+            let ending = Ending::leave(&key, ClaimId::from_random([number; 16]), "");
+            quorum.end("release", ending, Duration::from_mins(1)).await.unwrap_err();
+        }
+        let tasks = tokio::runtime::Handle::current().metrics().num_alive_tasks();
+        assert!(tasks < 100, "{tasks}");
+    }
+
+    /// Otherwise the releases behind it would wait, and the server would keep their tokens.
+    #[tokio::test]
+    async fn a_release_that_was_answered_is_not_repeated() {
+        let servers = leasehold_testbed::Redis::options().append_only().start_quorum(3);
+        let quorum = Quorum::new(Config::parse(&servers.url()).unwrap());
+        let ending = Ending::leave(&Key::new("k").unwrap(), ClaimId::from_random([1; 16]), "");
+        let until = clock::now() + Duration::from_hours(1);
+        let missed = MissedRelease { ending: Arc::new(ending), until };
+        let repeating = repeat_each(Arc::clone(&quorum.servers[0]), missed, channel(1).1);
+        tokio::time::timeout(Duration::from_mins(1), repeating).await.expect("it was answered");
+    }
+
+    /// The clock was set back. If the new attempt had the smaller number, a late release of an
+    /// earlier attempt would end its tokens.
+    #[test]
+    fn a_later_attempt_has_a_greater_number() {
+        let quorum = nobody();
+        let ahead = clock::wall_micros() + 3_600_000_000;
+        quorum.attempts.store(ahead, Ordering::Relaxed);
+        assert_eq!([(); 2].map(|()| quorum.next_attempt()), [ahead + 1, ahead + 2]);
+    }
+
+    /// There must be time for another request before the TTL ends.
+    #[test]
+    fn a_silent_server_costs_a_part_of_the_ttl() {
+        assert_eq!(nobody().patience(Duration::from_secs(4), 4), Duration::from_secs(1));
+    }
+
+    /// A wrong password at one server does not end a wait. The silent server may still vote.
+    #[tokio::test]
+    async fn a_refusal_is_not_final_while_a_server_is_silent() {
+        let (quorum, (tell, told)) = (nobody(), unbounded_channel());
+        let mut answers = Answers::new(&quorum, told, Duration::from_mins(1));
+        tell.send((0, Ok(()))).unwrap();
+        tell.send((1, Err(Failure::new(ErrorKind::Denied, "a wrong password")))).unwrap();
+        assert!(answers.next().await.is_some() && answers.next().await.is_some());
+        assert_eq!(answers.heard(), [true, true, false]);
+        assert_eq!(answers.too_few("ask", &quorum).kind(), ErrorKind::Unavailable);
+    }
+
+    /// A slow first round must not end the second one.
+    #[test]
+    fn a_second_round_has_its_own_time_limit() {
+        let (_tell, told) = unbounded_channel::<(usize, Result<(), Failure>)>();
+        let mut answers = Answers::new(&nobody(), told, Duration::ZERO);
+        let first = answers.until;
+        answers.wait_longer(Duration::from_mins(1));
+        assert!(answers.until > first);
+    }
+}

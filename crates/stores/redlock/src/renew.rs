@@ -1,0 +1,267 @@
+//! Renews holds: asks all servers about all claims of a roll, and repairs lost tokens.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use leasehold_core::quorum::{Beat, Verdict};
+use leasehold_core::{Claim, ClaimId, Moment};
+use leasehold_redis::session::SessionTerms;
+use leasehold_store::clock;
+use leasehold_store::error::{Error, ErrorKind, Result};
+use leasehold_store::random;
+
+use super::inbox::{Inbox, QuorumHold};
+use super::quorum::{Answers, Quorum, end_at};
+use super::wire::{ClaimVote, Ending, Server, Tenure};
+
+/// The waits before the next round, if a round did not decide all claims.
+const RETRY: (Duration, Duration) = (Duration::from_millis(5), Duration::from_millis(100));
+
+/// A claim of a roll that is being renewed.
+#[derive(Debug)]
+struct Going {
+    claim: Claim,
+    hold: QuorumHold,
+}
+
+impl Going {
+    fn verdict(&self) -> Verdict {
+        self.hold.renewal.step()
+    }
+}
+
+/// Renews the claims of a roll, and returns the claims that are certainly lost. If the state of a
+/// claim cannot be known, the renewal of the whole roll fails with an unknown outcome.
+pub(super) async fn renew(
+    quorum: &Arc<Quorum>,
+    terms: &SessionTerms,
+    roll: &[Claim],
+    doing: &'static str,
+) -> Result<Vec<ClaimId>> {
+    // The session waits for this call for a sixth of the TTL. The requests get an eighth of the
+    // TTL, so that the session hears the result.
+    let patience = quorum.patience(terms.ttl(), 8);
+    let _hurry = quorum.inbox.sessions.pace.hurry();
+    let sent = clock::now();
+    let until = sent + patience;
+    let (mut undecided, mut lost) = find(quorum, terms, roll, doing, patience).await?;
+    let mut backoff = random::backoff(RETRY);
+    let mut is_any_kept = false;
+    while !undecided.is_empty() {
+        let answers = round(quorum, terms, &mut undecided, until).await;
+        let mut kept = Vec::new();
+        for (index, going) in std::mem::take(&mut undecided).into_iter().enumerate() {
+            match going.verdict() {
+                Verdict::Kept => {
+                    quorum.inbox.goes_on(going.claim.id, &going.hold.renewal, sent);
+                    kept.push((index, going));
+                }
+                // A minority may still have the token. The token stays there until the holder hears
+                // of the loss and leaves.
+                Verdict::Lost => {
+                    quorum.inbox.holds_no_more(going.claim.id);
+                    lost.push(going.claim.id);
+                }
+                Verdict::Wait | Verdict::Unknown => undecided.push(going),
+            }
+        }
+        is_any_kept |= !kept.is_empty();
+        let pause = backoff.next_wait();
+        let is_over = !undecided.is_empty() && clock::now() + pause >= until;
+        if is_over && !is_any_kept {
+            return Err(answers.too_few(doing, quorum));
+        }
+        tokio::spawn(afterwards(Arc::clone(quorum), terms.clone(), kept, answers));
+        if is_over {
+            // Enough servers answer, because other claims of the roll were renewed. The majority of
+            // *these* claims was interrupted, so they cannot be renewed. An error would end the
+            // other holds too. So these claims are reported as lost, and their tokens stay, too.
+            for Going { claim, .. } in std::mem::take(&mut undecided) {
+                quorum.inbox.holds_no_more(claim.id);
+                lost.push(claim.id);
+            }
+        }
+        if !undecided.is_empty() {
+            tokio::time::sleep(pause).await;
+        }
+    }
+    Ok(lost)
+}
+
+/// The state of each claim. If another process got the grant, the servers are asked for it. The
+/// second list has the claims that certainly do not hold.
+async fn find(
+    quorum: &Quorum,
+    terms: &SessionTerms,
+    roll: &[Claim],
+    doing: &'static str,
+    patience: Duration,
+) -> Result<(Vec<Going>, Vec<ClaimId>)> {
+    let (mut found, mut unknown, mut lost) = (Vec::new(), Vec::new(), Vec::new());
+    for claim in roll {
+        match quorum.inbox.hold(claim.id) {
+            Some(hold) => found.push(Going { claim: claim.clone(), hold }),
+            None => unknown.push(claim),
+        }
+    }
+    if unknown.is_empty() {
+        return Ok((found, lost));
+    }
+    let keys = unknown.iter().map(|claim| claim.key.clone()).collect();
+    let views = quorum.look(doing, keys, patience).await?;
+    for (claim, view) in unknown.into_iter().zip(views) {
+        let fence = view.holder().and_then(|holder| holder.fence);
+        match (view.has(claim.id), fence) {
+            (Some(false), _) => lost.push(claim.id),
+            (Some(true), Some(fence)) => {
+                let hold = QuorumHold::new(quorum.servers.len(), fence, quorum.next_attempt());
+                quorum.inbox.expect(&terms.id(), claim);
+                quorum.inbox.holds(claim.id, hold.clone());
+                found.push(Going { claim: claim.clone(), hold });
+            }
+            _ => {
+                let detail = "too few servers stand where it was granted to tell whether it still \
+                              holds";
+                let error = Error::new(ErrorKind::Unavailable, doing, detail);
+                return Err(error.at(&quorum.config).about(&claim.key).outcome_unknown());
+            }
+        }
+    }
+    Ok((found, lost))
+}
+
+/// Asks every server about all claims, until each claim is decided or cannot be decided in this
+/// round.
+async fn round(
+    quorum: &Quorum,
+    terms: &SessionTerms,
+    roll: &mut [Going],
+    until: Moment,
+) -> Answers<Vec<Beat>> {
+    for going in &mut *roll {
+        going.hold.renewal.again();
+    }
+    let asked = roll.iter().map(|going| (going.claim.clone(), going.hold.renewal.fence()));
+    let asked: Arc<Vec<_>> = Arc::new(asked.collect());
+    let terms = Arc::new(terms.clone());
+    let mut answers = quorum.ask(until.since(clock::now()), |server| {
+        let (terms, asked) = (Arc::clone(&terms), Arc::clone(&asked));
+        async move { server.extend(&terms, &asked).await }
+    });
+    while roll.iter().any(|going| going.verdict() == Verdict::Wait) {
+        match answers.next().await {
+            Some((server, Ok(beats))) => {
+                for (going, beat) in roll.iter_mut().zip(beats) {
+                    going.hold.renewal.told(server, beat);
+                }
+            }
+            Some((server, Err(_))) => {
+                for going in &mut *roll {
+                    going.hold.renewal.gave_up(server);
+                }
+            }
+            None => {
+                for going in &mut *roll {
+                    (0..quorum.servers.len()).for_each(|it| going.hold.renewal.gave_up(it));
+                }
+            }
+        }
+    }
+    answers
+}
+
+/// Finishes the work for the claims that were kept, by their index in the roll. Reads the late
+/// answers, and gives the token to the servers that lost it.
+async fn afterwards(
+    quorum: Arc<Quorum>,
+    terms: SessionTerms,
+    kept: Vec<(usize, Going)>,
+    mut answers: Answers<Vec<Beat>>,
+) {
+    let give = |going: &Going, server: usize| {
+        let (inbox, at) = (Arc::clone(&quorum.inbox), Arc::clone(&quorum.servers[server]));
+        let Going { claim, hold } = going;
+        let number = hold.renewal.proposal(clock::wall_micros());
+        let tenure = Tenure::new(&terms, claim, hold.attempt, number, None);
+        let (claim, attempt) = (claim.clone(), hold.attempt);
+        tokio::spawn(async move {
+            if let Some(counter) = top_up(&inbox, &at, &claim, attempt, &tenure).await {
+                inbox.given(claim.id, server, counter);
+            }
+        });
+    };
+    for (_, going) in &kept {
+        going.hold.renewal.without().for_each(|server| give(going, server));
+    }
+    while let Some((server, answer)) = answers.next().await {
+        let beats = answer.unwrap_or_default();
+        for (index, going) in &kept {
+            match beats.get(*index) {
+                Some(Beat::Extended(counter)) => {
+                    quorum.inbox.given(going.claim.id, server, *counter);
+                }
+                Some(Beat::Gone) => give(going, server),
+                None => {}
+            }
+        }
+    }
+}
+
+/// Begins a tenure at a server that lost the token of a hold. Returns the counter of the server.
+async fn top_up(
+    inbox: &Inbox,
+    server: &Server,
+    claim: &Claim,
+    attempt: u64,
+    tenure: &Tenure,
+) -> Option<u64> {
+    let counter = match server.restore(tenure).await {
+        Ok(ClaimVote::Granted(counter)) => Some(counter),
+        Err(failure) if !failure.had_no_effect() => None,
+        Ok(ClaimVote::Denied(..)) | Err(_) => return None,
+    };
+    if inbox.hold(claim.id).is_some() {
+        return counter;
+    }
+    // The hold was released meanwhile, so its new token must be given back.
+    end_at(server, &Ending::give_back(&claim.key, claim.id, attempt)).await;
+    None
+}
+
+#[cfg(test)]
+mod tests {
+    use leasehold_core::quorum::proposal;
+    use leasehold_core::{Key, Note, Terms};
+    use leasehold_testbed::{Proxy, Redis};
+
+    use super::super::config::Config;
+    use super::*;
+
+    /// A server lost the token and gets it again, and its answer is lost. The hold was released
+    /// meanwhile. The server would otherwise keep the token until the TTL ends.
+    #[tokio::test]
+    async fn a_token_that_comes_after_the_release_is_given_back() {
+        let servers = Redis::options().append_only().start_quorum(3);
+        let proxy = Proxy::before(servers[0].port());
+        let url =
+            servers.url_on(|index, redis| if index == 0 { proxy.port() } else { redis.port() });
+        let quorum = Quorum::new(Config::parse(&url).unwrap());
+        let ttl = Duration::from_mins(10);
+        let terms = Terms { ttl, owner: Note::default(), detached: false };
+        let terms = SessionTerms::new("0123456789abcdef0123456789abcdef".into(), &terms);
+        let [warm, late] = [1, 2].map(|n| {
+            let id = ClaimId::from_random([n; 16]);
+            Claim::exclusive(id, Key::new("k").unwrap(), Note::default())
+        });
+        let gets_again = async |claim: &Claim| {
+            let tenure = Tenure::new(&terms, claim, 1, proposal(clock::wall_micros()), None);
+            top_up(&quorum.inbox, &quorum.servers[0], claim, 1, &tenure).await
+        };
+        // The server learns the script, so the next request is a single one.
+        assert_eq!(gets_again(&warm).await, None);
+        proxy.drop_reply_to(late.id.to_hex().as_bytes());
+        assert_eq!(gets_again(&late).await, None);
+        proxy.dropped(1).await;
+        assert_eq!(servers[0].cli(&["GET", "k"]), "");
+    }
+}

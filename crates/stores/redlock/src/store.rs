@@ -1,0 +1,280 @@
+//! The implementation of the contract.
+
+use std::collections::{BTreeSet, HashSet};
+use std::num::NonZeroU32;
+use std::sync::Arc;
+use std::time::Duration;
+
+use async_trait::async_trait;
+use futures::stream::{self, StreamExt, TryStreamExt};
+use leasehold_core::table::NoEntry;
+use leasehold_core::{
+    Claim, ClaimId, Enter, Fences, Key, Left, Line, Place, Renewed, SessionId, Terms, Waiting,
+};
+use leasehold_redis::inbox::channel_name;
+use leasehold_redis::keys;
+use leasehold_redis::session::SessionTerms;
+use leasehold_store::clock;
+use leasehold_store::error::{Error, ErrorKind, Result};
+use leasehold_store::property::Property;
+use leasehold_store::random;
+use leasehold_store::store::{Guarantees, Store};
+
+use super::attempt::{AttemptOutcome, ENTER, attempt};
+use super::view::View;
+use super::wire::Ending;
+use super::{GUARANTEES, PROPERTIES, Redlock, renew};
+
+/// How many requests of one call run at the same time.
+const AT_ONCE: usize = 64;
+
+/// How many keys one request may ask about.
+const BATCH: usize = 256;
+
+/// How long a server may take to list its keys. It gets many requests for this, and each of them
+/// has the time-out of the URL.
+const SCAN: Duration = Duration::from_mins(10);
+
+/// How long a look at a key is repeated if silent servers may hide its holder, and the pause
+/// between two looks. A claim that comes or goes is at some servers only, but not for long.
+const PASSING: (Duration, Duration) = (Duration::from_millis(200), Duration::from_millis(20));
+
+impl Redlock {
+    /// Refuses claims that this store does not support.
+    fn admit(&self, claim: &Claim) -> Result<()> {
+        if claim.limit() > 1 {
+            let detail = "a quorum keeps limits of 1 only: two majorities of five servers share one, \
+                          but servers that each let several in need not agree on whom; use another \
+                          store for semaphores and for readers beside readers";
+            let error = Error::new(ErrorKind::Unsupported, ENTER, detail);
+            return Err(error.at(self).about(&claim.key));
+        }
+        keys::admit(&claim.key, ENTER, self)
+    }
+
+    /// Handles a request for a claim that is known to hold: the hold is renewed, or it is lost.
+    async fn ask_again(&self, terms: &SessionTerms, claim: &Claim) -> Result<Option<Place>> {
+        let Some(hold) = self.quorum.inbox.hold(claim.id) else { return Ok(None) };
+        let roll = std::slice::from_ref(claim);
+        let lost = renew::renew(&self.quorum, terms, roll, ENTER).await?;
+        Ok(lost.is_empty().then(|| Place::Held(hold.renewal.fence())))
+    }
+
+    /// Renews a hold that another process may have released. There is no line, so a claim that
+    /// waits has no place to keep.
+    async fn stay(&self, terms: &SessionTerms, claim: &Claim) -> Result<Place> {
+        let inbox = &self.quorum.inbox;
+        let renewed = renew::renew(&self.quorum, terms, std::slice::from_ref(claim), ENTER).await;
+        let lost = renewed.map_err(|error| error.about(&claim.key))?;
+        if let Some(hold) = inbox.hold(claim.id).filter(|_| lost.is_empty()) {
+            return Ok(Place::Held(hold.renewal.fence()));
+        }
+        inbox.forget(claim.id);
+        Err(Error::no_entry(claim, NoEntry::NoClaim).at(self))
+    }
+
+    async fn ask_to_leave(
+        &self,
+        key: &Key,
+        claim: ClaimId,
+        terms: Option<&SessionTerms>,
+        patience: Duration,
+    ) -> Result<bool> {
+        // This comes first, so that a running renewal does not give the token back to a server.
+        self.quorum.inbox.leaves(claim);
+        let channel = terms.map(SessionTerms::channel).unwrap_or_default();
+        let ending = Ending::leave(key, claim, channel);
+        let left = self.quorum.end("release", ending, patience).await;
+        let held = left.map_err(|error| error.about(key))?;
+        self.quorum.inbox.forget(claim);
+        Ok(held)
+    }
+}
+
+/// These methods keep their defaults:
+///
+/// - `enter_all`: The servers vote on each key, and a server does not know the votes of the others.
+///   Each of two callers might get all keys at some servers, so one step at each server is not one
+///   step for the quorum.
+/// - `amend`: The servers would tell different notes, and a quorum counts no units.
+/// - `read`, `write` and `take`: If a write reaches only a minority, it cannot be undone, and
+///   nobody knows that it failed.
+#[async_trait]
+impl Store for Redlock {
+    fn guarantees(&self) -> Guarantees {
+        let properties = match self.quorum.config.common().grace {
+            // A server that may have forgotten votes refuses claims of leasehold, and no others.
+            Some(_) => PROPERTIES - Property::ForeignClients.into(),
+            None => PROPERTIES,
+        };
+        let mut guarantees = GUARANTEES;
+        guarantees.properties = properties;
+        guarantees
+    }
+
+    async fn open(&self, terms: &Terms) -> Result<SessionId> {
+        GUARANTEES.admit(terms.ttl).map_err(|error| error.at(self))?;
+        self.quorum.config.common().admit(terms.ttl).map_err(|error| error.at(self))?;
+        let terms = SessionTerms::new(random::token()?, terms);
+        let opening = self.quorum.inbox.sessions.begin(&terms);
+        let channel = channel_name(terms.channel());
+        let mut answers = self.quorum.ask(self.quorum.config.common().timeout, |server| {
+            let channel = channel.clone();
+            async move { server.subscribe(channel).await }
+        });
+        answers.of_majority("open a session", &self.quorum).await?;
+        Ok(opening.done())
+    }
+
+    async fn renew(&self, session: &SessionId, roll: &[Claim]) -> Result<Renewed> {
+        let Some(terms) = self.quorum.inbox.sessions.terms(session) else {
+            return Ok(Renewed::Ended);
+        };
+        let mut lost = HashSet::new();
+        for chunk in roll.chunks(GUARANTEES.renew_batch) {
+            let chunk = renew::renew(&self.quorum, &terms, chunk, "renew the session").await;
+            lost.extend(chunk?);
+        }
+        let lost = roll.iter().filter(|claim| lost.contains(&claim.id));
+        let lost = lost.map(|claim| {
+            self.quorum.inbox.forget(claim.id);
+            claim.id
+        });
+        Ok(Renewed::Extended { lost: lost.collect() })
+    }
+
+    async fn close(&self, session: &SessionId) -> Result<()> {
+        let Some(terms) = SessionTerms::of(session) else { return Ok(()) };
+        let sessions = &self.quorum.inbox.sessions;
+        let heard = sessions.close(session, &terms);
+        let patience = self.quorum.patience(terms.ttl(), 2);
+        let left = stream::iter(sessions.claims_of(session))
+            .map(async |(claim, key)| self.ask_to_leave(&key, claim, Some(&terms), patience).await)
+            .buffer_unordered(AT_ONCE)
+            .try_for_each(async |_| Ok(()))
+            .await;
+        if heard {
+            self.quorum.listen_no_more(&channel_name(terms.channel()));
+        }
+        left
+    }
+
+    async fn enter(&self, session: &SessionId, claim: &Claim, enter: Enter) -> Result<Place> {
+        self.admit(claim)?;
+        let Some(terms) = self.quorum.inbox.sessions.terms(session) else {
+            return Err(Error::no_entry(claim, NoEntry::NoSession).at(self));
+        };
+        if enter == Enter::Stay {
+            return self.stay(&terms, claim).await;
+        }
+        let inbox = &self.quorum.inbox;
+        if let Some(place) = self.ask_again(&terms, claim).await? {
+            return Ok(place);
+        }
+        inbox.expect(session, claim);
+        let outcome = attempt(&self.quorum, &terms, claim, enter).await;
+        match outcome.map_err(|error| error.about(&claim.key))? {
+            AttemptOutcome::Granted(fence) => Ok(Place::Held(fence)),
+            AttemptOutcome::Contended(view, before) if enter == Enter::Wait => {
+                let recheck = inbox.waits(claim.id, &view, before);
+                Ok(Place::Waiting(Waiting { ahead: view.ahead(), recheck }))
+            }
+            AttemptOutcome::Contended(view, _) => {
+                inbox.forget(claim.id);
+                Ok(Place::Refused(view.ahead()))
+            }
+        }
+    }
+
+    async fn changed(&self, _session: &SessionId, claim: &Claim) -> Result<Option<Place>> {
+        // Only a majority can grant. So a message about a grant comes from somebody else.
+        let place = self.quorum.inbox.sessions.mailbox.told(claim.id).await;
+        Ok(place.filter(|place| matches!(place, Place::Waiting(_))))
+    }
+
+    async fn disturbed(&self, session: &SessionId) {
+        self.quorum.inbox.sessions.mailbox.disturbed(session).await;
+    }
+
+    async fn leave(&self, session: &SessionId, claim: &Claim) -> Result<Left> {
+        keys::admit(&claim.key, "release", self)?;
+        let terms = SessionTerms::of(session);
+        let ttl = terms.as_ref().map_or(Duration::MAX, SessionTerms::ttl);
+        // A caller that gives up earlier does no harm, because the release continues in the
+        // background.
+        let patience = self.quorum.patience(ttl, 2);
+        let held = self.ask_to_leave(&claim.key, claim.id, terms.as_ref(), patience).await?;
+        Ok(if held { Left::Released } else { Left::Gone })
+    }
+
+    async fn reserve(
+        &self,
+        session: &SessionId,
+        claim: &Claim,
+        count: NonZeroU32,
+    ) -> Result<Option<Fences>> {
+        let Some(terms) = self.quorum.inbox.sessions.terms(session) else { return Ok(None) };
+        let Some(fences) = self.quorum.inbox.block(claim.id, count) else { return Ok(None) };
+        let patience = self.quorum.patience(terms.ttl(), 4);
+        let reserved = self.quorum.reserve((&claim.key, claim.id), fences, patience).await;
+        Ok(reserved.map_err(|error| error.about(&claim.key))?.then_some(fences))
+    }
+
+    async fn revoke(&self, key: &Key, claim: &ClaimId) -> Result<bool> {
+        const ATTEMPT: &str = "revoke a claim on";
+        keys::admit(key, ATTEMPT, self)?;
+        let patience = self.quorum.config.common().timeout;
+        let revoked = self.quorum.end(ATTEMPT, Ending::revoke(key, *claim), patience).await;
+        revoked.map_err(|error| error.about(key))
+    }
+
+    async fn inspect(&self, key: &Key) -> Result<Line> {
+        const ATTEMPT: &str = "inspect";
+        keys::admit(key, ATTEMPT, self)?;
+        let patience = self.quorum.config.common().timeout;
+        let until = clock::now() + PASSING.0;
+        loop {
+            let is_last = clock::now() >= until;
+            let views = self.quorum.look(ATTEMPT, vec![key.clone()], patience).await;
+            let views = views.map_err(|error| error.about(key))?;
+            if !views.iter().any(View::may_hide_a_holder) {
+                let holders = views.iter().filter_map(View::holder).collect();
+                return Ok(Line::new(holders, Vec::new()));
+            }
+            if is_last {
+                let detail = "too few servers answered to know whether it is held; ask again";
+                let error = Error::new(ErrorKind::Unavailable, ATTEMPT, detail);
+                return Err(error.at(self).about(key));
+            }
+            tokio::time::sleep(PASSING.1).await;
+        }
+    }
+
+    async fn keys(&self, prefix: &str) -> Result<Vec<Key>> {
+        const ATTEMPT: &str = "list the keys";
+        let patience = self.quorum.config.common().timeout;
+        let prefix: Arc<str> = prefix.into();
+        let mut answers = self.quorum.ask(SCAN, |server| {
+            let prefix = Arc::clone(&prefix);
+            async move { server.keys(&prefix).await }
+        });
+        let mut found = BTreeSet::new();
+        while let Some((_, keys)) = answers.next().await {
+            found.extend(keys.unwrap_or_default());
+        }
+        answers.are_enough(ATTEMPT, &self.quorum)?;
+        let found: Vec<Key> = found.into_iter().collect();
+        let mut held = Vec::new();
+        for some in found.chunks(BATCH) {
+            let views = self.quorum.look(ATTEMPT, some.to_vec(), patience).await?;
+            let ours = some.iter().zip(views).filter(|(_, view)| view.may_be_ours());
+            held.extend(ours.map(|(key, _)| key.clone()));
+        }
+        Ok(held)
+    }
+
+    /// There is no line, and nobody sees who waits.
+    async fn awaited(&self, _prefix: &str) -> Result<Vec<Key>> {
+        Ok(Vec::new())
+    }
+}

@@ -1,0 +1,414 @@
+//! The requests to one server, and the meaning of its answers.
+
+use std::sync::{Arc, LazyLock};
+use std::time::Duration;
+
+use ::redis::{ToRedisArgs, Value};
+use leasehold_core::quorum::{Beat, PROPOSAL_AHEAD, majority};
+use leasehold_core::{Claim, ClaimId, Fence, Fences, Key, Moment, Party};
+use leasehold_redis::config::Config;
+use leasehold_redis::keys;
+use leasehold_redis::session::SessionTerms;
+use leasehold_redis::wire::answers::{Fields, stranger};
+use leasehold_redis::wire::scripts::Script;
+use leasehold_redis::wire::{Connection, Failure, FailureExt as _, Live, decode};
+use leasehold_store::error::ErrorKind;
+use parking_lot::Mutex;
+use tokio::sync::mpsc::{Sender, channel};
+
+use super::config;
+use super::inbox::ServerInbox;
+use super::votes::NoVoteFor;
+
+macro_rules! script {
+    ($($part:literal),+) => {
+        LazyLock::new(|| {
+            Script::new(concat!($(include_str!(concat!("scripts/", $part, ".lua")), "\n"),+))
+        })
+    };
+}
+
+// The fast path comes before the functions that only contention needs, because defining functions
+// takes time on the server.
+static ACQUIRE: LazyLock<Script> = script!("acquire", "common", "acquire_contended");
+static RAISE: LazyLock<Script> = script!("common", "raise");
+static RESERVE: LazyLock<Script> = script!("common", "reserve");
+static EXTEND: LazyLock<Script> = script!("common", "extend");
+static RELEASE: LazyLock<Script> = script!("release", "common", "release_contended");
+static INSPECT: LazyLock<Script> = script!("common", "inspect");
+
+/// The number of bytes before the grant in the record of a vote.
+const BEFORE_GRANT: usize = 37;
+
+/// The value of a free key that is kept for a claim begins with this text. The claim follows.
+const KEPT: &[u8] = b"leasehold:next ";
+
+/// The kind of the key that keeps the counter, beside the locked key.
+const KIND: &str = "vote";
+
+/// The kind of the key that keeps the waiting claims, beside the locked key.
+const WAITERS: &str = "next";
+
+/// One server of the quorum.
+#[derive(Debug)]
+pub(super) struct Server {
+    pub(super) name: String,
+    connection: Arc<Connection>,
+    /// The connections to all servers.
+    fellows: Arc<[Arc<Connection>]>,
+    /// Leads to the task that repeats releases at this server. Closed if there is no such task.
+    pub(super) missed: Mutex<Sender<MissedRelease>>,
+}
+
+/// The keys and the arguments with which a tenure begins at each server.
+#[derive(Debug)]
+pub(super) struct Tenure {
+    names: [String; 3],
+    arguments: [String; 7],
+}
+
+impl Tenure {
+    /// `ticket` is the place of a waiting claim among those that are told of a release.
+    pub(super) fn new(
+        terms: &SessionTerms,
+        claim: &Claim,
+        attempt: u64,
+        proposal: u64,
+        ticket: Option<u64>,
+    ) -> Self {
+        // The function `keep` of the scripts has the same rule.
+        let expiry = Duration::from_micros(proposal) + terms.memory();
+        let arguments = [
+            claim.id.to_hex(),
+            terms.millis(),
+            expiry.as_millis().to_string(),
+            number(attempt),
+            number(proposal),
+            keys::tail(terms.channel(), terms.owner(), &claim.note),
+            ticket.map(number).unwrap_or_default(),
+        ];
+        Self { names: names_with_waiters(&claim.key), arguments }
+    }
+
+    /// Whether a server that refuses the claim will tell it of a release.
+    pub(super) fn has_ticket(&self) -> bool {
+        let [.., ticket] = &self.arguments;
+        !ticket.is_empty()
+    }
+}
+
+/// The answer of a server to a claim.
+#[derive(Debug)]
+pub(super) enum ClaimVote {
+    Granted(u64),
+    /// Also contains how many claims are told of the release before this one.
+    Denied(Party, u32),
+}
+
+/// A release that a server did not answer, and until when it is repeated.
+#[derive(Debug)]
+pub(super) struct MissedRelease {
+    pub(super) ending: Arc<Ending>,
+    pub(super) until: Moment,
+}
+
+/// The keys and the arguments with which a claim ends at each server.
+#[derive(Debug)]
+pub(super) struct Ending {
+    names: [String; 3],
+    arguments: [String; 3],
+}
+
+impl Ending {
+    /// The attempt of this number, or an earlier one, got no majority.
+    pub(super) fn give_back(key: &Key, claim: ClaimId, attempt: u64) -> Self {
+        Self::new(key, claim, "give back", number(attempt))
+    }
+
+    /// The owner gives up the claim. `session` is the name of the owner's session.
+    pub(super) fn leave(key: &Key, claim: ClaimId, session: &str) -> Self {
+        Self::new(key, claim, "leave", session.to_owned())
+    }
+
+    /// An operator ends the claim. The owner is told.
+    pub(super) fn revoke(key: &Key, claim: ClaimId) -> Self {
+        Self::new(key, claim, "revoke", String::new())
+    }
+
+    fn new(key: &Key, claim: ClaimId, how: &str, by: String) -> Self {
+        Self { names: names_with_waiters(key), arguments: [claim.to_hex(), how.to_owned(), by] }
+    }
+}
+
+impl Server {
+    /// Connects to all servers. `inbox_of` makes the receiver of the messages of the server with
+    /// this index.
+    pub(super) fn each(
+        configs: &[Config],
+        inbox_of: impl Fn(usize) -> ServerInbox,
+    ) -> Vec<Arc<Self>> {
+        let connect = |(server, config): (usize, &Config)| {
+            Connection::new(config.clone(), Arc::new(inbox_of(server)))
+        };
+        let fellows: Arc<[_]> = configs.iter().enumerate().map(connect).collect();
+        let server = |(config, connection): (&Config, &Arc<Connection>)| {
+            let (connection, fellows) = (Arc::clone(connection), Arc::clone(&fellows));
+            let missed = Mutex::new(channel(1).0);
+            Arc::new(Self { name: config::name_of(config), connection, fellows, missed })
+        };
+        configs.iter().zip(fellows.iter()).map(server).collect()
+    }
+
+    /// Asks for the vote of this server. With the option `grace`, a server that may have forgotten
+    /// votes does not vote.
+    ///
+    /// The request may have to wait for a connection, and a restarted server needs it twice. If the
+    /// claim `is_over` by then, the server is not asked.
+    pub(super) async fn acquire(
+        &self,
+        tenure: &Tenure,
+        is_over: impl Fn() -> bool,
+    ) -> Result<ClaimVote, Failure> {
+        self.begin(tenure, move |live| {
+            if is_over() {
+                let detail = "the claim was released before the server could be asked";
+                return Err(Failure::new(ErrorKind::Unavailable, detail));
+            }
+            let Some(quarantine) = live.wire.quarantine() else { return Ok(()) };
+            let detail = "the server restarted and may have forgotten votes";
+            let failure = Failure::new(ErrorKind::Unavailable, detail);
+            Err(failure.because(NoVoteFor(quarantine.left())))
+        })
+        .await
+    }
+
+    /// Gives the token of a proven hold to a server that lost it.
+    pub(super) async fn restore(&self, tenure: &Tenure) -> Result<ClaimVote, Failure> {
+        self.begin(tenure, |_| Ok(())).await
+    }
+
+    async fn begin(
+        &self,
+        tenure: &Tenure,
+        may: impl Fn(&Live) -> Result<(), Failure>,
+    ) -> Result<ClaimVote, Failure> {
+        let begun = self.ask(async |live| {
+            let Tenure { names, arguments } = tenure;
+            // Between two requests for this script, the server may have run the release.
+            live.wire.run_if(&ACQUIRE, names, arguments, || may(&live)).await
+        });
+        let answer = begun.await?;
+        if let Value::BulkString(at) = &answer {
+            return keys::number(at).map(ClaimVote::Granted).ok_or_else(Failure::strange_answer);
+        }
+        let mut fields = Fields::of(answer)?;
+        let (left, now, record) = (fields.lapse()?, fields.number()?, fields.bytes()?);
+        let before = u32::try_from(fields.number()?).unwrap_or(u32::MAX);
+        Ok(ClaimVote::Denied(party_in(&record, now, left), before))
+    }
+
+    /// Raises the counter. Returns it if the claim is there.
+    pub(super) async fn raise(
+        &self,
+        key: &Key,
+        claim: ClaimId,
+        fence: u64,
+    ) -> Result<Option<u64>, Failure> {
+        let arguments = [claim.to_hex(), fence.to_string()];
+        let answer = self.run(&RAISE, &names(key), &arguments).await?;
+        counter(&decode::<Vec<u8>>(answer)?)
+    }
+
+    /// Reserves fences for a claim. Returns whether it did.
+    pub(super) async fn reserve(
+        &self,
+        key: &Key,
+        claim: ClaimId,
+        fences: Fences,
+    ) -> Result<bool, Failure> {
+        let [first, last] = [fences.first, fences.last()].map(|fence| fence.get().to_string());
+        let arguments = [claim.to_hex(), first, last, PROPOSAL_AHEAD.to_string()];
+        decode(self.run(&RESERVE, &names(key), &arguments).await?)
+    }
+
+    /// Renews the claims that are there. Returns the result for each claim, in their order.
+    pub(super) async fn extend(
+        &self,
+        terms: &SessionTerms,
+        roll: &[(Claim, Fence)],
+    ) -> Result<Vec<Beat>, Failure> {
+        let keys: Vec<String> = roll.iter().flat_map(|(claim, _)| names(&claim.key)).collect();
+        let mut arguments = vec![terms.millis()];
+        for (claim, fence) in roll {
+            arguments.extend([claim.id.to_hex(), fence.get().to_string()]);
+        }
+        let counters: Vec<Vec<u8>> = decode(self.run(&EXTEND, &keys, &arguments).await?)?;
+        if counters.len() != roll.len() {
+            return Err(Failure::strange_answer());
+        }
+        let beat = |text: &Vec<u8>| Ok(counter(text)?.map_or(Beat::Gone, Beat::Extended));
+        counters.iter().map(beat).collect()
+    }
+
+    /// Ends a claim at this server. Returns whether the claim was here.
+    pub(super) async fn release(&self, ending: &Ending) -> Result<bool, Failure> {
+        let Ending { names, arguments } = ending;
+        // Unlike `run`, this also asks a server that does not answer, because the server may have
+        // granted the claim before it stopped answering.
+        let ended =
+            self.connection.request(async |live| live.wire.run(&RELEASE, names, arguments).await);
+        decode(ended.await?)
+    }
+
+    /// The holder of each key at this server.
+    pub(super) async fn inspect(&self, each: &[Key]) -> Result<Vec<Option<Party>>, Failure> {
+        let keys: Vec<String> = each.iter().flat_map(names).collect();
+        let mut fields = Fields::of(self.run(&INSPECT, &keys, &[""; 0]).await?)?;
+        let now = fields.number()?;
+        let mut seen = Vec::with_capacity(each.len());
+        for _ in each {
+            let there = fields.number()? == 1;
+            let (left, record) = (fields.lapse()?, fields.bytes()?);
+            seen.push(there.then(|| party_in(&record, now, left)));
+        }
+        Ok(seen)
+    }
+
+    /// The keys that this server has voted on.
+    pub(super) async fn keys(&self, prefix: &str) -> Result<Vec<Key>, Failure> {
+        let (pattern, mut cursor, mut found) = (keys::pattern(KIND, prefix), 0, Vec::new());
+        loop {
+            let step = self.connection.request(async |live| live.wire.scan(cursor, &pattern).await);
+            let (next, names) = step.await?;
+            let keys = names.iter().filter_map(|name| keys::beside_as(KIND, name));
+            found.extend(keys.filter(|key| key.as_str().starts_with(prefix)));
+            if next == 0 {
+                return Ok(found);
+            }
+            cursor = next;
+        }
+    }
+
+    /// Listens to a channel.
+    pub(super) async fn subscribe(&self, channel: String) -> Result<(), Failure> {
+        self.ask(async |live| live.subscribe(&channel).await.map(drop)).await
+    }
+
+    pub(super) async fn unsubscribe(&self, channel: &str) -> Result<(), Failure> {
+        self.connection.request(async |live| live.wire.unsubscribe(channel).await).await
+    }
+
+    pub(super) async fn live(&self) -> Result<Arc<Live>, Failure> {
+        self.connection.request(async |live| Ok(live)).await
+    }
+
+    pub(super) fn is_silent(&self) -> bool {
+        self.connection.is_silent()
+    }
+
+    pub(super) fn config(&self) -> &Config {
+        self.connection.config()
+    }
+
+    async fn run(
+        &self,
+        script: &Script,
+        keys: &[String],
+        arguments: &[impl ToRedisArgs],
+    ) -> Result<Value, Failure> {
+        self.ask(async |live| live.wire.run(script, keys, arguments).await).await
+    }
+
+    /// If the server has not answered for a while, and the other servers can decide without it, the
+    /// request does not wait for it. The client connects to it again in the background.
+    async fn ask<T, F>(&self, request: impl FnOnce(Arc<Live>) -> F) -> Result<T, Failure>
+    where
+        F: Future<Output = Result<T, Failure>>,
+    {
+        let speak = || self.fellows.iter().filter(|fellow| !fellow.is_silent()).count();
+        if self.connection.is_silent() && speak() >= majority(self.fellows.len()) {
+            self.connection.seek();
+            let detail = "the server does not answer; it is sought in the background";
+            return Err(Failure::new(ErrorKind::Unavailable, detail));
+        }
+        self.connection.request(request).await
+    }
+}
+
+fn names(key: &Key) -> [String; 2] {
+    [key.as_str().to_owned(), keys::name_beside(key, KIND)]
+}
+
+fn names_with_waiters(key: &Key) -> [String; 3] {
+    let [key_name, record_name] = names(key);
+    [key_name, record_name, keys::name_beside(key, WAITERS)]
+}
+
+/// Sixteen digits, so that the scripts can compare the numbers as text.
+fn number(attempt: u64) -> String {
+    format!("{attempt:016}")
+}
+
+fn counter(text: &[u8]) -> Result<Option<u64>, Failure> {
+    match text {
+        b"" => Ok(None),
+        text => keys::number(text).map(Some).ok_or_else(Failure::strange_answer),
+    }
+}
+
+/// The party that has the token of a key, or for which the key is kept.
+fn party_in(record: &[u8], now: u64, left: Option<Duration>) -> Party {
+    if let Some(next) = record.strip_prefix(KEPT) {
+        let mut party = Party::new(1, 1);
+        (party.claim, party.left) = (keys::claim(next), left);
+        return party;
+    }
+    let holder = record.get(BEFORE_GRANT..).and_then(|grant| keys::grant(grant, now, left));
+    holder.unwrap_or_else(|| stranger(left, b""))
+}
+
+#[cfg(test)]
+mod tests {
+    use leasehold_redis::inbox::Inbox;
+    use proptest::prelude::*;
+    use proptest::sample::Index;
+    use tokio::net::TcpListener;
+    use tokio::runtime::Builder;
+
+    use super::*;
+
+    /// Once, such a server was never sought again, even if the majority needed its vote.
+    #[test]
+    fn a_server_is_sought_anew_when_the_runtime_of_a_search_ended() {
+        let runtime = || Builder::new_current_thread().enable_all().build().unwrap();
+        let (first, second) = (runtime(), runtime());
+        let server = second.block_on(TcpListener::bind("127.0.0.1:0")).unwrap();
+        let config = Config::parse(&format!("redis://{}", server.local_addr().unwrap())).unwrap();
+        let connection = Connection::new(config, Arc::new(Inbox::default()));
+        first.block_on(async { connection.seek() });
+        drop(first);
+        let sought = second.block_on(async {
+            connection.seek();
+            tokio::time::timeout(Duration::from_secs(20), server.accept()).await
+        });
+        assert!(sought.is_ok(), "the search that ended counts as running");
+    }
+
+    proptest! {
+        #![proptest_config(ProptestConfig { failure_persistence: None, ..ProptestConfig::default() })]
+
+        #[test]
+        fn any_record_of_a_server_can_be_read(
+            at in any::<Index>(),
+            rest in any::<Vec<u8>>(),
+            now in any::<u64>(),
+        ) {
+            let mut record = b"0000000000000007 1- 0000000000000009 0000000000000009 0000000000000008 \
+                30000 07070707070707070707070707070707 s 1 a".to_vec();
+            record.truncate(at.index(record.len() + 1));
+            record.extend(rest);
+            let _ = party_in(&record, now, None);
+            let _ = counter(&record);
+        }
+    }
+}

@@ -1,0 +1,161 @@
+//! Requests that the server carries out long after the client gave them up.
+
+use std::time::Duration;
+
+use leasehold::ErrorKind;
+use leasehold_core::{Enter, Left, Place, Renewed};
+use leasehold_testbed::proxy::Mode;
+use leasehold_testbed::{Proxy, Redis};
+
+use crate::{Node, RedlockNode as _, claim, places, quorum, until};
+use leasehold_scenes::redis::counted;
+
+/// How often the server ran a script.
+fn scripts(redis: &Redis) -> u64 {
+    let counted = counted(redis);
+    ["evalsha", "eval"].iter().filter_map(|command| counted.get(*command)).sum()
+}
+
+#[tokio::test]
+async fn late_grants_of_a_frozen_majority_are_given_back() {
+    let servers = quorum(5);
+    let node = Node::new(&format!("{}?timeout=1s", servers.url())).await;
+    let warm = claim("warm");
+    node.holds(&warm).await;
+    servers[..3].iter().for_each(Redis::pause);
+    let tries = claim("job");
+    let error = node.try_enter(&tries, Enter::Try).await.unwrap_err();
+    assert_eq!(error.kind(), ErrorKind::Unavailable, "{error}");
+    servers[..3].iter().for_each(Redis::resume);
+    // The TTL is ten minutes, so the tokens did not expire: they were given back.
+    until("nothing is left", || places(&servers, &tries) == 0).await;
+    node.holds(&claim("job")).await;
+}
+
+/// After a failed try, the request that gives back a token hangs on a connection. Meanwhile the
+/// same claim is entered again and holds. If the late request ended its new token at that server,
+/// another claim could get a majority during the hold.
+#[tokio::test]
+async fn a_late_release_does_not_end_a_newer_token_of_the_same_claim() {
+    let servers = quorum(5);
+    let proxy = Proxy::before(servers[0].port());
+    let url = servers.url_on(|index, redis| if index == 0 { proxy.port() } else { redis.port() });
+    // The long time-out keeps the connection open, and the TTL ends the try.
+    let slow = Node::with_ttl(&format!("{url}?timeout=10m"), Duration::from_secs(8)).await;
+    let direct = Node::new(&servers.url()).await;
+    // The servers learn the scripts now, so that each later request is one call.
+    let warm = claim("warm");
+    direct.holds_at_all(&warm, &servers).await;
+    direct.leave(&warm).await;
+    until("all are free", || places(&servers, &warm) == 0).await;
+
+    // Two servers grant the claim, two refuse it, and the last one does not answer, which decides
+    // the try.
+    servers[2..4].iter().for_each(|redis| drop(redis.cli(&["SET", "job", "x"])));
+    servers[4].pause();
+    let held = claim("job");
+    let again = held.clone();
+    let trying = tokio::spawn(async move {
+        let place = slow.store.enter(&slow.session, &again, Enter::Try).await;
+        (slow, place)
+    });
+    until("the first one has the token", || places(&servers[..1], &held) == 1).await;
+    proxy.set(Mode::Hold);
+    let (_slow, place) = trying.await.unwrap();
+    assert!(!matches!(place, Ok(Place::Held(_))), "{place:?}");
+    assert_eq!(places(&servers[..1], &held), 1, "its release hangs");
+
+    servers[2..4].iter().for_each(|redis| drop(redis.cli(&["DEL", "job"])));
+    servers[4].resume();
+    until("the late grant is given back", || places(&servers[4..], &held) == 0).await;
+    direct.holds_at_all(&held, &servers).await;
+    let before = scripts(&servers[0]);
+    proxy.set(Mode::Forward);
+    until("the late release arrives", || scripts(&servers[0]) > before).await;
+    assert_eq!(places(&servers, &held), 5, "it ended a newer token");
+    // The majority needs this server.
+    servers[1..3].iter().for_each(Redis::kill);
+    assert!(direct.extends(&held).await);
+}
+
+#[tokio::test]
+async fn a_renewal_of_a_released_claim_begins_nothing() {
+    let servers = quorum(3);
+    let node = Node::new(&servers.url()).await;
+    let (held, kept) = (claim("job"), claim("other"));
+    node.holds(&held).await;
+    node.holds(&kept).await;
+    // A renewal that was prepared before the release and is sent after it. One comes from the same
+    // process, and one from another process, which does not know of the release.
+    node.leave(&held).await;
+    let other = Node::new(&servers.url()).await;
+    for node in [&node, &other] {
+        let renewed = node.try_renew(&[held.clone(), kept.clone()]).await.unwrap();
+        assert_eq!(renewed, Renewed::Extended { lost: vec![held.id] });
+        assert_eq!(places(&servers, &held), 0);
+    }
+    assert_eq!(places(&servers, &kept), 3);
+}
+
+#[tokio::test]
+async fn an_enter_that_nobody_waits_for_is_given_back() {
+    let servers = quorum(3);
+    let Node { store, session } = Node::new(&servers.url()).await;
+    servers[1..].iter().for_each(Redis::pause);
+    let dropped = claim("job");
+    tokio::select! {
+        _ = store.enter(&session, &dropped, Enter::Wait) => panic!("two of three are silent"),
+        () = until("it is under way", || places(&servers[..1], &dropped) == 1) => {}
+    }
+    servers[1..].iter().for_each(Redis::resume);
+    until("nothing is left", || places(&servers, &dropped) == 0).await;
+}
+
+/// Whether the last server was asked for its vote on a key.
+async fn was_asked(node: &Node, servers: &[Redis], key: &str) -> bool {
+    // The earlier requests were sent, or given up, before the last server has this token.
+    node.holds_at_all(&claim(&format!("after/{key}")), servers).await;
+    !servers[2].cli(&["KEYS", &format!("leasehold:{{*}}:vote:{key}")]).is_empty()
+}
+
+/// While a client connects to a server, its requests for this server wait. Once, a release could
+/// overtake the request for its claim, and the server then kept the token until the TTL ended. If
+/// the claim waited, the server later told it of a release, and not the next claim.
+#[tokio::test]
+async fn a_server_is_not_asked_for_a_claim_that_was_released() {
+    let servers = quorum(3);
+    let proxy = Proxy::before(servers[2].port());
+    let url = servers.url_on(|index, redis| if index == 2 { proxy.port() } else { redis.port() });
+    proxy.set(Mode::Hold);
+    let node = Node::new(&format!("{url}?timeout=10m")).await;
+    let released = claim("released");
+    node.holds(&released).await;
+    assert_eq!(node.leave(&released).await, Left::Released);
+    servers[..2].iter().for_each(|redis| drop(redis.cli(&["SET", "awaited", "theirs"])));
+    let gives_up = claim("awaited");
+    node.waits(&gives_up).await;
+    assert_eq!(node.leave(&gives_up).await, Left::Gone);
+    proxy.set(Mode::Forward);
+    for key in ["released", "awaited"] {
+        assert!(!was_asked(&node, &servers, key).await, "{key}");
+    }
+}
+
+/// A restarted server does not know the scripts, so the client sends their text. Once, the server
+/// got this text after the release, and then kept the token until the TTL ended.
+#[tokio::test]
+async fn a_server_gets_no_script_for_a_claim_that_was_released() {
+    let servers = quorum(3);
+    let proxy = Proxy::before(servers[2].port());
+    let url = servers.url_on(|index, redis| if index == 2 { proxy.port() } else { redis.port() });
+    let node = Node::new(&format!("{url}?timeout=10m")).await;
+    node.leave(&claim("unknown")).await;
+    let knows_release = || counted(&servers[2]).contains_key("eval");
+    until("the last server knows one script", knows_release).await;
+    proxy.set(Mode::Hold);
+    let released = claim("released");
+    node.holds(&released).await;
+    assert_eq!(node.leave(&released).await, Left::Released);
+    proxy.set(Mode::Forward);
+    assert!(!was_asked(&node, &servers, "released").await);
+}

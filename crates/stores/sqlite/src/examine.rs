@@ -1,0 +1,251 @@
+//! Judges the file and its place in the filesystem.
+
+use std::os::unix::fs::MetadataExt as _;
+use std::path::Path;
+use std::time::Duration;
+
+use async_trait::async_trait;
+use leasehold_store::error::Result;
+use leasehold_store::findings::{Examination, Examine, Examined, Finding};
+
+use super::command::Manner;
+use super::failure::REPAIR;
+use super::place::{Sound, filesystem};
+use super::wire::{FileFacts, Wire};
+use super::{POLL, Sqlite, config};
+
+/// With less free space than this, the log may not have enough room to grow while a process reads.
+const ROOM: u64 = 16 << 20;
+/// A file that only has locks does not get larger than this.
+const LARGE: u64 = 256 << 20;
+/// `TMPFS_MAGIC` and `RAMFS_MAGIC` of `linux/magic.h`.
+const IN_MEMORY: [u64; 2] = [0x0102_1994, 0x8584_58f6];
+/// `OVERLAYFS_SUPER_MAGIC`.
+const OVERLAY: u64 = 0x794c_7630;
+
+#[async_trait]
+impl Examine for Sqlite {
+    async fn examine(&self, _ttl: Duration) -> Result<Examination> {
+        const ATTEMPT: &str = "examine the store";
+        let facts = |wire: &mut Wire, _| {
+            wire.be_seen()?;
+            let told = wire.listen();
+            Ok((wire.facts()?, told))
+        };
+        let (facts, told) = self.run(Manner::LONG, ATTEMPT, None, facts).await?;
+        let exchange = || self.run(Manner::BRIEF, ATTEMPT, None, |_, _| Ok(None));
+        let file = Examined::new(self.file.path.display().to_string()).measure(exchange).await?;
+        Ok(judge(&self.file.path, file, &facts, told))
+    }
+}
+
+/// Judges the file at `path`. `told` says whether a socket for wake-ups could be bound.
+fn judge(path: &Path, file: Examined, facts: &FileFacts, told: bool) -> Examination {
+    let mut found = Examination::default();
+    found.servers.push(file);
+    found.add(judge_reach(config::path_of("sqlite:").is_ok_and(|default| default == path)));
+    found.add(judge_filesystem(filesystem(path).ok().flatten()));
+    let space = rustix::fs::statvfs(path).ok().map(|space| space.f_bavail * space.f_frsize);
+    found.add(judge_space(space));
+    found.findings.extend(judge_access(path));
+    found.findings.extend(judge_file(facts));
+    found.add(if told {
+        Finding::fine("wake-ups", "Waiters are woken by a datagram as soon as a lock is free.")
+    } else {
+        let says = format!(
+            "No socket could be bound beside the file (see the log), so waiters cannot be woken. \
+             They ask every {POLL:?} instead. Locks are as safe as with a socket."
+        );
+        Finding::note("wake-ups", says)
+    });
+    found
+}
+
+fn judge_filesystem(filesystem: Option<(Sound, u64)>) -> Finding {
+    const LOCAL: &str = "a directory on a disk of this machine, or a store with a server";
+    match filesystem {
+        None => Finding::unknown(
+            "filesystem",
+            "The system does not say which filesystem the file is on. On a network filesystem, \
+             locks do not work between machines.",
+        ),
+        Some((Sound::No(name) | Sound::Doubtful(name), _)) => Finding::danger(
+            "filesystem",
+            format!(
+                "The file is on {name}. If other machines can write to the file, locks do not work \
+                 between the machines. SQLite's shared memory may not work on this machine either."
+            ),
+        )
+        .change(LOCAL),
+        Some((Sound::Yes, magic)) if IN_MEMORY.contains(&magic) => Finding::note(
+            "filesystem",
+            "The file is in memory (tmpfs). When the machine stops, the file and all holders are \
+             gone. Fences then go on from the clock.",
+        ),
+        Some((Sound::Yes, OVERLAY)) => Finding::note(
+            "filesystem",
+            "The file is on an overlay filesystem, like a container's own files. Processes in \
+             another container have another file, so locks do not exclude these processes.",
+        )
+        .change("a volume that all containers mount"),
+        Some((Sound::Yes, magic)) => {
+            let name = match magic {
+                0xef53 => "ext4".to_owned(),
+                0x5846_5342 => "xfs".to_owned(),
+                0x9123_683e => "btrfs".to_owned(),
+                0x2fc1_2fc1 => "zfs".to_owned(),
+                0xf2f5_2010 => "f2fs".to_owned(),
+                other => format!("filesystem {other:#x}"),
+            };
+            Finding::fine("filesystem", format!("The file is on a local filesystem ({name})."))
+        }
+    }
+}
+
+fn judge_space(free: Option<u64>) -> Finding {
+    match free {
+        None => Finding::unknown(
+            "space",
+            "The system does not say how much space is left for the file.",
+        ),
+        Some(free) if free < ROOM => Finding::warning(
+            "space",
+            format!(
+                "The filesystem of the file has {} KiB left. Without space, no lock can be taken.",
+                free >> 10
+            ),
+        )
+        .change("make room on its filesystem"),
+        Some(free) => Finding::fine(
+            "space",
+            format!("The filesystem of the file has {} MiB left.", free >> 20),
+        ),
+    }
+}
+
+/// Whether other users may end or forge locks.
+fn judge_access(path: &Path) -> Vec<Finding> {
+    let mut found = Vec::new();
+    let directory = path.parent().unwrap_or(Path::new("/"));
+    let (Ok(file), Ok(parent)) = (std::fs::metadata(path), std::fs::metadata(directory)) else {
+        let says = "The permissions could not be read, so it is not known which users can write to \
+                    the file.";
+        return vec![Finding::unknown("access", says)];
+    };
+    if file.mode() & 0o002 != 0 {
+        found.push(
+            Finding::warning(
+                "access",
+                "Every user of this machine can write to the file, and so can end or forge locks.",
+            )
+            .change(format!("chmod o-w {}", path.display())),
+        );
+    }
+    // In a directory with the sticky bit (/tmp), a user cannot replace the file of another user.
+    if parent.mode() & 0o002 != 0 && parent.mode() & 0o1000 == 0 {
+        found.push(
+            Finding::warning(
+                "access",
+                "Every user of this machine can write to the directory, and so can replace the \
+                 file. Holders in the old file then exclude nobody.",
+            )
+            .change(format!("chmod o-w {}", directory.display())),
+        );
+    }
+    if found.is_empty() {
+        let who = if file.mode() & 0o020 == 0 { "its owner" } else { "its owner, its group" };
+        let says = format!("Only {who} and root can write to the file.");
+        found.push(Finding::fine("access", says));
+    }
+    found
+}
+
+fn judge_reach(default: bool) -> Finding {
+    const REACH: &str = "Locks work only between processes that use this file on this machine.";
+    if default {
+        let says = format!(
+            "{REACH} The file is the default store of this user. Other users, and root's cron, \
+             have other files, so these locks do not exclude them."
+        );
+        return Finding::note("reach", says)
+            .change("--system, or one --store for all, where several users share locks");
+    }
+    Finding::note("reach", REACH)
+}
+
+fn judge_file(facts: &FileFacts) -> Vec<Finding> {
+    let mut found = vec![if facts.integrity == "ok" {
+        Finding::fine("integrity", "SQLite's quick check finds no damage in the file.")
+    } else {
+        Finding::danger(
+            "integrity",
+            format!("The file is damaged: {}.", facts.integrity.escape_debug()),
+        )
+        .change(REPAIR)
+    }];
+    found.push(if facts.journal == "wal" {
+        Finding::fine(
+            "durability",
+            "The journal is a WAL, and synced commits reserve the fences. So a loss of power ends \
+             every holder and sets no fence back.",
+        )
+    } else {
+        let says = format!("The journal mode is {} and not WAL.", facts.journal.escape_debug());
+        Finding::danger(
+            "durability",
+            format!("{says} The mode was changed while the file was in use."),
+        )
+        .change("PRAGMA journal_mode = WAL;")
+    });
+    let size = facts.pages.saturating_mul(facts.page_size);
+    if size > LARGE {
+        let says =
+            format!("The size of the file is {} MiB, which makes every lock slower.", size >> 20);
+        found.push(
+            Finding::note("size", says).change("sqlite3 FILE VACUUM   # while nobody uses it"),
+        );
+    }
+    found
+}
+
+#[cfg(test)]
+mod tests {
+    use leasehold_store::findings::Severity::{Danger, Fine, Note, Unknown, Warning};
+
+    use super::*;
+
+    #[test]
+    fn filesystems_are_told_apart() {
+        for (filesystem, severity) in [
+            (Some((Sound::No("NFS"), 0x6969)), Danger),
+            (Some((Sound::Doubtful("FUSE"), 0x6573_5546)), Danger),
+            (Some((Sound::Yes, IN_MEMORY[0])), Note),
+            (Some((Sound::Yes, OVERLAY)), Note),
+            (Some((Sound::Yes, 0xef53)), Fine),
+            (None, Unknown),
+        ] {
+            assert_eq!(judge_filesystem(filesystem).severity, severity);
+        }
+    }
+
+    #[test]
+    fn little_space_and_damage_are_seen() {
+        assert_eq!(judge_space(Some(ROOM - 1)).severity, Warning);
+        assert_eq!(judge_space(Some(ROOM)).severity, Fine);
+        assert_eq!(judge_space(None).severity, Unknown);
+        let good = FileFacts {
+            journal: "wal".to_owned(),
+            integrity: "ok".to_owned(),
+            pages: 10,
+            page_size: 1024,
+        };
+        let severities = |facts: &FileFacts| {
+            judge_file(facts).iter().map(|found| found.severity).collect::<Vec<_>>()
+        };
+        assert_eq!(severities(&good), [Fine, Fine]);
+        let damaged = FileFacts { integrity: "row 1 missing".to_owned(), ..good.clone() };
+        assert_eq!(severities(&damaged), [Danger, Fine]);
+        let other = FileFacts { journal: "delete".to_owned(), pages: LARGE / 1024 + 1, ..good };
+        assert_eq!(severities(&other), [Fine, Danger, Note]);
+    }
+}

@@ -1,0 +1,297 @@
+//! The implementation of the contract.
+
+use std::num::NonZeroU32;
+use std::os::fd::OwnedFd;
+use std::sync::{Arc, Weak};
+use std::time::Duration;
+
+use async_trait::async_trait;
+use leasehold_core::table::NoEntry;
+use leasehold_core::{
+    Claim, ClaimId, Enter, Fences, Key, Left, Line, LineHead, Order, Place, Provided, Reading,
+    Record, Renewed, SessionId, Taken, Terms, Together,
+};
+use leasehold_store::clock;
+use leasehold_store::error::{Error, ErrorKind, Result};
+use leasehold_store::random;
+use leasehold_store::store::{Guarantees, Store};
+
+use super::command::Manner;
+use super::failure::{Failure, FailureExt as _};
+use super::peers::Directory;
+use super::wire::{Entered, OnDisk, Refusal, Wire};
+use super::{GUARANTEES, POLL, Sqlite};
+
+/// A younger session does not bind a socket for messages about its holds.
+const SETTLED: Duration = Duration::from_millis(100);
+
+/// How often the first in line asks without a message, because a wake-up may have been lost.
+const RECHECK: Duration = Duration::from_secs(1);
+/// How often the others in line ask without a message.
+const SELDOM: Duration = Duration::from_secs(10);
+
+/// A request with more claims takes too long for its caller's thread.
+const FEW: usize = 8;
+
+const ENTER: &str = "enter the line of";
+
+/// How long a waiter at most waits for a message before it asks again.
+///
+/// Each waiter waits for the claim ahead of it, and only the first in line waits for the holders.
+/// So the first in line asks often, and the others seldom. Therefore the total number of questions
+/// hardly grows with the number of waiters.
+const fn longest_wait(is_first: bool, told: bool) -> Duration {
+    match (is_first, told) {
+        (true, false) => POLL,
+        (false, true) => SELDOM,
+        _ => RECHECK,
+    }
+}
+
+impl Sqlite {
+    /// Carries out one operation in a transaction.
+    pub(super) async fn run<T: Send + 'static>(
+        &self,
+        manner: Manner,
+        attempt: &'static str,
+        key: Option<&Key>,
+        work: impl FnMut(&mut Wire, i64) -> Result<T, Failure> + Send + 'static,
+    ) -> Result<T> {
+        let answer = self.file.writer.send(manner, work).await;
+        answer.map_err(|failure| failure.during(attempt, self, key))
+    }
+
+    fn no_entry(&self, claim: &Claim, refusal: Refusal) -> Error {
+        let (kind, detail) = match refusal {
+            Refusal::Disagrees { limit } => return Error::disagrees(claim, limit).at(self),
+            Refusal::NoSession => (ErrorKind::SessionEnded, "the session lapsed; open a new one"),
+            Refusal::NoClaim => return Error::no_entry(claim, NoEntry::NoClaim).at(self),
+            Refusal::NotYours => {
+                (ErrorKind::Invalid, "another session has a claim of this id; draw a new one")
+            }
+            Refusal::NoFences => (ErrorKind::Unavailable, "no fences are reserved; ask again"),
+        };
+        Error::new(kind, ENTER, detail).about(&claim.key).at(self)
+    }
+
+    /// Enters a line, and says whether this handle is told of changes.
+    async fn ask_line(
+        &self,
+        session: &SessionId,
+        claim: &Claim,
+        enter: Enter,
+        on_disk: OnDisk,
+    ) -> Result<Result<(Entered, bool, Arc<Directory>), Refusal>> {
+        let (id, asked) = (session.clone(), claim.clone());
+        let work = move |wire: &mut Wire, now| {
+            let entered = wire.enter(now, &id, &asked, enter)?;
+            let waits = entered.as_ref().is_ok_and(|it| matches!(it.place, Place::Waiting(_)));
+            // This comes before the commit. Until the commit no other process knows the claim, so
+            // no wake-up is missed.
+            let told = waits && wire.part.has(&id) && wire.listen();
+            Ok(entered.map(|entered| (entered, told, Arc::clone(&wire.directory))))
+        };
+        self.run(Manner { on_disk, ..Manner::BRIEF }, ENTER, Some(&claim.key), work).await
+    }
+
+    async fn enter_line(&self, session: &SessionId, claim: &Claim, enter: Enter) -> Result<Place> {
+        let on_disk = if enter == Enter::Try { OnDisk::Fences } else { OnDisk::Nothing };
+        let mut entered = self.ask_line(session, claim, enter, on_disk).await?;
+        if matches!(entered, Err(Refusal::NoFences)) {
+            entered = self.ask_line(session, claim, enter, OnDisk::Fences).await?;
+        }
+        let (mut entered, told, directory) =
+            entered.map_err(|refusal| self.no_entry(claim, refusal))?;
+        if let Place::Waiting(waiting) = &mut entered.place {
+            let longest = longest_wait(waiting.ahead.rank == Some(0), told);
+            waiting.recheck = waiting.recheck.min(longest);
+            let mailbox = &self.file.mailbox;
+            self.file.watches.watch(claim.id, entered.watch, &directory, mailbox);
+        }
+        Ok(entered.place)
+    }
+}
+
+#[async_trait]
+impl Store for Sqlite {
+    fn guarantees(&self) -> Guarantees {
+        GUARANTEES
+    }
+
+    async fn open(&self, terms: &Terms) -> Result<SessionId> {
+        let attempt = "open a session";
+        GUARANTEES.admit(terms.ttl).map_err(|error| error.at(self))?;
+        let session = SessionId::new(&random::token()?);
+        let (id, terms) = (session.clone(), terms.clone());
+        let work = move |wire: &mut Wire, now| match wire.be_seen() {
+            Ok(peer) => {
+                wire.open_session(now, &id, &terms, &peer)?;
+                Ok(Ok(wire.part.lifeline()))
+            }
+            // Nothing was written, so the other commands of the transaction can continue.
+            Err(failure) => Ok(Err(failure)),
+        };
+        let opened = self.run(Manner::LONG, attempt, None, work).await?;
+        let lifeline = opened.map_err(|failure| failure.during(attempt, self, None))?;
+        self.file.lifelines.lock().insert(session.clone(), lifeline);
+        self.file.mailbox.expect_session(&session);
+        Ok(session)
+    }
+
+    async fn renew(&self, session: &SessionId, roll: &[Claim]) -> Result<Renewed> {
+        // Another request may be opening the new file, and this renewal would have to wait for it.
+        if self.file.is_over(session) {
+            return Ok(Renewed::Ended);
+        }
+        let (id, roll) = (session.clone(), roll.to_vec());
+        let manner = Manner { brief: roll.len() <= FEW, ..Manner::RENEWAL };
+        let work = move |wire: &mut Wire, now| wire.renew(now, &id, &roll);
+        let renewed = self.run(manner, "renew the session", None, work).await;
+        // If files were removed or replaced, others may get the holds of this session. So the
+        // holders must be told, also if the file still has the session or cannot be opened again.
+        if self.file.is_over(session) { Ok(Renewed::Ended) } else { renewed }
+    }
+
+    async fn close(&self, session: &SessionId) -> Result<()> {
+        let id = session.clone();
+        let work = move |wire: &mut Wire, now| wire.end_session(now, &id);
+        self.run(Manner { brief: false, ..Manner::RELEASE }, "close the session", None, work)
+            .await?;
+        self.file.lifelines.lock().remove(session);
+        self.file.mailbox.forget_session(session);
+        Ok(())
+    }
+
+    async fn enter(&self, session: &SessionId, claim: &Claim, enter: Enter) -> Result<Place> {
+        self.file.mailbox.expect(claim.id);
+        let place = self.enter_line(session, claim, enter).await;
+        if !matches!(place, Ok(Place::Waiting(_))) {
+            self.file.forget(claim.id);
+        }
+        place
+    }
+
+    async fn enter_all(&self, session: &SessionId, claims: &[Claim]) -> Result<Together> {
+        let (id, asked) = (session.clone(), claims.to_vec());
+        let manner = Manner { brief: claims.len() <= FEW, ..Manner::BRIEF };
+        let work = move |wire: &mut Wire, now| wire.enter_all(now, &id, &asked);
+        let entered = self.run(manner, "enter several lines", None, work).await?;
+        entered.map_err(|(at, refusal)| self.no_entry(&claims[at], refusal))
+    }
+
+    async fn changed(&self, _session: &SessionId, claim: &Claim) -> Result<Option<Place>> {
+        Ok(self.file.mailbox.told(claim.id).await)
+    }
+
+    async fn disturbed(&self, session: &SessionId) {
+        // A program that locks only for a moment needs no socket, because it ends before
+        // anybody could revoke its claim.
+        tokio::time::sleep(SETTLED).await;
+        // Without a socket, the next renewal reports a revoked hold.
+        let _ = self.file.writer.send(Manner::LONG, |wire, _| Ok(wire.listen())).await;
+        self.file.mailbox.disturbed(session).await;
+    }
+
+    async fn lifeline(&self) -> Result<Option<OwnedFd>> {
+        // This needs no transaction. A hold that was just granted must not depend on a busy file.
+        let lock = self.file.lifelines.lock().values().find_map(Weak::upgrade);
+        lock.map(|lock| lock.try_clone()).transpose().map_err(|error| {
+            let failure = Failure::io("copy a descriptor beside", &self.file.path, error);
+            failure.during("share the life of a session", self, None)
+        })
+    }
+
+    async fn leave(&self, session: &SessionId, claim: &Claim) -> Result<Left> {
+        self.file.forget(claim.id);
+        let (id, left) = (session.clone(), claim.clone());
+        let work = move |wire: &mut Wire, now| wire.leave(now, &id, &left);
+        self.run(Manner::RELEASE, "release", Some(&claim.key), work).await
+    }
+
+    async fn amend(&self, session: &SessionId, claim: &Claim) -> Result<bool> {
+        let (id, amended) = (session.clone(), claim.clone());
+        let work = move |wire: &mut Wire, now| wire.amend(now, &id, &amended);
+        self.run(Manner::BRIEF, "amend the hold of", Some(&claim.key), work).await
+    }
+
+    async fn reserve(
+        &self,
+        session: &SessionId,
+        claim: &Claim,
+        count: NonZeroU32,
+    ) -> Result<Option<Fences>> {
+        let (id, held) = (session.clone(), claim.clone());
+        let work = move |wire: &mut Wire, now| wire.reserve(now, &id, &held, count);
+        self.run(Manner::BRIEF, "reserve fences for", Some(&claim.key), work).await
+    }
+
+    async fn read(&self, key: &Key) -> Result<Reading> {
+        let name = key.clone();
+        let work = move |wire: &mut Wire, now| {
+            Ok(Reading { written: wire.read(now, &name)?, at: Some(clock::wall()) })
+        };
+        self.run(Manner::LOOK, "read the record of", Some(key), work).await
+    }
+
+    async fn write(&self, key: &Key, provided: Provided<'_>, record: &Record) -> Result<bool> {
+        const ATTEMPT: &str = "write the record of";
+        let (name, record) = (key.clone(), record.clone());
+        match provided {
+            Provided::Unchanged(version) => {
+                let work = move |wire: &mut Wire, now| {
+                    wire.write(now, clock::wall(), &name, Provided::Unchanged(version), &record)
+                };
+                self.run(Manner::BRIEF, ATTEMPT, Some(key), work).await
+            }
+            Provided::Held(session, claim) => {
+                let (id, claim) = (session.clone(), claim.clone());
+                let work = move |wire: &mut Wire, now| {
+                    wire.write(now, clock::wall(), &name, Provided::Held(&id, &claim), &record)
+                };
+                self.run(Manner::LASTING, ATTEMPT, Some(key), work).await
+            }
+        }
+    }
+
+    async fn take(&self, key: &Key, order: &Order) -> Result<Taken> {
+        let (name, order) = (key.clone(), order.clone());
+        let work = move |wire: &mut Wire, now| wire.take(now, clock::wall(), &name, &order);
+        self.run(Manner::BRIEF, "take from the record of", Some(key), work).await
+    }
+
+    async fn revoke(&self, key: &Key, claim: &ClaimId) -> Result<bool> {
+        let (name, id) = (key.clone(), *claim);
+        let work = move |wire: &mut Wire, now| wire.revoke(now, &name, &id);
+        self.run(Manner::LONG, "revoke a claim on", Some(key), work).await
+    }
+
+    async fn inspect(&self, key: &Key) -> Result<Line> {
+        let name = key.clone();
+        let work = move |wire: &mut Wire, now| wire.inspect(now, &name);
+        self.run(Manner::LONG, "inspect", Some(key), work).await
+    }
+
+    async fn head(&self, key: &Key, most: usize) -> Result<LineHead> {
+        let name = key.clone();
+        let work = move |wire: &mut Wire, now| wire.head(now, &name, most);
+        self.run(Manner::LONG, "inspect", Some(key), work).await
+    }
+
+    async fn is_awaited(&self, key: &Key) -> Result<bool> {
+        let name = key.clone();
+        let work = move |wire: &mut Wire, _: i64| wire.is_awaited(&name);
+        self.run(Manner::LOOK, "inspect", Some(key), work).await
+    }
+
+    async fn keys(&self, prefix: &str) -> Result<Vec<Key>> {
+        let prefix = prefix.to_owned();
+        let work = move |wire: &mut Wire, now| wire.keys(now, &prefix, false);
+        self.run(Manner { brief: false, ..Manner::LOOK }, "list the keys", None, work).await
+    }
+
+    async fn awaited(&self, prefix: &str) -> Result<Vec<Key>> {
+        let prefix = prefix.to_owned();
+        let work = move |wire: &mut Wire, now| wire.keys(now, &prefix, true);
+        self.run(Manner { brief: false, ..Manner::LOOK }, "list the keys", None, work).await
+    }
+}

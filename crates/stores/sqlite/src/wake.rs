@@ -1,0 +1,229 @@
+//! Wake-ups between the processes of one machine, as datagrams to the sockets of the processes.
+//!
+//! A wake-up is only a hint. It may be lost because of a full queue, a stopped process or a missing
+//! socket. The waiter then asks again later by itself.
+
+use std::collections::BTreeMap;
+use std::io;
+use std::os::unix::net::UnixDatagram;
+use std::path::PathBuf;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::thread;
+
+use leasehold_core::{ClaimId, Fence, Place, SessionId};
+use leasehold_store::mailbox::Mailbox;
+
+use super::beside::set_mode;
+
+/// A message for a claim or a session.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(super) enum WakeMessage {
+    /// A claim was granted.
+    Granted(ClaimId, Fence),
+    /// A claim's place may have changed.
+    Moved(ClaimId),
+    /// A session should be renewed ahead of time.
+    Disturbed(SessionId),
+}
+
+impl WakeMessage {
+    /// Puts the message into the mailbox of this process.
+    fn deliver(&self, mailbox: &Mailbox) {
+        match self {
+            Self::Granted(claim, fence) => mailbox.tell(*claim, Some(Place::Held(*fence))),
+            Self::Moved(claim) => mailbox.tell(*claim, None),
+            Self::Disturbed(session) => mailbox.disturb(session),
+        }
+    }
+}
+
+/// A message and the peer that must get it.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(super) struct Letter {
+    pub(super) peer: String,
+    pub(super) news: WakeMessage,
+}
+
+impl Letter {
+    /// Whether the message tells a claim of its own place.
+    pub(super) fn is_about(&self, id: ClaimId) -> bool {
+        match self.news {
+            WakeMessage::Granted(claim, _) | WakeMessage::Moved(claim) => claim == id,
+            WakeMessage::Disturbed(_) => false,
+        }
+    }
+}
+
+/// Sends the messages of a committed transaction. `own` is the name of this handle, and `address`
+/// finds the socket of a peer.
+pub(super) fn send(
+    letters: Vec<Letter>,
+    own: Option<&str>,
+    address: impl Fn(&str) -> PathBuf,
+    mailbox: &Mailbox,
+) {
+    // One datagram for each peer, because the kernel queues at most ten for a receiver
+    // (net.unix.max_dgram_qlen).
+    let mut others: BTreeMap<String, Vec<WakeMessage>> = BTreeMap::new();
+    for letter in letters {
+        if own == Some(letter.peer.as_str()) {
+            letter.news.deliver(mailbox);
+        } else {
+            others.entry(letter.peer).or_default().push(letter.news);
+        }
+    }
+    if others.is_empty() {
+        return;
+    }
+    let Ok(socket) = UnixDatagram::unbound() else {
+        return;
+    };
+    if socket.set_nonblocking(true).is_err() {
+        return;
+    }
+    for (peer, news) in others {
+        // This fails if the peer has no socket. Then it has no waiters, or its waiters ask again
+        // and again.
+        let _ = socket.send_to(encode(&news).as_bytes(), address(&peer));
+    }
+}
+
+/// The length of the longest datagram.
+const LONGEST: usize = 32 * 1024;
+
+/// Stands for messages that do not fit into a datagram. It cannot be read as a message.
+const EVERYTHING: &str = "look at everything again";
+
+/// Writes each message into a line.
+fn encode(news: &[WakeMessage]) -> String {
+    let line = |message: &WakeMessage| match message {
+        WakeMessage::Granted(claim, fence) => format!("granted {} {fence}\n", claim.to_hex()),
+        WakeMessage::Moved(claim) => format!("moved {}\n", claim.to_hex()),
+        WakeMessage::Disturbed(session) => format!("disturbed {}\n", session.as_str()),
+    };
+    let text: String = news.iter().map(line).collect();
+    if text.len() > LONGEST { EVERYTHING.to_owned() } else { text }
+}
+
+/// Reads the messages of a datagram. `None` if one of them cannot be read.
+fn decode(datagram: &[u8]) -> Option<Vec<WakeMessage>> {
+    let read = |line: &str| match line.split_once(' ')? {
+        ("granted", grant) => {
+            let (claim, fence) = grant.split_once(' ')?;
+            let fence = Fence::new(fence.parse().ok()?);
+            Some(WakeMessage::Granted(ClaimId::from_hex(claim)?, fence))
+        }
+        ("moved", claim) => Some(WakeMessage::Moved(ClaimId::from_hex(claim)?)),
+        ("disturbed", session) => Some(WakeMessage::Disturbed(SessionId::new(session))),
+        _ => None,
+    };
+    // The last line is complete.
+    std::str::from_utf8(datagram).ok()?.strip_suffix('\n')?.split('\n').map(read).collect()
+}
+
+/// A socket and the thread that reads it. This is a thread and not a task, because a runtime may
+/// end before the store does.
+#[derive(Debug)]
+pub(super) struct WakeListener {
+    address: PathBuf,
+    ended: Arc<AtomicBool>,
+}
+
+impl WakeListener {
+    /// Binds the socket and begins to read from it.
+    pub(super) fn start(address: PathBuf, mailbox: &Arc<Mailbox>) -> io::Result<Self> {
+        let socket = UnixDatagram::bind(&address)?;
+        // Only the users of the database may enter the directory of the socket.
+        set_mode(&address, 0o666)?;
+        let ended = Arc::new(AtomicBool::new(false));
+        let (flag, mailbox) = (Arc::clone(&ended), Arc::clone(mailbox));
+        thread::Builder::new()
+            .name("leasehold-wake".into())
+            .stack_size(128 * 1024)
+            .spawn(move || listen(&socket, &flag, &mailbox))?;
+        Ok(Self { address, ended })
+    }
+}
+
+impl Drop for WakeListener {
+    fn drop(&mut self) {
+        self.ended.store(true, Ordering::Release);
+        // The thread checks the flag after each message. If this message does not fit, the queue is
+        // full. The thread then reads another message and checks the flag.
+        if let Ok(socket) = UnixDatagram::unbound() {
+            let _ = socket.set_nonblocking(true);
+            let _ = socket.send_to(&[], &self.address);
+        }
+    }
+}
+
+fn listen(socket: &UnixDatagram, ended: &AtomicBool, mailbox: &Mailbox) {
+    let mut buffer = vec![0; LONGEST + 512];
+    loop {
+        let received = socket.recv(&mut buffer);
+        if ended.load(Ordering::Acquire) {
+            return;
+        }
+        match received {
+            Ok(length) => match decode(&buffer[..length]) {
+                Some(news) => news.iter().for_each(|message| message.deliver(mailbox)),
+                // Something happened, even if only a later version can say what.
+                None => mailbox.tell_all(),
+            },
+            Err(error) if error.kind() == io::ErrorKind::Interrupted => {}
+            Err(error) => {
+                tracing::warn!(%error, "wake-ups cannot be received any more; waiters poll");
+                return;
+            }
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn claim(byte: u8) -> ClaimId {
+        ClaimId::from_random([byte; 16])
+    }
+
+    #[test]
+    fn messages_round_trip_and_the_cut_ones_mean_look_again() {
+        let news = [
+            WakeMessage::Granted(claim(1), Fence::new(u64::MAX)),
+            WakeMessage::Moved(claim(2)),
+            WakeMessage::Disturbed(SessionId::new("séance")),
+            WakeMessage::Disturbed(SessionId::new("")),
+        ];
+        let datagram = encode(&news);
+        assert_eq!(decode(datagram.as_bytes()).unwrap(), news);
+        assert_eq!(decode(&datagram.as_bytes()[..datagram.len() - 1]), None);
+        assert_eq!(decode(EVERYTHING.as_bytes()), None);
+        assert_eq!(decode(&[200, 1, 2]), None);
+        assert_eq!(decode(b"moved\n"), None);
+        let crowd = vec![WakeMessage::Moved(claim(3)); 10_000];
+        assert_eq!(encode(&crowd), EVERYTHING);
+    }
+
+    #[tokio::test]
+    async fn news_reach_the_mailbox_through_the_socket() {
+        let root = tempfile::tempdir().unwrap();
+        let mailbox = Arc::new(Mailbox::default());
+        mailbox.expect(claim(1));
+        mailbox.expect(claim(2));
+        let address = root.path().join("s");
+        let listener = WakeListener::start(address.clone(), &mailbox).unwrap();
+        let sender = UnixDatagram::unbound().unwrap();
+        let granted = WakeMessage::Granted(claim(1), Fence::new(7));
+        sender.send_to(encode(&[granted]).as_bytes(), &address).unwrap();
+        assert_eq!(mailbox.told(claim(1)).await, Some(Place::Held(Fence::new(7))));
+        sender.send_to(EVERYTHING.as_bytes(), &address).unwrap();
+        assert_eq!(mailbox.told(claim(2)).await, None);
+        drop(listener);
+        // The thread drops the socket when it ends. Then sending fails.
+        while sender.send_to(EVERYTHING.as_bytes(), &address).is_ok() {
+            tokio::task::yield_now().await;
+        }
+    }
+}

@@ -1,0 +1,107 @@
+//! The meaning of the driver's errors.
+
+use leasehold_store::error::ErrorKind;
+use rusqlite::ErrorCode;
+
+use crate::failure::{Failure, REPAIR};
+
+pub(super) const NO_SPACE: &str = "no space is left on the file's filesystem; free some";
+
+/// `SQLITE_IOERR_SHMSIZE`: the shared memory of the processes could not grow. It is a file on the
+/// disk.
+const NO_ROOM_FOR_SHARED_MEMORY: i32 = rusqlite::ffi::SQLITE_IOERR_SHMSIZE;
+
+/// `SQLITE_IOERR_SHMMAP`: the shared memory of the processes could not be mapped.
+const NO_SHARED_MEMORY: i32 = rusqlite::ffi::SQLITE_IOERR_SHMMAP;
+
+/// `SQLITE_IOERR_SHORT_READ`: the shared memory lists a page that is not in the log.
+const MISSING_IN_THE_LOG: i32 = rusqlite::ffi::SQLITE_IOERR_SHORT_READ;
+
+/// The refusal of a damaged file. With a new file in its place, jobs would run again and held keys
+/// would be granted.
+pub(super) fn damaged(how: &str) -> Failure {
+    Failure::new(ErrorKind::Corrupt, format!("the file is damaged: {how}; {REPAIR}"))
+}
+
+/// The meaning of an error of the driver while the file is opened.
+///
+/// Some FUSE filesystems cannot map the shared memory, so another try would not help. In an open
+/// file, the same error is a lack of memory that may end.
+pub(super) fn failure_at_opening(error: rusqlite::Error) -> Failure {
+    if error.sqlite_extended_error_code() != Some(NO_SHARED_MEMORY) {
+        return failure_of(error);
+    }
+    let detail = "the file's filesystem cannot share memory between processes, which SQLite's WAL \
+                  needs; use a local directory";
+    Failure::new(ErrorKind::Unsupported, detail).because(error)
+}
+
+/// The meaning of an error of the driver.
+pub(super) fn failure_of(error: rusqlite::Error) -> Failure {
+    let rusqlite::Error::SqliteFailure(refusal, said) = &error else {
+        return damaged("it holds what leasehold does not write").because(error);
+    };
+    let damage = match refusal.code {
+        ErrorCode::NotADatabase => Some("it is not a SQLite database (is the path right?)"),
+        ErrorCode::DatabaseCorrupt => Some("SQLite cannot read it"),
+        // SQLite has no code for a missing table or column.
+        _ if said.as_ref().is_some_and(|said| said.starts_with("no such ")) => {
+            Some("a part of its layout is missing")
+        }
+        _ => None,
+    };
+    if let Some(how) = damage {
+        return damaged(how).because(error);
+    }
+    let (kind, detail) = match (refusal.code, refusal.extended_code) {
+        (_, NO_ROOM_FOR_SHARED_MEMORY) | (ErrorCode::DiskFull, _) => (ErrorKind::Full, NO_SPACE),
+        (ErrorCode::DatabaseBusy | ErrorCode::DatabaseLocked, _) => (
+            ErrorKind::Unavailable,
+            "another process kept the file locked for 5 s; look for one that is stopped, and for \
+             a disk that hangs",
+        ),
+        (ErrorCode::ReadOnly, _) => (
+            ErrorKind::Denied,
+            "the file or its directory may not be written to; correct the mode, and do not share a \
+             file in a directory like /tmp",
+        ),
+        (ErrorCode::PermissionDenied | ErrorCode::CannotOpen, _) => (
+            ErrorKind::Denied,
+            "the file, its -wal or its -shm cannot be opened; correct the owner or the mode of all \
+             three and of their directory",
+        ),
+        (_, MISSING_IN_THE_LOG) => (
+            ErrorKind::Unavailable,
+            "the -wal was removed or cut while processes use the file; end all processes that have \
+             its -shm open (fuser names them)",
+        ),
+        (ErrorCode::SystemIoFailure, _) => {
+            (ErrorKind::Unavailable, "reading or writing the file failed; see the system's log")
+        }
+        _ => (ErrorKind::Unavailable, "SQLite failed; see the cause"),
+    };
+    let failure = Failure::new(kind, detail);
+    // A write that failed half-way may still be complete when the file is read again.
+    let failure = if refusal.code == ErrorCode::SystemIoFailure && kind != ErrorKind::Full {
+        failure.outcome_unknown()
+    } else {
+        failure
+    };
+    failure.because(error)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Once, a client waited for ever on such a filesystem.
+    #[test]
+    fn a_filesystem_without_shared_memory_ends_the_wait() {
+        let error = |code| rusqlite::Error::SqliteFailure(rusqlite::ffi::Error::new(code), None);
+        let failure = failure_at_opening(error(NO_SHARED_MEMORY));
+        assert_eq!(failure.kind, ErrorKind::Unsupported);
+        assert_eq!(failure_of(error(NO_SHARED_MEMORY)).kind, ErrorKind::Unavailable);
+        let full = failure_at_opening(error(NO_ROOM_FOR_SHARED_MEMORY));
+        assert_eq!(full.kind, ErrorKind::Full);
+    }
+}

@@ -1,0 +1,426 @@
+//! The lines: applies the one rule to the rows of a key, inside a transaction.
+//!
+//! A line is read from its head to the first waiting claim. The claims behind it have no effect on
+//! the claims ahead. So the cost of a grant and of a release does not depend on the number of
+//! waiting claims.
+
+use std::collections::HashMap;
+use std::time::Duration;
+
+use leasehold_core::line::{Share, disagreement, holders};
+use leasehold_core::{Claim, ClaimId, Fence, Key, Note, Party, SessionId};
+use leasehold_store::error::ErrorKind;
+use rusqlite::{Row, params};
+
+use super::{Wire, failure_of};
+use crate::failure::Failure;
+use crate::wake::{Letter, WakeMessage};
+
+/// The count of the claims ahead stops here.
+const MOST_COUNTED: u32 = 1000;
+
+/// For how long the claims ahead are not counted again if there were so many, in nanoseconds.
+const COUNTED_FOR: i64 = 1_000_000_000;
+
+/// The lines in which a claim had [`MOST_COUNTED`] others ahead a moment ago.
+#[derive(Debug, Default)]
+pub(super) struct LongLines {
+    since: i64,
+    /// The first ticket that has so many claims ahead.
+    tickets: HashMap<Key, i64>,
+}
+
+/// A claim in its line.
+#[derive(Debug, Clone)]
+pub(super) struct ClaimRow {
+    pub(super) ticket: i64,
+    pub(super) id: ClaimId,
+    pub(super) session: SessionId,
+    pub(super) share: Share,
+    pub(super) note: Note,
+    pub(super) entered: i64,
+    /// Set at the grant, and never changed afterwards.
+    pub(super) fence: Option<i64>,
+    pub(super) granted: Option<i64>,
+    /// When the session expires. 0 if the session does not exist any more.
+    pub(super) expires: i64,
+    pub(super) owner: Note,
+    pub(super) peer: String,
+    pub(super) detached: bool,
+}
+
+/// The head of a line.
+#[derive(Debug)]
+pub(super) struct Head {
+    pub(super) holders: Vec<ClaimRow>,
+    /// The first waiting claim.
+    pub(super) next: Option<ClaimRow>,
+}
+
+impl Head {
+    pub(super) fn holder(&self, id: ClaimId) -> Option<&ClaimRow> {
+        self.holders.iter().find(|entry| entry.id == id)
+    }
+
+    /// The limit in the line, if a new claim has another limit. All claims of a line agree on the
+    /// limit, because a claim that disagrees may not enter. So the claims further back need not be
+    /// read.
+    pub(super) fn other_limit(&self, claim: &Claim) -> Option<u32> {
+        disagreement(self.holders.iter().map(|entry| entry.share), claim.limit())
+    }
+
+    /// Whether a new claim would hold at once.
+    pub(super) fn has_room(&self, claim: &Claim) -> bool {
+        self.next.is_none() && self.fits(claim)
+    }
+
+    /// Whether a claim would hold at once if no other claim waited.
+    fn fits(&self, claim: &Claim) -> bool {
+        let shares = self.holders.iter().map(|entry| entry.share);
+        holders(shares.chain([Share::from(claim)])) > self.holders.len()
+    }
+}
+
+/// The side of a ticket on which to look.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Side {
+    Ahead,
+    Behind,
+}
+
+/// Reads the claims of a line with their sessions. The caller adds the order and the place to
+/// begin.
+macro_rules! read_claims {
+    ($rest:literal) => {
+        concat!(
+            "SELECT c.ticket, c.id, c.session, c.units, c.\"limit\", c.note, c.entered, c.fence, c.granted,
+                    coalesce(s.expires, 0), coalesce(s.owner, ''), coalesce(s.peer, ''),
+                    coalesce(s.detached, 1)
+             FROM claims c LEFT JOIN sessions s ON s.id = c.session WHERE c.key = ?1 ",
+            $rest
+        )
+    };
+}
+
+/// Reads a line from its head.
+pub(super) const LINE: &str = read_claims!("ORDER BY c.ticket");
+
+impl Wire {
+    /// Deletes the dead claims at the head of a line, and grants the claims that fit now, in the
+    /// same step. It passes over any number of dead claims.
+    pub(super) fn settle(&mut self, now: i64, key: &Key) -> Result<Head, Failure> {
+        let mut head = loop {
+            let (head, lapsed) = self.read_head(now, key)?;
+            for entry in &lapsed {
+                self.delete(key, entry.ticket)?;
+            }
+            // This claim may now be the first in line, which watches the holders.
+            if let Some(next) = &head.next
+                && lapsed.iter().any(|entry| entry.fence.is_none())
+            {
+                self.tell(&next.peer, WakeMessage::Moved(next.id));
+            }
+            let orphan = head.holders.iter().find(|entry| self.is_orphan(entry));
+            match orphan.map(|entry| entry.peer.clone()) {
+                Some(peer) => self.condemn(&peer)?,
+                None => break head,
+            }
+        };
+        let mut granted = false;
+        for entry in head.holders.iter_mut().filter(|entry| entry.fence.is_none()) {
+            self.grant(now, key, entry)?;
+            granted = true;
+        }
+        // The first waiting claim watched only the claim directly ahead of it. That claim now holds
+        // beside others, so the first waiting claim must watch all holders.
+        if let Some(next) = &head.next
+            && granted
+            && head.holders.len() > 1
+        {
+            self.tell(&next.peer, WakeMessage::Moved(next.id));
+        }
+        Ok(head)
+    }
+
+    /// Settles the line that `claim` enters. A waiting claim of a dead process must not keep it
+    /// from free units.
+    pub(super) fn settle_for(&mut self, now: i64, claim: &Claim) -> Result<Head, Failure> {
+        loop {
+            let head = self.settle(now, &claim.key)?;
+            match self.dead_in_the_way(&head, claim) {
+                Some(peer) => self.condemn(peer)?,
+                None => return Ok(head),
+            }
+        }
+    }
+
+    /// The peer of the first waiting claim, if the peer is dead and `claim` would fit without it.
+    fn dead_in_the_way<'a>(&self, head: &'a Head, claim: &Claim) -> Option<&'a str> {
+        let next = head.next.as_ref().filter(|_| head.fits(claim))?;
+        self.is_orphan(next).then_some(next.peer.as_str())
+    }
+
+    /// Whether a claim has to wait in its line, and [`Wire::settle_for`] would change nothing
+    /// there.
+    pub(super) fn keeps_waiting(&self, now: i64, claim: &Claim) -> Result<bool, Failure> {
+        let (head, lapsed) = self.read_head(now, &claim.key)?;
+        let holds = |entry: &ClaimRow| entry.fence.is_some() && !self.is_orphan(entry);
+        let stays = lapsed.is_empty() && head.holders.iter().all(holds) && !head.has_room(claim);
+        Ok(stays && self.dead_in_the_way(&head, claim).is_none())
+    }
+
+    /// The living claims at the head of a line, and the expired claims among them.
+    fn read_head(&self, now: i64, key: &Key) -> Result<(Head, Vec<ClaimRow>), Failure> {
+        let mut statement = self.conn.prepare_cached(LINE).map_err(failure_of)?;
+        let mut rows = statement.query_map([key.as_str()], entry).map_err(failure_of)?;
+        let (mut living, mut lapsed, mut failed) = (Vec::new(), Vec::new(), Ok(()));
+        // `holders` reads claims until one does not fit.
+        let fitting = holders(std::iter::from_fn(|| {
+            loop {
+                match rows.next()? {
+                    Ok(entry) if entry.expires <= now => lapsed.push(entry),
+                    Ok(entry) => {
+                        let share = entry.share;
+                        living.push(entry);
+                        return Some(share);
+                    }
+                    Err(error) => {
+                        failed = Err(failure_of(error));
+                        return None;
+                    }
+                }
+            }
+        }));
+        failed?;
+        let next = if living.len() > fitting { living.pop() } else { None };
+        Ok((Head { holders: living, next }, lapsed))
+    }
+
+    /// Deletes the expired claims from a whole line. If a waiting claim is deleted, the claim
+    /// behind it is told, because it waited for the end of the deleted claim.
+    pub(super) fn comb(&mut self, now: i64, key: &Key) -> Result<(), Failure> {
+        let mut moved_up = false;
+        for entry in self.rows(LINE, [key.as_str()], entry)? {
+            if entry.expires <= now {
+                self.delete(key, entry.ticket)?;
+                moved_up |= entry.fence.is_none();
+                continue;
+            }
+            if moved_up && entry.fence.is_none() {
+                self.tell(&entry.peer, WakeMessage::Moved(entry.id));
+                moved_up = false;
+            }
+        }
+        Ok(())
+    }
+
+    /// The living claims of a line, up to the waiting claim with the number `most`, and how many
+    /// claims were read for this. Passes over claims of dead processes. This is for people.
+    pub(super) fn first_claims(
+        &mut self,
+        now: i64,
+        key: &Key,
+        most: usize,
+    ) -> Result<(Vec<ClaimRow>, usize), Failure> {
+        loop {
+            self.settle(now, key)?;
+            let (living, read) = self.read_first(now, key, most)?;
+            let orphans = living.iter().filter(|entry| self.is_orphan(entry));
+            let mut orphans: Vec<String> = orphans.map(|entry| entry.peer.clone()).collect();
+            if orphans.is_empty() {
+                return Ok((living, read));
+            }
+            orphans.dedup();
+            for peer in &orphans {
+                self.condemn(peer)?;
+            }
+        }
+    }
+
+    fn read_first(
+        &self,
+        now: i64,
+        key: &Key,
+        most: usize,
+    ) -> Result<(Vec<ClaimRow>, usize), Failure> {
+        let mut statement = self.conn.prepare_cached(LINE).map_err(failure_of)?;
+        let rows = statement.query_map([key.as_str()], entry).map_err(failure_of)?;
+        let (mut living, mut read, mut waiting) = (Vec::new(), 0, 0);
+        for row in rows {
+            let entry = row.map_err(failure_of)?;
+            read += 1;
+            if entry.expires <= now {
+                continue;
+            }
+            waiting += usize::from(entry.fence.is_none());
+            living.push(entry);
+            if waiting == most {
+                break;
+            }
+        }
+        Ok((living, read))
+    }
+
+    /// The nearest living claim on one side of a ticket that `wanted` accepts.
+    pub(super) fn nearest(
+        &self,
+        now: i64,
+        key: &Key,
+        side: Side,
+        ticket: i64,
+        mut wanted: impl FnMut(&ClaimRow) -> bool,
+    ) -> Result<Option<ClaimRow>, Failure> {
+        let sql = match side {
+            Side::Ahead => read_claims!("AND c.ticket < ?2 ORDER BY c.ticket DESC"),
+            Side::Behind => read_claims!("AND c.ticket > ?2 ORDER BY c.ticket"),
+        };
+        let mut statement = self.conn.prepare_cached(sql).map_err(failure_of)?;
+        let mut rows =
+            statement.query_map(params![key.as_str(), ticket], entry).map_err(failure_of)?;
+        rows.find(|row| row.as_ref().map_or(true, |it| it.expires > now && wanted(it)))
+            .transpose()
+            .map_err(failure_of)
+    }
+
+    /// How many claims wait ahead of a ticket. Counts to 1,000, and only once a second for all
+    /// claims further back. Ten thousand claims that ask at the same moment would otherwise keep
+    /// the file busy for a minute.
+    pub(super) fn waiters_ahead(
+        &mut self,
+        now: i64,
+        key: &Key,
+        ticket: i64,
+    ) -> Result<u32, Failure> {
+        if now.saturating_sub(self.long_lines.since) >= COUNTED_FOR {
+            self.long_lines = LongLines { since: now, tickets: HashMap::new() };
+        }
+        if self.long_lines.tickets.get(key).is_some_and(|first| *first <= ticket) {
+            return Ok(MOST_COUNTED);
+        }
+        let count: u32 = self.value(
+            "SELECT count(*) FROM (SELECT 1 FROM claims c JOIN sessions s ON s.id = c.session
+             WHERE c.key = ?1 AND c.ticket < ?2 AND c.fence IS NULL AND s.expires > ?3 LIMIT ?4)",
+            params![key.as_str(), ticket, now, MOST_COUNTED],
+        )?;
+        if count >= MOST_COUNTED {
+            self.long_lines.tickets.insert(key.clone(), ticket);
+        }
+        Ok(count)
+    }
+
+    pub(super) fn last_ticket(&self, key: &Key) -> Result<i64, Failure> {
+        self.value("SELECT coalesce(max(ticket), 0) FROM claims WHERE key = ?1", [key.as_str()])
+    }
+
+    /// Whether the process of a claim is known to be dead. This is never so for sessions of this
+    /// handle, or for detached sessions, which do not depend on their process.
+    pub(super) fn is_orphan(&self, entry: &ClaimRow) -> bool {
+        self.is_foreign(entry) && self.directory.is_dead(&entry.peer)
+    }
+
+    /// Whether a claim ends with another process.
+    pub(super) fn is_foreign(&self, entry: &ClaimRow) -> bool {
+        !entry.detached && self.part.name() != Some(entry.peer.as_str())
+    }
+
+    pub(super) fn delete(&self, key: &Key, ticket: i64) -> Result<(), Failure> {
+        let row = params![key.as_str(), ticket];
+        self.run("DELETE FROM claims WHERE key = ?1 AND ticket = ?2", row)
+    }
+
+    /// Writes a new claim. With a fence, it holds from the beginning.
+    pub(super) fn append(
+        &mut self,
+        now: i64,
+        session: &SessionId,
+        claim: &Claim,
+        ticket: i64,
+        fence: Option<i64>,
+    ) -> Result<(), Failure> {
+        self.run(
+            "INSERT INTO claims VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9, ?10)",
+            params![
+                claim.key.as_str(),
+                ticket,
+                claim.id.as_bytes(),
+                session.as_str(),
+                claim.units(),
+                claim.limit(),
+                claim.note.as_str(),
+                now,
+                fence,
+                fence.map(|_| now)
+            ],
+        )?;
+        self.part.remember(session, claim, ticket);
+        Ok(())
+    }
+
+    fn grant(&mut self, now: i64, key: &Key, entry: &mut ClaimRow) -> Result<(), Failure> {
+        let fence = self.next_fence()?;
+        self.run(
+            "UPDATE claims SET fence = ?3, granted = ?4 WHERE key = ?1 AND ticket = ?2",
+            params![key.as_str(), entry.ticket, fence, now],
+        )?;
+        entry.fence = Some(fence);
+        entry.granted = Some(now);
+        self.tell(&entry.peer, WakeMessage::Granted(entry.id, fence_of(fence)));
+        Ok(())
+    }
+
+    pub(super) fn tell(&mut self, peer: &str, news: WakeMessage) {
+        self.after.outbox.push(Letter { peer: peer.to_owned(), news });
+    }
+}
+
+impl ClaimRow {
+    /// The claim as other clients see it.
+    pub(super) fn party(&self, now: i64) -> Party {
+        let mut party = Party::new(self.share.units, self.share.limit);
+        party.claim = Some(self.id);
+        (party.owner, party.note) = (self.owner.clone(), self.note.clone());
+        party.fence = self.fence.map(fence_of);
+        party.age = Some(span(self.granted.unwrap_or(self.entered), now));
+        party.left = Some(span(now, self.expires));
+        party
+    }
+}
+
+/// Fences begin at 1 and fit in an `i64`.
+pub(super) fn fence_of(number: i64) -> Fence {
+    Fence::new(number.unsigned_abs())
+}
+
+/// The time between two moments. Zero if `to` comes before `from`.
+pub(super) fn span(from: i64, to: i64) -> Duration {
+    Duration::from_nanos(u64::try_from(to.saturating_sub(from)).unwrap_or(0))
+}
+
+fn entry(row: &Row<'_>) -> rusqlite::Result<ClaimRow> {
+    // The text is borrowed from the row, so that most texts are copied only once.
+    let text = |column: usize| row.get_ref(column)?.as_str().map_err(rusqlite::Error::from);
+    // A text for people that cannot be read must not make the line unusable.
+    let note = |column: usize| text(column).ok().and_then(|text| Note::new(text).ok());
+    Ok(ClaimRow {
+        ticket: row.get(0)?,
+        id: ClaimId::from_random(row.get(1)?),
+        session: SessionId::new(text(2)?),
+        share: Share { units: row.get(3)?, limit: row.get(4)? },
+        note: note(5).unwrap_or_default(),
+        entered: row.get(6)?,
+        fence: row.get(7)?,
+        granted: row.get(8)?,
+        expires: row.get(9)?,
+        owner: note(10).unwrap_or_default(),
+        peer: row.get(11)?,
+        detached: row.get(12)?,
+    })
+}
+
+/// Reads a key from the file.
+pub(super) fn key_of(text: &str) -> Result<Key, Failure> {
+    Key::new(text).map_err(|error| {
+        Failure::new(ErrorKind::Corrupt, "a key in the file is none that leasehold writes")
+            .because(error)
+    })
+}

@@ -1,0 +1,106 @@
+//! Records, beside the lines.
+
+use std::time::Duration;
+
+use leasehold_core::{Key, Order, Provided, Record, Taken, Version, Written};
+use rusqlite::params;
+
+use super::Wire;
+use crate::failure::Failure;
+
+/// How many expired records are deleted when a new record is added. This is more than one, so that
+/// expired records become fewer.
+const FEW: i64 = 4;
+
+impl Wire {
+    /// The record of `key`.
+    pub(in super::super) fn read(&self, now: i64, key: &Key) -> Result<Option<Written>, Failure> {
+        self.row(
+            "SELECT value, version FROM records WHERE key = ?1 AND until > ?2",
+            params![key.as_str(), now],
+            |row| {
+                let value: Vec<u8> = row.get(0)?;
+                let version = Version::new(row.get::<_, i64>(1)?.unsigned_abs());
+                Ok(Written { value: value.into(), version })
+            },
+        )
+    }
+
+    /// Writes the record of `key` if the condition `provided` is true. Returns whether it was.
+    /// `wall` is the time since 1970.
+    pub(in super::super) fn write(
+        &mut self,
+        now: i64,
+        wall: Duration,
+        key: &Key,
+        provided: Provided<'_>,
+        record: &Record,
+    ) -> Result<bool, Failure> {
+        let stands = match provided {
+            Provided::Unchanged(version) => {
+                self.read(now, key)?.map(|written| written.version) == version
+            }
+            Provided::Held(session, claim) => self.held(now, session, key, &claim.id)?.is_some(),
+        };
+        if stands {
+            self.put(now, wall, key, record)?;
+        }
+        Ok(stands)
+    }
+
+    /// Takes permits from the meter in the record of `key`.
+    pub(in super::super) fn take(
+        &mut self,
+        now: i64,
+        wall: Duration,
+        key: &Key,
+        order: &Order,
+    ) -> Result<Taken, Failure> {
+        let written = self.read(now, key)?;
+        let value = written.as_ref().map(|written| &*written.value);
+        let Some((drawn, record)) = order.fill(value, wall) else { return Ok(Taken::Apart) };
+        if let Some(record) = record {
+            self.put(now, wall, key, &record)?;
+        }
+        Ok(Taken::Drawn(drawn))
+    }
+
+    fn put(&mut self, now: i64, wall: Duration, key: &Key, record: &Record) -> Result<(), Failure> {
+        let keep = i64::try_from(record.keep().as_nanos()).unwrap_or(i64::MAX);
+        let lasts = i64::try_from((wall + record.keep()).as_micros()).unwrap_or(i64::MAX);
+        let version = self.next_fence()?;
+        let row = params![key.as_str(), record.value(), version, now.saturating_add(keep), lasts];
+        let replaced = self.change(
+            "UPDATE records SET value = ?2, version = ?3, until = ?4, lasts = ?5 WHERE key = ?1",
+            row,
+        )?;
+        if replaced == 0 {
+            self.run("INSERT INTO records VALUES (?1, ?2, ?3, ?4, ?5)", row)?;
+            self.sweep_records(now, FEW)?;
+        }
+        Ok(())
+    }
+
+    /// Deletes a few expired records.
+    pub(super) fn sweep_records(&self, now: i64, few: i64) -> Result<(), Failure> {
+        // Mostly no record has expired. `SQLite` makes a temporary table for the deletion, which
+        // takes longer than a look.
+        if self.value("SELECT EXISTS (SELECT 1 FROM records WHERE until <= ?1)", [now])? {
+            self.run(
+                "DELETE FROM records WHERE rowid IN (
+                     SELECT rowid FROM records WHERE until <= ?1 ORDER BY until LIMIT ?2)",
+                [now, few],
+            )?;
+        }
+        Ok(())
+    }
+
+    /// Gives the records of an earlier boot times of this boot. A record outlives a boot, and only
+    /// the wall clock knows how long the boot took.
+    pub(super) fn carry_records_over(&self) -> Result<(), Failure> {
+        self.run(
+            "UPDATE records SET until = ?1 + max(0, lasts - ?2) * 1000",
+            [self.now(), self.origin.saturating_add(self.began)],
+        )
+    }
+}

@@ -1,0 +1,146 @@
+//! Reserves fences on the disk (`fence.rs` has the rule), and notices that the machine booted.
+
+use leasehold_store::error::ErrorKind;
+
+use super::failure::damaged;
+use super::fence::Counter;
+use super::{OnDisk, Wire, schema};
+use crate::failure::Failure;
+
+impl Wire {
+    /// Reads the counter, and reserves fences if this transaction needs them.
+    pub(super) fn check_in(&mut self, on_disk: OnDisk) -> Result<(), Failure> {
+        if !self.look_at_counter(on_disk)? {
+            self.run("ROLLBACK", [])?;
+            self.reserve_on_disk()?;
+            self.take_write_lock()?;
+            self.look_at_counter(on_disk)?;
+        }
+        self.adopted = true;
+        Ok(())
+    }
+
+    /// Reads the counter. Returns whether this transaction can do its work without a new
+    /// reservation.
+    pub(super) fn look_at_counter(&mut self, on_disk: OnDisk) -> Result<bool, Failure> {
+        self.began = self.boot.micros();
+        self.counter = self.read_counter()?;
+        self.written = self.counter.last;
+        let is_ours = self.counter.boot == self.boot.id();
+        if self.adopted && !is_ours {
+            return Err(Failure::new(
+                ErrorKind::Unsupported,
+                "the file is used from another machine at the same time, and locks do not hold \
+                 between machines; use a store with a server on all of them",
+            ));
+        }
+        let has_room = self.counter.has_room(self.began, self.origin, self.block);
+        self.grants = has_room || on_disk != OnDisk::Nothing;
+        Ok(is_ours && (has_room || on_disk == OnDisk::Nothing))
+    }
+
+    /// Reserves fences by a synced commit. After a boot, also clears the sessions of the earlier
+    /// boot.
+    pub(super) fn reserve_on_disk(&mut self) -> Result<(), Failure> {
+        let lasting = self.lasting;
+        // If a later step fails, the next transaction changes this setting back.
+        self.set_lasting(true)?;
+        self.take_write_lock()?;
+        // Many processes may start at the same time. Only the first one syncs.
+        if !self.look_at_counter(OnDisk::Fences)? {
+            self.check_that_commits_are_synced()?;
+            let mut counter = self.counter.clone();
+            if counter.boot != self.boot.id() {
+                if !counter.boot.is_empty() {
+                    self.end_other_boot()?;
+                }
+                self.carry_records_over()?;
+            }
+            counter.reserve(self.began, self.origin, self.block, self.boot.id())?;
+            self.write_counter(&counter)?;
+        }
+        self.run("COMMIT", [])?;
+        self.set_lasting(lasting)
+    }
+
+    /// Clears the sessions of an earlier boot. Their processes are dead, and their times mean
+    /// nothing. But a living process proves that there was no boot. Then only the id differs, as in
+    /// a container with a `boot_id` of its own. A session whose peer file was removed stays if its
+    /// times may be from this boot.
+    ///
+    /// Detached sessions stay, because their clients may run on other machines. Their last renewal
+    /// was before this boot, so they end one TTL after it at the latest.
+    fn end_other_boot(&self) -> Result<(), Failure> {
+        if let Some(living) = self.directory.find_living(self.part.name())? {
+            return Err(Failure::new(
+                ErrorKind::Unsupported,
+                format!(
+                    "the file is in use under another boot id than the one of this process, so this \
+                     is another machine, or a container with a boot_id of its own, and nothing was \
+                     changed (a process with the other id has {} open); use a store with a server \
+                     on all machines, or do not mount over /proc/sys/kernel/random/boot_id",
+                    living.display()
+                ),
+            ));
+        }
+        let now = self.now();
+        self.condemn_orphans(now)?;
+        self.run("UPDATE sessions SET expires = ttl WHERE detached AND expires - ttl > ?1", [now])?;
+        self.run("DELETE FROM sessions WHERE expires <= ?1 OR expires - ttl > ?1", [now])?;
+        self.batch("DELETE FROM claims WHERE session NOT IN (SELECT id FROM sessions)")
+    }
+
+    /// Takes the next fence. If no reserved fence is left, this transaction fails, and a later one
+    /// reserves more.
+    pub(super) fn next_fence(&mut self) -> Result<i64, Failure> {
+        self.next_fences(1)
+    }
+
+    /// Takes the next `count` fences. Returns the first.
+    pub(super) fn next_fences(&mut self, count: u32) -> Result<i64, Failure> {
+        let next = self.counter.next(self.began, count);
+        if next.is_err() {
+            self.block = self.block.saturating_mul(2);
+        }
+        next
+    }
+
+    /// `SQLite` may ignore the setting without an error.
+    fn check_that_commits_are_synced(&self) -> Result<(), Failure> {
+        if self.value::<i64>("PRAGMA synchronous", [])? >= 2 {
+            return Ok(());
+        }
+        Err(Failure::new(
+            ErrorKind::Unsupported,
+            "SQLite does not sync this file, so fences could fall back after a loss of power",
+        ))
+    }
+
+    pub(super) fn read_counter(&self) -> Result<Counter, Failure> {
+        let sql = "SELECT origin, last, reserved, boot, exact_in = boot FROM counter";
+        let counter = self.row(sql, [], |row| {
+            Ok(Counter {
+                origin: row.get(0)?,
+                last: row.get(1)?,
+                reserved: row.get(2)?,
+                boot: row.get(3)?,
+                exact: row.get(4)?,
+            })
+        });
+        let counter = counter.and_then(|counter| {
+            let sound = counter.filter(|it| it.last >= 0 && it.reserved >= it.last);
+            sound.ok_or_else(|| damaged("the counter of fences is not as leasehold leaves it"))
+        });
+        // A newer leasehold may have migrated the file since it was opened.
+        counter.map_err(|failure| {
+            schema::layout_of(&self.conn, &self.place.path).err().unwrap_or(failure)
+        })
+    }
+
+    pub(super) fn write_counter(&self, counter: &Counter) -> Result<(), Failure> {
+        self.run(
+            "UPDATE counter SET origin = ?1, last = ?2, reserved = ?3, boot = ?4",
+            (counter.origin, counter.last, counter.reserved, &counter.boot),
+        )
+    }
+}

@@ -1,0 +1,236 @@
+//! The layout of the file, and how to open it. Opening takes as few statements as possible, because
+//! a program that locks for one short command pays for them each time.
+
+use std::path::Path;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::thread;
+use std::time::Duration;
+
+use leasehold_core::Moment;
+use leasehold_store::clock;
+use leasehold_store::error::ErrorKind;
+use rusqlite::config::DbConfig;
+use rusqlite::{Connection, ErrorCode, OpenFlags};
+
+use super::failure::{damaged, failure_at_opening};
+use super::log::{PATIENCE, SETTINGS};
+use super::migration::migrate;
+use super::{failure_of, kept_open};
+use crate::beside::FilesInUse;
+use crate::boot::Boot;
+use crate::failure::Failure;
+use crate::place::{DatabaseFile, is_mounted_read_only};
+
+/// The size of a page, in bytes. Rows are small, and a commit writes whole pages.
+pub(super) const PAGE: u64 = 1024;
+
+/// Marks a database as one of leasehold: "lhld" as a number.
+const APPLICATION: i32 = 0x6c68_6c64;
+
+/// The layout that this version reads and writes. `migration.rs` has the earlier layouts. A number
+/// is never used twice.
+const VERSION: i32 = 4;
+
+/// The times of the counter are microseconds, like fences.
+const COUNTER: &str = "
+CREATE TABLE counter (
+    one INTEGER PRIMARY KEY CHECK (one = 1),
+    origin INTEGER NOT NULL,
+    last INTEGER NOT NULL,
+    reserved INTEGER NOT NULL,
+    boot TEXT NOT NULL,
+    exact_in TEXT NOT NULL
+);
+";
+
+/// The claims are stored in the order of their keys and tickets, which is the order of the lines.
+/// There is no index by session, because each grant and each release would have to write to it.
+/// Only the end of a dead session, or of a session with many claims, needs such a search.
+///
+/// Times are nanoseconds on the clock of the machine since its boot. The end of a record is stored
+/// twice: `until` is a time of this boot, and `lasts` is the same moment for the next boot, in
+/// microseconds since 1970.
+const LAYOUT: &str = "
+CREATE TABLE sessions (
+    id TEXT PRIMARY KEY,
+    expires INTEGER NOT NULL,
+    ttl INTEGER NOT NULL,
+    owner TEXT NOT NULL,
+    peer TEXT NOT NULL,
+    detached INTEGER NOT NULL
+) WITHOUT ROWID;
+CREATE TABLE claims (
+    key TEXT NOT NULL,
+    ticket INTEGER NOT NULL,
+    id BLOB NOT NULL,
+    session TEXT NOT NULL,
+    units INTEGER NOT NULL,
+    \"limit\" INTEGER NOT NULL,
+    note TEXT NOT NULL,
+    entered INTEGER NOT NULL,
+    fence INTEGER,
+    granted INTEGER,
+    PRIMARY KEY (key, ticket)
+) WITHOUT ROWID;
+CREATE TABLE records (
+    key TEXT PRIMARY KEY,
+    value BLOB NOT NULL,
+    version INTEGER NOT NULL,
+    until INTEGER NOT NULL,
+    lasts INTEGER NOT NULL
+);
+CREATE INDEX records_until ON records (until);
+INSERT INTO counter VALUES (1, 0, 0, 0, '', '');
+";
+
+/// Opens the database. Makes its tables if it is empty, and migrates an earlier layout. `pause` is
+/// the longest pause between two tries to get a lock, in microseconds. 0 means a single try.
+pub(super) fn open(
+    place: &DatabaseFile,
+    boot: &Boot,
+    pause: &Arc<AtomicU64>,
+) -> Result<Connection, Failure> {
+    let flags = OpenFlags::SQLITE_OPEN_READ_WRITE | OpenFlags::SQLITE_OPEN_NO_MUTEX;
+    let mut conn = Connection::open_with_flags(&place.path, flags).map_err(failure_of)?;
+    let (mut since, pause) = (clock::now(), Arc::clone(pause));
+    let wait = move |calls| wait_for_others(calls, &mut since, pause.load(Ordering::Relaxed));
+    conn.busy_handler(Some(wait)).map_err(failure_of)?;
+    conn.set_prepared_statement_cache_capacity(64);
+    // Otherwise SQLite compiles some statements again for each use, because another value might
+    // make another plan better. This takes longer than the rest of a lock.
+    conn.set_db_config(DbConfig::SQLITE_DBCONFIG_ENABLE_QPSG, true).map_err(failure_of)?;
+    // Otherwise the last process to leave would sync, and the next process would begin a new log.
+    conn.set_db_config(DbConfig::SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, true).map_err(failure_of)?;
+    refuse_read_only(&conn, &place.path)?;
+    let is_ready = layout_of(&conn, &place.path)? == (VERSION, true);
+    // The next steps may write to the log or copy it.
+    if FilesInUse::are_replaced_at(&place.path) {
+        return Err(kept_open(&place.path));
+    }
+    if !is_ready {
+        lay_out(&mut conn, &place.path, boot)?;
+    }
+    conn.execute_batch(SETTINGS).map_err(failure_of)?;
+    super::log::shorten(&conn)?;
+    Ok(conn)
+}
+
+/// `SQLite`'s own handler sleeps for up to 100 ms, but a transaction here takes microseconds.
+fn wait_for_others(calls: i32, since: &mut Moment, longest: u64) -> bool {
+    if calls == 0 {
+        *since = clock::now();
+    }
+    if longest == 0 || clock::now().since(*since) > PATIENCE {
+        return false;
+    }
+    let micros = 50_u64 << calls.clamp(0, 6);
+    thread::sleep(Duration::from_micros(micros.min(longest)));
+    true
+}
+
+fn refuse_read_only(conn: &Connection, path: &Path) -> Result<(), Failure> {
+    if !conn.is_readonly("main").map_err(failure_of)? {
+        return Ok(());
+    }
+    let shown = path.display();
+    Err(if is_mounted_read_only(path) {
+        Failure::new(
+            ErrorKind::Denied,
+            format!("{shown} is on a filesystem that is mounted read-only; mount it for writing"),
+        )
+    } else {
+        Failure::new(
+            ErrorKind::Denied,
+            format!("this user may not write to {shown}; correct its owner or mode"),
+        )
+    })
+}
+
+/// The layout of the file (0 for an empty file), and whether it has a WAL. Somebody may have
+/// changed the journal mode while nobody used the file. Refuses files that this version cannot use.
+pub(super) fn layout_of(conn: &Connection, path: &Path) -> Result<(i32, bool), Failure> {
+    let (application, version, tables, journal): (i32, i32, i64, String) = conn
+        .query_row(
+            "SELECT application_id, user_version, (SELECT count(*) FROM sqlite_schema), journal_mode
+             FROM pragma_application_id, pragma_user_version, pragma_journal_mode",
+            [],
+            |row| Ok((row.get(0)?, row.get(1)?, row.get(2)?, row.get(3)?)),
+        )
+        .map_err(failure_at_opening)?;
+    let shown = path.display();
+    match (application, version) {
+        (APPLICATION, 1..=VERSION) => Ok((version, journal == "wal")),
+        (APPLICATION, ..1) => Err(damaged(&format!("it has the layout {version}"))),
+        (APPLICATION, _) => Err(Failure::new(
+            ErrorKind::Corrupt,
+            format!(
+                "{shown} has layout {version} of a newer leasehold, and this version knows the \
+                 layouts up to {VERSION}; update leasehold"
+            ),
+        )),
+        (0, 0) if tables == 0 => Ok((0, false)),
+        _ => Err(Failure::new(
+            ErrorKind::Corrupt,
+            format!(
+                "{shown} is a database of another application, and is left alone; correct the path"
+            ),
+        )),
+    }
+}
+
+/// Sets the journal mode, and makes or migrates the tables in one transaction. Several processes
+/// may do this at the same time. The first one changes the tables, and the others find them.
+fn lay_out(conn: &mut Connection, path: &Path, boot: &Boot) -> Result<(), Failure> {
+    // SQLite does not always call the busy handler when the journal mode changes.
+    let since = clock::now();
+    loop {
+        match try_lay_out(conn, path, boot) {
+            Err(error) if is_busy(&error) && clock::now().since(since) < PATIENCE => {
+                thread::sleep(Duration::from_millis(1));
+            }
+            Err(error) => return Err(failure_at_opening(error)),
+            Ok(Err(refused)) => return Err(refused),
+            // The database gets its full size now, so that it can be written to even on a full
+            // disk.
+            Ok(Ok(())) => return conn.execute_batch("PRAGMA wal_checkpoint").map_err(failure_of),
+        }
+    }
+}
+
+/// The inner error is a refusal, which another try cannot help.
+fn try_lay_out(
+    conn: &mut Connection,
+    path: &Path,
+    boot: &Boot,
+) -> rusqlite::Result<Result<(), Failure>> {
+    conn.execute_batch(&format!("PRAGMA page_size = {PAGE}"))?;
+    let mode: String = conn.query_row("PRAGMA journal_mode = WAL", [], |row| row.get(0))?;
+    if mode != "wal" {
+        return Ok(Err(Failure::new(
+            ErrorKind::Unsupported,
+            format!(
+                "the filesystem of {} cannot share memory between processes, which SQLite's WAL \
+                 needs; use a local directory",
+                path.display()
+            ),
+        )));
+    }
+    conn.execute_batch("PRAGMA synchronous = FULL")?;
+    let transaction = conn.transaction_with_behavior(rusqlite::TransactionBehavior::Immediate)?;
+    match layout_of(&transaction, path) {
+        Err(refused) => return Ok(Err(refused)),
+        Ok((VERSION, _)) => return Ok(Ok(())),
+        Ok((0, _)) => transaction.execute_batch(&[COUNTER, LAYOUT].concat())?,
+        Ok((earlier, _)) => migrate(&transaction, earlier, COUNTER, boot.id())?,
+    }
+    transaction.execute_batch(&format!(
+        "PRAGMA application_id = {APPLICATION}; PRAGMA user_version = {VERSION};"
+    ))?;
+    transaction.commit()?;
+    Ok(Ok(()))
+}
+
+fn is_busy(error: &rusqlite::Error) -> bool {
+    matches!(error.sqlite_error_code(), Some(ErrorCode::DatabaseBusy | ErrorCode::DatabaseLocked))
+}

@@ -1,0 +1,171 @@
+//! The operations on sessions, each within one transaction.
+
+use leasehold_core::{Claim, Key, Renewed, SessionId, Terms};
+use rusqlite::params;
+
+use super::Wire;
+use super::line::key_of;
+use crate::failure::Failure;
+
+/// How many dead sessions and how many expired records an opener deletes.
+const SWEEP: i64 = 64;
+
+/// For how long a handle does not look for dead sessions again, in nanoseconds. It reads all
+/// sessions for this, and a gateway opens a session for each request.
+const SWEPT_FOR: i64 = 1_000_000_000;
+
+/// A session with more claims than this ends with one look at all claims of the file.
+const FEW: usize = 16;
+
+impl Wire {
+    pub(in super::super) fn open_session(
+        &mut self,
+        now: i64,
+        id: &SessionId,
+        terms: &Terms,
+        peer: &str,
+    ) -> Result<(), Failure> {
+        if now >= self.swept_until {
+            self.sweep(now)?;
+        }
+        self.sweep_records(now, SWEEP)?;
+        let ttl = i64::try_from(terms.ttl.as_nanos()).unwrap_or(i64::MAX);
+        self.run(
+            "INSERT INTO sessions VALUES (?1, ?2, ?3, ?4, ?5, ?6)",
+            params![
+                id.as_str(),
+                now.saturating_add(ttl),
+                ttl,
+                terms.owner.as_str(),
+                peer,
+                terms.detached
+            ],
+        )?;
+        self.after.opened.push((id.clone(), terms.detached));
+        Ok(())
+    }
+
+    pub(in super::super) fn renew(
+        &mut self,
+        now: i64,
+        id: &SessionId,
+        roll: &[Claim],
+    ) -> Result<Renewed, Failure> {
+        // The decision is in the row: a session that was marked as dead is never revived.
+        let alive = self.change(
+            "UPDATE sessions SET expires = ?2 + ttl WHERE id = ?1 AND expires > ?2",
+            params![id.as_str(), now],
+        )?;
+        if alive == 0 {
+            if self.grants {
+                self.end_session(now, id)?;
+            } else {
+                // The waiting claims find that the session has expired.
+                self.after.ended.push(id.clone());
+            }
+            return Ok(Renewed::Ended);
+        }
+        let mut lost = Vec::new();
+        for claim in roll {
+            if self.find(id, &claim.key, claim.id)?.is_none() {
+                lost.push(claim.id);
+            }
+        }
+        Ok(Renewed::Extended { lost })
+    }
+
+    /// Ends a session and all its claims, and grants the claims that waited for them.
+    pub(in super::super) fn end_session(
+        &mut self,
+        now: i64,
+        id: &SessionId,
+    ) -> Result<(), Failure> {
+        let known = self.change("DELETE FROM sessions WHERE id = ?1", [id.as_str()])?;
+        self.after.ended.push(id.clone());
+        if known == 0 {
+            return Ok(());
+        }
+        let Some(claims) = self.part.few_claims(id, FEW) else {
+            return self.clear_claims(now);
+        };
+        for (key, claim) in claims {
+            self.end_claim(now, id, &key, claim)?;
+        }
+        Ok(())
+    }
+
+    /// Deletes the claims of sessions that do not exist any more, and grants the claims that waited
+    /// for them. Reads all claims of the file.
+    fn clear_claims(&mut self, now: i64) -> Result<(), Failure> {
+        for key in self.keys_to_hand_over()? {
+            self.comb(now, &key)?;
+            self.settle(now, &key)?;
+        }
+        // Claims without other claims on their key are deleted at once, in any number.
+        self.run("DELETE FROM claims WHERE session NOT IN (SELECT id FROM sessions)", [])
+    }
+
+    /// The keys on which sessions that still exist have claims, too.
+    fn keys_to_hand_over(&self) -> Result<Vec<Key>, Failure> {
+        let keys: Vec<String> = self.rows(
+            "SELECT DISTINCT key FROM claims AS gone
+             WHERE session NOT IN (SELECT id FROM sessions) AND EXISTS (
+                 SELECT 1 FROM claims AS other
+                 WHERE other.key = gone.key AND other.session IN (SELECT id FROM sessions)
+             ) ORDER BY key",
+            [],
+            |row| row.get(0),
+        )?;
+        keys.iter().map(|key| key_of(key)).collect()
+    }
+
+    /// Ends the sessions of every process that is known to be dead.
+    pub(super) fn condemn_orphans(&self, now: i64) -> Result<(), Failure> {
+        let sql = "SELECT DISTINCT peer FROM sessions WHERE detached = 0 AND expires > ?1";
+        let peers: Vec<String> = self.rows(sql, [now], |row| row.get(0))?;
+        let own = self.part.name();
+        for peer in &peers {
+            if own != Some(peer.as_str()) && self.directory.is_dead(peer) {
+                self.condemn(peer)?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Ends the sessions of a dead process for good: an expired session cannot be renewed.
+    pub(super) fn condemn(&self, peer: &str) -> Result<(), Failure> {
+        self.run("UPDATE sessions SET expires = 0 WHERE peer = ?1 AND detached = 0", [peer])
+    }
+
+    /// Clears the traces of dead processes: first their sessions, and after the commit their files.
+    /// Also deletes a limited number of expired sessions.
+    fn sweep(&mut self, now: i64) -> Result<(), Failure> {
+        self.after.dead = self.directory.dead();
+        for dead in &self.after.dead {
+            self.condemn(&dead.peer)?;
+        }
+        // Most openers find no expired session. `SQLite` makes a temporary table for the deletion,
+        // which takes longer than a look.
+        let any = "SELECT EXISTS (SELECT 1 FROM sessions WHERE expires <= ?1)";
+        let lapsed = if self.value(any, [now])? {
+            self.change(
+                "DELETE FROM sessions WHERE id IN (
+                     SELECT id FROM sessions WHERE expires <= ?1 LIMIT ?2)",
+                params![now, SWEEP],
+            )?
+        } else {
+            0
+        };
+        if lapsed > 0 {
+            self.clear_claims(now)?;
+        }
+        // If there are more, the next opener goes on.
+        let was_last = i64::try_from(lapsed).is_ok_and(|lapsed| lapsed < SWEEP);
+        self.swept_until = if was_last { now.saturating_add(SWEPT_FOR) } else { now };
+        Ok(())
+    }
+
+    pub(super) fn is_alive(&self, now: i64, id: &SessionId) -> Result<bool, Failure> {
+        self.value("SELECT expires > ?2 FROM sessions WHERE id = ?1", params![id.as_str(), now])
+    }
+}

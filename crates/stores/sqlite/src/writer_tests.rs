@@ -1,0 +1,317 @@
+//! Tests of the order of commands, and of panics.
+
+use std::sync::mpsc;
+
+use leasehold_core::{Note, Renewed, SessionId, Terms};
+use leasehold_store::error::Effect;
+
+use super::*;
+use crate::peers::Directory;
+
+fn writer(root: &std::path::Path) -> Writer {
+    Writer::new(root.join("l.db"), Arc::default())
+}
+
+fn panic_on_purpose(_: &mut Wire, _: i64) -> Result<(), Failure> {
+    panic!("on purpose")
+}
+
+#[tokio::test]
+async fn a_panic_is_an_error_and_the_next_command_works() {
+    let root = tempfile::tempdir().unwrap();
+    let writer = writer(root.path());
+    let panicked = writer.send(Manner::LONG, panic_on_purpose);
+    // This command is sent before the first one is answered. It must get an answer, whatever
+    // happens to the first one.
+    let beside = writer.send(Manner::LONG, |_, _| Ok(1));
+    let failure = panicked.await.unwrap_err();
+    assert_eq!((failure.kind, failure.effect), (ErrorKind::Unavailable, Effect::Unknown));
+    assert!(matches!(beside.await, Ok(1) | Err(_)));
+    assert_eq!(writer.send(Manner::LONG, |_, _| Ok(2)).await.unwrap(), 2);
+}
+
+/// Opens the session `s`. Returns the peer of the handle, and the directory of the peers.
+fn open_session(writer: &Writer) -> BoxFuture<'static, Result<(String, Arc<Directory>), Failure>> {
+    let terms = Terms { ttl: Duration::from_mins(1), owner: Note::default(), detached: false };
+    writer.send(Manner::LONG, move |wire, now| {
+        let peer = wire.be_seen()?;
+        wire.open_session(now, &SessionId::new("s"), &terms, &peer)?;
+        Ok((peer, Arc::clone(&wire.directory)))
+    })
+}
+
+async fn renew_session(writer: &Writer) -> Renewed {
+    let renew = |wire: &mut Wire, now| wire.renew(now, &SessionId::new("s"), &[]);
+    writer.send(Manner::LONG, renew).await.unwrap()
+}
+
+#[tokio::test]
+async fn a_handle_stays_alive_for_the_others_over_a_broken_connection() {
+    let root = tempfile::tempdir().unwrap();
+    let writer = writer(root.path());
+    let (peer, directory) = open_session(&writer).await.unwrap();
+    writer.send(Manner::LONG, panic_on_purpose).await.unwrap_err();
+    assert_eq!(renew_session(&writer).await, Renewed::Extended { lost: Vec::new() });
+    assert!(!directory.is_dead(&peer));
+    assert!(directory.end_of(&peer).is_some(), "the file is there, so it is locked");
+}
+
+/// Once, the file of its peer was removed. Nobody saw it dead, and its holds lasted for their TTL.
+#[tokio::test]
+async fn a_handle_that_cannot_end_its_sessions_is_seen_dead() {
+    let root = tempfile::tempdir().unwrap();
+    let writer = writer(root.path());
+    let (peer, directory) = open_session(&writer).await.unwrap();
+    writer.send(Manner::LONG, panic_on_purpose).await.unwrap_err();
+    drop(writer);
+    assert!(directory.end_of(&peer).expect("its file stays").wait());
+    assert!(directory.is_dead(&peer));
+}
+
+#[tokio::test]
+async fn the_log_of_replaced_files_is_not_brought_in() {
+    let root = tempfile::tempdir().unwrap();
+    let writer = writer(root.path());
+    writer.send(Manner::LONG, |_, _| Ok(())).await.unwrap();
+    assert!(writer.desk.keeper.lock().count_anew().is_some());
+    std::fs::remove_file(root.path().join("l.db-shm")).unwrap();
+    assert_eq!(writer.desk.keeper.lock().count_anew(), None);
+}
+
+/// Opens a session in one batch with a command that fails. Returns how both ended.
+async fn open_beside_a_failure(writer: &Writer, kind: ErrorKind) -> (Result<(), Failure>, Failure) {
+    let blocked = block(writer);
+    let opened = open_session(writer);
+    let failed = writer.send(Manner::LONG, move |_, _| -> Result<(), Failure> {
+        Err(Failure::new(kind, "on purpose"))
+    });
+    blocked.send(()).unwrap();
+    (opened.await.map(drop), failed.await.unwrap_err())
+}
+
+#[tokio::test]
+async fn a_failure_undoes_the_whole_batch_and_says_so() {
+    let root = tempfile::tempdir().unwrap();
+    let writer = writer(root.path());
+    let (opened, failed) = open_beside_a_failure(&writer, ErrorKind::Full).await;
+    for failure in [opened.unwrap_err(), failed] {
+        assert_eq!((failure.kind, failure.effect), (ErrorKind::Full, Effect::None));
+    }
+    // Once, the handle remembered each session that a full disk had refused.
+    writer.send(Manner::LONG, |_, _| Ok(())).await.unwrap();
+    let peers = std::fs::read_dir(root.path().join("l.db-peers")).unwrap();
+    assert_eq!(peers.count(), 0, "a handle without sessions has no peer");
+    assert_eq!(renew_session(&writer).await, Renewed::Ended, "the session was not opened");
+}
+
+/// Once, a row that another program had written ended the waits for other keys with an error.
+#[tokio::test]
+async fn a_row_that_cannot_be_read_fails_no_other_command() {
+    let root = tempfile::tempdir().unwrap();
+    let writer = writer(root.path());
+    let (opened, failed) = open_beside_a_failure(&writer, ErrorKind::Corrupt).await;
+    opened.unwrap();
+    assert_eq!(failed.kind, ErrorKind::Corrupt);
+    assert_eq!(renew_session(&writer).await, Renewed::Extended { lost: Vec::new() });
+}
+
+#[tokio::test]
+async fn commands_run_in_the_order_they_were_sent() {
+    let root = tempfile::tempdir().unwrap();
+    let writer = writer(root.path());
+    let order = Arc::new(Mutex::new(Vec::new()));
+    let sent: Vec<_> = (0..300)
+        .map(|number| {
+            let order = Arc::clone(&order);
+            writer.send(Manner::LONG, move |_, _| {
+                order.lock().push(number);
+                Ok(())
+            })
+        })
+        .collect();
+    for answer in futures::future::join_all(sent).await {
+        answer.unwrap();
+    }
+    assert!(order.lock().is_sorted());
+    assert_eq!(order.lock().len(), 300);
+}
+
+/// Keeps the thread of a writer busy until the sender is used or dropped, so that the following
+/// commands are queued.
+fn block(writer: &Writer) -> mpsc::Sender<()> {
+    let (block, blocked) = mpsc::channel::<()>();
+    let (started, start) = mpsc::channel::<()>();
+    drop(writer.send(Manner { first: true, ..Manner::LONG }, move |_, _| {
+        let _ = (started.send(()), blocked.recv());
+        Ok(())
+    }));
+    start.recv().unwrap();
+    block
+}
+
+/// If a renewal has to wait behind many requests for locks, it comes too late and the hold is lost.
+#[tokio::test]
+async fn renewals_and_releases_go_before_other_commands() {
+    let root = tempfile::tempdir().unwrap();
+    let writer = writer(root.path());
+    let blocked = block(&writer);
+    let order = Arc::new(Mutex::new(Vec::new()));
+    let send = |manner, name: &'static str| {
+        let order = Arc::clone(&order);
+        writer.send(manner, move |_, _| {
+            order.lock().push(name);
+            Ok(())
+        })
+    };
+    let requests: Vec<_> = (0..2 * BATCH).map(|_| send(Manner::BRIEF, "enter")).collect();
+    let renewal = send(Manner::RENEWAL, "renew");
+    blocked.send(()).unwrap();
+    renewal.await.unwrap();
+    for answer in futures::future::join_all(requests).await {
+        answer.unwrap();
+    }
+    assert_eq!(order.lock()[0], "renew");
+    assert_eq!(order.lock().len(), 2 * BATCH + 1);
+}
+
+/// Keeps the thread busy after its transaction. The file is free meanwhile, as it is while the
+/// thread copies the log.
+struct SlowAnswer(mpsc::Sender<()>, mpsc::Receiver<()>);
+
+impl Command for SlowAnswer {
+    fn manner(&self) -> Manner {
+        Manner::LONG
+    }
+
+    fn is_abandoned(&self) -> bool {
+        false
+    }
+
+    fn run(&mut self, _: &mut Wire, _: i64) -> Result<(), Failure> {
+        Ok(())
+    }
+
+    fn answer(self: Box<Self>, _: Result<(), Failure>) {
+        let _ = (self.0.send(()), self.1.recv());
+    }
+}
+
+/// Once, one long command in the queue sent all renewals to the thread, behind a copy of the log.
+#[tokio::test]
+async fn a_renewal_does_not_wait_for_the_thread_behind_others() {
+    let root = tempfile::tempdir().unwrap();
+    let writer = writer(root.path());
+    let (answers, answering) = mpsc::channel();
+    let (copied, copy) = mpsc::channel();
+    writer.enqueue(Box::new(SlowAnswer(answers, copy))).unwrap();
+    answering.recv().unwrap();
+    let waiting = writer.send(Manner::LONG, |_, _| Ok(()));
+    // The disk may be slow.
+    writer.desk.keeper.lock().slow_until = Moment::ORIGIN;
+    let renewed = writer.send(Manner::RENEWAL, |_, _| Ok(())).now_or_never();
+    assert!(matches!(renewed, Some(Ok(()))), "it waits for the thread");
+    copied.send(()).unwrap();
+    waiting.await.unwrap();
+}
+
+/// Sends a command that sends the next one, so that the queue is never empty. Ends when a long log
+/// was copied, and when the writer is dropped.
+fn send_without_end(writer: &Arc<Writer>, was_long: bool, copied: mpsc::Sender<()>) {
+    let writer_of_next = Arc::downgrade(writer);
+    let sent = writer.send(Manner { first: true, ..Manner::LONG }, move |_, _| {
+        let Some(writer) = writer_of_next.upgrade() else { return Ok(()) };
+        let is_long = writer.desk.queue.lock().log_is_long_since.is_some();
+        if was_long && !is_long {
+            let _ = copied.send(());
+        } else {
+            send_without_end(&writer, is_long, copied.clone());
+        }
+        Ok(())
+    });
+    drop(sent);
+}
+
+/// Once, the log of a busy program grew until the program had a pause.
+#[test]
+fn the_log_is_copied_although_commands_come_without_end() {
+    let root = tempfile::tempdir().unwrap();
+    let writer = Arc::new(writer(root.path()));
+    let (copied, copy) = mpsc::channel();
+    send_without_end(&writer, false, copied);
+    copy.recv_timeout(Duration::from_secs(30)).expect("the log is copied");
+}
+
+/// Once, the renewals of a busy file were repeated faster than it could carry them out.
+#[tokio::test]
+async fn abandoned_commands_are_left_out_unless_they_end_a_hold() {
+    let root = tempfile::tempdir().unwrap();
+    let writer = writer(root.path());
+    let blocked = block(&writer);
+    let done = Arc::new(Mutex::new(Vec::new()));
+    let sent = [(Manner::BRIEF, "enter"), (Manner::RENEWAL, "renew"), (Manner::RELEASE, "leave")];
+    for (manner, name) in sent {
+        let done = Arc::clone(&done);
+        drop(writer.send(manner, move |_, _| {
+            done.lock().push(name);
+            Ok(())
+        }));
+    }
+    blocked.send(()).unwrap();
+    writer.send(Manner::LONG, |_, _| Ok(())).await.unwrap();
+    assert_eq!(*done.lock(), ["leave"]);
+}
+
+#[tokio::test]
+async fn brief_commands_run_on_the_callers_thread_if_the_file_is_idle() {
+    let root = tempfile::tempdir().unwrap();
+    let writer = writer(root.path());
+    let here = |_: &mut Wire, _| Ok(thread::current().id());
+    let own = thread::current().id();
+    // The thread opens the file and reserves fences there.
+    assert_ne!(writer.send(Manner::BRIEF, here).await.unwrap(), own);
+    // The disk may be slow.
+    writer.desk.keeper.lock().slow_until = Moment::ORIGIN;
+    assert_eq!(writer.send(Manner::BRIEF, here).now_or_never().unwrap().unwrap(), own);
+    assert_ne!(writer.send(Manner::LONG, here).await.unwrap(), own);
+
+    let other = rusqlite::Connection::open(root.path().join("l.db")).unwrap();
+    other.execute_batch("BEGIN IMMEDIATE").unwrap();
+    let mut waiting = writer.send(Manner::BRIEF, here);
+    assert!((&mut waiting).now_or_never().is_none(), "the caller's thread waits for nobody");
+    other.execute_batch("COMMIT").unwrap();
+    assert_ne!(waiting.await.unwrap(), own);
+}
+
+/// Once, all locks of a busy machine went to the thread, because some lost their processor.
+#[tokio::test]
+async fn a_busy_processor_is_not_a_slow_disk() {
+    let root = tempfile::tempdir().unwrap();
+    let writer = writer(root.path());
+    let here = |_: &mut Wire, _| Ok(thread::current().id());
+    let own = thread::current().id();
+    writer.send(Manner::BRIEF, here).await.unwrap();
+    let busy = writer.send(Manner::BRIEF, |_, _| {
+        let until = clock::now() + 2 * SLOW;
+        while clock::now() < until {}
+        Ok(())
+    });
+    busy.await.unwrap();
+    assert_eq!(writer.send(Manner::BRIEF, here).await.unwrap(), own);
+    let slow = writer.send(Manner::BRIEF, |_, _| {
+        // sleep: as if the disk were slow.
+        thread::sleep(2 * SLOW);
+        Ok(())
+    });
+    slow.await.unwrap();
+    assert_ne!(writer.send(Manner::BRIEF, here).await.unwrap(), own);
+}
+
+#[tokio::test]
+async fn a_panic_on_the_thread_of_the_caller_is_an_error_too() {
+    let root = tempfile::tempdir().unwrap();
+    let writer = writer(root.path());
+    writer.send(Manner::BRIEF, |_, _| Ok(())).await.unwrap();
+    let panicked = writer.send(Manner::BRIEF, panic_on_purpose);
+    assert_eq!(panicked.await.unwrap_err().effect, Effect::Unknown);
+    assert_eq!(writer.send(Manner::BRIEF, |_, _| Ok(2)).await.unwrap(), 2);
+}

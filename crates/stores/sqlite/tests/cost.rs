@@ -1,0 +1,120 @@
+//! The cost of a lock, counted in the file. `SQLite` writes each commit to the log beside the file.
+
+use std::path::Path;
+use std::time::Duration;
+
+use leasehold::stores::Sqlite;
+use leasehold_core::{Left, Place};
+use leasehold_scenes::node::{claim, fence};
+
+use crate::support::open;
+
+/// How many pages the log has, and how many transactions wrote them. The header of the log has 32
+/// bytes. A frame has 24 bytes and a page. Its second word is the size of the database if a commit
+/// ends with this frame. Its third and fourth words are the salt of the log (section 4.1 of the
+/// file format).
+fn log(file: &Path) -> (usize, usize) {
+    let log = std::fs::read(file.with_extension("db-wal")).unwrap();
+    let word = |at: usize| u32::from_be_bytes(log[at..at + 4].try_into().unwrap());
+    let frame = 24 + usize::try_from(word(8)).unwrap();
+    let starts = (32..).step_by(frame).take_while(|start| start + frame <= log.len());
+    let pages: Vec<usize> =
+        starts.filter(|start| log[start + 8..start + 16] == log[16..24]).collect();
+    (pages.len(), pages.iter().filter(|start| word(**start + 4) != 0).count())
+}
+
+fn commits(file: &Path) -> usize {
+    log(file).1
+}
+
+#[tokio::test]
+async fn a_pair_is_two_commits_of_a_page_and_a_hand_over_is_not_more() {
+    const PAIRS: usize = 10;
+    let directory = tempfile::tempdir().unwrap();
+    let file = directory.path().join("locks.db");
+    let node = open(&file).await;
+    let pair = async || {
+        let held = claim("key");
+        fence(&node.attempt(&held).await);
+        assert_eq!(node.leave(&held).await, Left::Released);
+    };
+    // The first pair reserves fences.
+    pair().await;
+    let before = log(&file);
+    for _ in 0..PAIRS {
+        pair().await;
+    }
+    let after = log(&file);
+    assert_eq!((after.0 - before.0, after.1 - before.1), (2 * PAIRS, 2 * PAIRS));
+
+    let (held, refused) = (claim("key"), claim("key"));
+    node.acquire(&held).await;
+    let before = commits(&file);
+    let place = node.attempt(&refused).await;
+    assert!(matches!(place, Place::Refused(_)), "{place:?}");
+    assert_eq!(commits(&file), before, "a refused try writes nothing");
+    let waiters = [claim("key"), claim("key"), claim("key")];
+    for waiter in &waiters {
+        node.waits(waiter).await;
+    }
+    let before = commits(&file);
+    node.leave(&held).await;
+    assert_eq!(commits(&file) - before, 1, "the release grants the next in the same step");
+    node.acquire(&waiters[0]).await;
+}
+
+/// Each of ten thousand waiters once counted all others, and the file was busy for a minute.
+#[tokio::test]
+async fn a_waiter_counts_a_thousand_others_at_most() {
+    let directory = tempfile::tempdir().unwrap();
+    let node = open(&directory.path().join("locks.db")).await;
+    node.acquire(&claim("key")).await;
+    for _ in 0..1_002 {
+        node.waits(&claim("key")).await;
+    }
+    assert_eq!(node.waits(&claim("key")).await.rank, Some(1000));
+}
+
+/// Once, each renewal of a long hold, each waiter and each observer of a record synced new
+/// reservations of fences. A command that kept the disk busy for longer than its lease lost the
+/// lock.
+#[tokio::test]
+async fn holders_waiters_and_observers_reserve_no_fences() {
+    let directory = tempfile::tempdir().unwrap();
+    let file = directory.path().join("locks.db");
+    let node = open(&file).await;
+    let (held, waiting) = (claim("key"), claim("key"));
+    node.acquire(&held).await;
+    node.waits(&waiting).await;
+    // sleep: the fences follow the clock. After this time too few of them are reserved for a lock.
+    tokio::time::sleep(Duration::from_millis(2500)).await;
+    let before = commits(&file);
+    node.waits(&waiting).await;
+    assert_eq!(node.store.keys("").await.unwrap(), std::slice::from_ref(&held.key));
+    assert!(node.read("key").await.written.is_none());
+    assert_eq!(commits(&file), before, "waiting and looking write nothing");
+    assert!(node.extends(&held).await);
+    assert_eq!(commits(&file) - before, 1);
+}
+
+#[tokio::test]
+async fn many_locks_are_one_commit_and_nobody_sees_a_part_of_them() {
+    let directory = tempfile::tempdir().unwrap();
+    let file = directory.path().join("locks.db");
+    let [client, other] = [(); 2]
+        .map(|()| leasehold::Client::builder().store(Sqlite::at(&file).unwrap()).build().unwrap());
+    for client in [&client, &other] {
+        client.mutex("first").unwrap().lock().await.unwrap().release().await.unwrap();
+    }
+    // As long as somebody reads, no checkpoint begins the log anew.
+    let reader = rusqlite::Connection::open(&file).unwrap();
+    reader.execute_batch("BEGIN; SELECT * FROM sessions").unwrap();
+    let before = commits(&file);
+    let locks: Vec<_> = (0..300).map(|n| client.mutex(format!("k{n}")).unwrap()).collect();
+    let guards = client.lock_all(locks).await.unwrap();
+    assert_eq!((guards.len(), commits(&file) - before), (300, 1));
+    let before = commits(&file);
+    let tried = ["free", "k7"].map(|key| other.mutex(key).unwrap());
+    assert!(other.try_lock_all(tried).await.unwrap().is_none());
+    assert_eq!(commits(&file) - before, 1, "a refusal is one step");
+}

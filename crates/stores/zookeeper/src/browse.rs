@@ -1,0 +1,207 @@
+//! Requests that need no session of their own: reading lines, listing keys, revoking claims.
+
+use futures::future::try_join_all;
+use leasehold_core::{ClaimId, Key, Line, LineHead};
+use leasehold_store::error::ErrorKind;
+
+use super::config::Config;
+use super::label;
+use super::names::Contender;
+use super::nodes::{line_in, line_path, read_line, read_node};
+use super::paths::{key_of, text_of};
+use super::wire::{ANY, Code, EnsembleLink, Failure, FailureExt as _, Request, Sign, Stat};
+
+/// The greatest number of nodes that a listing reads. An ensemble may have millions of nodes
+/// without any locks.
+const NODES_MAX: usize = 200_000;
+/// The greatest number of nodes whose names the question for waiters reads. A holder asks it in
+/// each quantum.
+const FEW: i32 = 16;
+/// How many requests run at once.
+const BATCH: usize = 512;
+
+/// The first `most` holders of a key, its first `most` waiters, and how many others there are. This
+/// reads the names of all nodes, and the data of the holders and of the first waiters.
+pub(super) async fn head(
+    link: &EnsembleLink,
+    config: &Config,
+    key: &Key,
+    most: usize,
+) -> Result<LineHead, Failure> {
+    let parent = line_path(config, key);
+    let mut lineup = read_line(link, &parent).await?;
+    let mut nodes: Vec<Option<(Vec<u8>, Stat)>> = Vec::new();
+    loop {
+        // A claim that left after the names were read has no node.
+        let gone = nodes.iter().skip(lineup.holders).filter(|node| node.is_none()).count();
+        let wanted = lineup.holders.saturating_add(most).saturating_add(gone);
+        let (known, wanted) = (nodes.len(), wanted.min(lineup.contenders.len()));
+        if wanted <= known {
+            break;
+        }
+        let reading = lineup.contenders[known..wanted]
+            .iter()
+            .map(|contender| read_node(link, format!("{parent}/{}", contender.name)));
+        nodes.extend(try_join_all(reading).await?);
+        // With fewer units than their names state, the holders leave room for others.
+        lineup.amend(nodes.iter().enumerate().skip(known).map(|(position, node)| {
+            (position, node.as_ref().map_or(0, |(data, _)| label::units(data)))
+        }));
+    }
+    let (mut seen, others) = (Line::default(), lineup.contenders.len() - nodes.len());
+    for (position, node) in nodes.into_iter().enumerate() {
+        let Some((data, stat)) = node else { continue };
+        let contender = &lineup.contenders[position];
+        if lineup.holds(position) {
+            seen.holders.push(label::holder(contender, &data, &stat));
+        } else {
+            seen.waiters.push(label::party(contender, &data, &stat));
+        }
+    }
+    let mut head = seen.head(most);
+    head.more_waiters += others;
+    Ok(head)
+}
+
+/// Whether a claim may wait for the key. With more than [`FEW`] nodes below its path, the answer
+/// is `true`, although all of them may hold, or may belong to other keys. Otherwise the names of
+/// the nodes decide. After an amendment, a claim that holds may count as waiting.
+///
+/// A member may be behind the leader for seconds. If it said that nobody waits, the holder would go
+/// on for so long. So the member is synchronised first.
+pub(super) async fn is_awaited(
+    link: &EnsembleLink,
+    config: &Config,
+    key: &Key,
+) -> Result<bool, Failure> {
+    let path = line_path(config, key);
+    let synced = link.ask(Request::sync(path.clone()));
+    let node = link.ask(Request::exists(path.clone()));
+    synced.await?;
+    let children = match node.await {
+        Ok(stat) => stat.children,
+        Err(failure) if failure.is(Code::NO_NODE) => 0,
+        Err(failure) => return Err(failure),
+    };
+    if !(2..=FEW).contains(&children) {
+        return Ok(children > FEW);
+    }
+    let lineup = line_in(link.ask(Request::children(path)).await)?;
+    Ok(lineup.holders < lineup.contenders.len())
+}
+
+/// Ends a claim of leasehold by force. `false` if it does not exist.
+pub(super) async fn revoke(
+    link: &EnsembleLink,
+    config: &Config,
+    key: &Key,
+    claim: ClaimId,
+) -> Result<bool, Failure> {
+    let parent = line_path(config, key);
+    let lineup = read_line(link, &parent).await?;
+    let mut revoked = false;
+    for contender in lineup.contenders.iter().filter(|one| one.claim == Some(claim)) {
+        let path = format!("{parent}/{}", contender.name);
+        match read_node(link, path.clone()).await? {
+            Some((data, _)) if label::is_ours(&data) => {}
+            _ => continue,
+        }
+        match link.ask(Request::delete(path, ANY)).await {
+            Ok(()) => revoked = true,
+            Err(failure) if failure.is(Code::NO_NODE) => {}
+            Err(failure) => return Err(failure),
+        }
+    }
+    Ok(revoked)
+}
+
+/// The keys that begin with `prefix` and have a claim of leasehold, and at least `least`
+/// contenders.
+///
+/// Reads the nodes below the chroot, as far as they can lead to such a key.
+pub(super) async fn keys(
+    link: &EnsembleLink,
+    config: &Config,
+    prefix: &str,
+    least: usize,
+) -> Result<Vec<Key>, Failure> {
+    link.ask(Request::sync("/".to_owned())).await?;
+    let (mut found, mut seen) = (Vec::new(), 0);
+    // Paths below the chroot.
+    let mut level = vec![String::new()];
+    while !level.is_empty() {
+        seen += level.len();
+        if seen > NODES_MAX {
+            let detail = format!(
+                "there are more than {NODES_MAX} nodes to look at; ask for a longer prefix"
+            );
+            return Err(Failure::new(ErrorKind::Unsupported, detail));
+        }
+        let mut next = Vec::new();
+        for batch in level.chunks(BATCH) {
+            // One after the other, the requests of a large ensemble would take minutes.
+            let looks = batch.iter().map(|path| look_at(link, config, path, prefix, least));
+            for (key, below) in try_join_all(looks).await? {
+                found.extend(key);
+                next.extend(below);
+            }
+        }
+        level = next;
+    }
+    found.sort();
+    Ok(found)
+}
+
+/// Looks at a node for [`keys`]. Returns its key if the list has to contain it, and the paths below
+/// the node that can lead to such keys.
+async fn look_at(
+    link: &EnsembleLink,
+    config: &Config,
+    path: &str,
+    prefix: &str,
+    least: usize,
+) -> Result<(Option<Key>, Vec<String>), Failure> {
+    let node = format!("{}{path}", config.chroot);
+    let node = if node.is_empty() { "/".to_owned() } else { node };
+    let names = match link.ask(Request::children(node)).await {
+        Ok(names) => names,
+        // The node is gone, or we may not read it.
+        Err(Failure { sign: Sign::Answered(Code::NO_NODE | Code::NO_AUTH), .. }) => Vec::new(),
+        Err(failure) => return Err(failure),
+    };
+    let (mut contenders, mut below) = (Vec::new(), Vec::new());
+    for name in names {
+        match Contender::parse(&name) {
+            Some(contender) => contenders.push(contender),
+            None => below.push(format!("{path}/{name}")),
+        }
+    }
+    below.retain(|path| leads_to(path, prefix));
+    let key =
+        key_of(path).filter(|key| key.as_str().starts_with(prefix) && contenders.len() >= least);
+    let is_listed = key.is_some() && has_ours(link, config, path, &contenders).await?;
+    Ok((key.filter(|_| is_listed), below))
+}
+
+/// Whether a claim of leasehold is in the line at this path.
+async fn has_ours(
+    link: &EnsembleLink,
+    config: &Config,
+    path: &str,
+    contenders: &[Contender],
+) -> Result<bool, Failure> {
+    for contender in contenders.iter().filter(|one| one.claim.is_some()) {
+        match read_node(link, format!("{}{path}/{}", config.chroot, contender.name)).await {
+            Ok(Some((data, _))) if label::is_ours(&data) => return Ok(true),
+            Ok(_) | Err(Failure { sign: Sign::Answered(Code::NO_AUTH), .. }) => {}
+            Err(failure) => return Err(failure),
+        }
+    }
+    Ok(false)
+}
+
+/// Whether this node, or one below it, can belong to a key that begins with `prefix`.
+fn leads_to(path: &str, prefix: &str) -> bool {
+    let Some(text) = text_of(path) else { return false };
+    text.starts_with(prefix) || prefix.starts_with(&format!("{text}/"))
+}

@@ -1,0 +1,163 @@
+//! The URL and its options.
+
+use std::fmt;
+use std::ops::RangeInclusive;
+use std::time::Duration;
+
+use leasehold_store::error::Result;
+use leasehold_store::failure::Failure;
+use leasehold_store::tls::Tls;
+use leasehold_store::url::{self, Login, Member, StoreUrl, invalid};
+use secrecy::ExposeSecret;
+
+use super::names::Dialect;
+use super::paths::is_plain_segment;
+
+const PORT: u16 = 2181;
+const TLS_PORT: u16 = 2281;
+const TICKS: RangeInclusive<Duration> = Duration::from_millis(1)..=Duration::from_mins(1);
+pub(crate) const OPTIONS: &[&str] = &["dialect", "tick", "ca", "cert", "key", "password_file"];
+
+/// Where an ensemble is, and how to speak to it.
+#[derive(Clone)]
+pub(super) struct Config {
+    /// At least one.
+    pub(super) members: Vec<Member>,
+    /// The path below which everything happens, without a slash at its end; empty for the root.
+    pub(super) chroot: String,
+    pub(super) dialect: Dialect,
+    pub(super) login: Option<Login>,
+    pub(super) tls: Option<Tls>,
+    /// The servers' `tickTime`, if the URL says it.
+    pub(super) tick: Option<Duration>,
+}
+
+impl Config {
+    /// Reads a URL. Does no IO.
+    pub(super) fn parse(text: &str) -> Result<Self> {
+        let url = StoreUrl::parse(text)?.secure_as("zookeepers");
+        let port = match url.scheme {
+            "zookeeper" => PORT,
+            "zookeepers" => TLS_PORT,
+            _ => {
+                return Err(invalid(
+                    "a ZooKeeper URL begins with zookeeper:// or, for TLS, zookeepers://",
+                ));
+            }
+        };
+        let mut options = url.options(OPTIONS)?;
+        let login = url.login(&mut options)?;
+        if login.as_ref().is_some_and(|login| login.user.contains(':')) {
+            return Err(invalid("a user of ZooKeeper has no colon in its name"));
+        }
+        Ok(Self {
+            members: url.members(port)?,
+            chroot: chroot(&url.path)?,
+            dialect: options
+                .read("dialect", "`curator` or `kazoo`", dialect)?
+                .unwrap_or(Dialect::Curator),
+            login,
+            tls: options.tls()?,
+            tick: options.duration("tick", TICKS)?,
+        })
+    }
+
+    pub(super) fn scheme(&self) -> &'static str {
+        if self.tls.is_some() { "zookeepers" } else { "zookeeper" }
+    }
+
+    /// The text that digest authentication sends.
+    pub(super) fn digest(&self) -> Result<Option<String>, Failure> {
+        let Some(Login { user, password }) = &self.login else { return Ok(None) };
+        // The server refuses no password: a wrong one is another identity.
+        if let Some(doubt) = password.doubt() {
+            tracing::warn!("{doubt}");
+        }
+        Ok(Some(format!("{user}:{}", password.read()?.expose_secret())))
+    }
+}
+
+fn chroot(path: &str) -> Result<String> {
+    let chroot = path.strip_suffix('/').unwrap_or(path);
+    if !chroot.split('/').skip(1).all(is_plain_segment) {
+        return Err(invalid(
+            "the chroot is no path that ZooKeeper allows: /apps/locks, without empty parts, `.`, \
+             `..` or control characters, and not below /zookeeper",
+        ));
+    }
+    if chroot == "/zookeeper" || chroot.starts_with("/zookeeper/") {
+        return Err(invalid("/zookeeper belongs to the servers; choose another chroot"));
+    }
+    Ok(chroot.to_owned())
+}
+
+fn dialect(text: &str) -> Option<Dialect> {
+    match text {
+        "curator" => Some(Dialect::Curator),
+        "kazoo" => Some(Dialect::Kazoo),
+        _ => None,
+    }
+}
+
+/// The URL without its password.
+impl fmt::Display for Config {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let user = self.login.as_ref().map(|login| &*login.user);
+        let servers = url::show(self.scheme(), user, &self.members);
+        write!(f, "{servers}{}", url::encode_path(&self.chroot))
+    }
+}
+
+impl fmt::Debug for Config {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "Config({self})")
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use leasehold_store::error::ErrorKind;
+
+    use super::*;
+
+    #[test]
+    fn urls_are_read() {
+        let config =
+            Config::parse("zookeeper://a:2182,b,[::1]:9/apps/locks?dialect=kazoo&tick=200ms")
+                .unwrap();
+        assert_eq!(config.to_string(), "zookeeper://a:2182,b:2181,[::1]:9/apps/locks");
+        assert_eq!(
+            (config.dialect, config.tick),
+            (Dialect::Kazoo, Some(Duration::from_millis(200)))
+        );
+        let config = Config::parse("zookeepers://h/?ca=/ca.pem").unwrap();
+        assert_eq!(config.to_string(), "zookeepers://h:2281");
+        assert_eq!(config.tls.unwrap().ca, Some("/ca.pem".into()));
+        assert_eq!(Config::parse("zookeeper://h").unwrap().dialect, Dialect::Curator);
+    }
+
+    #[test]
+    fn the_login_becomes_a_digest() {
+        let config = Config::parse("zookeeper://al%40ice:s3%2Fcr%3Aet@h,i/x").unwrap();
+        assert_eq!(config.digest().unwrap().unwrap(), "al@ice:s3/cr:et");
+        assert_eq!(config.to_string(), "zookeeper://al%40ice@h:2181,i:2181/x");
+    }
+
+    #[test]
+    fn a_bad_url_is_refused_with_the_reason() {
+        for (url, reason) in [
+            ("redis://h", "begins with"),
+            ("zookeeper://u%3Av:p@h", "colon"),
+            ("zookeeper://h/a//b", "chroot"),
+            ("zookeeper://h/..", "chroot"),
+            ("zookeeper://h/zookeeper/x", "belongs to the servers"),
+            ("zookeeper://h?dialect=etcd", "`curator` or `kazoo`"),
+            ("zookeeper://h?tick=2", "`tick` is a time"),
+            ("zookeeper://h?timeout=2s", "the store has: dialect, tick, ca, cert, key"),
+        ] {
+            let error = Config::parse(url).expect_err(url);
+            assert_eq!(error.kind(), ErrorKind::Invalid, "{url}");
+            assert!(error.to_string().contains(reason), "{url}: {error}");
+        }
+    }
+}

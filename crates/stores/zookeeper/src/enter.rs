@@ -1,0 +1,566 @@
+//! How a claim joins a line, waits in it and leaves it.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use futures::future::join_all;
+use leasehold_core::line::Share;
+use leasehold_core::{Ahead, Claim, Enter, Left, Party, Place, Waiting};
+use leasehold_store::block;
+use leasehold_store::error::ErrorKind;
+
+use super::claims::{ClaimNode, ClaimSeat};
+use super::label;
+use super::line::Lineup;
+use super::names::Contender;
+use super::nodes::{
+    LinkResult, ancestors, line_in, line_path, name_of, read_line, read_node, with_parents,
+};
+use super::session::Session;
+use super::wire::{ANY, Code, Failure, FailureExt as _, Request, Sign};
+
+/// How often a waiting claim asks without an event, although a watch loses none.
+const RECHECK: Duration = Duration::from_secs(30);
+/// The length of the number that the servers add to the path of a node.
+const NUMBER: usize = 10;
+
+/// The result of entering a line.
+pub(super) enum Entered {
+    At(Place),
+    /// The claim did not enter. The line has this limit, and the claim another.
+    Disagrees {
+        limit: u32,
+    },
+    /// The claim should stay, and has ended.
+    Gone,
+}
+
+/// The result of joining a line.
+enum Joined {
+    There(ClaimNode, Lineup),
+    Nowhere(Entered),
+}
+
+impl Session {
+    /// See [`Store::enter`](leasehold_store::store::Store::enter).
+    pub(super) async fn enter(&self, claim: &Claim, enter: Enter) -> LinkResult<Entered> {
+        self.claims.entering(claim.id);
+        // Each turn means that the line has changed. This ends, because no claim can come ahead.
+        loop {
+            let found = match (enter, self.claims.seat(claim.id)) {
+                // Another process may have deleted the node, and a member that is behind the leader
+                // still lists it. So this does more than a look.
+                (Enter::Stay, _) | (_, Some(ClaimSeat::Doubtful)) => self.find(claim).await?,
+                (_, Some(ClaimSeat::Known { node, .. })) => self.look(claim, node).await?,
+                (_, None) => match self.join(claim, enter).await? {
+                    Joined::There(node, lineup) => Some((node, lineup)),
+                    Joined::Nowhere(entered) => return Ok(entered),
+                },
+            };
+            let Some((node, mut lineup)) = found else {
+                self.claims.forget(claim.id);
+                if enter == Enter::Stay {
+                    return Ok(Entered::Gone);
+                }
+                // The node is gone, so this is like the first request.
+                continue;
+            };
+            let Some(position) = lineup.position(name_of(&node.path)) else { continue };
+            if !lineup.contenders[position].is_numbered() {
+                self.leave(claim).await?;
+                self.count_anew(claim).await?;
+                continue;
+            }
+            if let Some(limit) = self.disagreement(claim, &lineup, position).await? {
+                self.leave(claim).await?;
+                return Ok(Entered::Disagrees { limit });
+            }
+            if self.judge(claim, &mut lineup, position, enter).await? {
+                self.claims.holds(claim.id);
+                if self.claims.watch_unheard(&node.path, claim.id) {
+                    // The watch reports a revocation. Nobody waits for its answer.
+                    let (claims, id) = (Arc::clone(&self.claims), claim.id);
+                    let wanted = move |path: &str| claims.units(path, id).is_some();
+                    self.link.watch_later(node.path, wanted);
+                }
+                return Ok(Entered::At(Place::Held(node.fence)));
+            }
+            if enter == Enter::Try {
+                let ahead = self.ahead(claim, &lineup, position).await?;
+                self.leave(claim).await?;
+                return Ok(Entered::At(Place::Refused(ahead)));
+            }
+            if let Some(ahead) = self.wait(claim, &node, &lineup, position).await? {
+                return Ok(Entered::At(Place::Waiting(Waiting { ahead, recheck: RECHECK })));
+            }
+        }
+    }
+
+    /// See [`Store::leave`](leasehold_store::store::Store::leave).
+    pub(super) async fn leave(&self, claim: &Claim) -> LinkResult<Left> {
+        self.claims.leaving(claim.id);
+        let found = match self.node_of(claim).await {
+            // We may not read the line, or the data of a claim ahead. The node must not stay.
+            Err(failure) if failure.is(Code::NO_AUTH) => {
+                self.own_node(claim).await?.map(|path| (path, false))
+            }
+            found => found?.map(|(node, held)| (node.path, held)),
+        };
+        let Some((path, held)) = found else {
+            self.claims.forget(claim.id);
+            return Ok(Left::Gone);
+        };
+        let left = match self.link.ask(Request::delete(path, ANY)).await {
+            Ok(()) if held => Left::Released,
+            Ok(()) => Left::Withdrawn,
+            Err(failure) if failure.is(Code::NO_NODE) => Left::Gone,
+            Err(failure) => return Err(failure),
+        };
+        self.claims.forget(claim.id);
+        Ok(left)
+    }
+
+    /// Lets the servers count the nodes of a line from 0 again. This deletes the node of the key,
+    /// which has to be empty: it may have other children, or the data of an application.
+    async fn count_anew(&self, claim: &Claim) -> LinkResult<()> {
+        let path = line_path(&self.config, &claim.key);
+        let Some((data, _)) = read_node(&self.link, path.clone()).await? else { return Ok(()) };
+        // Data that were written since have another version.
+        let delete = Request::delete(path.clone(), 0);
+        if data.is_empty() && self.link.ask(delete).await.is_ok() {
+            return Ok(());
+        }
+        let detail = format!(
+            "the servers have no numbers left for claims below the node {path:?}; ask again when \
+             the others have left, and if the node has no children, delete it (not recursively)"
+        );
+        Err(Failure::new(ErrorKind::Full, detail))
+    }
+
+    /// Joins the line at its end.
+    async fn join(&self, claim: &Claim, enter: Enter) -> LinkResult<Joined> {
+        let parent = line_path(&self.config, &claim.key);
+        if enter == Enter::Try {
+            // The look costs a round trip. But it avoids a node that would block other claims until
+            // it is deleted again.
+            let lineup = read_line(&self.link, &parent).await?;
+            let position = lineup.contenders.len();
+            if let Some(limit) = self.disagreement(claim, &lineup, position).await? {
+                return Ok(Joined::Nowhere(Entered::Disagrees { limit }));
+            }
+            let mut lineup = lineup.with(Share::from(claim));
+            if !self.judge(claim, &mut lineup, position, enter).await? {
+                let ahead = self.ahead(claim, &lineup, position).await?;
+                return Ok(Joined::Nowhere(Entered::At(Place::Refused(ahead))));
+            }
+        }
+        let (node, children) = match self.create(claim, &parent).await {
+            Ok(created) => created,
+            Err(failure) => return Err(self.not_created(claim, failure).await),
+        };
+        let lineup = Lineup::of(&children);
+        let first = lineup.contenders.iter().find(|one| one.claim == Some(claim.id));
+        if first.is_some_and(|first| first.name != name_of(&node.path)) {
+            // Another handle entered the same claim at the same time. The first place counts.
+            return self.join_earlier(claim, node, lineup).await;
+        }
+        Ok(Joined::There(node, lineup))
+    }
+
+    /// Makes sure that an error without an effect has no effect.
+    async fn not_created(&self, claim: &Claim, failure: Failure) -> Failure {
+        if failure.sign == Sign::Cut {
+            return failure;
+        }
+        // The server did nothing or was never asked. Or it created the node and does not allow us
+        // to read the line.
+        if matches!(self.claims.seat(claim.id), Some(ClaimSeat::Known { .. })) {
+            return self.leave(claim).await.err().map_or(failure, |_| Failure::cut());
+        }
+        self.claims.forget(claim.id);
+        failure
+    }
+
+    async fn join_earlier(
+        &self,
+        claim: &Claim,
+        node: ClaimNode,
+        lineup: Lineup,
+    ) -> LinkResult<Joined> {
+        match self.find(claim).await? {
+            Some((earlier, _)) if earlier.path != node.path => {
+                self.link.ask(Request::delete(node.path, ANY)).await?;
+                let parent = line_path(&self.config, &claim.key);
+                Ok(Joined::There(earlier, read_line(&self.link, &parent).await?))
+            }
+            // This is the node of another session, with a copied name.
+            _ => {
+                self.claims.seated(claim.id, node.clone());
+                Ok(Joined::There(node, lineup))
+            }
+        }
+    }
+
+    /// Creates the node and reads the line, in one round trip unless the servers deleted a parent.
+    async fn create(&self, claim: &Claim, parent: &str) -> LinkResult<(ClaimNode, Vec<String>)> {
+        let path = format!("{parent}/{}", self.config.dialect.prefix(claim));
+        if !self.claims.doubt(claim.id, path.len() + NUMBER) {
+            let detail = "this session has as many claims as the servers can end at once; release \
+                          some, or use several clients";
+            return Err(Failure::new(ErrorKind::Full, detail));
+        }
+        let data = label::write(&self.owner, &claim.note, self.ttl);
+        let missing = self.parents.missing(parent).into_iter().map(Request::container).collect();
+        let parents = || ancestors(parent).map(Request::container).collect();
+        let join = || {
+            let joined = self.link.ask(Request::join(path.clone(), data.clone()));
+            let children = self.link.ask(Request::children(parent.to_owned()));
+            async move {
+                let (path, created) = match joined.await {
+                    Ok(joined) => joined,
+                    Err(failure) if failure.is(Code::NO_NODE) => return Ok(None),
+                    Err(failure) => return Err(failure),
+                };
+                let fence = block::first(created);
+                let node = ClaimNode { path, fence, spare: block::spare(fence) };
+                // The node is recorded at once, in case the connection breaks between the two
+                // answers.
+                self.claims.seated(claim.id, node.clone());
+                Ok(Some((node, children.await?)))
+            }
+        };
+        with_parents(&self.link, missing, parents, join).await
+    }
+
+    /// Reads the line of a known node.
+    async fn look(
+        &self,
+        claim: &Claim,
+        node: ClaimNode,
+    ) -> LinkResult<Option<(ClaimNode, Lineup)>> {
+        let path = line_path(&self.config, &claim.key);
+        let lineup = line_in(self.link.ask(Request::children(path)).await)?;
+        let there = lineup.position(name_of(&node.path)).is_some();
+        Ok(there.then_some((node, lineup)))
+    }
+
+    /// Finds the node of a claim by its id. This is necessary after an answer was lost, and if
+    /// another handle may have made or deleted the node. Only nodes of this session count, because
+    /// a new session must not adopt a node that the end of the old one will delete (CURATOR-604).
+    pub(super) async fn find(&self, claim: &Claim) -> LinkResult<Option<(ClaimNode, Lineup)>> {
+        let parent = line_path(&self.config, &claim.key);
+        let lineup = read_line(&self.link, &parent).await?;
+        let ours = lineup.contenders.iter().filter(|one| one.claim == Some(claim.id));
+        for contender in ours {
+            let path = format!("{parent}/{}", contender.name);
+            match read_node(&self.link, path.clone()).await? {
+                Some((_, stat)) if stat.owner == self.credentials.id => {
+                    // If this handle created the node, it knows the spare fences already. Otherwise
+                    // another handle may have given them to its tasks.
+                    let node = ClaimNode { path, fence: block::first(stat.created), spare: None };
+                    self.claims.seated(claim.id, node.clone());
+                    return Ok(Some((node, lineup)));
+                }
+                _ => {}
+            }
+        }
+        Ok(None)
+    }
+
+    /// The path of a claim's node, from the list of the session's own nodes. The servers show this
+    /// list whatever the permissions are. Call this after a look at the line, which synchronises
+    /// the member.
+    async fn own_node(&self, claim: &Claim) -> LinkResult<Option<String>> {
+        let nodes = self.link.ask(Request::ephemerals()).await?;
+        let parent = format!("{}/", line_path(&self.config, &claim.key));
+        let is_own = |path: &String| {
+            let contender = path.strip_prefix(&parent).and_then(Contender::parse);
+            contender.is_some_and(|one| one.claim == Some(claim.id))
+        };
+        Ok(nodes.into_iter().find(is_own))
+    }
+
+    /// Watches the contenders in the way, and the claim's own node. `None` if the line changed
+    /// meanwhile.
+    async fn wait(
+        &self,
+        claim: &Claim,
+        node: &ClaimNode,
+        lineup: &Lineup,
+        position: usize,
+    ) -> LinkResult<Option<Ahead>> {
+        let parent = line_path(&self.config, &claim.key);
+        let path_of = |name: &str| format!("{parent}/{name}");
+        let obstacles = lineup.obstacles(position);
+        let mut watches = Vec::new();
+        let known = obstacles.iter().map(|one| (path_of(&one.name), one.share.units));
+        for (path, units) in known.chain([(node.path.clone(), 0)]) {
+            if self.claims.watch(&path, claim.id) {
+                let watch = self.watch(claim.id, path);
+                watches.push(async move { LinkResult::Ok((watch.await?, units)) });
+            }
+        }
+        // All requests are sent together, and the answers come together.
+        let ahead = self.ahead(claim, lineup, position);
+        let (answers, ahead) = futures::future::join(join_all(watches), ahead).await;
+        for answer in answers {
+            // The node is gone or was amended since it was judged.
+            let (found, judged) = answer?;
+            if found.is_none_or(|units| units < judged) {
+                return Ok(None);
+            }
+        }
+        let deciding = lineup.deciding(position).map(|one| path_of(&one.name)).collect();
+        self.claims.decided_by(claim.id, deciding);
+        ahead.map(Some)
+    }
+
+    /// The [`Ahead`] of a claim at `position`.
+    async fn ahead(&self, claim: &Claim, lineup: &Lineup, position: usize) -> LinkResult<Ahead> {
+        let rank = u32::try_from(position.saturating_sub(lineup.holders)).ok();
+        let Some(head) = lineup.contenders.first() else {
+            return Ok(Ahead::new(rank, None, false));
+        };
+        let path = format!("{}/{}", line_path(&self.config, &claim.key), head.name);
+        let holder = match read_node(&self.link, path).await {
+            Ok(Some((data, stat))) => label::holder(head, &data, &stat),
+            Ok(None) | Err(Failure { sign: Sign::Answered(Code::NO_AUTH), .. }) => {
+                Party::new(head.share.units, head.share.limit)
+            }
+            Err(failure) => return Err(failure),
+        };
+        let foreign = holder.claim.is_none();
+        Ok(Ahead::new(rank, Some(holder), foreign))
+    }
+}
+
+#[cfg(test)]
+pub(super) mod tests {
+    use std::num::NonZeroU32;
+    use std::task::Poll;
+
+    use leasehold_core::{ClaimId, Key, Moment, Note, Terms};
+    use leasehold_store::store::Store as _;
+    use leasehold_testbed::proxy::Mode;
+
+    use super::super::ZooKeeper;
+    use super::*;
+
+    pub(in super::super) fn claim(n: u8) -> Claim {
+        Claim::exclusive(ClaimId::from_random([n; 16]), Key::new("k").unwrap(), Note::default())
+    }
+
+    pub(in super::super) async fn session(url: &str) -> (ZooKeeper, Arc<Session>) {
+        let store = ZooKeeper::new(url).unwrap();
+        let ttl = Duration::from_mins(10);
+        let terms = Terms { ttl, owner: Note::default(), detached: false };
+        let session = store.session(&store.open(&terms).await.unwrap()).await.unwrap();
+        (store, session)
+    }
+
+    /// The path of the claim's node.
+    pub(in super::super) async fn enters(session: &Session, claim: &Claim) -> String {
+        session.enter(claim, Enter::Wait).await.unwrap();
+        let seat = session.claims.seat(claim.id);
+        let Some(ClaimSeat::Known { node, .. }) = seat else { panic!("it is in line") };
+        node.path
+    }
+
+    /// A holder that changes its note ends the watches of its node. A server that has too much to
+    /// do, or new permissions, may refuse the next watch.
+    #[tokio::test]
+    async fn a_claim_asks_again_if_a_watch_is_refused() {
+        let server = leasehold_testbed::ZooKeeper::start();
+        let (_holder, holding) = session(&format!("zookeeper://a:secret@{}", server.hosts())).await;
+        let path = enters(&holding, &claim(1)).await;
+        let (store, session) = session(&server.url()).await;
+        let waiter = claim(2).id;
+        store.mailbox().expect(waiter);
+        assert!(session.claims.watch(&path, waiter), "it is not watched yet");
+        session.link.watch(path);
+        let told = tokio::time::timeout(RECHECK, store.mailbox().told(waiter)).await;
+        assert_eq!(told.expect("the claim is woken"), None);
+    }
+
+    /// The servers number 2^31 nodes below a parent, and then give the last number again. Two
+    /// claims with one number could both hold.
+    #[tokio::test]
+    async fn a_claim_without_a_number_of_its_own_never_holds() {
+        let server = leasehold_testbed::ZooKeeper::start();
+        let (_store, session) = session(&server.url()).await;
+        let hold = claim(1);
+        enters(&session, &hold).await;
+        session.leave(&hold).await.unwrap();
+        for (n, number) in [(2, "2147483647"), (3, "-2147483648")] {
+            let late = claim(n);
+            let path = format!("/k/{}{number}", session.config.dialect.prefix(&late));
+            session.link.ask(Request::create(path.clone(), Vec::new())).await.unwrap();
+            let node = ClaimNode { path: path.clone(), fence: block::first(1), spare: None };
+            session.claims.seated(late.id, node);
+            // The node is not of this session, so it stays.
+            let Err(refused) = session.enter(&late, Enter::Wait).await else { panic!("{number}") };
+            assert_eq!(refused.kind, ErrorKind::Full);
+            session.link.ask(Request::delete(path, ANY)).await.unwrap();
+        }
+        assert!(enters(&session, &hold).await.ends_with("-0000000003"));
+        session.count_anew(&hold).await.expect_err("the claim is there");
+        session.leave(&hold).await.unwrap();
+        session.count_anew(&hold).await.unwrap();
+        assert!(enters(&session, &hold).await.ends_with("-0000000000"));
+    }
+
+    /// Once, a renewal deleted the nodes of all claims that were being released, and waited for the
+    /// answers. They came behind those to thousands of other requests, and the holds were lost.
+    #[tokio::test]
+    async fn a_renewal_leaves_releases_to_their_callers() {
+        let server = leasehold_testbed::ZooKeeper::start();
+        let (_store, session) = session(&server.url()).await;
+        let [released, revived] = [claim(1), claim(2)];
+        let path = enters(&session, &released).await;
+        // As after a lost answer. So the release first looks for the node.
+        assert!(session.claims.doubt(released.id, path.len()));
+        // As after the end of this claim, if the ensemble then came back with older data.
+        let path = format!("/k/{}", session.config.dialect.prefix(&revived));
+        session.link.ask(Request::join(path, Vec::new())).await.unwrap();
+
+        // The answers come in the order of the requests.
+        let answered = async || session.link.ask(Request::touch()).await.unwrap();
+        let mut renewing = Box::pin(session.renew(Moment::ORIGIN, &[]));
+        assert!(futures::poll!(&mut renewing).is_pending(), "the member hears it");
+        answered().await;
+        assert!(futures::poll!(&mut renewing).is_pending(), "it lists the nodes");
+        let mut leaving = Box::pin(session.leave(&released));
+        assert!(futures::poll!(&mut leaving).is_pending(), "it looks at the line");
+        answered().await;
+        let renewed = futures::poll!(&mut renewing);
+        assert!(matches!(renewed, Poll::Ready(Ok(_))), "it waits for no deletion: {renewed:?}");
+        assert_eq!(leaving.await.unwrap(), Left::Released);
+        let left = session.link.ask(Request::children("/k".to_owned())).await.unwrap();
+        assert!(left.is_empty(), "{left:?}");
+    }
+
+    /// Once, another handle made a second node and deleted it again. If its caller gave up in
+    /// between, the claim waited for its own first node, and nobody got the lock.
+    #[tokio::test]
+    async fn a_claim_that_goes_on_at_another_handle_has_one_node() {
+        let server = leasehold_testbed::ZooKeeper::start();
+        let (_holder, holding) = session(&server.url()).await;
+        enters(&holding, &claim(1)).await;
+        let waiter = claim(2);
+        let (first, opened) = session(&server.url()).await;
+        let path = enters(&opened, &waiter).await;
+        let id = opened.claims.session.get().unwrap().clone();
+        // Otherwise both handles would take the session from each other.
+        drop((first, opened));
+
+        let other = ZooKeeper::new(&server.url()).unwrap();
+        let resumed = other.session(&id).await.unwrap();
+        // The answers come in the order of the requests.
+        let answered = async || resumed.link.ask(Request::touch()).await.unwrap();
+        for answers in 1..12 {
+            let mut entering = Box::pin(resumed.enter(&waiter, Enter::Wait));
+            for _ in 0..answers {
+                if futures::poll!(&mut entering).is_ready() {
+                    break;
+                }
+                answered().await;
+            }
+            drop(entering);
+            let line = resumed.link.ask(Request::children("/k".to_owned())).await.unwrap();
+            assert_eq!(line.len(), 2, "after {answers} answers: {line:?}");
+        }
+        assert_eq!(enters(&resumed, &waiter).await, path);
+    }
+
+    /// Each claim ahead ends after the look that finds it, and before the watch of its node is set.
+    /// Then nobody is left who could wake the claim.
+    #[tokio::test]
+    async fn a_claim_holds_however_often_its_line_has_changed() {
+        const AHEAD: u8 = 20;
+        let server = leasehold_testbed::ZooKeeper::start();
+        let (_store, session) = session(&server.url()).await;
+        let mut ahead = Vec::new();
+        for claim in (0..AHEAD).map(claim) {
+            ahead.push(enters(&session, &claim).await);
+        }
+        let last = claim(AHEAD);
+        let mut entering = Box::pin(session.enter(&last, Enter::Wait));
+        // The answers come in the order of the requests.
+        let answered = async || session.link.ask(Request::touch()).await.unwrap();
+        for path in ahead.into_iter().rev() {
+            assert!(futures::poll!(&mut entering).is_pending(), "it looks at the line");
+            answered().await;
+            session.link.ask(Request::delete(path, ANY)).await.unwrap();
+            assert!(futures::poll!(&mut entering).is_pending(), "it watches the node");
+            answered().await;
+        }
+        assert!(matches!(entering.await, Ok(Entered::At(Place::Held(_)))));
+    }
+
+    /// Another handle entered the same claim at the same time. The second node would wait for the
+    /// first one, and nobody would get the lock.
+    #[tokio::test]
+    async fn a_claim_with_two_nodes_keeps_the_first_one() {
+        let server = leasehold_testbed::ZooKeeper::start();
+        let (_store, session) = session(&server.url()).await;
+        let [other, twice] = [claim(1), claim(2)];
+        // This creates the node of the key.
+        enters(&session, &other).await;
+        session.leave(&other).await.unwrap();
+        let path = format!("/k/{}", session.config.dialect.prefix(&twice));
+        let (first, _) = session.link.ask(Request::join(path, Vec::new())).await.unwrap();
+        assert_eq!(enters(&session, &twice).await, first);
+        let line = session.link.ask(Request::children("/k".to_owned())).await.unwrap();
+        assert_eq!(line.len(), 1, "{line:?}");
+        assert_eq!(session.leave(&twice).await.unwrap(), Left::Released);
+    }
+
+    /// This includes the number that the server adds. Without it, a session could have more claims
+    /// than its servers can end.
+    #[tokio::test]
+    async fn the_whole_path_of_a_claim_counts() {
+        let server = leasehold_testbed::ZooKeeper::start();
+        let (_store, session) = session(&server.url()).await;
+        let path = enters(&session, &claim(1)).await;
+        assert_eq!(session.claims.length(), path.len() + 4);
+    }
+
+    /// After an error, the caller asks again. Otherwise the node could stay as long as the session.
+    #[tokio::test]
+    async fn a_release_without_an_answer_finds_no_loss() {
+        let server = leasehold_testbed::ZooKeeper::start();
+        let proxy = leasehold_testbed::Proxy::before(server.port(0));
+        let (_store, session) = session(&server.url_on(proxy.port())).await;
+        let [lost, held] = [claim(1), claim(2)];
+        // The node is gone, and the message about this is on its way.
+        let node = ClaimNode { path: "/k/gone".to_owned(), fence: block::first(1), spare: None };
+        session.claims.seated(lost.id, node);
+        session.claims.holds(lost.id);
+        assert_eq!(session.leave(&lost).await.unwrap(), Left::Gone);
+        enters(&session, &held).await;
+        proxy.set(Mode::DropReplies);
+        session.leave(&held).await.expect_err("the answer is lost");
+    }
+
+    /// Most claims of a program that tries again and again are refused.
+    #[tokio::test]
+    async fn a_refused_claim_leaves_nothing_in_memory() {
+        let server = leasehold_testbed::ZooKeeper::start();
+        let two_of_three = |n: u8| {
+            let [units, limit] = [2, 3].map(|n| NonZeroU32::new(n).unwrap());
+            let (id, key) = (ClaimId::from_random([n; 16]), Key::new("slots").unwrap());
+            Claim::counting(id, key, Note::default(), units, limit).unwrap()
+        };
+        let (_open, holding) = session(&server.url()).await;
+        enters(&holding, &two_of_three(1)).await;
+        let (_private, owning) = session(&format!("zookeeper://a:secret@{}", server.hosts())).await;
+        enters(&owning, &claim(2)).await;
+        let (_store, session) = session(&server.url()).await;
+        let tried = session.enter(&two_of_three(3), Enter::Try).await;
+        assert!(matches!(tried, Ok(Entered::At(Place::Refused(_)))));
+        assert!(session.claims.is_empty(), "{:?}", session.claims);
+        let denied = session.enter(&claim(4), Enter::Wait).await;
+        assert!(denied.is_err_and(|failure| failure.kind == ErrorKind::Denied));
+        assert!(session.claims.is_empty(), "{:?}", session.claims);
+    }
+}

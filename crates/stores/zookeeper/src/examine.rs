@@ -1,0 +1,324 @@
+//! The state of the members of the ensemble, and its meaning for locks.
+
+use std::cmp::Ordering;
+use std::sync::Arc;
+use std::time::Duration;
+
+use async_trait::async_trait;
+use futures::future::join_all;
+use leasehold_store::error::Result;
+use leasehold_store::findings::{Examination, Examine, Examined, Finding};
+use leasehold_store::majority;
+use leasehold_store::url::Member;
+
+use super::config::Config;
+use super::wire::{self, Code, EnsembleLink, Failure, LinkTimes, Request, Sign};
+use super::{TICKS_MIN, VISIT, ZooKeeper, patience};
+
+/// The node with the ensemble's list of its members.
+const CONFIGURATION: &str = "/zookeeper/config";
+/// The configuration that the examination needs.
+const WHITELIST: &str = "4lw.commands.whitelist=srvr, conf   # in zoo.cfg, on each member";
+
+#[async_trait]
+impl Examine for ZooKeeper {
+    async fn examine(&self, ttl: Duration) -> Result<Examination> {
+        let examined = examine(self, ttl).await;
+        examined.map_err(|failure| failure.into_error("examine the store").at(self))
+    }
+}
+
+/// Examines every member in the URL, for sessions of this TTL.
+async fn examine(store: &ZooKeeper, ttl: Duration) -> Result<Examination, Failure> {
+    let config = store.config();
+    // This fails if no member serves.
+    let tick = store.tick(ttl).await?;
+    let (link, granted) = store.passing_link(ttl, patience(ttl)).await?;
+    let ensemble = ensemble(&link).await;
+    let _ = link.ask(Request::close()).await;
+    let ensemble = ensemble?;
+
+    let mut found = Examination::default();
+    let asked = join_all(config.members.iter().map(|member| ask(config, member))).await;
+    let modes: Vec<Option<String>> =
+        asked.iter().map(|asked| asked.examined.role.clone()).collect();
+    let serving = asked.iter().filter(|asked| asked.failure.is_none()).count();
+    for asked in asked {
+        let findings = asked.judge(tick, config);
+        found.add_server(asked.examined, findings);
+    }
+    found.findings.extend(judge_session(ttl, granted, tick));
+    found.findings.extend(judge_ensemble(ensemble.as_deref(), &modes, serving));
+    if config.login.is_none() {
+        found.add(
+            Finding::note(
+                "access",
+                "The URL names no user, so every client that reaches the servers can end any lock.",
+            )
+            .change("zookeeper://USER:PASSWORD@…"),
+        );
+    }
+    found.add(Finding::note(
+        "clock",
+        "ZooKeeper does not report its time. The leader's clock decides when sessions end. This \
+         clock counts ticks and cannot be set, and it cannot be compared with this machine's \
+         clock.",
+    ));
+    found.add(majority::durable("forceSync=no"));
+    Ok(found)
+}
+
+/// The lines `server.N=…` of the ensemble's list of its members; `None` without permission to read
+/// it. A single server has no such lines.
+async fn ensemble(link: &EnsembleLink) -> Result<Option<Vec<String>>, Failure> {
+    let path = CONFIGURATION.to_owned();
+    match link.ask(Request::data(path)).await {
+        Ok((data, _)) => {
+            let text = String::from_utf8_lossy(&data).into_owned();
+            let lines = text.lines().filter(|line| line.starts_with("server."));
+            Ok(Some(lines.map(str::to_owned).collect()))
+        }
+        Err(Failure { sign: Sign::Answered(Code::NO_NODE | Code::NO_AUTH), .. }) => Ok(None),
+        Err(failure) => Err(failure),
+    }
+}
+
+/// A member and its answers.
+struct MemberAnswers {
+    examined: Examined,
+    /// The reason why the member accepts no session.
+    failure: Option<Failure>,
+    /// The member's `tickTime`.
+    tick: Option<Duration>,
+}
+
+async fn ask(config: &Config, member: &Member) -> MemberAnswers {
+    let examined = Examined::new(member.to_string());
+    let (mut examined, failure) = match visit(config, member, examined.clone()).await {
+        Ok(examined) => (examined, None),
+        Err(failure) => (examined, Some(failure)),
+    };
+    let (srvr, conf) = futures::join!(say(config, member, "srvr"), say(config, member, "conf"));
+    let srvr = srvr.unwrap_or_default();
+    let field = |name: &str| srvr.lines().find_map(|line| line.strip_prefix(name)).map(str::trim);
+    examined.version = field("Zookeeper version:")
+        .and_then(|version| version.split(['-', ',']).next())
+        .map(str::to_owned);
+    examined.role = field("Mode:").map(str::to_owned);
+    MemberAnswers { examined, failure, tick: conf.as_deref().and_then(tick_of) }
+}
+
+/// Opens a session at one member, which may be cut off from the others.
+async fn visit(config: &Config, member: &Member, examined: Examined) -> Result<Examined, Failure> {
+    let alone = Arc::new(Config { members: vec![member.clone()], ..config.clone() });
+    let pace = LinkTimes { timeout: VISIT, patience: patience(VISIT), detached: false };
+    let preferred = Arc::new(wire::Preferred::of(alone.members.len()));
+    let opened = wire::open(alone, preferred, None, pace, Box::new(|_| {})).await?;
+    let link = opened.link;
+    let measured = examined.measure(|| async { link.touch().await.map(|()| None) }).await;
+    let _ = link.ask(Request::close()).await;
+    measured
+}
+
+/// The answer of a member to a four-letter word; `None` if the word is not allowed.
+async fn say(config: &Config, member: &Member, word: &str) -> Option<String> {
+    let answer = tokio::time::timeout(patience(VISIT), wire::say(config, member, word)).await;
+    let answer = answer.ok()?.ok()?;
+    let refused = answer.is_empty() || answer.contains("is not executed because");
+    (!refused).then_some(answer)
+}
+
+fn tick_of(conf: &str) -> Option<Duration> {
+    let millis = conf.lines().find_map(|line| line.trim().strip_prefix("tickTime="))?;
+    Some(Duration::from_millis(millis.parse().ok()?))
+}
+
+impl MemberAnswers {
+    /// Judges the member. `tick` is the value that the store assumes.
+    fn judge(&self, tick: Duration, config: &Config) -> Vec<Finding> {
+        if let Some(failure) = &self.failure {
+            let error = failure.clone().into_error("open a session");
+            return vec![majority::silent(&error.to_string())];
+        }
+        let mut found = Vec::new();
+        match self.examined.role.as_deref() {
+            None => found.push(
+                Finding::unknown(
+                    "member",
+                    "The member does not answer the command `srvr`, so its version and its role \
+                     are not known.",
+                )
+                .change(WHITELIST),
+            ),
+            Some("read-only") => found.push(Finding::warning(
+                "member",
+                "The member is cut off from the other members and serves only reads, so no lock \
+                 can be taken there.",
+            )),
+            Some(mode) => {
+                let says =
+                    format!("The member serves requests, and its role is {}.", mode.escape_debug());
+                found.push(Finding::fine("member", says));
+            }
+        }
+        found.push(judge_tick(self.tick, tick, config.tick.is_some()));
+        found
+    }
+}
+
+/// A renewal waits for half a tick, so that the leader has learned of the session from the member.
+/// With an assumed tick that is too short, a renewal would prove nothing.
+fn judge_tick(real: Option<Duration>, taken: Duration, configured: bool) -> Finding {
+    const CUT_OFF: &str = "a member that is cut off may confirm a session that the other members \
+                           have ended, and two clients may hold the same lock.";
+    let source = if configured { "from `tick=` in the URL" } else { "from the shortest session" };
+    match real {
+        None => Finding::unknown(
+            "tick",
+            format!(
+                "The member does not answer the command `conf`, so its tickTime is not known. \
+                 leasehold assumes {taken:?} ({source}). If the tickTime is longer, {CUT_OFF}"
+            ),
+        )
+        .change(WHITELIST),
+        Some(real) if real > taken => Finding::danger(
+            "tick",
+            format!(
+                "The member's tickTime is {real:?}, but leasehold assumes {taken:?} ({source}). So \
+                 {CUT_OFF}"
+            ),
+        )
+        .change(format!("?tick={}ms   # in the store's URL", real.as_millis())),
+        Some(real) => {
+            let says = format!("The tickTime is {real:?}, and renewals wait long enough.");
+            Finding::fine("tick", says)
+        }
+    }
+}
+
+/// Whether the servers grant sessions of the TTL.
+fn judge_session(ttl: Duration, granted: Duration, tick: Duration) -> Vec<Finding> {
+    let mut found = vec![judge_timeout(ttl, granted, tick)];
+    let least = tick * TICKS_MIN;
+    if ttl < least {
+        found.push(
+            Finding::danger(
+                "tick",
+                format!(
+                    "A TTL of {ttl:?} is too short for servers with a tickTime of {tick:?}, \
+                     because a renewal takes half of the tickTime. So no lock can be taken."
+                ),
+            )
+            .change(format!("--ttl {least:?}, or a shorter tickTime")),
+        );
+    }
+    found
+}
+
+fn judge_timeout(ttl: Duration, granted: Duration, tick: Duration) -> Finding {
+    match granted.cmp(&ttl) {
+        Ordering::Less => Finding::danger(
+            "session",
+            format!(
+                "The servers grant sessions of at most {granted:?}, so no lock can be taken with a \
+                 TTL of {ttl:?}."
+            ),
+        )
+        .change(format!(
+            "--ttl {granted:?}, or maxSessionTimeout={}   # in zoo.cfg, on each member",
+            ttl.as_millis()
+        )),
+        Ordering::Greater => Finding::note(
+            "session",
+            format!(
+                "The servers grant no session under {granted:?}, but the TTL is {ttl:?}. After a \
+                 crash of a holder, its locks block other clients for {granted:?} and up to \
+                 {tick:?} more."
+            ),
+        )
+        .change(format!(
+            "minSessionTimeout={}   # in zoo.cfg, on each member; then ?tick={}ms in the URL",
+            ttl.as_millis(),
+            tick.as_millis()
+        )),
+        Ordering::Equal => {
+            let says = format!("The servers grant sessions of {ttl:?}, as the TTL requires.");
+            Finding::fine("session", says)
+        }
+    }
+}
+
+/// Judges the ensemble as a whole. `members` are the lines of its list.
+fn judge_ensemble(
+    members: Option<&[String]>,
+    modes: &[Option<String>],
+    serving: usize,
+) -> Vec<Finding> {
+    let asked = modes.len();
+    let alone = modes.iter().flatten().any(|mode| mode == "standalone");
+    let Some(members) = members else {
+        let says = "The list of the members could not be read, so their number is not known.";
+        let change = format!("setAcl {CONFIGURATION} world:anyone:r");
+        return vec![Finding::unknown("members", says).change(change)];
+    };
+    let voters = members.iter().filter(|line| !line.contains(":observer")).count();
+    let add = "add a server to zoo.cfg, on each member";
+    if alone || voters <= 1 {
+        return vec![majority::judge_size(1, 0, add)];
+    }
+    let mut found = vec![majority::judge_size(voters, asked - serving, add)];
+    if asked < members.len() {
+        let unnamed = members.len() - asked;
+        found.push(majority::unnamed(unnamed, members.len(), &members.join(" ")));
+    }
+    found
+}
+
+#[cfg(test)]
+mod tests {
+    use leasehold_store::findings::Severity::{self, Danger, Fine, Unknown, Warning};
+
+    use super::*;
+
+    fn worst(found: &[Finding], topic: &str) -> Option<Severity> {
+        found.iter().filter(|found| found.topic == topic).map(|found| found.severity).max()
+    }
+
+    #[test]
+    fn an_assumed_tick_that_is_too_short_is_a_danger() {
+        let second = Duration::from_secs(1);
+        assert_eq!(judge_tick(Some(2 * second), second, false).severity, Danger);
+        assert_eq!(judge_tick(Some(second), second, false).severity, Fine);
+        assert_eq!(judge_tick(Some(second), 2 * second, true).severity, Fine);
+        assert_eq!(judge_tick(None, second, false).severity, Unknown);
+        assert_eq!(tick_of("clientPort=1\r\ntickTime=200\n"), Some(second / 5));
+    }
+
+    #[test]
+    fn a_session_needs_five_ticks() {
+        let second = Duration::from_secs(1);
+        let session = |ttl: u32| judge_session(second * ttl, second * ttl, 2 * second);
+        assert_eq!(worst(&session(9), "tick"), Some(Danger));
+        assert_eq!(worst(&session(10), "tick"), None);
+    }
+
+    #[test]
+    fn a_list_of_members_that_cannot_be_read_is_not_fine() {
+        assert_eq!(worst(&judge_ensemble(None, &[], 1), "members"), Some(Unknown));
+    }
+
+    #[test]
+    fn a_member_without_a_known_role_is_not_fine() {
+        let config = Config::parse("zookeeper://h").unwrap();
+        let tick = Some(Duration::from_secs(1));
+        for (mode, severity) in
+            [(None, Unknown), (Some("read-only"), Warning), (Some("follower"), Fine)]
+        {
+            let mut examined = Examined::new("h:1");
+            examined.role = mode.map(str::to_owned);
+            let asked = MemberAnswers { examined, failure: None, tick };
+            let found = asked.judge(Duration::from_secs(1), &config);
+            assert_eq!(worst(&found, "member"), Some(severity), "{mode:?}");
+        }
+    }
+}

@@ -1,0 +1,118 @@
+//! Changes a hold in place, and proves a hold.
+
+use leasehold_core::{Claim, Enter, Fences};
+use leasehold_store::error::ErrorKind;
+
+use super::claims::{ClaimNode, ClaimSeat};
+use super::label;
+use super::names::Contender;
+use super::nodes::{LOOKS, LinkResult, line_path, name_of, read_fresh};
+use super::session::Session;
+use super::wire::{Code, Failure, FailureExt as _, Request};
+
+impl Session {
+    /// See [`Store::amend`](leasehold_store::store::Store::amend).
+    ///
+    /// The name of a node cannot change. So the node's data have the smaller number of units, and
+    /// leasehold's waiters read the data. Waiters of other libraries do not read the data. They may
+    /// wait longer than necessary, but they never hold too early.
+    pub(super) async fn amend(&self, claim: &Claim) -> LinkResult<bool> {
+        let Some(path) = self.hold(claim).await? else { return Ok(false) };
+        let named = Contender::parse(name_of(&path)).map_or(1, |named| named.share.units);
+        for _ in 0..LOOKS {
+            let Some((data, stat)) = read_fresh(&self.link, &path).await? else {
+                return Ok(false);
+            };
+            if let Some(detail) = label::refusal(&data) {
+                return Err(Failure::new(ErrorKind::Corrupt, detail));
+            }
+            let amended = label::amended(&data, &claim.note, named, claim.units());
+            if amended == data {
+                return Ok(true);
+            }
+            let set = Request::set(path.clone(), amended, stat.version);
+            match self.link.ask(set).await {
+                Ok(_) => return Ok(true),
+                Err(failure) if failure.is(Code::NO_NODE) => return Ok(false),
+                Err(failure) if failure.is(Code::BAD_VERSION) => {}
+                Err(failure) => return Err(failure),
+            }
+        }
+        let detail = "others change the hold faster than it can be amended; try again".to_owned();
+        Err(Failure::new(ErrorKind::Unavailable, detail))
+    }
+
+    /// See [`Store::reserve`](leasehold_store::store::Store::reserve).
+    pub(super) async fn reserve(&self, claim: &Claim) -> LinkResult<Option<Fences>> {
+        let Some(path) = self.hold(claim).await? else { return Ok(None) };
+        let Some(fences) = self.claims.reserve(claim.id) else { return Ok(None) };
+        // The claim may have been revoked, and the event may be on its way.
+        let there = read_fresh(&self.link, &path).await?.is_some();
+        Ok(there.then_some(fences))
+    }
+
+    /// The path of a claim that holds; `None` if the claim does not hold. The claim holds until the
+    /// node is gone.
+    pub(super) async fn hold(&self, claim: &Claim) -> LinkResult<Option<String>> {
+        let node = self.node_of(claim).await?;
+        Ok(node.filter(|(_, holds)| *holds).map(|(node, _)| node.path))
+    }
+
+    /// The node of a claim, and whether the claim holds; `None` if it has no node.
+    pub(super) async fn node_of(&self, claim: &Claim) -> LinkResult<Option<(ClaimNode, bool)>> {
+        let parent = format!("{}/", line_path(&self.config, &claim.key));
+        if let Some(ClaimSeat::Known { node, holds: true }) = self.claims.seat(claim.id)
+            && node.path.strip_prefix(&parent).is_some_and(|name| !name.contains('/'))
+        {
+            return Ok(Some((node, true)));
+        }
+        // The claim may hold by now, although no request has noticed it.
+        let Some((node, mut lineup)) = self.find(claim).await? else { return Ok(None) };
+        let holds = match lineup.position(name_of(&node.path)) {
+            Some(position) => self.judge(claim, &mut lineup, position, Enter::Try).await?,
+            None => false,
+        };
+        if holds {
+            self.claims.holds(claim.id);
+        }
+        Ok(Some((node, holds)))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::num::NonZeroU32;
+
+    use leasehold_core::Note;
+
+    use super::super::enter::tests::{claim, enters, session};
+    use super::super::wire::ANY;
+    use super::*;
+
+    /// Between the look at the node and the write, another process writes the node, or it is
+    /// deleted.
+    #[tokio::test]
+    async fn an_amendment_outlasts_another_write_but_not_the_node() {
+        let server = leasehold_testbed::ZooKeeper::start();
+        let (_store, session) = session(&server.url()).await;
+        let hold = claim(1);
+        let path = enters(&session, &hold).await;
+        // The answers come in the order of the requests.
+        let answered = async || session.link.ask(Request::touch()).await.unwrap();
+        let noted = |note: &str| hold.amended(Note::new(note).unwrap(), NonZeroU32::MIN);
+        let [first, second] = ["first", "second"].map(noted);
+
+        let mut amending = Box::pin(session.amend(&first));
+        assert!(futures::poll!(&mut amending).is_pending(), "it looks at the node");
+        answered().await;
+        let other = Request::set(path.clone(), b"leasehold=1".to_vec(), ANY);
+        session.link.ask(other).await.unwrap();
+        assert!(amending.await.unwrap());
+
+        let mut amending = Box::pin(session.amend(&second));
+        assert!(futures::poll!(&mut amending).is_pending(), "it looks at the node");
+        answered().await;
+        session.link.ask(Request::delete(path, ANY)).await.unwrap();
+        assert!(!amending.await.unwrap());
+    }
+}

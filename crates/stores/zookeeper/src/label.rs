@@ -1,0 +1,180 @@
+//! The data of a claim's node, for people and for `inspect`: a line that `zkCli get` can show, such
+//! as `leasehold=2&owner=host%3A42&note=nightly&ttl=30000`.
+//!
+//! Format 1 has the same fields, and does not say what the fence is: the releases 2145e984 and
+//! 22aa289d count differently. Both releases read format 2. A claim with a newer or a damaged
+//! format has all units of its name, and no known fence.
+
+use std::time::Duration;
+
+use leasehold_core::{Note, Party};
+use leasehold_store::block;
+use leasehold_store::clock;
+
+use super::names::Contender;
+use super::wire::Stat;
+
+/// The format that this version writes.
+const FORMAT: u32 = 2;
+
+/// `leasehold acquire` of 22aa289d begins its default note with this, unlike that of 2145e984.
+const ACQUIRE: &str = "acquire for process ";
+
+/// The data of a claim's node.
+pub(super) fn write(owner: &Note, note: &Note, ttl: Duration) -> Vec<u8> {
+    let mut label = form_urlencoded::Serializer::new(String::new());
+    label.append_pair("leasehold", &FORMAT.to_string());
+    for (name, text) in [("owner", owner), ("note", note)] {
+        if !text.as_str().is_empty() {
+            label.append_pair(name, text.as_str());
+        }
+    }
+    label.append_pair("ttl", &ttl.as_millis().to_string());
+    label.finish().into_bytes()
+}
+
+/// The data of a claim's node after an amendment. `named` is the number of units in its name, which
+/// cannot change. The data have the smaller number.
+pub(super) fn amended(data: &[u8], note: &Note, named: u32, wanted: u32) -> Vec<u8> {
+    let units = units(data).min(wanted);
+    let mut label = form_urlencoded::Serializer::new(String::new());
+    for (name, text) in form_urlencoded::parse(data) {
+        if !matches!(&*name, "note" | "units") {
+            label.append_pair(&name, &text);
+        }
+    }
+    if !note.as_str().is_empty() {
+        label.append_pair("note", note.as_str());
+    }
+    if units < named {
+        label.append_pair("units", &units.to_string());
+    }
+    label.finish().into_bytes()
+}
+
+/// The claim has at most this many units, and at most as many as the node's name states.
+pub(super) fn units(data: &[u8]) -> u32 {
+    let mut said = form_urlencoded::parse(data).filter(|(name, _)| name == "units");
+    let units =
+        said.next().filter(|_| refusal(data).is_none()).and_then(|(_, units)| units.parse().ok());
+    units.filter(|units| *units > 0).unwrap_or(u32::MAX)
+}
+
+/// Whether leasehold wrote these data.
+pub(super) fn is_ours(data: &[u8]) -> bool {
+    data.starts_with(b"leasehold=")
+}
+
+fn format_of(data: &[u8]) -> Option<u32> {
+    let (_, number) = form_urlencoded::parse(data).next().filter(|_| is_ours(data))?;
+    number.parse().ok()
+}
+
+/// Why this version cannot read or change the data of a claim. `None` if it can.
+pub(super) fn refusal(data: &[u8]) -> Option<&'static str> {
+    match format_of(data) {
+        Some(1..=FORMAT) => None,
+        Some(1..) => Some("a newer leasehold wrote the claim; update leasehold"),
+        _ => Some("the data of the claim are damaged; release the hold, and take it again"),
+    }
+}
+
+/// A contender that holds, as others see it.
+pub(super) fn holder(contender: &Contender, data: &[u8], stat: &Stat) -> Party {
+    let mut party = party(contender, data, stat);
+    let (fence, plain) = (Some(block::first(stat.created)), Some(block::plain(stat.created)));
+    (party.fence, party.other_fence) = match format_of(data) {
+        Some(1) if party.note.as_str().starts_with(ACQUIRE) => (fence, plain),
+        // The smaller fence comes first, because it lets no stale writer in.
+        Some(1) => (plain, fence),
+        Some(FORMAT) => (fence, None),
+        _ if is_ours(data) => (None, None),
+        _ => (fence, None),
+    };
+    party
+}
+
+/// A contender as others see it, without its fence. The time that is left stays unknown: the
+/// servers do not tell when a session was renewed, and a node only shows that its session lives.
+pub(super) fn party(contender: &Contender, data: &[u8], stat: &Stat) -> Party {
+    let mut party = Party::new(contender.share.units, contender.share.limit);
+    party.age = age(stat.created_at);
+    if is_ours(data) {
+        party.claim = contender.claim;
+        party.units = party.units.min(units(data));
+        for (name, text) in form_urlencoded::parse(data) {
+            let read = Note::new(&text).unwrap_or_default();
+            match &*name {
+                "owner" => party.owner = read,
+                "note" => party.note = read,
+                _ => {}
+            }
+        }
+    } else if let Some(owner) = std::str::from_utf8(data).ok().and_then(|text| Note::new(text).ok())
+    {
+        // The identifier of a kazoo client, or the address of a Curator client.
+        party.owner = owner;
+    }
+    party
+}
+
+/// The age by this machine's clock. The server wrote the time of the creation, but does not tell
+/// its present time.
+fn age(created_at_millis: i64) -> Option<Duration> {
+    let created = u64::try_from(created_at_millis).ok()?;
+    Some(Duration::from_millis((clock::wall_micros() / 1000).saturating_sub(created)))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const TTL: Duration = Duration::from_secs(30);
+    const STAT: Stat = Stat {
+        created: 7,
+        written: 7,
+        created_at: 0,
+        written_at: 0,
+        version: 0,
+        children: 0,
+        owner: 1,
+    };
+
+    fn contender() -> Contender {
+        Contender::parse("0123456789abcdef0123456789abcdef-2of5__lock__0000000001").unwrap()
+    }
+
+    #[test]
+    fn the_default_note_of_acquire_tells_the_release() {
+        let (first, plain) = (block::first(STAT.created), block::plain(STAT.created));
+        for (note, fences) in [("acquire+for+process+7", [first, plain]), ("n", [plain, first])] {
+            let data = format!("leasehold=1&owner=h%3A8&note={note}&ttl=30000");
+            let holder = holder(&contender(), data.as_bytes(), &STAT);
+            assert_eq!(holder.fences().collect::<Vec<_>>(), fences, "{note}");
+        }
+    }
+
+    #[test]
+    fn an_amendment_keeps_the_rest_and_never_adds_units() {
+        let [owner, note] = ["host:42", "a&b=c"].map(|text| Note::new(text).unwrap());
+        let written = write(&owner, &Note::default(), TTL);
+        assert_eq!(units(&written), u32::MAX);
+        assert_eq!(amended(&written, &Note::default(), 5, 5), written, "nothing changes");
+        let one = amended(&written, &note, 5, 1);
+        assert_eq!(units(&one), 1);
+        assert_eq!(amended(&one, &note, 5, 4), one, "more units are not had");
+        let party = party(&contender(), &one, &STAT);
+        assert_eq!((&party.owner, &party.note, party.units), (&owner, &note, 1));
+        for foreign in [&b"units=1"[..], b"leasehold=1&units=0", b"leasehold=1&units=x"] {
+            assert_eq!(units(foreign), u32::MAX);
+        }
+    }
+
+    #[test]
+    fn others_are_shown_without_a_claim() {
+        let foreign = party(&contender(), b"10.0.0.7", &STAT);
+        assert_eq!((foreign.claim, foreign.owner.as_str()), (None, "10.0.0.7"));
+        assert_eq!(party(&contender(), &[255, 0], &STAT).owner.as_str(), "");
+        assert_eq!(party(&contender(), b"leasehold=1&owner=%00", &STAT).owner.as_str(), "");
+    }
+}

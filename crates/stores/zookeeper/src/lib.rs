@@ -1,0 +1,458 @@
+#![doc = include_str!("../README.md")]
+
+mod browse;
+mod claims;
+mod config;
+mod enter;
+mod examine;
+mod hold;
+mod judge;
+mod label;
+mod line;
+mod names;
+mod nodes;
+mod paths;
+mod records;
+mod session;
+mod store;
+mod wire;
+
+use std::fmt;
+use std::sync::Arc;
+use std::time::Duration;
+
+use leasehold_core::{Claim, Note, SessionId, Terms};
+use leasehold_store::Descriptor;
+use leasehold_store::error::{Error, ErrorKind, Result};
+use leasehold_store::flight::Flights;
+use leasehold_store::mailbox::Mailbox;
+use leasehold_store::property::{Properties, Property};
+use leasehold_store::store::{Guarantees, LeaseScope};
+use parking_lot::Mutex;
+use tokio::sync::OnceCell;
+
+use self::claims::{ClaimSeat, SessionClaims};
+use self::config::Config;
+use self::nodes::UsedParents;
+use self::records::Records;
+use self::session::{Session, Sessions, credentials, session_id};
+use self::wire::{
+    Credentials, EnsembleLink, Failure, FailureExt as _, LinkEvent, LinkTimes, Opened, Preferred,
+};
+
+/// The properties of this store. The page above has their conditions and the missing ones.
+const PROPERTIES: Properties = Properties::of(&[
+    Property::Processes,
+    Property::Machines,
+    Property::ForeignClients,
+    Property::Line,
+    Property::Wakes,
+    Property::Counting,
+    Property::Records,
+    Property::SurvivesCrash,
+    Property::SurvivesPowerLoss,
+    Property::SurvivesMemberLoss,
+    Property::SurvivesFailover,
+    Property::FencesSurviveCrash,
+    Property::FencesSurviveFailover,
+]);
+
+/// The default `tickTime` of a server.
+const USUAL_TICK: Duration = Duration::from_secs(2);
+
+const GUARANTEES: Guarantees = {
+    // The shortest TTL that any ensemble supports. Most need five ticks of their servers, which is
+    // 10 s with the usual `tickTime=2000`.
+    let mut guarantees = Guarantees::new(Duration::from_millis(500), LeaseScope::Session);
+    guarantees.properties = PROPERTIES;
+    guarantees.lapse_delay = USUAL_TICK;
+    guarantees.reserves = true;
+    guarantees.connects_sessions = true;
+    guarantees
+};
+
+/// This kind of store: its URLs, and how to open them.
+pub const DESCRIPTOR: Descriptor = {
+    let mut kind = Descriptor::new("ZooKeeper", &["zookeeper", "zookeepers"], |url| {
+        Ok(Arc::new(ZooKeeper::new(url)?))
+    });
+    kind.properties = PROPERTIES;
+    kind.help =
+        &[("zookeeper://HOST,HOST,HOST/PATH", "a ZooKeeper ensemble; zookeepers:// with TLS")];
+    kind.options = config::OPTIONS;
+    kind.examples = &["zookeeper://h", "zookeepers://h"];
+    kind.proxied = &[("zookeeper", 2181)];
+    kind
+};
+
+/// A TTL must have at least this many ticks. A renewal waits for half a tick, and there must be
+/// time for another renewal.
+const TICKS_MIN: u32 = 5;
+
+/// A handle to an ensemble. Clones are the same handle.
+#[derive(Clone)]
+pub struct ZooKeeper {
+    shared: Arc<Ensemble>,
+}
+
+struct Ensemble {
+    config: Arc<Config>,
+    /// The member that is tried first.
+    preferred: Arc<Preferred>,
+    mailbox: Arc<Mailbox>,
+    /// All sessions share this. The gateway has a session for each claim.
+    parents: Arc<UsedParents>,
+    sessions: Mutex<Sessions>,
+    /// The sessions that are being resumed. Two connections would take a session from each other.
+    resuming: Flights<SessionId, Arc<Session>, Failure>,
+    tick: OnceCell<Duration>,
+}
+
+impl ZooKeeper {
+    #[doc(hidden)]
+    #[deprecated(note = "use `min_ttl` of `Store::guarantees`")]
+    pub const MIN_TTL: Duration = GUARANTEES.min_ttl;
+
+    /// The ensemble in `url`. This only parses and checks; no IO happens before the store is used.
+    ///
+    /// # Errors
+    ///
+    /// [`ErrorKind::Invalid`] for a URL that cannot be read.
+    pub fn new(url: &str) -> Result<Self> {
+        let config = Config::parse(url)?;
+        Ok(Self {
+            shared: Arc::new(Ensemble {
+                preferred: Arc::new(Preferred::of(config.members.len())),
+                config: Arc::new(config),
+                mailbox: Arc::default(),
+                parents: Arc::default(),
+                sessions: Mutex::default(),
+                resuming: Flights::default(),
+                tick: OnceCell::new(),
+            }),
+        })
+    }
+
+    /// The path of a claim's node, if this handle created it.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn node_of_claim(&self, session: &SessionId, claim: &Claim) -> Option<String> {
+        match self.carried(session)?.claims.seat(claim.id)? {
+            ClaimSeat::Known { node, .. } => Some(node.path),
+            ClaimSeat::Doubtful => None,
+        }
+    }
+
+    fn config(&self) -> &Config {
+        &self.shared.config
+    }
+
+    fn records<'a>(&'a self, link: &'a EnsembleLink) -> Records<'a> {
+        Records { link, config: self.config() }
+    }
+
+    fn mailbox(&self) -> &Mailbox {
+        &self.shared.mailbox
+    }
+
+    async fn begin(&self, terms: &Terms) -> Result<SessionId> {
+        const ATTEMPT: &str = "open a session";
+        let ttl = terms.ttl;
+        let refused = |detail| Err(Error::new(ErrorKind::Invalid, ATTEMPT, detail));
+        GUARANTEES.admit(ttl)?;
+        let tick = self.tick(ttl).await.map_err(|failure| failure.into_error(ATTEMPT))?;
+        if ttl < tick * TICKS_MIN {
+            let min = tick * TICKS_MIN;
+            return refused(format!(
+                "a TTL of {ttl:?} is too short for servers with a tickTime of {tick:?}: at least \
+                 {min:?}; if their tickTime is shorter than that, say so by `?tick=`"
+            ));
+        }
+        let opened = self.link(None, terms, tick).await;
+        let (session, granted) = opened.map_err(|failure| failure.into_error(ATTEMPT))?;
+        let id = session_id(&session.credentials, ttl);
+        if granted < ttl {
+            self.forget(&id);
+            // The session would also lapse by itself.
+            let _ = session.close().await;
+            return refused(format!(
+                "the servers grant sessions of at most {granted:?}, not {ttl:?}; shorten the TTL, \
+                 or raise their maxSessionTimeout (20 ticks unless configured)"
+            ));
+        }
+        self.shared.sessions.lock().insert(id.clone(), Arc::new(session));
+        Ok(id)
+    }
+
+    /// The session with this id. If this handle does not have it, it is resumed from the id.
+    async fn session(&self, id: &SessionId) -> Result<Arc<Session>, Failure> {
+        if let Some(session) = self.carried(id) {
+            return Ok(session);
+        }
+        let resume = || {
+            let (store, id) = (self.clone(), id.clone());
+            async move {
+                // All callers may have given up. Nobody would then remove the error.
+                store.resume(&id).await.inspect_err(|_| store.shared.resuming.forget(&id))
+            }
+        };
+        self.shared.resuming.join(id, resume).await
+    }
+
+    async fn resume(&self, id: &SessionId) -> Result<Arc<Session>, Failure> {
+        if let Some(session) = self.carried(id) {
+            return Ok(session);
+        }
+        let (credentials, ttl) = credentials(id).ok_or(Failure::ended())?;
+        let tick = self.tick(ttl).await?;
+        // The process that opened the session gave it away.
+        let terms = Terms { ttl, owner: Note::default(), detached: true };
+        let (session, _) = self.link(Some(credentials), &terms, tick).await?;
+        let session = Arc::new(session);
+        self.shared.sessions.lock().insert(id.clone(), Arc::clone(&session));
+        Ok(session)
+    }
+
+    fn carried(&self, id: &SessionId) -> Option<Arc<Session>> {
+        let mut sessions = self.shared.sessions.lock();
+        if sessions.get(id).is_some_and(|session| !session.link.is_usable()) {
+            sessions.remove(id);
+        }
+        sessions.get(id).cloned()
+    }
+
+    fn forget(&self, id: &SessionId) {
+        self.shared.sessions.lock().remove(id);
+        self.shared.resuming.forget(id);
+        self.mailbox().forget_session(id);
+    }
+
+    /// Opens or resumes a session. Also returns the timeout that the servers granted.
+    async fn link(
+        &self,
+        resumed: Option<Credentials>,
+        terms: &Terms,
+        tick: Duration,
+    ) -> Result<(Session, Duration), Failure> {
+        let Terms { ttl, owner, detached } = terms.clone();
+        let is_resumed = resumed.is_some();
+        let claims = Arc::new(SessionClaims::new(Arc::clone(&self.shared.mailbox), is_resumed));
+        let (listening, ensemble) = (Arc::clone(&claims), Arc::downgrade(&self.shared));
+        let listener = Box::new(move |event: LinkEvent| {
+            // Another process may end the session. Until then, the next request resumes it again.
+            if is_resumed
+                && event == LinkEvent::Idle
+                && let (Some(shared), Some(id)) = (ensemble.upgrade(), listening.session.get())
+            {
+                Self { shared }.forget(id);
+            }
+            listening.told(event);
+        });
+        let pace = LinkTimes { timeout: ttl, patience: patience(ttl), detached };
+        let config = Arc::clone(&self.shared.config);
+        let preferred = Arc::clone(&self.shared.preferred);
+        let Opened { link, credentials, timeout } =
+            wire::open(Arc::clone(&config), preferred, resumed, pace, listener).await?;
+        let id = session_id(&credentials, ttl);
+        self.mailbox().expect_session(&id);
+        let _ = claims.session.set(id);
+        // Twice in a tick, the leader asks each member for the sessions that it heard. An eighth of
+        // a tick is for the way.
+        let relay = tick * 5 / 8;
+        let parents = Arc::clone(&self.shared.parents);
+        let session =
+            Session { config, owner, ttl, credentials, detached, link, claims, parents, relay };
+        Ok((session, timeout))
+    }
+
+    /// The servers' `tickTime`. It comes from the URL, or is half of the shortest session timeout
+    /// that the servers grant. That is right unless their configuration differs.
+    async fn tick(&self, ttl: Duration) -> Result<Duration, Failure> {
+        if let Some(tick) = self.config().tick {
+            return Ok(tick);
+        }
+        let asking = async {
+            let shortest = Duration::from_millis(1);
+            let (link, granted) = self.passing_link(shortest, patience(ttl)).await?;
+            let _ = link.ask(wire::Request::close()).await;
+            Ok(granted / 2)
+        };
+        self.shared.tick.get_or_try_init(|| asking).await.copied()
+    }
+
+    /// Runs a request that needs a connection but not a certain session.
+    async fn visit<T>(
+        &self,
+        errand: impl AsyncFnOnce(&EnsembleLink) -> Result<T, Failure>,
+    ) -> Result<T, Failure> {
+        // A link that has to reconnect may find that its session is over. This request does not
+        // depend on that.
+        let lends = |session: &&Arc<Session>| !session.detached && session.link.is_connected();
+        let carried = self.shared.sessions.lock().values().find(lends).cloned();
+        if let Some(session) = carried {
+            return errand(&session.link).await;
+        }
+        let (link, _) = self.passing_link(VISIT, patience(VISIT)).await?;
+        let outcome = errand(&link).await;
+        let _ = link.ask(wire::Request::close()).await;
+        outcome
+    }
+
+    async fn passing_link(
+        &self,
+        timeout: Duration,
+        patience: Duration,
+    ) -> Result<(EnsembleLink, Duration), Failure> {
+        let pace = LinkTimes { timeout, patience, detached: false };
+        let config = Arc::clone(&self.shared.config);
+        let preferred = Arc::clone(&self.shared.preferred);
+        let opened = wire::open(config, preferred, None, pace, Box::new(|_| {})).await?;
+        Ok((opened.link, opened.timeout))
+    }
+}
+
+/// The timeout of a session for a single request.
+const VISIT: Duration = Duration::from_secs(30);
+
+/// How long to wait for an answer of one member before another is tried. Several members must be
+/// possible within a TTL, and a garbage collection must not count as a failure.
+fn patience(ttl: Duration) -> Duration {
+    (ttl / 8).clamp(Duration::from_millis(500), Duration::from_secs(5))
+}
+
+impl fmt::Display for ZooKeeper {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.config().fmt(f)
+    }
+}
+
+impl fmt::Debug for ZooKeeper {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "ZooKeeper({self})")
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use futures::FutureExt as _;
+    use leasehold_core::{ClaimId, Enter, Key, Left, Renewed};
+    use leasehold_store::store::Store as _;
+
+    use super::*;
+
+    /// Once, each try with such a TTL took some memory for ever.
+    #[tokio::test]
+    async fn a_session_with_a_refused_ttl_is_forgotten() {
+        let options = leasehold_testbed::ZooKeeper::options();
+        let server = options.config("maxSessionTimeout", "10000").start();
+        let store = ZooKeeper::new(&server.url()).unwrap();
+        let terms = Terms { ttl: Duration::from_hours(1), owner: Note::default(), detached: false };
+        store.open(&terms).await.expect_err("too long for the servers");
+        assert!(store.mailbox().is_empty());
+    }
+
+    /// Once, the handle remembered a claim for ever that was left during a long outage.
+    #[tokio::test]
+    async fn a_claim_that_is_left_is_forgotten_without_an_answer() {
+        let store = ZooKeeper::new("zookeeper://127.0.0.1:1").unwrap();
+        let credentials = Credentials { id: 1, password: vec![0; 16] };
+        let session = session_id(&credentials, Duration::from_secs(10));
+        let (id, key) = (ClaimId::from_random([1; 16]), Key::new("k").unwrap());
+        let claim = Claim::exclusive(id, key, Note::default());
+        // As while the claim waits.
+        store.mailbox().expect(id);
+        let mut leaving = store.leave(&session, &claim);
+        assert!(futures::poll!(&mut leaving).is_pending());
+        let told = store.mailbox().told(id).now_or_never();
+        assert_eq!(told, None, "a waiter would enter again before the release");
+        drop(leaving);
+        assert!(store.mailbox().is_empty());
+    }
+
+    /// Once, each hold of another gateway that was renewed during an outage left an error for ever.
+    #[tokio::test]
+    async fn a_session_that_could_not_be_resumed_is_forgotten() {
+        let store = ZooKeeper::new("zookeeper://127.0.0.1:1?tick=200ms").unwrap();
+        let credentials = Credentials { id: 1, password: vec![0; 16] };
+        let session = session_id(&credentials, Duration::from_secs(10));
+        // The caller gives up before the attempt ends.
+        assert!(futures::poll!(store.renew(&session, &[])).is_pending());
+        let forgotten = async {
+            while !store.shared.resuming.is_empty() {
+                tokio::task::yield_now().await;
+            }
+        };
+        tokio::time::timeout(Duration::from_mins(1), forgotten).await.expect("nobody needs it");
+    }
+
+    /// Behind a load balancer, each hold left a task at every gateway that renewed or released it.
+    #[tokio::test]
+    async fn a_session_of_another_process_is_forgotten_after_its_end() {
+        let server = leasehold_testbed::ZooKeeper::start();
+        let [opener, other] = [(); 2].map(|()| ZooKeeper::new(&server.url()).unwrap());
+        let terms = Terms { ttl: Duration::from_secs(2), owner: Note::default(), detached: true };
+        let session = loop {
+            let session = opener.open(&terms).await.unwrap();
+            // The machine may stall for longer than the TTL.
+            if matches!(other.renew(&session, &[]).await, Ok(Renewed::Extended { .. })) {
+                break session;
+            }
+        };
+        let forgotten = async {
+            while other.shared.sessions.lock().contains_key(&session) {
+                // sleep: nothing tells that a session was forgotten.
+                tokio::time::sleep(Duration::from_millis(20)).await;
+            }
+        };
+        tokio::time::timeout(Duration::from_mins(1), forgotten).await.expect("nobody needs it");
+    }
+
+    /// Once, each release kept a connection for a TTL, and the servers allow 60 from one address.
+    #[tokio::test]
+    async fn a_session_of_another_process_is_forgotten_after_a_release() {
+        let server = leasehold_testbed::ZooKeeper::start();
+        let [opener, other] = [(); 2].map(|()| ZooKeeper::new(&server.url()).unwrap());
+        let terms = Terms { ttl: Duration::from_hours(1), owner: Note::default(), detached: true };
+        let (session, claim) = (opener.open(&terms).await.unwrap(), enter::tests::claim(1));
+        opener.enter(&session, &claim, Enter::Try).await.unwrap();
+        assert_eq!(other.leave(&session, &claim).await.unwrap(), Left::Released);
+        assert!(other.shared.sessions.lock().is_empty() && other.mailbox().is_empty());
+    }
+
+    /// Once, the handle kept such a session for ever, because nobody closes it.
+    #[tokio::test]
+    async fn a_session_that_the_servers_ended_is_forgotten() {
+        let server = leasehold_testbed::ZooKeeper::start();
+        let [opener, other] = [(); 2].map(|()| ZooKeeper::new(&server.url()).unwrap());
+        // The opener does not take a detached session back by itself.
+        let terms = Terms { ttl: Duration::from_hours(1), owner: Note::default(), detached: true };
+        let session = opener.open(&terms).await.unwrap();
+        other.close(&session).await.unwrap();
+        let renewed = loop {
+            // The end of the connection may be noticed only now.
+            if let Ok(renewed) = opener.renew(&session, &[]).await {
+                break renewed;
+            }
+        };
+        assert_eq!(renewed, Renewed::Ended);
+        assert!(opener.shared.sessions.lock().is_empty() && opener.mailbox().is_empty());
+    }
+
+    /// Once, the handle kept such a session and its task for ever.
+    #[tokio::test]
+    async fn a_session_whose_callers_gave_up_is_forgotten() {
+        let server = leasehold_testbed::ZooKeeper::start();
+        let [opener, other] = [(); 2].map(|()| ZooKeeper::new(&server.url()).unwrap());
+        let terms = Terms { ttl: Duration::from_hours(1), owner: Note::default(), detached: true };
+        let session = opener.open(&terms).await.unwrap();
+        let resumed = loop {
+            if let Some(resumed) = other.carried(&session) {
+                break Arc::downgrade(&resumed);
+            }
+            let _ = other.renew(&session, &[]).now_or_never();
+            tokio::task::yield_now().await;
+        };
+        other.forget(&session);
+        assert!(resumed.upgrade().is_none(), "its task goes on");
+    }
+}

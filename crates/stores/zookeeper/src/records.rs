@@ -1,0 +1,342 @@
+//! Records, in nodes apart from every line.
+//!
+//! | node, below the chroot | data | meaning |
+//! |---|---|---|
+//! | `/%leasehold/clock` | none | written to learn the leader's time |
+//! | `/%leasehold/records/<hh>` | none | a parent, so that no node has too many children |
+//! | `/%leasehold/records/<hh>/<key>` | `leasehold-record=1&keep=<ms>`, a line feed, the bytes | a record |
+//!
+//! A record expires by the leader's clock, and is then invisible. It is replaced later, or deleted
+//! when another record is made.
+//!
+//! A record has a node for each earlier release (see [`record_paths`]). Each write changes both
+//! nodes in one step, so both releases see it. An earlier release writes only its own node. So the
+//! node that was written last is the record, also if it has expired and the other node has not.
+
+use std::collections::BTreeSet;
+use std::iter::repeat;
+use std::time::Duration;
+
+use futures::future::{join_all, try_join_all};
+use leasehold_core::{Claim, Key, Reading, Record, Version, Written};
+use leasehold_store::error::ErrorKind;
+use leasehold_store::random;
+
+use super::config::Config;
+use super::nodes::{LOOKS, LinkResult, ancestors, read_node, with_parents};
+use super::paths::{KEPT, key_of_record, record_paths};
+use super::session::Session;
+use super::wire::{
+    ANY, Code, EnsembleLink, Failure, FailureExt as _, Request, Stat, TogetherOutcome, TypedRequest,
+};
+
+/// How long an expired record stays before it is deleted. A request that was made before the expiry
+/// cannot be on its way for so long.
+const AFTER: Duration = Duration::from_mins(10);
+/// One in this many new records looks for expired ones, and checks at most this many.
+const EACH: u64 = 16;
+const SWEPT: usize = 64;
+
+/// The records of an ensemble, over a link to it.
+pub(super) struct Records<'a> {
+    pub(super) link: &'a EnsembleLink,
+    pub(super) config: &'a Config,
+}
+
+/// The format of a record's node.
+const FORMAT: u32 = 1;
+
+/// The nodes of a record, in the order of its paths. `None` for a node that does not exist.
+type RecordNodes = Vec<Option<FoundRecord>>;
+
+/// An existing record, which may have expired.
+struct FoundRecord {
+    value: Vec<u8>,
+    stat: Stat,
+    keep: Duration,
+}
+
+impl FoundRecord {
+    fn read(path: &str, (data, stat): (Vec<u8>, Stat)) -> LinkResult<Self> {
+        let end = data.iter().position(|byte| *byte == b'\n');
+        let head = String::from_utf8_lossy(&data[..end.unwrap_or(data.len())]);
+        let mut fields = head.split('&');
+        let format =
+            fields.next().and_then(|it| it.strip_prefix("leasehold-record=")?.parse().ok());
+        let keep = fields.next().and_then(|it| it.strip_prefix("keep=")?.parse().ok());
+        let detail = match (format, keep, end) {
+            (Some(FORMAT), Some(keep), Some(end)) => {
+                let (value, keep) = (data[end + 1..].to_vec(), Duration::from_millis(keep));
+                return Ok(Self { value, stat, keep });
+            }
+            (Some(format), ..) if format > FORMAT => format!(
+                "the node {path:?} has format {format} of a newer leasehold, and this version \
+                 knows format {FORMAT}; update leasehold"
+            ),
+            _ => format!(
+                "the node {path:?} is damaged; put its data back, because it may say that a job \
+                 is done (a second node with the same name may have a copy)"
+            ),
+        };
+        Err(Failure::new(ErrorKind::Corrupt, detail))
+    }
+
+    fn version(&self) -> Version {
+        Version::new(self.stat.written.unsigned_abs())
+    }
+
+    fn ends(&self) -> Duration {
+        millis(self.stat.written_at) + self.keep
+    }
+}
+
+fn write(record: &Record) -> Vec<u8> {
+    // The time is rounded up, because the record must be kept at least for its time.
+    let keep = record.keep().as_nanos().div_ceil(1_000_000);
+    let mut data = format!("leasehold-record={FORMAT}&keep={keep}\n").into_bytes();
+    data.extend(record.value());
+    data
+}
+
+fn millis(since_1970: i64) -> Duration {
+    Duration::from_millis(u64::try_from(since_1970).unwrap_or_default())
+}
+
+/// The node that was written last.
+fn latest(nodes: &RecordNodes) -> Option<&FoundRecord> {
+    nodes.iter().flatten().max_by_key(|found| found.stat.written)
+}
+
+/// The record at the time `now`.
+fn present(nodes: &RecordNodes, now: Duration) -> Option<&FoundRecord> {
+    latest(nodes).filter(|found| now < found.ends())
+}
+
+fn parent_of(path: &str) -> &str {
+    path.rsplit_once('/').map_or(path, |(parent, _)| parent)
+}
+
+/// The steps that write a record. Each node has the version that it must have, or `None` if it must
+/// not exist.
+fn writes(
+    paths: &[String],
+    versions: impl IntoIterator<Item = Option<i32>>,
+    record: &Record,
+) -> Vec<Request> {
+    let step = |(path, version): (&String, Option<i32>)| match version {
+        Some(version) => Request::Set { path: path.clone(), data: write(record), version },
+        None => Request::Create { path: path.clone(), data: write(record) },
+    };
+    paths.iter().zip(versions).map(step).collect()
+}
+
+impl Records<'_> {
+    pub(super) async fn read(&self, key: &Key) -> LinkResult<Reading> {
+        let (at, nodes) = self.look(&self.paths(key)).await?;
+        let written = present(&nodes, at)
+            .map(|found| Written { version: found.version(), value: found.value[..].into() });
+        Ok(Reading { written, at: Some(at) })
+    }
+
+    /// Writes the record if it still has this version, or if there is still no record.
+    pub(super) async fn replace(
+        &self,
+        key: &Key,
+        version: Option<Version>,
+        record: &Record,
+    ) -> LinkResult<bool> {
+        let paths = self.paths(key);
+        if version.is_none() && self.make(&paths, record).await? {
+            return Ok(true);
+        }
+        let mut guards = None;
+        loop {
+            let (at, nodes) = self.look(&paths).await?;
+            if present(&nodes, at).map(FoundRecord::version) != version {
+                return Ok(false);
+            }
+            if guards.is_none() && nodes.iter().flatten().any(|found| found.ends() <= at) {
+                guards = Some(self.guards(&paths).await?);
+                continue;
+            }
+            let versions = nodes.iter().map(|node| node.as_ref().map(|found| found.stat.version));
+            let steps = [guards.unwrap_or_default(), writes(&paths, versions, record)].concat();
+            return is_done(self.commit(steps).await?);
+        }
+    }
+
+    /// Writes the record if it has no node.
+    async fn make(&self, paths: &[String], record: &Record) -> LinkResult<bool> {
+        let made = is_done(self.commit(writes(paths, repeat(None), record)).await?)?;
+        if made && random::seed().is_multiple_of(EACH) {
+            // If this fails, a later record does it.
+            let _ = async { self.sweep(parent_of(&paths[0]), self.now().await?).await }.await;
+        }
+        Ok(made)
+    }
+
+    /// The steps that fail if an expired node at these paths is deleted from now on. A node that is
+    /// made again has the versions of its predecessor, so each deletion also changes the version
+    /// of the parent.
+    async fn guards(&self, paths: &[String]) -> LinkResult<Vec<Request>> {
+        let parents: BTreeSet<String> = paths.iter().map(|path| parent_of(path).into()).collect();
+        let guard = async |path: String| {
+            let parent = read_node(self.link, path.clone()).await?;
+            let version = parent.map(|(_, stat)| stat.version);
+            LinkResult::Ok(version.map(|version| Request::Set { path, data: Vec::new(), version }))
+        };
+        Ok(try_join_all(parents.into_iter().map(guard)).await?.into_iter().flatten().collect())
+    }
+
+    /// The time and the nodes. They are not older than this call, because the first request is a
+    /// write, which a majority accepts.
+    async fn look(&self, paths: &[String]) -> LinkResult<(Duration, RecordNodes)> {
+        let ticked = self.link.ask(Request::set(self.clock(), Vec::new(), ANY));
+        match futures::join!(ticked, self.nodes(paths)) {
+            (Ok(stat), nodes) => Ok((millis(stat.written_at), nodes?)),
+            (Err(failure), _) if failure.is(Code::NO_NODE) => {
+                Ok((self.now().await?, self.nodes(paths).await?))
+            }
+            (Err(failure), _) => Err(failure),
+        }
+    }
+
+    /// The time of the leader. Creates the node of the clock if it is missing.
+    async fn now(&self) -> LinkResult<Duration> {
+        let create = Request::Create { path: self.clock(), data: Vec::new() };
+        is_done(self.commit(vec![create]).await?)?;
+        let ticked = self.link.ask(Request::set(self.clock(), Vec::new(), ANY)).await?;
+        Ok(millis(ticked.written_at))
+    }
+
+    async fn nodes(&self, paths: &[String]) -> LinkResult<RecordNodes> {
+        let read = async |path: &String| {
+            let node = read_node(self.link, path.clone()).await?;
+            node.map(|node| FoundRecord::read(path, node)).transpose()
+        };
+        try_join_all(paths.iter().map(read)).await
+    }
+
+    /// Carries out all steps or none. Creates the missing parents of new nodes.
+    async fn commit(&self, steps: Vec<Request>) -> LinkResult<TogetherOutcome> {
+        let created = |step: &Request| match step {
+            Request::Create { path, .. } => Some(path.clone()),
+            _ => None,
+        };
+        let new: Vec<Option<String>> = steps.iter().map(created).collect();
+        let parents = || new.iter().flatten().flat_map(|path| self.parents(path)).collect();
+        let commit = || {
+            let (asked, new) = (self.link.ask(Request::together(steps.clone())), &new);
+            async move {
+                Ok(match asked.await? {
+                    TogetherOutcome::Failed { step, code: Code::NO_NODE }
+                        if new.get(step).is_some_and(Option::is_some) =>
+                    {
+                        None
+                    }
+                    outcome => Some(outcome),
+                })
+            }
+        };
+        with_parents(self.link, Vec::new(), parents, commit).await
+    }
+
+    /// The requests that create all nodes above `path`, the highest first.
+    fn parents(&self, path: &str) -> Vec<TypedRequest<()>> {
+        // The nodes of the chroot are containers, as everywhere. Our own nodes stay.
+        let create = |path: String| {
+            if path.len() <= self.config.chroot.len() {
+                return Request::container(path);
+            }
+            Request::create(path, Vec::new()).without_stat()
+        };
+        ancestors(parent_of(path)).map(create).collect()
+    }
+
+    /// Deletes a few records that expired long ago and are beside a new record.
+    async fn sweep(&self, below: &str, now: Duration) -> LinkResult<()> {
+        let mut names = self.link.ask(Request::children(below.to_owned())).await?;
+        let start = random::below(names.len());
+        names.rotate_left(start);
+        let keys = names.iter().take(SWEPT).filter_map(|name| key_of_record(name));
+        let records: Vec<Vec<String>> = keys.map(|key| self.paths(&key)).collect();
+        let mut steps = self.guards(&records.concat()).await?;
+        let found = join_all(records.iter().map(|paths| self.nodes(paths))).await;
+        let mut deleted = Vec::new();
+        for (paths, nodes) in records.into_iter().zip(found) {
+            let Ok(nodes) = nodes else { continue };
+            if latest(&nodes).is_none_or(|found| now <= found.ends() + AFTER) {
+                continue;
+            }
+            // Both nodes end together, because the older node would otherwise become the record.
+            deleted.extend(paths.into_iter().zip(nodes).filter_map(|(path, node)| {
+                Some(Request::Delete { path, version: node?.stat.version })
+            }));
+        }
+        if !deleted.is_empty() {
+            steps.extend(deleted);
+            self.commit(steps).await?;
+        }
+        Ok(())
+    }
+
+    fn clock(&self) -> String {
+        format!("{}{KEPT}/clock", self.config.chroot)
+    }
+
+    fn paths(&self, key: &Key) -> Vec<String> {
+        record_paths(key).iter().map(|path| format!("{}{path}", self.config.chroot)).collect()
+    }
+}
+
+impl Session {
+    /// Writes a record while a claim of this session holds its key.
+    pub(super) async fn write_under(
+        &self,
+        records: &Records<'_>,
+        claim: &Claim,
+        record: &Record,
+    ) -> LinkResult<bool> {
+        let Some(hold) = self.hold(claim).await? else { return Ok(false) };
+        let paths = records.paths(&claim.key);
+        let mut versions = vec![Some(ANY); paths.len()];
+        for _ in 0..LOOKS {
+            let mut steps = vec![Request::Check { path: hold.clone() }];
+            steps.extend(writes(&paths, versions.iter().copied(), record));
+            // A node that is missing or there says the same of the next node, in most cases.
+            let (step, version) = match records.commit(steps).await? {
+                TogetherOutcome::Done => return Ok(true),
+                TogetherOutcome::Failed { step: 0, code: Code::NO_NODE } => return Ok(false),
+                TogetherOutcome::Failed { step, code: Code::NO_NODE } => (step, None),
+                TogetherOutcome::Failed { step, code: Code::NODE_EXISTS } => (step, Some(ANY)),
+                TogetherOutcome::Failed { code, .. } => return Err(Failure::answered(code)),
+            };
+            for next in versions.iter_mut().skip(step.saturating_sub(1)) {
+                *next = version;
+            }
+        }
+        Err(busy())
+    }
+}
+
+/// Whether the steps were carried out. The only other accepted result is that another client wrote
+/// first.
+fn is_done(outcome: TogetherOutcome) -> LinkResult<bool> {
+    match outcome {
+        TogetherOutcome::Done => Ok(true),
+        TogetherOutcome::Failed {
+            code: Code::NO_NODE | Code::NODE_EXISTS | Code::BAD_VERSION,
+            ..
+        } => Ok(false),
+        TogetherOutcome::Failed { code, .. } => Err(Failure::answered(code)),
+    }
+}
+
+fn busy() -> Failure {
+    let detail = "others change the record faster than it can be written; try again".to_owned();
+    Failure::new(ErrorKind::Unavailable, detail)
+}
+
+#[cfg(test)]
+#[path = "records_tests.rs"]
+mod tests;

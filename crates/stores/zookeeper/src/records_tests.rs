@@ -1,0 +1,205 @@
+//! The nodes of records, also as earlier releases write them.
+
+use leasehold_core::{Fence, Provided};
+use leasehold_store::store::Store as _;
+use leasehold_testbed::ZooKeeper;
+
+use super::super::enter::tests::{claim, enters, session};
+use super::*;
+
+const LONG: Duration = Duration::from_hours(1);
+const BRIEF: Duration = Record::MIN_KEEP;
+
+/// The nodes that the releases wrote, in the order of [`record_paths`].
+const RELEASES: [&str; 2] = [
+    include_str!("../../../../tests/formats/22aa289d/zookeeper.jsonl"),
+    include_str!("../../../../tests/formats/2145e984/zookeeper.jsonl"),
+];
+
+fn record(value: &str, keep: Duration) -> Record {
+    Record::new(value.as_bytes(), keep).unwrap()
+}
+
+impl Records<'_> {
+    /// Writes one node, as an earlier release does.
+    async fn put(&self, path: &str, data: Vec<u8>) {
+        let create = Request::Create { path: path.to_owned(), data: data.clone() };
+        if !is_done(self.commit(vec![create]).await.unwrap()).unwrap() {
+            self.link.ask(Request::set(path.to_owned(), data, ANY)).await.unwrap();
+        }
+    }
+
+    /// The value that each release reads.
+    async fn values(&self, key: &Key) -> Vec<Option<String>> {
+        let nodes = self.nodes(&self.paths(key)).await.unwrap();
+        nodes.into_iter().map(|node| String::from_utf8(node?.value).ok()).collect()
+    }
+
+    async fn value(&self, key: &Key) -> Option<(String, Version)> {
+        let written = self.read(key).await.unwrap().written?;
+        Some((String::from_utf8(written.value.to_vec()).unwrap(), written.version))
+    }
+}
+
+#[test]
+fn a_record_has_the_paths_that_the_releases_gave_it() {
+    for (at, nodes) in RELEASES.into_iter().enumerate() {
+        let paths = nodes.lines().map(|node| node.split('"').nth(3).unwrap());
+        let paths: Vec<&str> = paths.filter(|path| path.contains("/records/")).collect();
+        assert!(paths.len() >= 7, "{paths:?}");
+        for path in paths {
+            let key = key_of_record(path.rsplit_once('/').unwrap().1).unwrap();
+            assert_eq!(record_paths(&key)[at], path);
+        }
+    }
+}
+
+/// Once, a job that 2145e984 had done ran again.
+#[tokio::test]
+async fn both_releases_and_this_version_read_each_others_records() {
+    let server = ZooKeeper::start();
+    let (store, session) = session(&format!("{}/apps", server.url())).await;
+    let records = store.records(&session.link);
+    let both = |value: &str| vec![Some(value.to_owned()); 2];
+    for release in 0..2 {
+        let key: Key = format!("job/{release}").parse().unwrap();
+        let paths = records.paths(&key);
+        records.put(&paths[release], write(&record("old", LONG))).await;
+        let (value, version) = records.value(&key).await.expect("it is found");
+        assert_eq!(value, "old");
+        assert!(!records.replace(&key, None, &record("first", LONG)).await.unwrap());
+        assert!(records.replace(&key, Some(version), &record("new", LONG)).await.unwrap());
+        assert_eq!(records.values(&key).await, both("new"));
+
+        // The old release goes on, beside the node that it does not know.
+        let (_, version) = records.value(&key).await.unwrap();
+        records.put(&paths[release], write(&record("old again", LONG))).await;
+        assert_eq!(records.value(&key).await.unwrap().0, "old again");
+        assert!(!records.replace(&key, Some(version), &record("late", LONG)).await.unwrap());
+    }
+    let hold = claim(1);
+    enters(&session, &hold).await;
+    let paths = records.paths(&hold.key);
+    // Each bit says whether a node exists.
+    for existing in 0..4 {
+        for (at, path) in paths.iter().enumerate() {
+            records.put(path, write(&record("old", LONG))).await;
+            if existing >> at & 1 == 0 {
+                session.link.ask(Request::delete(path.clone(), ANY)).await.unwrap();
+            }
+        }
+        assert!(session.write_under(&records, &hold, &record("held", LONG)).await.unwrap());
+        assert_eq!(records.values(&hold.key).await, both("held"));
+    }
+}
+
+/// A release forgets a record by writing an empty record that expires soon.
+#[tokio::test]
+async fn an_expired_record_is_swept_with_its_older_node() {
+    let server = ZooKeeper::start();
+    let (store, session) = session(&server.url()).await;
+    let records = store.records(&session.link);
+    for (key, last) in [("a", 0), ("b", 1)] {
+        let key: Key = key.parse().unwrap();
+        let paths = records.paths(&key);
+        let forget = async || {
+            records.put(&paths[1 - last], write(&record("done", LONG))).await;
+            records.put(&paths[last], write(&record("", BRIEF))).await;
+            while records.value(&key).await.is_some() {}
+        };
+        let sweep = async |later: Duration| {
+            let now = records.now().await.unwrap();
+            records.sweep(parent_of(&paths[0]), now + later).await.unwrap();
+            records.values(&key).await.into_iter().flatten().count()
+        };
+        forget().await;
+        assert!(records.replace(&key, None, &record("new", LONG)).await.unwrap());
+        assert_eq!(sweep(AFTER * 2).await, 2, "it has not expired");
+        forget().await;
+        assert_eq!(sweep(Duration::ZERO).await, 2, "a request may be on its way");
+        assert_eq!(sweep(AFTER * 2).await, 0);
+    }
+}
+
+/// A record that is made again has the versions of its predecessor. A client that read the old
+/// record must not replace the new one.
+#[tokio::test]
+async fn a_new_record_is_not_replaced_by_a_reader_of_the_old_one() {
+    let server = ZooKeeper::start();
+    let (store, session) = session(&server.url()).await;
+    let records = store.records(&session.link);
+    let key: Key = "k".parse().unwrap();
+    let paths = records.paths(&key);
+    assert!(records.replace(&key, None, &record("old", BRIEF)).await.unwrap());
+    let guards = records.guards(&paths).await.unwrap();
+    let (now, old) = records.look(&paths).await.unwrap();
+    records.sweep(parent_of(&paths[0]), now + AFTER * 2).await.unwrap();
+    assert!(records.replace(&key, None, &record("new", LONG)).await.unwrap());
+
+    let late = [guards, writes(&paths, repeat(Some(0)), &record("late", LONG))].concat();
+    assert!(!is_done(records.commit(late).await.unwrap()).unwrap());
+    let (value, version) = records.value(&key).await.unwrap();
+    assert_eq!(value, "new");
+    assert!(version > latest(&old).unwrap().version(), "a version is not used again");
+}
+
+#[tokio::test]
+async fn a_newer_record_is_told_from_a_damaged_one() {
+    let server = ZooKeeper::start();
+    let (store, session) = session(&server.url()).await;
+    let records = store.records(&session.link);
+    let key: Key = "k".parse().unwrap();
+    let paths = records.paths(&key);
+    let new = record("done", LONG);
+    assert!(store.write(&key, Provided::Unchanged(None), &new).await.unwrap());
+    for (data, says) in [
+        ("leasehold-record=2", "update leasehold"),
+        ("leasehold-record=2&keep=5000\nx", "update leasehold"),
+        ("leasehold-record=1&keep=x\nx", "damaged"),
+        ("leasehold-record=1&keep=5000", "damaged"),
+        ("", "damaged"),
+    ] {
+        records.put(&paths[0], data.into()).await;
+        let written = store.write(&key, Provided::Unchanged(None), &new).await;
+        for error in [store.read(&key).await.unwrap_err(), written.unwrap_err()] {
+            assert_eq!(error.kind(), ErrorKind::Corrupt);
+            assert!(error.to_string().contains(says), "{data:?}: {error}");
+        }
+    }
+    // This is the cure that the error gives.
+    let (copy, _) = read_node(&session.link, paths[1].clone()).await.unwrap().unwrap();
+    records.put(&paths[0], copy).await;
+    assert_eq!(records.value(&key).await.unwrap().0, "done");
+}
+
+/// The claims of both releases look the same, and their fences differ.
+#[tokio::test]
+async fn the_record_tells_the_term_of_an_earlier_releases_leader() {
+    let server = ZooKeeper::start();
+    let (store, session) = session(&server.url()).await;
+    let hold = claim(1);
+    let path = enters(&session, &hold).await;
+    let shown = async |label: Option<&str>| {
+        if let Some(label) = label {
+            session.link.ask(Request::set(path.clone(), label.into(), ANY)).await.unwrap();
+        }
+        let holder = store.inspect(&hold.key).await.unwrap().holders.remove(0);
+        holder.fences().map(Fence::get).collect::<Vec<_>>()
+    };
+    let commit = session.link.ask(Request::exists(path.clone())).await.unwrap().created;
+    let (plain, today) = (commit.unsigned_abs(), commit.unsigned_abs() * 256);
+    assert_eq!(shown(None).await, [today]);
+    assert!(shown(Some("leasehold=3&units=1")).await.is_empty());
+    assert_eq!(session.amend(&hold).await.unwrap_err().kind, ErrorKind::Corrupt);
+    assert_eq!(shown(Some("leasehold=1&owner=writer&ttl=50000")).await, [plain, today]);
+
+    let client = leasehold::Client::builder().store(store.clone()).build().unwrap();
+    for term in [plain, today] {
+        let change = format!(r#"{{"term":{term},"owner":"","note":""}}"#);
+        let history = format!(r#"{{"leasehold":"election/1","last":1,"changes":[{change}]}}"#);
+        let records = store.records(&session.link);
+        assert!(session.write_under(&records, &hold, &record(&history, LONG)).await.unwrap());
+        let leader = client.election("k").unwrap().leader().await.unwrap().unwrap();
+        assert_eq!(leader.term, Some(Fence::new(term)));
+    }
+}

@@ -1,0 +1,181 @@
+//! The implementation of the contract.
+
+use std::num::NonZeroU32;
+
+use async_trait::async_trait;
+use leasehold_core::table::NoEntry;
+use leasehold_core::{
+    Claim, ClaimId, Enter, Fences, Key, Left, Line, LineHead, Place, Provided, Reading, Record,
+    Renewed, SessionId, Terms,
+};
+use leasehold_store::clock;
+use leasehold_store::error::{Error, Result};
+use leasehold_store::store::{Guarantees, Store};
+
+use super::enter::Entered;
+use super::nodes::LinkResult;
+use super::wire::{EnsembleLink, Failure, Sign};
+use super::{GUARANTEES, USUAL_TICK, ZooKeeper, browse};
+
+impl ZooKeeper {
+    fn failed_on(&self, attempt: &'static str, key: &Key) -> impl FnOnce(Failure) -> Error {
+        move |failure| failure.into_error(attempt).about(key).at(self)
+    }
+}
+
+/// The answer to a request for a claim: `otherwise` if the session of the claim is over.
+fn unless_ended<T>(answer: LinkResult<T>, otherwise: T) -> LinkResult<T> {
+    match answer {
+        Err(Failure { sign: Sign::Ended, .. }) => Ok(otherwise),
+        answer => answer,
+    }
+}
+
+/// Two methods keep their defaults. `enter_all`: a `multi` can create many nodes in one step, but
+/// it cannot check for claims ahead. A claim learns its place only after it has a node, and the
+/// node already blocks other claims. `take`: a transaction can compare and write, but not compute.
+#[async_trait]
+impl Store for ZooKeeper {
+    fn guarantees(&self) -> Guarantees {
+        let tick = self.config().tick.or_else(|| self.shared.tick.get().copied());
+        // A session ends at a full tick.
+        let mut guarantees = GUARANTEES;
+        guarantees.lapse_delay = tick.unwrap_or(USUAL_TICK);
+        guarantees
+    }
+
+    async fn open(&self, terms: &Terms) -> Result<SessionId> {
+        self.begin(terms).await.map_err(|error| error.at(self))
+    }
+
+    async fn renew(&self, session: &SessionId, roll: &[Claim]) -> Result<Renewed> {
+        // Another process may have opened the session. Resuming it is a part of the renewal then.
+        let began = clock::now();
+        let _hurry = self.shared.preferred.for_a_hold();
+        let renewed = async { self.session(session).await?.renew(began, roll).await }.await;
+        let renewed = unless_ended(renewed, Renewed::Ended);
+        if matches!(renewed, Ok(Renewed::Ended)) {
+            // Nobody closes a session that has ended.
+            self.forget(session);
+        }
+        renewed.map_err(|failure| failure.into_error("renew the session").at(self))
+    }
+
+    async fn close(&self, session: &SessionId) -> Result<()> {
+        let closed = async { self.session(session).await?.close().await }.await;
+        unless_ended(closed, ())
+            .map_err(|failure| failure.into_error("close the session").at(self))?;
+        self.forget(session);
+        Ok(())
+    }
+
+    async fn enter(&self, session: &SessionId, claim: &Claim, enter: Enter) -> Result<Place> {
+        // The events of a watch must not be lost between the answer and the wait.
+        self.mailbox().expect(claim.id);
+        let entered = async { self.session(session).await?.enter(claim, enter).await }.await;
+        let place = match entered {
+            Ok(Entered::At(place)) => Ok(place),
+            Ok(Entered::Disagrees { limit }) => Err(Error::disagrees(claim, limit).at(self)),
+            Ok(Entered::Gone) => Err(Error::no_entry(claim, NoEntry::NoClaim).at(self)),
+            Err(failure) => Err(self.failed_on("enter the line of", &claim.key)(failure)),
+        };
+        if !matches!(place, Ok(Place::Waiting(_))) {
+            self.mailbox().forget(claim.id);
+        }
+        place
+    }
+
+    async fn changed(&self, _session: &SessionId, claim: &Claim) -> Result<Option<Place>> {
+        Ok(self.mailbox().told(claim.id).await)
+    }
+
+    async fn disturbed(&self, session: &SessionId) {
+        self.mailbox().disturbed(session).await;
+    }
+
+    async fn leave(&self, session: &SessionId, claim: &Claim) -> Result<Left> {
+        let _leaving = self.mailbox().leaving(claim.id);
+        let _hurry = self.shared.preferred.for_a_hold();
+        let left = async { self.session(session).await?.leave(claim).await }.await;
+        // The servers allow few connections from one address. The next request resumes the session.
+        if self.carried(session).is_some_and(|carried| carried.claims.is_idle_guest()) {
+            self.forget(session);
+        }
+        unless_ended(left, Left::Gone).map_err(self.failed_on("release", &claim.key))
+    }
+
+    async fn amend(&self, session: &SessionId, claim: &Claim) -> Result<bool> {
+        let amended = async { self.session(session).await?.amend(claim).await }.await;
+        unless_ended(amended, false).map_err(self.failed_on("amend the hold of", &claim.key))
+    }
+
+    async fn reserve(
+        &self,
+        session: &SessionId,
+        claim: &Claim,
+        _count: NonZeroU32,
+    ) -> Result<Option<Fences>> {
+        let reserved = async { self.session(session).await?.reserve(claim).await }.await;
+        unless_ended(reserved, None).map_err(self.failed_on("reserve fences for", &claim.key))
+    }
+
+    async fn read(&self, key: &Key) -> Result<Reading> {
+        let reading = self.visit(async |link| self.records(link).read(key).await).await;
+        reading.map_err(self.failed_on("read the record of", key))
+    }
+
+    async fn write(&self, key: &Key, provided: Provided<'_>, record: &Record) -> Result<bool> {
+        let written = match provided {
+            Provided::Unchanged(version) => {
+                let replacing = async |link: &EnsembleLink| {
+                    self.records(link).replace(key, version, record).await
+                };
+                self.visit(replacing).await
+            }
+            Provided::Held(session, claim) if claim.key == *key => {
+                let writing = async {
+                    let session = self.session(session).await?;
+                    let records = self.records(&session.link);
+                    session.write_under(&records, claim, record).await
+                };
+                unless_ended(writing.await, false)
+            }
+            Provided::Held(..) => Ok(false),
+        };
+        written.map_err(self.failed_on("write the record of", key))
+    }
+
+    async fn revoke(&self, key: &Key, claim: &ClaimId) -> Result<bool> {
+        let revoking =
+            async |link: &EnsembleLink| browse::revoke(link, self.config(), key, *claim).await;
+        self.visit(revoking).await.map_err(self.failed_on("revoke a claim on", key))
+    }
+
+    async fn inspect(&self, key: &Key) -> Result<Line> {
+        Ok(self.head(key, usize::MAX).await?.line)
+    }
+
+    async fn head(&self, key: &Key, most: usize) -> Result<LineHead> {
+        let looking =
+            async |link: &EnsembleLink| browse::head(link, self.config(), key, most).await;
+        self.visit(looking).await.map_err(self.failed_on("inspect", key))
+    }
+
+    async fn is_awaited(&self, key: &Key) -> Result<bool> {
+        let looking =
+            async |link: &EnsembleLink| browse::is_awaited(link, self.config(), key).await;
+        self.visit(looking).await.map_err(self.failed_on("inspect", key))
+    }
+
+    async fn keys(&self, prefix: &str) -> Result<Vec<Key>> {
+        self.visit(async |link| browse::keys(link, self.config(), prefix, 1).await)
+            .await
+            .map_err(|failure| failure.into_error("list the keys").at(self))
+    }
+
+    async fn awaited(&self, prefix: &str) -> Result<Vec<Key>> {
+        self.visit(async |link| browse::keys(link, self.config(), prefix, 2).await)
+            .await
+            .map_err(|failure| failure.into_error("list the keys").at(self))
+    }
+}

@@ -1,0 +1,224 @@
+//! One connection to a member, with the requests that were sent on it.
+
+use std::collections::VecDeque;
+use std::time::Duration;
+
+use leasehold_core::Moment;
+use leasehold_store::clock;
+use leasehold_store::dial::Stream;
+use tokio::io::{AsyncReadExt, AsyncWriteExt, ReadHalf, WriteHalf};
+use tokio::sync::oneshot;
+
+use super::Failure;
+use super::failure::FailureExt as _;
+use super::message::{Answer, Request};
+
+/// The longest accepted answer: the names of a million nodes.
+const ANSWER_MAX: usize = 256 << 20;
+
+/// How many bytes of answers one system call can read. A short answer has about a hundred.
+const READ: usize = 4096;
+
+/// The most requests without an answer. The server handles them one after the other, so a renewal
+/// has to wait for all of them.
+const AT_ONCE: usize = 512;
+
+/// The receiver of an answer; `None` if nobody waits for it.
+pub(super) type ReplyTo = Option<oneshot::Sender<Result<Answer, Failure>>>;
+
+/// A request that has to be sent.
+pub(super) struct Outgoing {
+    pub(super) request: Request,
+    pub(super) reply: ReplyTo,
+}
+
+pub(super) fn tell(reply: ReplyTo, outcome: Result<Answer, Failure>) {
+    if let Some(reply) = reply {
+        // The caller may have given up.
+        let _ = reply.send(outcome);
+    }
+}
+
+/// A request that was sent.
+pub(super) struct SentRequest {
+    pub(super) xid: i32,
+    pub(super) at: Moment,
+    pub(super) request: Request,
+    pub(super) reply: ReplyTo,
+}
+
+/// One connection and its pending requests.
+pub(super) struct LinkConnection {
+    pub(super) input: LinkInput,
+    pub(super) output: LinkOutput,
+    pub(super) sent: VecDeque<SentRequest>,
+    /// Whether only this user may use the nodes that it creates.
+    private: bool,
+}
+
+pub(super) struct LinkInput {
+    reader: ReadHalf<Box<dyn Stream>>,
+    /// Received bytes that are not a complete frame yet.
+    pub(super) bytes: Vec<u8>,
+}
+
+pub(super) struct LinkOutput {
+    writer: WriteHalf<Box<dyn Stream>>,
+    bytes: VecDeque<u8>,
+    /// Whether everything was flushed. TLS keeps some bytes until then.
+    pub(super) flushed: bool,
+}
+
+impl LinkConnection {
+    pub(super) fn new(stream: Box<dyn Stream>, private: bool) -> Self {
+        let (reader, writer) = tokio::io::split(stream);
+        Self {
+            input: LinkInput { reader, bytes: Vec::with_capacity(READ) },
+            output: LinkOutput { writer, bytes: VecDeque::new(), flushed: true },
+            sent: VecDeque::new(),
+            private,
+        }
+    }
+
+    /// When the server has been silent for too long, if it does not answer before.
+    pub(super) fn overdue_at(&self, patience: Duration) -> Option<Moment> {
+        self.sent.front().map(|sent| sent.at + patience)
+    }
+
+    pub(super) fn is_overdue(&self, patience: Duration) -> bool {
+        self.overdue_at(patience).is_some_and(|overdue| overdue <= clock::now())
+    }
+
+    /// Adds a request to those that are not sent yet. If there are too many to send them now, a
+    /// renewal overtakes them. It would come too late behind thousands of claims. The requests of a
+    /// renewal stay in their order, because the list of the nodes must be newer than the write
+    /// before it.
+    pub(super) fn line_up(&self, outgoing: Outgoing, unsent: &mut VecDeque<Outgoing>) {
+        let overtakes = self.sent.len() + unsent.len() >= AT_ONCE && outgoing.request.renews();
+        let at = if overtakes {
+            unsent.iter().rposition(|other| other.request.renews()).map_or(0, |last| last + 1)
+        } else {
+            unsent.len()
+        };
+        unsent.insert(at, outgoing);
+    }
+
+    /// Sends as many requests as the server may have at once.
+    pub(super) fn send(&mut self, unsent: &mut VecDeque<Outgoing>, next_xid: &mut i32) {
+        while self.sent.len() < AT_ONCE
+            && let Some(outgoing) = unsent.pop_front()
+        {
+            self.put(outgoing, next_xid);
+        }
+    }
+
+    fn put(&mut self, outgoing: Outgoing, next_xid: &mut i32) {
+        let Outgoing { request, reply } = outgoing;
+        if reply.as_ref().is_some_and(oneshot::Sender::is_closed) {
+            return;
+        }
+        let xid = *next_xid;
+        // The id is positive, because negative ids have special meanings.
+        *next_xid = if xid == i32::MAX { 1 } else { xid + 1 };
+        self.output.bytes.extend(request.frame(xid, self.private));
+        self.output.flushed = false;
+        self.sent.push_back(SentRequest { xid, at: clock::now(), request, reply });
+    }
+}
+
+impl LinkOutput {
+    /// Writes and flushes everything. It is cancel safe, as every branch of `select!` must be.
+    pub(super) async fn write(&mut self) -> std::io::Result<()> {
+        self.writer.write_all_buf(&mut self.bytes).await?;
+        self.writer.flush().await?;
+        self.flushed = true;
+        Ok(())
+    }
+}
+
+impl LinkInput {
+    /// Does one step. Cancel safe.
+    pub(super) async fn read(&mut self) -> Result<(), Failure> {
+        match self.reader.read_buf(&mut self.bytes).await {
+            Ok(0) | Err(_) => Err(Failure::cut()),
+            Ok(_) => Ok(()),
+        }
+    }
+}
+
+/// The first frame of `input`, if it is complete.
+pub(super) fn frame(input: &[u8]) -> Result<Option<&[u8]>, Failure> {
+    let Some((length, rest)) = input.split_first_chunk::<4>() else {
+        return Ok(None);
+    };
+    let length = u32::from_be_bytes(*length) as usize;
+    if length > ANSWER_MAX {
+        return Err(Failure::foreign());
+    }
+    Ok(rest.get(..length))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::super::message::NO_VERSION;
+    use super::*;
+
+    fn connection() -> LinkConnection {
+        let (stream, _server) = tokio::io::duplex(64);
+        LinkConnection::new(Box::new(stream), false)
+    }
+
+    fn read(path: &str) -> Request {
+        Request::Data { path: path.to_owned(), watch: false }
+    }
+
+    fn renewal() -> [Request; 3] {
+        let beat = Request::Delete { path: "/beat".to_owned(), version: NO_VERSION };
+        [Request::Touch, beat, Request::Ephemerals]
+    }
+
+    /// Once, thousands of claims were sent together, and the next renewal came too late. The server
+    /// also counted as silent, because it answered the last claims late.
+    #[test]
+    fn a_renewal_overtakes_the_claims_that_are_not_sent() {
+        let mut connection = connection();
+        let (mut unsent, mut next_xid) = (VecDeque::new(), 1);
+        let claims = (0..2 * AT_ONCE).map(|_| read("/k"));
+        for request in claims.chain(renewal()).chain([read("/last")]) {
+            connection.line_up(Outgoing { request, reply: None }, &mut unsent);
+        }
+        connection.send(&mut unsent, &mut next_xid);
+        assert_eq!(connection.sent.len(), AT_ONCE);
+        let sent = connection.sent.iter().take(renewal().len()).map(|sent| &sent.request);
+        assert!(sent.eq(&renewal()), "the renewal is the first");
+        assert_eq!(unsent.back().map(|last| &last.request), Some(&read("/last")));
+        connection.sent.clear();
+        connection.send(&mut unsent, &mut next_xid);
+        assert_eq!(connection.sent.len(), AT_ONCE, "after the answers, others are sent");
+    }
+
+    /// Once, the list of the nodes overtook the write that has to come before it, because there was
+    /// still room for the write.
+    #[test]
+    fn a_renewal_does_not_overtake_itself() {
+        let connection = connection();
+        for claims in AT_ONCE - renewal().len()..=AT_ONCE {
+            let mut unsent = VecDeque::new();
+            for request in (0..claims).map(|_| read("/k")).chain(renewal()) {
+                connection.line_up(Outgoing { request, reply: None }, &mut unsent);
+            }
+            let renewing = unsent.iter().map(|unsent| &unsent.request).filter(|it| it.renews());
+            assert!(renewing.eq(&renewal()), "behind {claims} claims");
+        }
+    }
+
+    /// Once, each system call read one or two of hundreds of answers.
+    #[tokio::test]
+    async fn many_answers_are_read_at_once() {
+        let (stream, mut server) = tokio::io::duplex(READ);
+        let mut connection = LinkConnection::new(Box::new(stream), false);
+        server.write_all(&[0; READ]).await.unwrap();
+        connection.input.read().await.unwrap();
+        assert_eq!(connection.input.bytes.len(), READ);
+    }
+}

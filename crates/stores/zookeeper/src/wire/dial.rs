@@ -1,0 +1,102 @@
+//! Connects to one member of the ensemble and does the handshake.
+
+use std::io;
+
+use leasehold_core::Moment;
+use leasehold_store::clock;
+use leasehold_store::dial::{self, Stream};
+use leasehold_store::error::ErrorKind;
+use leasehold_store::url::Member;
+use tokio::io::{AsyncReadExt, AsyncWriteExt};
+
+use super::Failure;
+use super::failure::FailureExt as _;
+use super::message::{self, Credentials};
+use crate::config::Config;
+
+/// The longest accepted first answer. A real one has about 40 bytes, and a longer one is not from
+/// ZooKeeper.
+const HANDSHAKE_MAX: u32 = 1024;
+
+/// The longest accepted answer to a four-letter word.
+const WORD_MAX: u64 = 64 * 1024;
+
+/// The parameters of the handshake.
+#[derive(Debug, Clone)]
+pub(super) struct Hello {
+    pub(super) resumed: Option<Credentials>,
+    pub(super) timeout_ms: i32,
+    pub(super) last_zxid: i64,
+}
+
+/// A connection with a session.
+pub(super) struct Connected {
+    pub(super) stream: Box<dyn Stream>,
+    pub(super) session: Credentials,
+    pub(super) timeout_ms: i32,
+    /// When the handshake was sent. The leader extended the session later.
+    pub(super) sent: Moment,
+}
+
+/// Connects to one member, and opens or resumes a session.
+pub(super) async fn dial(
+    config: &Config,
+    member: &Member,
+    hello: &Hello,
+) -> Result<Connected, Failure> {
+    let dialled = dial::dial(&member.host, member.port, config.tls.as_ref()).await;
+    // On a busy machine, the server may have closed the connection before it is reported as made.
+    // A TLS handshake that is cut has another likely reason, which its failure names.
+    let mut stream = dialled.map_err(|failure| match config.tls {
+        None => hung_up(failure.into()),
+        Some(_) => failure.into(),
+    })?;
+    let mut frames =
+        message::connect_frame(hello.resumed.as_ref(), hello.timeout_ms, hello.last_zxid);
+    if let Some(secret) = config.digest()? {
+        frames.extend(message::auth_frame(secret.as_bytes()));
+    }
+    let sent = clock::now();
+    stream.write_all(&frames).await.map_err(cut).map_err(hung_up)?;
+    let length = stream.read_u32().await.map_err(cut).map_err(hung_up)?;
+    if length > HANDSHAKE_MAX {
+        return Err(Failure::foreign());
+    }
+    let mut answer = vec![0; length as usize];
+    stream.read_exact(&mut answer).await.map_err(cut)?;
+    match message::connected(&answer).map_err(|_| Failure::foreign())? {
+        Some((session, timeout_ms)) => Ok(Connected { stream, session, timeout_ms, sent }),
+        None => Err(Failure::ended()),
+    }
+}
+
+/// Sends a four-letter word, which is not a part of the protocol, and returns the answer.
+pub(in super::super) async fn say(
+    config: &Config,
+    member: &Member,
+    word: &str,
+) -> Result<String, Failure> {
+    let mut stream = dial::dial(&member.host, member.port, config.tls.as_ref()).await?;
+    stream.write_all(word.as_bytes()).await.map_err(cut)?;
+    let mut answer = Vec::new();
+    stream.take(WORD_MAX).read_to_end(&mut answer).await.map_err(cut)?;
+    Ok(String::from_utf8_lossy(&answer).into_owned())
+}
+
+fn cut(error: io::Error) -> Failure {
+    dial::unreachable(error).into()
+}
+
+/// A server closes a new connection without an answer if it has too many from the same address.
+fn hung_up(failure: Failure) -> Failure {
+    use io::ErrorKind::{BrokenPipe, ConnectionReset, UnexpectedEof};
+    let error = failure.source.as_deref().and_then(|source| source.downcast_ref::<io::Error>());
+    let closed =
+        matches!(error.map(io::Error::kind), Some(BrokenPipe | ConnectionReset | UnexpectedEof));
+    if !closed || failure.kind != ErrorKind::Unavailable {
+        return failure;
+    }
+    let detail = "the server closed the new connection; does it have as many of this address as its \
+                  setting maxClientCnxns allows?";
+    Failure { detail: detail.to_owned(), ..failure }
+}

@@ -1,0 +1,147 @@
+//! Connects to one of the members of the ensemble.
+
+use std::sync::Arc;
+use std::sync::atomic::{AtomicUsize, Ordering};
+use std::time::Duration;
+
+use futures::future::FutureExt as _;
+use leasehold_store::pace::{Hurry, Pace};
+use leasehold_store::random;
+use leasehold_store::reach::{Port, race};
+use leasehold_store::url::Member;
+use parking_lot::Mutex;
+
+use super::Failure;
+use super::dial::{Connected, Hello, dial};
+use super::failure::FailureExt as _;
+use crate::config::Config;
+
+/// The member that all links of a handle try first, which is the last member that worked, and how
+/// often they try the members that fail.
+#[derive(Debug)]
+pub(in super::super) struct Preferred {
+    first: AtomicUsize,
+    members: Vec<MemberState>,
+}
+
+#[derive(Debug)]
+struct MemberState {
+    pace: Pace,
+    /// Why the last attempt failed. Each session has a connection, so the pace applies only then.
+    failure: Mutex<Option<Failure>>,
+}
+
+impl Preferred {
+    /// The first member is random, so that the clients spread over the ensemble.
+    pub(in super::super) fn of(members: usize) -> Self {
+        let pace = Pace::default();
+        let member = |_| MemberState { pace: pace.beside(), failure: Mutex::default() };
+        let first = AtomicUsize::new(random::below(members));
+        Self { first, members: (0..members).map(member).collect() }
+    }
+
+    /// Connects without long pauses until the result is dropped, because a hold depends on it.
+    pub(in super::super) fn for_a_hold(&self) -> Hurry<'_> {
+        self.members[0].pace.hurry()
+    }
+}
+
+/// Connects to the members in turn.
+pub(super) struct MemberDialer {
+    pub(super) config: Arc<Config>,
+    pub(super) preferred: Arc<Preferred>,
+    /// The member that connected last.
+    pub(super) at: usize,
+    pub(super) hello: Hello,
+    pub(super) patience: Duration,
+}
+
+impl MemberDialer {
+    /// Tries every member once, one after the other, because two connections would take the session
+    /// from each other. Returns the last reason if no member answers.
+    pub(super) async fn round(&mut self) -> Result<Connected, Failure> {
+        let mut failure = no_member();
+        for at in self.order() {
+            // If the caller gives up now, the next attempt begins with another member.
+            self.prefer(at + 1);
+            failure = match self.dial(at).await {
+                Ok(connected) => return Ok(self.connected(at, connected)),
+                Err(failure) if !failure.is_passing() => return Err(failure),
+                Err(failure) => failure,
+            };
+        }
+        Err(failure)
+    }
+
+    /// Opens a new session at the member that answers first. Another member may open a session too.
+    /// The other session has no claims and lapses.
+    pub(super) async fn race(&mut self) -> Result<Connected, Failure> {
+        let dialer = &*self;
+        let open = |at| {
+            let opening = async move {
+                match dialer.dial(at).await {
+                    Err(failure) if failure.is_passing() => Err(failure),
+                    // The other members would refuse the session too.
+                    ended => Ok((at, ended)),
+                }
+            };
+            opening.boxed()
+        };
+        match race(dialer.order(), open).await {
+            Ok((at, connected)) => Ok(self.connected(at, connected?)),
+            Err(mut failures) => Err(failures.pop().unwrap_or_else(no_member)),
+        }
+    }
+
+    /// The members, the preferred one first.
+    fn order(&self) -> impl Iterator<Item = usize> + use<> {
+        let members = self.config.members.len();
+        let first = self.preferred.first.load(Ordering::Relaxed);
+        (0..members).map(move |step| (first + step) % members)
+    }
+
+    pub(super) fn prefer(&self, at: usize) {
+        self.preferred.first.store(at % self.config.members.len(), Ordering::Relaxed);
+    }
+
+    fn connected(&mut self, at: usize, connected: Connected) -> Connected {
+        self.prefer(at);
+        self.at = at;
+        connected
+    }
+
+    async fn dial(&self, at: usize) -> Result<Connected, Failure> {
+        let MemberState { pace, failure } = &self.preferred.members[at];
+        let last = failure.lock().clone();
+        if let Some(last) = last
+            && !pace.turn(self.patience / 2).await
+        {
+            return Err(last);
+        }
+        let dialled = self.dial_now(at).await;
+        // An attempt at a closed port costs nobody anything, and a restart is seen at once.
+        let failed = dialled.as_ref().err().filter(|it| it.is_passing() && !it.is_nobody_there());
+        *failure.lock() = failed.cloned();
+        if failed.is_none() {
+            pace.reset();
+        }
+        dialled
+    }
+
+    async fn dial_now(&self, at: usize) -> Result<Connected, Failure> {
+        let member = &self.config.members[at];
+        let Member { host, port } = member;
+        let at =
+            Port { scheme: self.config.scheme(), secure: Some("zookeepers"), host, number: *port };
+        let patience = self.patience;
+        let dialling = at.connect(patience, dial(&self.config, member, &self.hello).boxed());
+        tokio::time::timeout(patience, dialling).await.unwrap_or_else(|_| {
+            let detail = format!("{host}:{port} does not answer within {patience:.1?}");
+            Err(Failure::unreachable(detail))
+        })
+    }
+}
+
+fn no_member() -> Failure {
+    Failure::unreachable("the URL names no server")
+}

@@ -1,0 +1,96 @@
+//! The crates of the workspace: their order, their size and their manifests.
+
+use std::fs;
+
+use super::{assert_none, root, sources};
+
+/// The folders of the crates, from the bottom up. A crate may use the crates that come before it.
+const ORDER: &str = "core store stores leasehold json gateway proxy contract cli testbed scenes \
+                     example-store bench";
+
+/// The folders of all crates below `crates`, as in `core` and `stores/redis`.
+pub(crate) fn all() -> Vec<String> {
+    let manifests = sources().into_iter().filter_map(|source| {
+        Some(source.path.strip_prefix("crates/")?.strip_suffix("/Cargo.toml")?.to_owned())
+    });
+    let mut all: Vec<_> = manifests.collect();
+    all.sort();
+    all
+}
+
+fn manifest(folder: &str) -> String {
+    let path = root().join("crates").join(folder).join("Cargo.toml");
+    fs::read_to_string(path).expect("it can be read")
+}
+
+fn rank(folder: &str) -> usize {
+    let first = folder.split('/').next();
+    let rank = ORDER.split_whitespace().position(|name| Some(name) == first);
+    rank.unwrap_or_else(|| panic!("{folder} is missing in ORDER"))
+}
+
+/// The crates of this workspace that the code of a crate uses, without its tests.
+fn used_by(folder: &str, all: &[String]) -> Vec<String> {
+    let manifest = manifest(folder);
+    let lines = manifest.lines().skip_while(|line| *line != "[dependencies]").skip(1);
+    let names = lines.take_while(|line| !line.starts_with('['));
+    let names = names.filter_map(|line| line.split(['.', ' ']).next());
+    let folder_of = |name: &str| {
+        let name = name.strip_prefix("leasehold-").or((name == "leasehold").then_some(name))?;
+        all.iter().find(|folder| folder.rsplit('/').next() == Some(name)).cloned()
+    };
+    names.filter_map(folder_of).collect()
+}
+
+#[test]
+fn the_crates_build_on_each_other_one_way() {
+    let (all, mut breaches) = (all(), Vec::new());
+    for folder in &all {
+        for used in used_by(folder, &all) {
+            // The servers of Redlock are Redis servers.
+            let is_made_of_it = folder == "stores/redlock" && used == "stores/redis";
+            if rank(&used) >= rank(folder) && !is_made_of_it {
+                breaches.push(format!("crates/{folder} uses crates/{used}"));
+            }
+        }
+    }
+    assert!(used_by("leasehold", &all).len() > 5, "the dependencies were not found");
+    assert_none(&breaches, "Move what both need into a lower crate. A store knows no other store.");
+}
+
+#[test]
+fn no_crate_has_more_than_a_fifth_of_the_source() {
+    let sources = sources();
+    let lines = |folder: &String| -> usize {
+        let folder = format!("crates/{folder}/src/");
+        let own = sources.iter().filter(|source| source.path.starts_with(&folder));
+        own.map(|source| source.text.lines().count()).sum()
+    };
+    let sizes: Vec<_> = all().into_iter().map(|folder| (lines(&folder), folder)).collect();
+    let total: usize = sizes.iter().map(|(lines, _)| lines).sum();
+    let large = sizes.iter().filter(|(lines, _)| lines * 5 > total);
+    let breaches: Vec<_> = large.map(|(lines, of)| format!("{of}: {lines} of {total}")).collect();
+    assert_none(&breaches, "Move a part of it into a crate of its own.");
+}
+
+#[test]
+fn forbidding_unsafe_code_reaches_every_crate() {
+    let root_manifest = fs::read_to_string(root().join("Cargo.toml")).expect("it can be read");
+    assert!(root_manifest.contains("unsafe_code = \"forbid\""), "unsafe code must stay forbidden");
+    let mut breaches = all();
+    breaches.retain(|folder| !manifest(folder).contains("[lints]\nworkspace = true"));
+    assert_none(&breaches, "Add `[lints]` with `workspace = true`.");
+}
+
+/// crates.io shows the README of a crate, and each package must contain its licences.
+#[test]
+fn published_crates_have_a_readme_and_the_licences() {
+    let mut breaches = Vec::new();
+    for name in all().iter().filter(|name| !manifest(name).contains("publish = false")) {
+        let folder = root().join("crates").join(name);
+        let files = ["README.md", "LICENSE-APACHE", "LICENSE-MIT"];
+        let missing = files.iter().filter(|file| !folder.join(file).exists());
+        breaches.extend(missing.map(|file| format!("crates/{name}/{file}")));
+    }
+    assert_none(&breaches, "Write the README, and link the licences of the repository.");
+}
