@@ -1,15 +1,18 @@
 """Breaks the scripts of the stores one place at a time, and lists what the tests miss.
 
-    mutants.py [--sample N] [--jobs N] [--limit SECONDS] [--write FILE] STORE…
+    mutants.py [--sample N] [--jobs N] [--limit SECONDS] [--tests PATTERN]
+               [--only TEXT | --write FILE] STORE…
 
 STORE is redis, redlock, postgres or sqlite. A mutant has the same length as the original, so it is
-written into copies of the built tests, and nothing is compiled. A mutant is caught if one test of
+written into a copy of the built tests, and nothing is compiled. A mutant is caught if one test of
 its store fails twice. The tests that caught other mutants run first. If no test fails, the mutant
 survives: a test is missing, or the place is only about speed.
 
 --sample  tries so many mutants of each store, the same each time, and all known survivors
 --jobs    runs so many tests at the same time
 --limit   gives up a mutant after so many seconds, and counts it as a survivor
+--tests   runs only the tests whose names match this regular expression
+--only    tries only the mutants whose changed line contains this text, as after a new test
 --write   lists the survivors in this Markdown file, and keeps the explanations that are there
 
 INT and TERM end the work early, and the mutants until then count.
@@ -35,10 +38,10 @@ import time
 REPOSITORY = pathlib.Path(__file__).resolve().parent.parent
 STORES = REPOSITORY / "crates/stores"
 SOURCES = {
-    "redis": ["redis/scripts/*.lua"],
-    "redlock": ["redlock/scripts/*.lua"],
-    "postgres": ["postgres/*.sql"],
-    "sqlite": ["sqlite/**/*.rs"],
+    "redis": ["redis/src/scripts/*.lua"],
+    "redlock": ["redlock/src/scripts/*.lua"],
+    "postgres": ["postgres/src/*.sql"],
+    "sqlite": ["sqlite/src/**/*.rs"],
 }
 # A case gives up after half a minute. A test that takes longer than this hangs.
 HANGS = 60
@@ -98,12 +101,13 @@ NOTICING = {
 }
 # These tests cannot notice the other mutants. They are about servers, connections, files and rates.
 ELSEWHERE = (
-    r"::(access|cluster|connect|examine|file|full|half_open|names|outage|replicas|sentinel|tls|urls|users)::"
+    r"\b(access|cluster|connect|examine|file|full|half_open|names|outage|replicas|sentinel|tls|urls|users)::"
     r"|limiter|permit|checks_cost|in_one_step_what|examination|every_case|rule_[89]"
 )
+# These tests repeat the suite with another way to the server, or only start a worker.
+REPEATED = r"(valkey|redis_sentinel|redis_cluster|shard|postgres_pooler)::|the_test_program_is_a_worker"
 
 Change = collections.namedtuple("Change", "file before after")
-Test = collections.namedtuple("Test", "program name")
 Mutant = collections.namedtuple("Mutant", "change line unit old new")
 
 
@@ -160,27 +164,29 @@ def mutants(store, program):
                         functions = re.findall(r"FUNCTION leasehold\.(\w+)", code[:start])
                         unit = functions[-1] + "()" if functions else path.stem
                         found[change] = Mutant(change, line, unit, text.encode(), new.encode())
-    return sorted(found.values(), key=lambda mutant: hashlib.sha256(repr(mutant.change).encode()).digest())
+    # Without the folder of the sources, a sample stays the same if a crate has another layout.
+    name = lambda mutant: repr(mutant.change).replace("/src/", "/", 1)
+    return sorted(found.values(), key=lambda mutant: hashlib.sha256(name(mutant).encode()).digest())
 
 
 def built():
-    """The programs with the tests of the stores, first those of the contract."""
-    build = "cargo test --workspace --all-features --no-run --message-format=json".split()
+    """The program with the tests of each store, by the name of its folder."""
+    build = "cargo test --workspace --all-features --test store --no-run --message-format=json".split()
     said = subprocess.run(build, cwd=REPOSITORY, check=True, stdout=subprocess.PIPE, text=True).stdout
     programs = {}
     for line in said.splitlines():
         artifact = json.loads(line)
-        if artifact.get("executable") and artifact["target"]["name"] in ("all", "suite"):
-            programs[pathlib.Path(artifact["manifest_path"]).parent.name] = artifact["executable"]
-    return [pathlib.Path(programs[crate]) for crate in ("contract", "leasehold")]
+        if artifact.get("executable") and artifact["target"]["name"] == "store":
+            programs[pathlib.Path(artifact["manifest_path"]).parent.name] = pathlib.Path(artifact["executable"])
+    return programs
 
 
 def noticing(unit, tests):
     """The tests that can notice a mutant of a script or function."""
     for units, names in NOTICING.items():
         if re.fullmatch(rf"(?:{units})(?:\(\))?", unit):
-            return [test for test in tests if re.search(names, test.name)]
-    return [test for test in tests if not re.search(ELSEWHERE, test.name)]
+            return [test for test in tests if re.search(names, test)]
+    return [test for test in tests if not re.search(ELSEWHERE, test)]
 
 
 def open_when_idle(program):
@@ -196,52 +202,39 @@ def open_when_idle(program):
 
 
 class Tests:
-    """The tests of one store, in copies of their programs."""
+    """The tests of one store, in a copy of their program. The copy is also their other processes."""
 
-    def __init__(self, store, programs, folder, jobs):
+    def __init__(self, program, folder, jobs, pattern):
         self.folder, self.jobs = folder, jobs
         # Some tests run processes of other users.
         folder.chmod(0o755)
         (folder / "tmp").mkdir()
         (folder / "tmp").chmod(0o1777)
-        # The tests start other processes of the store by this program.
-        worker = programs[0].parent.parent / "contract-worker"
-        if len(str(self.copy(worker))) > len(str(worker)):
-            sys.exit(f"{folder} has a longer path than the programs: set TMPDIR to a shorter one")
-        self.programs = {program: program.read_bytes() for program in [*programs, worker]}
-        self.tests = []
-        for program, content in self.programs.items():
-            copy = self.copy(program)
-            # The path to the copy of the worker gets the same length.
-            path, own = str(worker).encode(), str(self.copy(worker)).encode()
-            copy.write_bytes(content.replace(path, own.replace(b"/", b"/" * (1 + len(path) - len(own)), 1)))
-            copy.chmod(0o755)
-            if program != worker:
-                listed = subprocess.run([copy, "--list"], check=True, capture_output=True, text=True).stdout
-                names = re.findall(rf"^({store}::.*): test$", listed, re.M)
-                self.tests += [Test(program, name) for name in names]
-        # The places of each text in the programs.
+        self.original, self.copy = program.read_bytes(), folder / program.name
+        self.copy.write_bytes(self.original)
+        self.copy.chmod(0o755)
+        listed = subprocess.run([self.copy, "--list"], check=True, capture_output=True, text=True).stdout
+        names = re.findall(r"^(.*): test$", listed, re.M)
+        self.tests = [name for name in names if re.search(pattern, name) and not re.match(REPEATED, name)]
+        if not self.tests:
+            sys.exit(f"no test of {program} matches {pattern!r}")
+        # The places of each text in the program.
         self.places = {}
         # How often a test caught a mutant, also for each unit; how long the test takes; and whether
         # it passes without a mutant.
         self.caught, self.seconds, self.sound = collections.Counter(), {}, set()
         self.unsound = 0
         # These compare each answer with the rule, so they catch most mutants.
-        self.caught.update(test for test in self.tests if "random" in test.name)
-
-    def copy(self, program):
-        return self.folder / program.name
+        self.caught.update(test for test in self.tests if "random" in test)
 
     def replace(self, old, new):
-        """Writes `new` where the original programs have `old`."""
-        for program, content in self.programs.items():
-            places = self.places.get((program, old))
-            if places is None:
-                places = self.places[program, old] = [m.start() for m in re.finditer(re.escape(old), content)]
-            with open_when_idle(self.copy(program)) as copy:
-                for place in places:
-                    copy.seek(place)
-                    copy.write(new)
+        """Writes `new` where the original program has `old`."""
+        if old not in self.places:
+            self.places[old] = [match.start() for match in re.finditer(re.escape(old), self.original)]
+        with open_when_idle(self.copy) as copy:
+            for place in self.places[old]:
+                copy.seek(place)
+                copy.write(new)
         # Tests that were killed leave their files.
         for left in self.folder.glob("tmp/*"):
             shutil.rmtree(left, ignore_errors=True)
@@ -249,7 +242,7 @@ class Tests:
     async def passes(self, test):
         began = time.monotonic()
         process = await asyncio.create_subprocess_exec(
-            self.copy(test.program), "--exact", test.name,
+            self.copy, "--exact", test,
             env={**os.environ, "TMPDIR": str(self.folder / "tmp")},
             stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL,
             start_new_session=True,
@@ -301,7 +294,7 @@ class Tests:
         self.replace(mutant.old, mutant.old)
         if test and test not in self.sound:
             if not await self.passes(test) and not await self.passes(test):
-                print(f"{test.name} fails without a mutant, and is left out", file=sys.stderr)
+                print(f"{test} fails without a mutant, and is left out", file=sys.stderr)
                 self.unsound += 1
                 if self.unsound == 10:
                     sys.exit("ten tests fail without a mutant")
@@ -359,7 +352,10 @@ async def main():
     parser.add_argument("--sample", type=int, metavar="N")
     parser.add_argument("--jobs", type=int, metavar="N", default=6)
     parser.add_argument("--limit", type=float, metavar="SECONDS", default=45)
-    parser.add_argument("--write", type=pathlib.Path, metavar="FILE")
+    parser.add_argument("--tests", metavar="PATTERN", default="")
+    some = parser.add_mutually_exclusive_group()
+    some.add_argument("--only", metavar="TEXT", default="")
+    some.add_argument("--write", type=pathlib.Path, metavar="FILE")
     options = parser.parse_args()
     programs, table, stopped = built(), [], False
     asyncio.get_running_loop().add_signal_handler(signal.SIGTERM, asyncio.current_task().cancel)
@@ -367,8 +363,10 @@ async def main():
     known = explanations(text)
     for store in options.stores:
         with tempfile.TemporaryDirectory(ignore_cleanup_errors=True) as folder:
-            tests = Tests(store, programs, pathlib.Path(folder), options.jobs)
-            every = mutants(store, tests.programs[programs[0]])
+            tests = Tests(programs[store], pathlib.Path(folder), options.jobs, options.tests)
+            every = [mutant for mutant in mutants(store, tests.original) if options.only in mutant.change.after]
+            if not every:
+                sys.exit(f"no mutant of {store} contains {options.only!r}")
             again = [mutant for mutant in every if mutant.change in known]
             new = [mutant for mutant in every[: options.sample] if mutant.change not in known]
             survivors, tried, began = {}, 0, time.monotonic()
@@ -379,7 +377,7 @@ async def main():
                     if not test:
                         survivors[mutant.change] = passed
                     tried += 1
-                    said = f"caught by {test.name}" if test else f"SURVIVES {passed}"
+                    said = f"caught by {test}" if test else f"SURVIVES {passed}"
                     file, before, after = mutant.change
                     print(f"{tried}/{len(again + new)} {time.monotonic() - start:.1f} s {said}")
                     print(f"    {file}:{mutant.line}\n    - {before}\n    + {after}", flush=True)

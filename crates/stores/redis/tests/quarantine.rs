@@ -280,6 +280,31 @@ async fn a_hold_comes_back_although_old_data_has_no_room() {
     }
 }
 
+/// The server may have evicted the data of an earlier hold. Its owner is unknown then.
+#[tokio::test]
+async fn a_hold_replaces_an_earlier_one_whose_data_is_gone() {
+    let redis = Redis::options().append_only().start();
+    redis.end_quarantine();
+    let alice = Node::with_ttl(&url(&redis, LEASE), LEASE).await;
+    let (old, held) = (share("k", 3, 3), share("k", 2, 3));
+    alice.acquire(&old).await;
+    let mut raw = Raw::new(&redis);
+    let backup = dump(&mut raw);
+    assert_eq!(alice.leave(&old).await, Left::Released);
+    alice.acquire(&held).await;
+    for (name, dump) in backup {
+        raw.restore(&name, &dump);
+    }
+    assert_eq!(redis.cli(&["DEL", &redis.cli(&["KEYS", "*:wait:k"])]), "1");
+    redis.restart(Memory::Kept);
+    assert_eq!(renewed(&alice, slice::from_ref(&held)).await, Renewed::Extended { lost: vec![] });
+    let line = alice.store.inspect(&held.key).await.unwrap();
+    assert_eq!(line.holders.iter().map(|holder| holder.claim).collect::<Vec<_>>(), [Some(held.id)]);
+    // A script that fails keeps its changes, so its repetition would hide the failure.
+    let errors = redis.cli(&["INFO", "errorstats"]);
+    assert!(!errors.contains("errorstat_ERR"), "{errors}");
+}
+
 /// An operator ended the hold before the crash, and its owner has not heard of it. Once, a writer
 /// came back beside the readers that held since.
 #[tokio::test]
