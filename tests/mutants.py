@@ -104,8 +104,8 @@ ELSEWHERE = (
     r"\b(access|cluster|connect|examine|file|full|half_open|names|outage|replicas|sentinel|tls|urls|users)::"
     r"|limiter|permit|checks_cost|in_one_step_what|examination|every_case|rule_[89]"
 )
-# These tests repeat the suite with another way to the server, or only start a worker.
-REPEATED = r"(valkey|redis_sentinel|redis_cluster|shard|postgres_pooler)::|the_test_program_is_a_worker"
+# These tests repeat the suite with another server or another way to it, or only start a worker.
+REPEATED = r"(valkey|shard|(redis|postgres)_(\d+|sentinel|cluster|pooler))::|the_test_program_is_a_worker"
 
 Change = collections.namedtuple("Change", "file before after")
 Mutant = collections.namedtuple("Mutant", "change line unit old new")
@@ -309,7 +309,7 @@ class Tests:
 # --- the list of survivors -----------------------------------------------------------------------
 
 TITLE = """\
-# Mutants that survive
+# Mutants
 
 `tests/mutants.py` breaks the scripts of the stores one place at a time, and runs the tests of the
 store that may notice it, for a limited time. None of them noticed these changes. Each change has a

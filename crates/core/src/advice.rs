@@ -263,8 +263,9 @@ mod tests {
             assert!(delays.groups().eq([(end, 1)]));
         }
         let mut delays = Durations::default();
+        delays.add(end_of(Durations::GROUPS - 1));
         delays.add(Duration::MAX);
-        assert_eq!(delays.count(), 1);
+        assert_eq!(delays.counts().last(), Some(&2));
     }
 
     #[test]
@@ -332,5 +333,25 @@ mod tests {
         assert_eq!(seen.advice(least, present), Some(Duration::from_mins(2)));
         seen.delays.add(Duration::from_hours(2));
         assert_eq!(seen.advice(least, present), None);
+    }
+
+    #[test]
+    fn the_experience_of_two_holders_adds_up() {
+        let mut seen = Experience { holds: 1, losses: 2, ..Default::default() };
+        seen.delays.add(Duration::from_secs(1));
+        let other = seen;
+        seen.merge(&other);
+        assert_eq!((seen.holds, seen.losses, seen.delays.count()), (2, 4, 2));
+    }
+
+    #[test]
+    fn a_choice_has_its_risk_and_the_wait_after_a_crash() {
+        let (second, ttl) = (Duration::from_secs(1), Duration::from_secs(30));
+        // A hold has one renewal, and 3 of 1,000 renewals are too late.
+        let mut seen = Experience { holds: 1000, held: 10_000 * second, ..Default::default() };
+        (0..1000).for_each(|renewal| seen.delays.add(if renewal < 3 { ttl } else { second }));
+        let Choice { risk, others_wait, .. } = seen.choices(ttl, ttl, second)[0];
+        assert!((risk.expected - 3.0).abs() + (risk.at_most - 8.0).abs() < 1e-9, "{risk:?}");
+        assert_eq!(others_wait, 26 * second);
     }
 }

@@ -290,4 +290,14 @@ mod tests {
         assert!(of_two(2).unwrap().is_exclusive());
         assert_eq!(of_two(3), Err(ClaimError::NeverFits { units: 3, limit: 2 }));
     }
+
+    #[test]
+    fn an_amended_claim_has_the_new_note_and_never_more_units() {
+        let (id, key) = (ClaimId::from_random([1; 16]), Key::new("k").unwrap());
+        let [two, three, five] = [2, 3, 5].map(|number| NonZeroU32::new(number).unwrap());
+        let claim = Claim::counting(id, key, Note::default(), three, five).unwrap();
+        let fewer = claim.amended(Note::new("new").unwrap(), two);
+        assert_eq!((fewer.units(), fewer.limit(), fewer.note.as_str()), (2, 5, "new"));
+        assert_eq!(claim.amended(Note::default(), five), claim);
+    }
 }

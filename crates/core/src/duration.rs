@@ -210,4 +210,9 @@ mod tests {
             assert_eq!(parse(bad), Err(DurationError::Unknown), "{bad}");
         }
     }
+
+    #[test]
+    fn only_a_word_has_a_plural() {
+        assert_eq!((unit("mins"), unit("mss")), (Some(60_000_000_000), None));
+    }
 }

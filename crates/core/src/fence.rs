@@ -147,6 +147,12 @@ mod tests {
     use super::*;
 
     #[test]
+    fn reserved_fences_end_with_the_last_reserved_number() {
+        let fences = Fences { first: Fence::new(33), count: NonZeroU32::new(3).unwrap() };
+        assert_eq!(fences.last(), Fence::new(35));
+    }
+
+    #[test]
     fn a_refusal_may_call_the_fence_a_token() {
         for text in ["STALEFENCE token 33, greatest 34", "token 33, greatest 34"] {
             let stale = StaleFence::parse("r", text).unwrap();

@@ -149,4 +149,11 @@ mod tests {
             assert_eq!(Key::new(text).unwrap().as_str(), text);
         }
     }
+
+    #[test]
+    fn only_debug_escapes_a_key() {
+        let key = Key::new("a\n").unwrap();
+        assert_eq!(AsRef::<str>::as_ref(&key), "a\n");
+        assert_eq!(format!("{key} {key:?}"), "a\n \"a\\n\"");
+    }
 }

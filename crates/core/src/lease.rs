@@ -346,6 +346,21 @@ mod tests {
         assert_eq!(lease.lost_at(), at(122));
     }
 
+    #[test]
+    fn jitter_makes_a_renewal_earlier_and_never_later() {
+        let lease = Lease::new(at(100), Timing::new(30 * SECOND).unwrap());
+        assert_eq!([0.0, 1.0].map(|jitter| lease.renew_at(jitter)), [at(110), at(108)]);
+    }
+
+    #[test]
+    fn a_command_has_a_longer_grace_and_bears_a_shorter_outage() {
+        assert_eq!(Timing::grace_of_a_command(8 * SECOND), 2 * SECOND);
+        let grace = Timing::grace_of_a_command(30 * SECOND);
+        assert_eq!(grace, 5 * SECOND);
+        let timing = Timing::custom(30 * SECOND, None, None, Some(grace)).unwrap();
+        assert_eq!(timing.outage(), 7 * SECOND);
+    }
+
     proptest! {
         #[test]
         fn the_order_is_renew_lost_deadline_lapse(

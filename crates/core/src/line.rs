@@ -104,6 +104,17 @@ mod tests {
     }
 
     #[test]
+    fn only_a_mutex_agrees_with_readers_and_writers() {
+        let beside = |other, limit| disagreement([Share { units: 1, limit: other }], limit);
+        for (other, limit) in [(3, 3), (1, u32::MAX), (u32::MAX, 1)] {
+            assert_eq!(beside(other, limit), None);
+        }
+        for (other, limit) in [(3, 5), (3, 1), (1, 3), (3, u32::MAX)] {
+            assert_eq!(beside(other, limit), Some(other));
+        }
+    }
+
+    #[test]
     fn sums_do_not_wrap() {
         let writer = Share { units: u32::MAX, limit: u32::MAX };
         assert_eq!(holders([writer, writer, writer]), 1);

@@ -72,6 +72,7 @@ mod tests {
         for span in [Duration::from_nanos(1), Duration::MAX] {
             assert_eq!((first - span, last + span), (first, last));
         }
+        assert_eq!(last - Duration::from_nanos(1), Moment::from_nanos(u64::MAX - 1));
         assert_eq!(first.since(last), Duration::ZERO);
         assert_eq!((first + Duration::from_secs(1)).since(first), Duration::from_secs(1));
     }

@@ -218,4 +218,11 @@ mod tests {
         assert_eq!(Ahead::new(None, Some(namesake), false).quarantine(), None);
         assert_eq!(Ahead::new(None, Some(server), false).quarantine(), Some(left));
     }
+
+    #[test]
+    fn a_holder_of_a_release_may_have_two_fences() {
+        let [one, other] = [7, 7 * 256].map(Fence::new);
+        let party = Party { fence: Some(one), other_fence: Some(other), ..Party::default() };
+        assert!(party.fences().eq([one, other]));
+    }
 }

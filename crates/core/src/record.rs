@@ -143,7 +143,7 @@ mod tests {
 
     #[test]
     fn a_record_is_bounded_in_size_and_time() {
-        let largest = vec![7; Record::MAX_BYTES];
+        let largest = vec![7; 16_384];
         assert_eq!(Record::new(&largest, DAY).unwrap().value(), largest);
         let larger = vec![7; Record::MAX_BYTES + 1];
         assert_eq!(
@@ -163,6 +163,7 @@ mod tests {
         let record = Record::new(b"secret", DAY).unwrap();
         let written = Written { value: record.value.clone(), version: Version::new(3) };
         let shown = format!("{record:?} {written:?}");
-        assert!(!shown.contains("secret") && !shown.contains("115"), "{shown}");
+        assert_eq!(shown, "Record(6 bytes, kept for 86400s) Written(6 bytes, Version(3))");
+        assert_eq!(written.version.get(), 3);
     }
 }

@@ -423,4 +423,12 @@ mod tests {
             prop_assert_ne!(later.name, period.name);
         }
     }
+
+    #[test]
+    fn a_run_is_ahead_only_beyond_the_tolerance() {
+        let (period, next) = (Period::around(at(119), HOUR), Period::around(at(120), HOUR));
+        let is_ahead = |by| last(&next, at(119) + by, None, 0).is_ahead(at(119), &period);
+        assert!(!is_ahead(period.tolerance()));
+        assert!(is_ahead(period.tolerance() + Duration::from_nanos(1)));
+    }
 }

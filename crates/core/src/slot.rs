@@ -102,4 +102,11 @@ mod tests {
             "a changed table would split the line of a key in two"
         );
     }
+
+    #[test]
+    fn a_name_with_the_tag_is_in_the_slot_of_the_key() {
+        for key in ["jobs/42", "a}b", "{}x", "{u}:1"] {
+            assert_eq!(slot(&format!("leasehold:{{{}}}:meta:{key}", tag(key))), slot(key), "{key}");
+        }
+    }
 }

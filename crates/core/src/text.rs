@@ -64,6 +64,7 @@ mod tests {
         assert_eq!(printable("jobs/42 鍵 👩"), "jobs/42 鍵 👩");
         assert_eq!(printable("a\x1b[2Jb\n\u{9b}c\u{202e}d"), "a\\u{1b}[2Jb\\n\\u{9b}c\\u{202e}d");
         assert_eq!(shown("a\x1b"), "a\\u{1b}");
+        assert_eq!(message("a\nb"), "a\\nb");
         assert_eq!(quoted("a\"\x1b "), "\"a\\\"\\u{1b} \"");
     }
 

@@ -386,3 +386,12 @@ fn the_queue_of_a_lone_hold_has_room_for_one_claim() {
     queue.granted(held, at(1));
     assert_eq!((queue.claims.capacity(), queue.fresh.capacity()), (1, 1));
 }
+
+#[test]
+fn a_new_task_that_fits_does_not_overtake_a_waiting_one() {
+    let mut queue = Queue::new(QUANTUM);
+    queue.start(Share::READER, at(0)).unwrap();
+    assert_eq!(queue.start(Share::WRITER, at(0)), None);
+    queue.join(Share::WRITER, ());
+    assert_eq!(queue.start(Share::READER, at(0)), None);
+}

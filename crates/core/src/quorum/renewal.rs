@@ -239,6 +239,7 @@ mod tests {
 
         let mut renewal = hold();
         assert_eq!(round(&mut renewal, [SAME, SAME, GONE]), Verdict::Kept);
+        assert_eq!(renewal.without().collect::<Vec<_>>(), [2]);
         renewal.given(2, 9);
         assert_eq!(round(&mut renewal, [SAME, None, NEW]), Verdict::Unknown, "not proven since");
         assert_eq!(round(&mut renewal, [SAME, SAME, None]), Verdict::Kept);

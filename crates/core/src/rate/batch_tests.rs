@@ -98,6 +98,8 @@ fn only_many_calls_take_permits_ahead_of_demand() {
     assert_eq!(ahead(&mut batch, at(1), 17), 6, "whole calls, from half of the permits");
     batch.hear(at(60), 3);
     assert_eq!(ahead(&mut batch, at(60), 500), 3 * MANY, "as many as just before");
+    batch.hear(at(70), 3);
+    assert_eq!(ahead(&mut batch, at(70), 500), 3 * MANY, "until the time of this batch is over");
     batch.hear(at(200), 3);
     assert_eq!(ahead(&mut batch, at(200), 500), 0, "the demand was long ago");
 }
@@ -138,4 +140,34 @@ fn a_stock_that_expires_before_the_answer_does_not_count() {
     batch.keep(at(0), 3, 5);
     assert_eq!(batch.stock(at(110)), 3);
     assert_eq!(batch.order(at(110), [5].into_iter()).0.pick(10), 5, "at 210 ms nothing is left");
+}
+
+#[test]
+fn under_pressure_an_exchange_waits_until_it_is_worth_it() {
+    // The rate gives 5 permits in the time of a batch. Half of the burst may be less.
+    for (burst, wait) in [(1_000, 50), (6, 30)] {
+        let mut batch = stocked(quota("100/s", burst), burst);
+        assert!(batch.spend(at(0), burst).is_some());
+        assert_eq!(batch.wait_for(at(0), 1, 0), Some(10 * MILLI));
+        assert_eq!(batch.wait_for(at(0), 1, 100), Some(wait * MILLI));
+    }
+}
+
+#[test]
+fn permits_are_taken_ahead_for_whole_calls_and_a_served_queue() {
+    let mut batch = Batch::new(quota("100/s", 1_000));
+    (0..100).for_each(|_| batch.hear(at(0), 2));
+    assert_eq!(ahead(&mut batch, at(0), 500), 4, "the rate soon replaces 5");
+    let (order, covered) = batch.order(at(0), [1, 1_000].into_iter());
+    assert_eq!((covered, order.pick(500)), (1, 1));
+}
+
+#[test]
+fn one_fast_answer_halves_the_window_of_a_slow_store() {
+    let quota = quota("100/s", 10);
+    let (mut batch, meter) = (Batch::new(quota), Meter::new(quota, 0));
+    assert_eq!(batch.arrive(at(400), at(0), meter, 1), 1);
+    assert_eq!(batch.arrive(at(500), at(500), meter, 3), 3);
+    batch.keep(at(500), 3, 3);
+    assert_eq!((batch.stock(at(899)), batch.stock(at(900))), (3, 0));
 }

@@ -71,7 +71,7 @@ mod tests {
             crowd.won();
         }
         assert!(pause(&mut crowd) <= SHORTEST);
-        assert_eq!(crowd.until(now + SHORTEST), None, "then the store may be asked");
+        assert_eq!(crowd.until(crowd.until(now).unwrap()), None, "then the store may be asked");
     }
 
     #[test]

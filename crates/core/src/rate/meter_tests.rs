@@ -268,3 +268,19 @@ proptest! {
         prop_assert!(watch.most <= u128::from(burst) * u128::from(fastest.period));
     }
 }
+
+#[test]
+fn a_much_slower_rate_gets_no_permit_of_a_spent_burst() {
+    let mut written = Meter::new(quota("10/s", 10), 0);
+    assert!(written.take(10).allowed);
+    let (meter, _) = Meter::opened(quota("1/min", 2), Some(written), Now::Store(Duration::ZERO));
+    assert_eq!(meter.wait_for(1), Duration::from_mins(1));
+}
+
+#[test]
+fn the_greatest_debt_can_be_read_from_its_record() {
+    let rate = Rate::new(1, Quota::MAX_REFILL / 10).unwrap();
+    let mut meter = Meter::new(Quota::new(rate, 10).unwrap(), 0);
+    assert!(meter.take(10).allowed);
+    assert_eq!(Meter::from_parts(meter.parts()), Some(meter));
+}

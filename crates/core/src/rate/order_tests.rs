@@ -111,3 +111,21 @@ proptest! {
         prop_assert_eq!(Meter::parse(meter.text().as_bytes()), Some(meter));
     }
 }
+
+#[test]
+fn callers_of_two_permits_are_one_offer_too() {
+    let (order, covered) = Order::new(quota("100/s", 2_000), std::iter::repeat_n(2, 1_000), 0);
+    assert_eq!((covered, order.offers().len(), order.pick(37)), (1_000, 1, 36));
+}
+
+#[test]
+fn a_step_in_another_language_has_the_same_record() {
+    let (order, _) = Order::new(quota("100/s", 10), [10], 0);
+    let (drawn, record) = order.fill(None, Duration::from_secs(1)).unwrap();
+    let record = record.unwrap();
+    let text = order.head() + r#""burst":10,"at_us":1000000,"owed_us":100000,"rest":0}"#;
+    assert_eq!(record.value(), text.as_bytes());
+    assert_eq!(order.drawn(10, 1_000_000, (100_000, 0), None), Some(drawn));
+    let (refused, again) = order.fill(Some(record.value()), Duration::from_secs(1)).unwrap();
+    assert_eq!((refused.taken, again), (0, None), "a refusal writes nothing");
+}

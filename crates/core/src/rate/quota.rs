@@ -325,4 +325,19 @@ mod tests {
         let burst = Quota::MAX_BURST + 1;
         assert_eq!(Quota::new("1/us".parse().unwrap(), burst), Err(RateError::Burst { burst }));
     }
+
+    #[test]
+    fn rates_are_compared_by_their_speed() {
+        let [slow, same, fast] =
+            ["10/s", "600/min", "601/min"].map(|it| it.parse::<Rate>().unwrap());
+        assert!(fast.is_faster_than(slow) && !same.is_faster_than(slow));
+        assert_eq!(same.permits(), 600);
+    }
+
+    #[test]
+    fn the_overshoot_is_the_rate_in_a_window_and_between_the_clocks() {
+        let quota = Quota::new("100/s".parse().unwrap(), 5).unwrap();
+        assert_eq!(quota.overshoot(Duration::ZERO, Duration::ZERO), 11);
+        assert_eq!(quota.overshoot(Duration::from_millis(200), Duration::from_secs(1)), 141);
+    }
 }
