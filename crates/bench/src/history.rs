@@ -1,5 +1,5 @@
 //! Measures how much longer a lock takes after many locks of the same key, while etcd keeps their
-//! traces. See the limitations in `stores/etcd.md`.
+//! traces. See the limitations in `stores/etcd/README.md`.
 
 use leasehold::Client;
 use leasehold_testbed::Etcd;

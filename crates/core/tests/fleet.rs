@@ -14,9 +14,31 @@ const PROCESSES: usize = 100_000;
 /// The keys that each process holds.
 const EACH: usize = 10;
 
+fn read(page: &str) -> String {
+    fs::read_to_string(format!("{}/../../docs/{page}", env!("CARGO_MANIFEST_DIR"))).expect("a page")
+}
+
 fn page() -> String {
-    let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/large-fleets.md");
-    fs::read_to_string(path).expect("the page")
+    read("large-fleets.md")
+}
+
+/// Once, the page went on with the costs of an earlier run of the benchmark.
+#[test]
+fn the_cores_of_the_fleet_follow_from_the_measured_costs() {
+    let costs = read("performance/server-time.csv");
+    // Each process renews every 9 s, and each key is acquired once in a minute.
+    let cores = |store: &str| {
+        let row = costs.lines().find_map(|row| row.strip_prefix(store)).expect("the store");
+        let ms: Vec<f64> = row.split(',').map(|cell| cell.parse().expect("a number")).collect();
+        let (renewals, pairs) = (ms[1] * 100.0 / 9.0, ms[0] * 1000.0 / 60.0);
+        [renewals, pairs, renewals + pairs]
+    };
+    let (redis, postgres) = (cores("Redis,"), cores("PostgreSQL,"));
+    let rows = ["| 11,100 |", "| 16,700 |", "| together | |"].iter().enumerate();
+    let rows = rows.map(|(at, row)| format!("{row} {:.1} | {:.1} |", redis[at], postgres[at]));
+    for text in rows.chain([format!("uses {:.1} of a core", redis[2] / 16.0)]) {
+        assert!(page().contains(&text), "docs/large-fleets.md has to contain: {text}");
+    }
 }
 
 /// The most keys, and the most processes, that one of the stores has. `name` makes the key.

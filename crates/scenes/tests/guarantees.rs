@@ -1,6 +1,6 @@
 //! The promises of leasehold's stores. Each property of each store has a test, which is named in
 //! `tests/properties.txt` of its crate.
-//! README and the pages of the stores must agree with the code.
+//! `docs/stores.md` and the pages of the stores must agree with the code.
 
 use std::collections::BTreeSet;
 use std::fmt::Write as _;
@@ -153,11 +153,11 @@ fn with_grace_no_other_library_is_excluded() {
     }
 }
 
-/// The table of README, made from the code.
+/// The table of `docs/stores.md`, made from the code.
 fn table() -> String {
     let mut table = String::from("| property |");
     for (name, module, _) in all() {
-        write!(table, " [{name}](crates/{}) |", page(module)).expect("a text");
+        write!(table, " [{name}](../crates/{}) |", page(module)).expect("a text");
     }
     table.push_str("\n|---|");
     table.push_str(&"---|".repeat(all().len()));
@@ -171,9 +171,9 @@ fn table() -> String {
 }
 
 #[test]
-fn readme_says_what_the_stores_say() {
-    let (readme, table) = (read("../README.md"), table());
-    assert!(readme.contains(&table), "README.md has to contain this table:\n\n{table}\n");
+fn the_table_of_properties_says_what_the_stores_say() {
+    let (page, table) = (read("../docs/stores.md"), table());
+    assert!(page.contains(&table), "docs/stores.md has to contain this table:\n\n{table}\n");
 }
 
 #[test]

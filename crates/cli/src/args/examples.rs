@@ -69,10 +69,11 @@ mkdir -p .zfunc .config/fish/completions .local/share/bash-completion/completion
     }
 
     #[test]
-    fn the_program_understands_the_commands_of_the_readme() {
+    fn the_program_understands_the_commands_of_the_manual() {
         let home = home();
-        let page = fs::read_to_string(concat!(env!("CARGO_MANIFEST_DIR"), "/../../README.md"));
-        let page = page.unwrap();
+        let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../..");
+        let read = |page| fs::read_to_string(root.join(page)).unwrap();
+        let page = ["README.md", "docs/commands.md"].map(read).concat();
         // Every second part stands in backquotes. Two words, as in `leasehold run`, name a verb.
         let quoted = page.split('`').skip(1).step_by(2);
         let commands = quoted.filter(|text| {

@@ -1,37 +1,4 @@
-//! The lock services. The page of each store has its URL, layout, permissions, promises and limits.
-//!
-//! The pages use these words:
-//!
-//! - A *claim* is one request for a lock. It waits in the *line* of its key, or *holds* the lock.
-//! - A *session* carries the claims of a client. It ends after the TTL unless the client renews it.
-//! - A *detached* hold outlives its process: a hold of `leasehold acquire`, of the HTTP gateway, or
-//!   of [`Guard::detach`](crate::Guard::detach).
-//! - A *record* is the state of a job, an election or a limiter.
-//!
-//! # URLs
-//!
-//! `SCHEME://[USER:PASSWORD@]HOST[:PORT][,HOST[:PORT]…][/PATH][?OPTION=VALUE&…]`
-//!
-//! - Each part is percent-encoded. In a password `/` is `%2F`, `?` is `%3F`, `#` is `%23`, `@` is
-//!   `%40` and `%` is `%25`.
-//! - Blanks around a URL are dropped. A comment after it (`#`, `;` or `//` beside a blank) and a
-//!   second line are refused, because they would become a part of a path or a prefix.
-//! - An option that the store does not have, or that is given twice, is refused.
-//! - A time is written as `500ms`, `30s`, `5min`, `1h30m` or `PT30S`.
-//! - A file that a URL names (a password, a certificate, a key) has at most 4 MiB. It is UTF-8 or
-//!   UTF-16, with or without a byte order mark, and with any line ends. All of a password's file
-//!   except the line break and empty lines at its end is the password, also blanks.
-//! - Errors, log lines, and `Display` and `Debug` of a store never show a part of a password.
-//!
-//! `SQLite` is named by the path of a file (`sqlite:PATH`), which is not decoded.
-//!
-//! Several stores are named by `shard:URL,URL,…`: see [`shard`].
-//!
-//! Every store has the option `prefix`, which is put before each key. With
-//! `redis://localhost?prefix=locks/` the key `jobs/42` is `locks/jobs/42` in Redis. So the key
-//! cannot collide with other data of the server, or with the locks of another application.
-//!
-//! A program can add a store of its own with [`register`].
+#![doc = include_str!("../../docs/urls.md")]
 
 pub mod memory;
 mod prefixed;

@@ -44,3 +44,18 @@ fn no_file_names_an_address_that_is_not_ours() {
     }
     assert_none(&breaches, "Name a file of the repository in its place.");
 }
+
+/// A figure stands once, on the page that the benchmark writes. The README repeats a few in bold.
+#[test]
+fn the_figures_of_the_readme_are_those_of_the_benchmark() {
+    let read = |page| fs::read_to_string(root().join(page)).expect("it can be read");
+    let (readme, figures) = (read("README.md"), read("docs/performance/figures.md"));
+    let section =
+        readme.split("\n## ").find(|part| part.starts_with("Speed\n")).expect("a section");
+    let bold: Vec<_> = section.split("**").skip(1).step_by(2).collect();
+    assert!(bold.len() >= 3, "{section}");
+    let rows: Vec<_> = figures.lines().filter(|row| row.starts_with("| Redis |")).collect();
+    let is_measured = |figure: &&str| rows.iter().any(|row| row.contains(&format!("| {figure} |")));
+    let breaches: Vec<_> = bold.into_iter().filter(|it| !is_measured(it)).map(Into::into).collect();
+    assert_none(&breaches, "Take the figures of README.md from docs/performance/figures.md.");
+}
