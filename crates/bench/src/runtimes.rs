@@ -31,11 +31,13 @@ pub(crate) async fn measure(subjects: &mut [Subject], effort: Effort) -> Table<5
 
         let client = blocking::Client::open(&subject.url).unwrap();
         let mutex = client.mutex("blocking").unwrap();
-        let ours = async || {
+        let blocking_pairs = || {
             for _ in 0..count {
                 mutex.lock().unwrap().release().unwrap();
             }
         };
+        // A program without async calls from a thread that belongs to no runtime.
+        let ours = async || std::thread::scope(|scope| scope.spawn(blocking_pairs).join().unwrap());
         let raw = async || subject.raw.pairs(count).await;
         let (blocking, blocking_to_raw) = versus(count, effort, ours, raw).await;
         client.close().unwrap();

@@ -4,6 +4,9 @@
 //! while the caller works. In an async task use [`crate::Client`], or call these methods inside
 //! tokio's `spawn_blocking`: they hold up the thread. Each method fails like its async twin.
 //!
+//! A thread that uses the client alone, and belongs to no runtime of tokio, does the IO of its own
+//! calls. This saves two changes of the thread for each request.
+//!
 //! ```
 //! # fn main() -> leasehold::Result<()> {
 //! let client = leasehold::blocking::Client::open("memory:")?;
@@ -17,21 +20,18 @@
 mod election;
 mod job;
 mod limiter;
+mod runtime;
 mod shares;
 
 use std::fmt;
-use std::future::poll_fn;
-use std::pin::pin;
 use std::sync::Arc;
-use std::task::Poll;
 use std::time::Duration;
 
-use futures::future::join_all;
 use leasehold_core::{Fence, Key, Moment};
 use tokio_util::sync::CancellationToken;
 
 use crate::client::ClientBuilder;
-use crate::error::{Error, ErrorKind, Result};
+use crate::error::{ErrorKind, Result};
 use crate::findings::Examination;
 use crate::forget::Forgotten;
 use crate::guard::Released;
@@ -44,6 +44,7 @@ use crate::store::Store;
 pub use election::{Election, Leader};
 pub use job::{Begin, Job, Turn};
 pub use limiter::Limiter;
+use runtime::{Releasing, Runtime};
 pub use shares::{RwLock, Semaphore, Slots};
 
 /// The blocking twin of [`crate::Client`].
@@ -67,7 +68,7 @@ pub struct Lock {
 #[must_use = "dropping a guard releases its hold"]
 pub struct Guard {
     guard: crate::Guard,
-    runtime: Arc<Runtime>,
+    runtime: Releasing,
 }
 
 /// For functions that look at a hold without waiting, such as those of [`crate::fence`].
@@ -99,6 +100,58 @@ impl Client {
         let client = builder.build()?;
         let runtime = Arc::new(Runtime::new(client.ended())?);
         Ok(Self { client, runtime })
+    }
+
+    /// The async client inside, for [`Client::block_on`] and [`Client::spawn`]. Keep this blocking
+    /// client as long as a hold of the async client lasts, because its thread renews the hold.
+    #[must_use]
+    pub const fn as_async(&self) -> &crate::Client {
+        &self.client
+    }
+
+    /// Blocks this thread until `future` is ready, as all methods of this module do. The future may
+    /// use tokio's timers and tasks. If it blocks, the holds are still renewed.
+    ///
+    /// A wait can be interrupted by waiting in pieces. The claim keeps its place in between.
+    ///
+    /// ```
+    /// use std::{pin::pin, time::Duration};
+    /// use tokio::time::timeout;
+    /// # fn main() -> leasehold::Result<()> {
+    /// let client = leasehold::blocking::Client::open("memory:")?;
+    /// let mutex = client.as_async().mutex("reports/daily")?;
+    /// let mut locking = pin!(mutex.lock());
+    /// let guard = loop {
+    ///     let piece = async { timeout(Duration::from_millis(50), &mut locking).await };
+    ///     match client.block_on(piece)? {
+    ///         Ok(locked) => break locked?,
+    ///         Err(_) => { /* Look for a signal here. */ }
+    ///     }
+    /// };
+    /// client.block_on(guard.release())??;
+    /// # Ok(())
+    /// # }
+    /// ```
+    ///
+    /// # Errors
+    ///
+    /// [`ErrorKind::Unsupported`] if the future has to wait in a forked child of the process that
+    /// made the client.
+    pub fn block_on<F: Future>(&self, future: F) -> Result<F::Output> {
+        self.runtime.wait(async { Ok(future.await) })
+    }
+
+    /// Runs `task` on the runtime of this client, without blocking. The task must not block,
+    /// because it shares its thread with the renewals. It is dropped when the client has ended.
+    ///
+    /// # Errors
+    ///
+    /// [`ErrorKind::Unsupported`] in a forked child of the process that made the client.
+    pub fn spawn<F>(&self, task: F) -> Result<tokio::task::JoinHandle<F::Output>>
+    where
+        F: Future<Output: Send> + Send + 'static,
+    {
+        self.runtime.spawn(task)
     }
 
     /// As [`crate::Client::mutex`].
@@ -177,7 +230,7 @@ impl Client {
     }
 
     fn guards(&self, guards: Vec<crate::Guard>) -> Vec<Guard> {
-        let ours = |guard| Guard { guard, runtime: Arc::clone(&self.runtime) };
+        let ours = |guard| Guard { guard, runtime: Releasing::on(&self.runtime) };
         guards.into_iter().map(ours).collect()
     }
 
@@ -272,7 +325,7 @@ impl Lock {
     }
 
     fn guard(&self, guard: crate::Guard) -> Guard {
-        Guard { guard, runtime: Arc::clone(&self.runtime) }
+        Guard { guard, runtime: Releasing::on(&self.runtime) }
     }
 }
 
@@ -344,92 +397,9 @@ impl Guard {
     }
 }
 
-/// The runtime of a blocking client.
-#[derive(Debug)]
-struct Runtime {
-    /// The process that made it. In a forked child, its thread does not exist.
-    process: u32,
-    /// `None` only while it is dropped.
-    tokio: Option<tokio::runtime::Runtime>,
-    /// One for each session of the client.
-    ended: Vec<CancellationToken>,
-}
-
-impl Runtime {
-    fn new(ended: Vec<CancellationToken>) -> Result<Self> {
-        let runtime = tokio::runtime::Builder::new_multi_thread()
-            .worker_threads(1)
-            .thread_name("leasehold")
-            .enable_all()
-            .build()
-            .map_err(|error| {
-                let detail = "the thread that renews holds could not be started";
-                Error::new(ErrorKind::Unavailable, "build the client", detail).because(error)
-            })?;
-        Ok(Self { process: std::process::id(), tokio: Some(runtime), ended })
-    }
-
-    /// Blocks this thread until the work is done. The thread of the runtime drives timers and IO.
-    ///
-    /// Tokio's own `block_on` panics on a thread of another runtime.
-    fn wait<T>(&self, work: impl Future<Output = Result<T>>) -> Result<T> {
-        let _timers = self.tokio.as_ref().map(tokio::runtime::Runtime::enter);
-        // Inside a task of tokio, the work would otherwise use up the time slice of that task, and
-        // nothing would be ready any more.
-        let mut work = pin!(tokio::task::unconstrained(work));
-        pollster::block_on(poll_fn(|context| match work.as_mut().poll(context) {
-            // Work that is ready at once does not pay for this system call.
-            Poll::Pending if std::process::id() != self.process => {
-                let detail = "this process was forked from the one that made the client, and \
-                              nothing answers here; make a new client in the child";
-                Poll::Ready(Err(Error::new(ErrorKind::Unsupported, "use the client", detail)))
-            }
-            polled => polled,
-        }))
-    }
-}
-
-/// The last handle is gone, and the background task releases the holds. This lets it finish.
-impl Drop for Runtime {
-    fn drop(&mut self) {
-        let Some(runtime) = self.tokio.take() else { return };
-        if std::process::id() != self.process {
-            // Its end would wait for the thread.
-            std::mem::forget(runtime);
-            return;
-        }
-        let ended = self.ended.clone();
-        let finish = move || {
-            let all = ended.iter().map(CancellationToken::cancelled);
-            let end = async { tokio::time::timeout(FINISH, join_all(all)).await };
-            let _ = runtime.block_on(end);
-            runtime.shutdown_background();
-        };
-        // Waiting inside another runtime would panic.
-        if tokio::runtime::Handle::try_current().is_ok() {
-            std::thread::spawn(finish);
-        } else {
-            finish();
-        }
-    }
-}
-
-/// How long the drop of the last handle waits for the store.
-const FINISH: Duration = Duration::from_secs(3);
-
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    /// A fork needs unsafe code. So this test changes the process number, which differs in a child.
-    /// Such a child once waited for ever.
-    #[test]
-    fn a_call_in_a_forked_child_fails() {
-        let mut runtime = Runtime::new(Vec::new()).unwrap();
-        runtime.process += 1;
-        let error = runtime.wait(std::future::pending::<Result<()>>()).unwrap_err();
-        assert_eq!(error.kind(), ErrorKind::Unsupported);
-    }
 
     /// Otherwise the end of the client would wait for a task that never began.
     #[test]

@@ -6,7 +6,7 @@ use futures::StreamExt as _;
 use leasehold_core::Fence;
 use tokio_util::sync::CancellationToken;
 
-use super::Runtime;
+use super::runtime::{Releasing, Runtime};
 use crate::election::{Leadership, Observed};
 use crate::error::Result;
 use crate::guard::Released;
@@ -23,7 +23,7 @@ pub struct Election {
 #[must_use = "dropping a leader resigns"]
 pub struct Leader {
     leader: crate::Leader,
-    runtime: Arc<Runtime>,
+    runtime: Releasing,
 }
 
 impl Election {
@@ -34,13 +34,13 @@ impl Election {
     /// As [`crate::Election::campaign`].
     pub fn campaign(&self, note: &str) -> Result<Leader> {
         let leader = self.runtime.wait(self.election.campaign(note))?;
-        Ok(Leader { leader, runtime: Arc::clone(&self.runtime) })
+        Ok(Leader { leader, runtime: Releasing::on(&self.runtime) })
     }
 
     /// As [`crate::Election::try_campaign`].
     pub fn try_campaign(&self, note: &str) -> Result<Option<Leader>> {
         let leader = self.runtime.wait(self.election.try_campaign(note))?;
-        Ok(leader.map(|leader| Leader { leader, runtime: Arc::clone(&self.runtime) }))
+        Ok(leader.map(|leader| Leader { leader, runtime: Releasing::on(&self.runtime) }))
     }
 
     /// As [`crate::Election::leader`].

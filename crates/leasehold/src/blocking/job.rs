@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use leasehold_core::Fence;
 
-use super::Runtime;
+use super::runtime::{Releasing, Runtime};
 use crate::error::Result;
 use crate::guard::Released;
 use crate::job::Run;
@@ -24,7 +24,7 @@ pub type Begin = crate::Begin<Turn>;
 #[must_use = "dropping a turn lets the next one try"]
 pub struct Turn {
     turn: crate::Turn,
-    runtime: Arc<Runtime>,
+    runtime: Releasing,
 }
 
 impl Job {
@@ -56,7 +56,7 @@ impl Job {
     fn begun(&self, begin: crate::Begin) -> Begin {
         match begin {
             crate::Begin::Turn(turn) => {
-                Begin::Turn(Turn { turn, runtime: Arc::clone(&self.runtime) })
+                Begin::Turn(Turn { turn, runtime: Releasing::on(&self.runtime) })
             }
             crate::Begin::Ran(run) => Begin::Ran(run),
             crate::Begin::Failed(run) => Begin::Failed(run),
