@@ -490,7 +490,7 @@ fn what_is_demanded_counts_for_jobs_and_limits() {
 /// not name the variable.
 #[test]
 fn a_demand_that_records_do_not_meet_names_its_origin() {
-    let lab = Lab::at("redis://127.0.0.1:1?grace=30s");
+    let lab = Lab::at("redis://127.0.0.1:1?quarantine=30s");
     for verb in [
         &["once", "k", "--every", "1h", "--", "true"][..],
         &["limit", "k", "--rate", "1/s", "--", "true"],

@@ -97,7 +97,7 @@ fn the_quarantine_of_a_store_is_measured() {
     assert_eq!(ran.code, Some(0), "{ran:?}");
     postgres.kill();
     postgres.start_again();
-    for store in [format!("{}?grace=15m", redis.url()), postgres.url()] {
+    for store in [format!("{}?quarantine=15m", redis.url()), postgres.url()] {
         let lab = Lab::at(store);
         let gateway = lab.gateway(&[]);
         assert_eq!(gateway.get("/readyz").status, 200);

@@ -18,7 +18,7 @@ fn postgres(length: &str) -> Postgres {
 fn over_each_store_in_quarantine(test: impl Fn(&Lab)) {
     let (postgres, redis) = (postgres("15 minutes"), Redis::start());
     let quorum = Redis::options().start_quorum(3);
-    let with_grace = |url: String| format!("{url}?grace=15m");
+    let with_grace = |url: String| format!("{url}?quarantine=15m");
     for store in [postgres.url(), with_grace(redis.url()), with_grace(quorum.url())] {
         test(&Lab::at(store));
     }
@@ -74,7 +74,7 @@ fn a_try_waits_for_the_end_of_a_short_quarantine() {
 #[test]
 fn a_wait_names_the_quarantine_as_its_reason() {
     let redis = Redis::start();
-    let lab = Lab::at(format!("{}?grace=15m", redis.url()));
+    let lab = Lab::at(format!("{}?quarantine=15m", redis.url()));
     let log = std::fs::File::create(lab.path("log")).unwrap();
     let _waiter = Process::of(lab.leasehold(&["run", "k", "--", "true"]).stderr(log));
     let line = eventually("the line about the wait", || {

@@ -234,7 +234,7 @@ fn a_nested_program_without_the_password_says_what_to_do() {
 #[test]
 fn inspect_explains_that_a_server_may_have_forgotten_a_hold() {
     let redis = Redis::start();
-    let lab = Lab::at(format!("{}?grace=15m", redis.url()));
+    let lab = Lab::at(format!("{}?quarantine=15m", redis.url()));
     let done = lab.run(&["run", "k", "--try", "--", "true"]);
     assert_eq!(done.code, Some(69), "{done:?}");
     let explains = || {

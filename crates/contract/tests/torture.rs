@@ -1,5 +1,5 @@
-//! The torture of a fleet passes a Redis that forgets everything if the option `grace` is set. It
-//! finds out what is unsafe: services that lose locks, and a holder that ignores its loss.
+//! The torture of a fleet passes a Redis that forgets everything if the option `quarantine` is set.
+//! It finds out what is unsafe: services that lose locks, and a holder that ignores its loss.
 
 use std::process::Command;
 use std::sync::Arc;
@@ -101,7 +101,7 @@ fn forget(servers: &[Redis]) {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn processes_exclude_each_other_while_redis_forgets() {
-    let bench = Forgetful::new("?grace=1s", forget);
+    let bench = Forgetful::new("?quarantine=1s", forget);
     let faults = [Fault::Kill, Fault::Stop, Fault::Service, Fault::Service];
     let (mut disturbances, mut holds) = (0, 0);
     while disturbances < 4 || holds < 20 {

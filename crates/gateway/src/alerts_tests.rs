@@ -217,7 +217,7 @@ async fn waits_long(fleet: &Fleet) {
 fn meet_a_quarantine(recorder: &PrometheusRecorder) {
     let server = Redis::start();
     let connecting = async {
-        let client = Client::open(&format!("{}?grace=15m&timeout=20s", server.url())).unwrap();
+        let client = Client::open(&format!("{}?quarantine=15m&timeout=20s", server.url())).unwrap();
         gateway(client, Settings::default(), Capacity::default()).reach_store().await.unwrap();
     };
     let runtime = Builder::new_current_thread().enable_all().build().unwrap();

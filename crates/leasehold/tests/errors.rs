@@ -184,19 +184,19 @@ fn a_refused_demand_says_what_the_url_lacks() {
     };
     let survives = Properties::from(Property::SurvivesCrash);
     for (url, ttl, lacks) in [
-        ("redis://h", 5, "`?grace=30s`"),
-        ("redis+sentinel://h/group?timeout=1s", 90, "`&grace=90s`"),
-        ("shard:redis://a,redis://b", 5, "`?grace=30s`"),
+        ("redis://h", 5, "`?quarantine=30s`"),
+        ("redis+sentinel://h/group?timeout=1s", 90, "`&quarantine=90s`"),
+        ("shard:redis://a,redis://b", 5, "`?quarantine=30s`"),
     ] {
         let said = refusal(url, ttl, survives);
         assert!(said.contains(lacks), "{said}");
         // With the option, other libraries are not excluded.
         let said = refusal(url, ttl, survives | Property::ForeignClients);
-        assert!(!said.contains("grace"), "{said}");
+        assert!(!said.contains("quarantine="), "{said}");
     }
     for url in ["redis+cluster://h", "redlock://a,b,c", "memory:"] {
         let said = refusal(url, 5, survives);
-        assert!(!said.contains("grace"), "{said}");
+        assert!(!said.contains("quarantine="), "{said}");
     }
 }
 
@@ -211,8 +211,8 @@ fn a_promise_that_needs_a_process_is_none_for_detached_holds() {
     let (survives, frees) = (Property::SurvivesCrash, Property::FreesAtOnce);
     let keep_it = "survives-crash (SQLite, PostgreSQL, etcd, ZooKeeper); this store";
     for (url, demand, others) in [
-        ("redis://h?grace=30s", survives, keep_it),
-        ("shard:redis://a?grace=30s,redis://b?grace=30s", survives, keep_it),
+        ("redis://h?quarantine=30s", survives, keep_it),
+        ("shard:redis://a?quarantine=30s,redis://b?quarantine=30s", survives, keep_it),
         (file, frees, "frees-at-once (no store"),
     ] {
         client(url, demand, false).expect("the process lives");
@@ -222,20 +222,20 @@ fn a_promise_that_needs_a_process_is_none_for_detached_holds() {
         assert!(said.contains(others) && said.contains("not for detached holds"), "{said}");
     }
     let said = client("redis://h", survives, true).unwrap_err().to_string();
-    assert!(!said.contains("grace"), "it would not help: {said}");
+    assert!(!said.contains("quarantine="), "it would not help: {said}");
     for url in [file, "postgres://h", "etcd://h", "zookeeper://h"] {
         client(url, survives, true).expect("it has detached holds on the disk");
     }
 }
 
-/// With the option `grace`, a crash of Redis gives no lock to two clients, but may forget that a
-/// job ran. Once, the job then ran twice although the client had demanded `survives-crash`.
+/// With the option `quarantine`, a crash of Redis gives no lock to two clients, but may forget that
+/// a job ran. Once, the job then ran twice although the client had demanded `survives-crash`.
 #[test]
 fn a_demand_counts_for_the_records_of_jobs_and_limiters() {
     let client = |url| Client::builder().url(url).demand(Property::SurvivesCrash).build().unwrap();
     let job = |client: &Client| client.job("k", Schedule::version("1").unwrap());
     let limiter = |client: &Client| client.limiter("k", "1/s", Away::Closed);
-    let redis = client("redis://h?grace=30s");
+    let redis = client("redis://h?quarantine=30s");
     redis.election("k").expect("its leader puts the hold back");
     for error in [job(&redis).unwrap_err(), limiter(&redis).unwrap_err()] {
         assert_eq!(error.kind(), ErrorKind::Unsupported, "{error}");

@@ -38,6 +38,7 @@ fn text() -> impl Strategy<Value = String> {
         "&",
         "=",
         "grace=",
+        "quarantine=",
         "timeout=",
         "prefix=",
         "sslmode=",

@@ -141,15 +141,15 @@ fn another_way_to_a_store_promises_the_same() {
     }
 }
 
-/// After a crash, the servers refuse only leasehold for the time of `grace`.
+/// After a crash, the servers refuse only leasehold for the time of `quarantine`.
 #[test]
 fn with_grace_no_other_library_is_excluded() {
-    for url in ["redis://nowhere?grace=30s", "redlock://a,b,c?grace=30s"] {
+    for url in ["redis://nowhere?quarantine=30s", "redlock://a,b,c?quarantine=30s"] {
         assert!(!has(url, Property::ForeignClients), "{url}");
     }
     // The tests of the crash delete all data of the server, so a loss of power takes no more.
     for property in [Property::SurvivesCrash, Property::SurvivesPowerLoss] {
-        assert!(has("redis://nowhere?grace=30s", property), "{property}");
+        assert!(has("redis://nowhere?quarantine=30s", property), "{property}");
     }
 }
 

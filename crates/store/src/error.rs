@@ -186,8 +186,8 @@ impl Error {
     }
 
     /// How long the store still grants nothing new, if this is why it is
-    /// [unavailable](ErrorKind::Unavailable): PostgreSQL, or Redis with `grace`, may have forgotten
-    /// holds. Redlock names the quarantine of each server in its votes instead.
+    /// [unavailable](ErrorKind::Unavailable): PostgreSQL, or Redis with `quarantine`, may have
+    /// forgotten holds. Redlock names the quarantine of each server in its votes instead.
     #[must_use]
     pub fn quarantine(&self) -> Option<Duration> {
         let QuarantineLeft(left) = std::error::Error::source(self)?.downcast_ref()?;

@@ -111,21 +111,31 @@ impl<'a> StoreUrl<'a> {
 
     /// The options. `known` are those that the store has.
     pub fn options(&self, known: &[&'static str]) -> Result<Options> {
+        self.options_or_former(known, &[])
+    }
+
+    /// The same for a store that also takes `former` names of its options. No error lists these.
+    pub fn options_or_former(
+        &self,
+        known: &[&'static str],
+        former: &[&'static str],
+    ) -> Result<Options> {
         let mut options = Options::of(self.scheme, self.secure);
         for (at, pair) in self.query.split('&').enumerate() {
             if pair.is_empty() {
                 continue;
             }
             let (name, value) = pair.split_once('=').unwrap_or((pair, ""));
-            let name = known.iter().find(|known| **known == name).ok_or_else(|| {
-                let hint = hint::instead_of(name, self, known)
-                    .or_else(|| self.query.contains('@').then(|| ENCODE.to_owned()));
-                let hint = hint.map(|hint| format!("; {hint}")).unwrap_or_default();
-                let (at, known) = (at + 1, known.join(", "));
-                invalid(format!(
-                    "option {at} of the URL is unknown; the store has: {known}, prefix{hint}"
-                ))
-            })?;
+            let name =
+                known.iter().chain(former).find(|known| **known == name).ok_or_else(|| {
+                    let hint = hint::instead_of(name, self, known)
+                        .or_else(|| self.query.contains('@').then(|| ENCODE.to_owned()));
+                    let hint = hint.map(|hint| format!("; {hint}")).unwrap_or_default();
+                    let (at, known) = (at + 1, known.join(", "));
+                    invalid(format!(
+                        "option {at} of the URL is unknown; the store has: {known}, prefix{hint}"
+                    ))
+                })?;
             options.add(name, decode(name, value)?)?;
         }
         Ok(options)

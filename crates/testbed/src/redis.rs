@@ -407,8 +407,8 @@ impl Redis {
         self.start_again();
     }
 
-    /// Ends the quarantine that the option `grace` of a URL asks for, as if this process had served
-    /// for years. Connections that exist keep their quarantine.
+    /// Ends the quarantine that the option `quarantine` of a URL asks for, as if this process had
+    /// served for years. Connections that exist keep their quarantine.
     pub fn end_quarantine(&self) {
         let info = self.cli(&["INFO", "server"]);
         let process = info.lines().find_map(|line| line.strip_prefix("run_id:"));

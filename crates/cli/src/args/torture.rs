@@ -25,8 +25,8 @@ use crate::exit;
 /// --disturb runs a command of yours at random times, such as a restart or a failover of the
 /// server, or 'redis-cli SCRIPT FLUSH'. The rules must hold all the same. If the server forgets
 /// grants, this test shows it. The result says what this kind of store does not promise. Several
-/// commands take turns. After a crash, PostgreSQL, Redlock and Redis with `grace` grant nothing for
-/// a while. The test waits for the end of this pause, for 20 minutes at most.
+/// commands take turns. After a crash, PostgreSQL, Redlock and Redis with `quarantine` grant
+/// nothing for a while. The test waits for the end of this pause, for 20 minutes at most.
 ///
 /// --svg draws the worst moment as a timeline: who waited and held, with which fence, and what was
 /// disturbed.

@@ -120,7 +120,7 @@ fn the_forms_of_protocol_buffers_are_the_same_lock() {
 #[test]
 fn an_expiry_that_the_store_refuses_is_named() {
     let server = leasehold_testbed::Redis::start();
-    let lab = Lab::at(format!("{}?grace=30s", server.url()));
+    let lab = Lab::at(format!("{}?quarantine=30s", server.url()));
     let ask = json!({ "resourceId": "r", "lockOwner": "a", "expiryInSeconds": 90 });
     let refused = lab.gateway(&[]).post("/v1.0-alpha1/lock/lockstore", &ask);
     let says = "`expiryInSeconds` of 90 needs a TTL of 100.0s";

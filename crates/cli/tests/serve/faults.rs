@@ -207,7 +207,7 @@ fn a_gateway_that_cannot_listen_says_why() {
 #[test]
 fn a_quarantine_says_when_to_ask_again() {
     let server = leasehold_testbed::Redis::start();
-    let lab = Lab::at(format!("{}?grace=15m&timeout=20s", server.url()));
+    let lab = Lab::at(format!("{}?quarantine=15m&timeout=20s", server.url()));
     let refused = lab.gateway(&[]).post("/v1/locks/k/acquire", &json!({}));
     let seconds: u64 = refused.headers["retry-after"].to_str().unwrap().parse().unwrap();
     assert!(refused.status == 503 && seconds > 600, "{refused:?}");

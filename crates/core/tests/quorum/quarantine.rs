@@ -2,8 +2,9 @@
 //! everything. Requests may arrive late, and a client may read its answers late.
 //!
 //! The server that forgot is in quarantine: it grants nothing new, but it still extends a token,
-//! and it takes a token back. The servers of Redlock do this with the option `grace`. The promise
-//! is that the hold has ended when the rival is granted, and that no later renewal revives it.
+//! and it takes a token back. The servers of Redlock do this with the option `quarantine`. The
+//! promise is that the hold has ended when the rival is granted, and that no later renewal revives
+//! it.
 //!
 //! `World::Quarantines` of the simulation adds reservations, and the time after the quarantine.
 

@@ -156,7 +156,7 @@ pub(crate) fn without(missing: Properties, detached: bool) -> String {
 }
 
 /// The end that a URL lacks, if the store would have everything that is demanded with it. This is
-/// the option `grace` of Redis. `longest` is the longest TTL of the store's clients.
+/// the option `quarantine` of Redis. `longest` is the longest TTL of the store's clients.
 pub(crate) fn lacking_option(
     url: &str,
     demand: Properties,
@@ -165,7 +165,7 @@ pub(crate) fn lacking_option(
 ) -> Option<String> {
     let option = |url: &str| {
         let mark = if url.contains('?') { '&' } else { '?' };
-        format!("{mark}grace={}s", longest.as_millis().div_ceil(1000))
+        format!("{mark}quarantine={}s", longest.as_millis().div_ceil(1000))
     };
     let with_option = |url: &str| format!("{url}{}", option(url));
     let url = text::line(url).ok()?;

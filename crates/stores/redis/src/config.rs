@@ -17,20 +17,20 @@ const SENTINEL_PORT: u16 = 26379;
 const TIMEOUT: Duration = Duration::from_secs(2);
 const TIMEOUTS: RangeInclusive<Duration> = Duration::from_millis(1)..=Duration::from_mins(10);
 const MAX_REPLICAS: u32 = 32;
-const GRACES: RangeInclusive<Duration> = Duration::from_secs(1)..=Timing::MAX_TTL;
+const QUARANTINES: RangeInclusive<Duration> = Duration::from_secs(1)..=Timing::MAX_TTL;
 
 pub(crate) const SERVER: &[&str] =
-    &["timeout", "replicas", "grace", "ca", "cert", "key", "password_file"];
-/// A cluster has no `grace`, because a node can get slots from a node that forgot their locks.
+    &["timeout", "replicas", "quarantine", "ca", "cert", "key", "password_file"];
+/// A cluster has no `quarantine`, because a node can get slots from a node that forgot their locks.
 const CLUSTER: &[&str] = &["timeout", "replicas", "ca", "cert", "key", "password_file"];
 /// The options of a server behind a Unix socket, whose URL has no place for a login.
 const SOCKET: &[&str] =
-    &["timeout", "replicas", "grace", "db", "user", "password", "password_file"];
+    &["timeout", "replicas", "quarantine", "db", "user", "password", "password_file"];
 /// The options of servers behind sentinels. The sentinels have a login of their own.
 const SENTINEL: &[&str] = &[
     "timeout",
     "replicas",
-    "grace",
+    "quarantine",
     "ca",
     "cert",
     "key",
@@ -39,6 +39,8 @@ const SENTINEL: &[&str] = &[
     "sentinel_password",
     "sentinel_password_file",
 ];
+/// Released programs call the option `quarantine` by this name.
+pub const FORMER: &[&str] = &["grace"];
 
 /// Where a Redis server is, and how to speak to it.
 #[derive(Clone)]
@@ -58,7 +60,7 @@ pub struct Config {
     pub(super) replicas: u32,
     /// For how long a server that may have forgotten locks grants nothing new. No TTL may be
     /// longer.
-    pub grace: Option<Duration>,
+    pub quarantine: Option<Duration>,
 }
 
 /// The sentinels, which know the primary.
@@ -111,7 +113,8 @@ impl Config {
 
     /// Reads `HOST:PORT/DATABASE`.
     fn of_server(url: &StoreUrl<'_>) -> Result<Self> {
-        let mut servers = Self::each(url, PORT, &url.path, &mut url.options(SERVER)?)?;
+        let mut servers =
+            Self::each(url, PORT, &url.path, &mut url.options_or_former(SERVER, FORMER)?)?;
         match (servers.pop(), servers.is_empty()) {
             (Some(server), true) => Ok(server),
             _ => Err(invalid(
@@ -132,7 +135,7 @@ impl Config {
         if url.path.len() < 2 {
             return Err(invalid("the URL has no path of a socket: redis+unix:///run/redis.sock"));
         }
-        let mut options = url.options(SOCKET)?;
+        let mut options = url.options_or_former(SOCKET, FORMER)?;
         let login = login(&mut options, "user", "password");
         let database = options.number("db", 0..=u32::MAX)?.unwrap_or(0);
         let place = Location::At(Address::Unix(PathBuf::from(&url.path)));
@@ -141,7 +144,7 @@ impl Config {
 
     /// Reads `HOST:PORT,HOST:PORT/GROUP/DATABASE`.
     fn of_sentinels(url: &StoreUrl<'_>) -> Result<Self> {
-        let mut options = url.options(SENTINEL)?;
+        let mut options = url.options_or_former(SENTINEL, FORMER)?;
         let path = url.path.trim_start_matches('/');
         let (group, database) = path.split_once('/').unwrap_or((path, ""));
         if group.is_empty() {
@@ -161,7 +164,7 @@ impl Config {
             user: user.clone(),
             password: password.clone(),
             database: 0,
-            grace: None,
+            quarantine: None,
             ..common.clone()
         };
         let each = url.members(SENTINEL_PORT)?.into_iter().map(sentinel).collect();
@@ -225,22 +228,33 @@ impl Config {
         }
         let timeout = options.duration("timeout", TIMEOUTS)?.unwrap_or(TIMEOUT);
         let replicas = options.number("replicas", 0..=MAX_REPLICAS)?.unwrap_or(0);
-        let grace = options.duration("grace", GRACES)?;
+        let quarantine = quarantine(options)?;
         let scheme = url.scheme.to_owned();
         let secure = url.secure;
-        Ok(Self { scheme, secure, place, tls, user, password, database, timeout, replicas, grace })
+        Ok(Self {
+            scheme,
+            secure,
+            place,
+            tls,
+            user,
+            password,
+            database,
+            timeout,
+            replicas,
+            quarantine,
+        })
     }
 
     /// Refuses leases that could outlast the quarantine of a server that forgot them.
     pub fn admit(&self, ttl: Duration) -> Result<()> {
-        match self.grace {
-            Some(grace) if grace < ttl => Err(Error::new(
+        match self.quarantine {
+            Some(quarantine) if quarantine < ttl => Err(Error::new(
                 ErrorKind::Invalid,
                 "open a session",
                 format!(
-                    "the TTL of {ttl:?} is longer than `?grace={}s` of the store's URL; after a \
-                     crash, another client could hold too early",
-                    grace.as_secs_f32()
+                    "the TTL of {ttl:?} is longer than `?quarantine={}s` of the store's URL; \
+                     after a crash, another client could hold too early",
+                    quarantine.as_secs_f32()
                 ),
             )),
             _ => Ok(()),
@@ -276,6 +290,15 @@ impl Config {
     pub(super) fn explain<S>(&self, failure: Failure<S>) -> Failure<S> {
         self.password.iter().fold(failure, |failure, password| password.explain(failure))
     }
+}
+
+/// The option `quarantine`, under one of its two names.
+fn quarantine(options: &mut Options) -> Result<Option<Duration>> {
+    if options.has("quarantine") && options.has("grace") {
+        return Err(invalid("`grace` is the former name of `quarantine`; give only `quarantine`"));
+    }
+    let name = if options.has("grace") { "grace" } else { "quarantine" };
+    options.duration(name, QUARANTINES)
 }
 
 /// A login in two options. A user with the rule `nopass` has an empty password.
@@ -336,5 +359,28 @@ impl fmt::Debug for Sentinels {
 impl fmt::Debug for Config {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "Config({self})")
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// The list of shards has the shown URL, and clients with either name must agree on it.
+    #[test]
+    fn grace_is_the_former_name_of_quarantine() {
+        for url in ["redis://h", "redis+unix:///r.sock", "redis+sentinel://h/group"] {
+            let with = |options: &str| Config::parse(&format!("{url}?{options}"));
+            for option in ["quarantine=45s", "grace=45s"] {
+                let config = with(option).unwrap();
+                assert_eq!(config.quarantine, Some(Duration::from_secs(45)), "{url}?{option}");
+                assert_eq!(config.to_string(), with("").unwrap().to_string());
+            }
+            let refusal = |options| with(options).unwrap_err().to_string();
+            assert!(refusal("grace=45s&quarantine=45s").contains("give only `quarantine`"));
+            assert!(refusal("grace=soon").contains("`grace` is a time"));
+            assert!(!refusal("other=1").contains("grace"));
+        }
+        assert!(Config::parse("redis+cluster://h?grace=45s").is_err());
     }
 }

@@ -68,21 +68,21 @@ async fn servers(servers: &Servers) -> Result<Examination, Failure> {
 }
 
 /// The meaning of a finding if the server grants nothing new after a restart.
-fn with_grace(finding: Finding, config: &Config) -> Finding {
-    match (config.grace, finding.topic, finding.severity) {
+fn with_quarantine(finding: Finding, config: &Config) -> Finding {
+    match (config.quarantine, finding.topic, finding.severity) {
         (Some(grace), "durability", Severity::Warning) => Finding::note(
             "durability",
             format!(
                 "A restart of the server may forget grants. So the server then grants nothing new \
-                 for {grace:?} (`grace`). By then every forgotten lease has ended or is back. The \
-                 locks of `leasehold acquire` and of the gateway do not come back, and neither do \
+                 for {grace:?} (`quarantine`). By then every forgotten lease has ended or is back. \
+                 The locks of `leasehold acquire` and of the gateway do not come back, and neither do \
                  forgotten records."
             ),
         ),
         (Some(_), "durability", Severity::Fine) => Finding::fine(
             "durability",
             format!(
-                "{} So locks need the option `grace` only if a replica takes over, or if the \
+                "{} So locks need the option `quarantine` only if a replica takes over, or if the \
                  server loses its disk or returns with a backup.",
                 finding.says
             ),
@@ -100,7 +100,7 @@ pub async fn server(
     let patience = config.timeout;
     let measured = Examined::new(name).measure(|| within(patience, wire.time())).await?;
     let facts = Facts::read(wire, patience).await?;
-    let findings = facts.judge().into_iter().map(|finding| with_grace(finding, config));
+    let findings = facts.judge().into_iter().map(|finding| with_quarantine(finding, config));
     let mut findings: Vec<_> = findings.collect();
     if let Some(quarantine) = wire.quarantine() {
         let says = format!(
@@ -129,15 +129,15 @@ mod tests {
 
     #[test]
     fn a_server_that_syncs_each_grant_needs_no_grace_to_restart() {
-        let judged = |url, finding| with_grace(finding, &Config::parse(url).unwrap());
+        let judged = |url, finding| with_quarantine(finding, &Config::parse(url).unwrap());
         let synced = Finding::fine("durability", "Every grant is on the disk.");
         assert_eq!(judged("redis://host", synced.clone()), synced);
-        let found = judged("redis://host?grace=30s", synced.clone());
+        let found = judged("redis://host?quarantine=30s", synced.clone());
         assert_eq!(found.severity, Severity::Fine);
         assert!(found.says.starts_with(&synced.says), "{found:?}");
-        assert!(found.says.contains("`grace` only if a replica takes over"), "{found:?}");
+        assert!(found.says.contains("`quarantine` only if a replica takes over"), "{found:?}");
         // Such a server may forget grants.
         let unknown = Finding::unknown("durability", "The server refuses CONFIG GET.");
-        assert_eq!(judged("redis://host?grace=30s", unknown.clone()), unknown);
+        assert_eq!(judged("redis://host?quarantine=30s", unknown.clone()), unknown);
     }
 }

@@ -60,8 +60,8 @@ const PROPERTIES: Properties = Properties::of(&[
     Property::FencesSurviveFailover,
 ]);
 
-/// The properties that the option `grace` adds, because processes put their holds back. The server
-/// needs no disk for this, so a loss of power does not differ from a crash.
+/// The properties that the option `quarantine` adds, because processes put their holds back. The
+/// server needs no disk for this, so a loss of power does not differ from a crash.
 const PUT_BACK: Properties =
     Properties::of(&[Property::SurvivesCrash, Property::SurvivesPowerLoss]);
 

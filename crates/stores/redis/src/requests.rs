@@ -73,7 +73,7 @@ impl Redis {
         count: NonZeroU32,
     ) -> Result<Option<Fences>, Failure> {
         let names = keys::names(&claim.key);
-        let grace = self.servers.config().grace.unwrap_or_default().as_millis();
+        let grace = self.servers.config().quarantine.unwrap_or_default().as_millis();
         let answer = self.servers.request(claim.key.as_str(), async |visit| {
             let quarantine = visit.live.wire.quarantine();
             let (end, grace) = quarantine.map_or((0, 0), |it| (it.ends_there, grace));

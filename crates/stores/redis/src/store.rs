@@ -48,7 +48,7 @@ impl Store for Redis {
             Servers::Many(_) => Property::Wakes.into(),
             Servers::One(_) => Properties::NONE,
         };
-        let (lacks, put_back) = match self.servers.config().grace {
+        let (lacks, put_back) = match self.servers.config().quarantine {
             // During the quarantine the holders put back what the server forgot. But other
             // libraries do not wait for the end of the quarantine.
             Some(_) => (lacks | Property::ForeignClients, PUT_BACK),

@@ -8,6 +8,7 @@ mod failure;
 #[cfg(test)]
 mod garbage;
 mod lanes;
+mod live;
 mod pulse;
 mod quarantine;
 mod reclaim;
@@ -36,10 +37,11 @@ use leasehold_store::url::Member;
 use secrecy::ExposeSecret;
 use tokio::task::AbortHandle;
 
-pub(super) use self::connection::Visit;
-pub use self::connection::{Connection, Listener, Live};
+pub use self::connection::Connection;
 pub use self::failure::{Failure, FailureExt};
 pub(super) use self::failure::{Redirect, Sign, within};
+pub(super) use self::live::Visit;
+pub use self::live::{Listener, Live};
 pub(super) use self::pulse::LEAST;
 pub use self::pulse::Stake;
 use self::pulse::{Felt, Pulse};
@@ -80,7 +82,7 @@ pub struct Wire {
     sharded: bool,
     /// Whether the server has run a script since the handshake.
     served: AtomicBool,
-    /// `None` without the option `grace`.
+    /// `None` without the option `quarantine`.
     life: Option<KnownLife>,
     /// The cure for a missing permission.
     permissions: String,
@@ -145,7 +147,7 @@ impl Wire {
         Ok(wire)
     }
 
-    /// The second round trip of a connection, and with the option `grace` a third one.
+    /// The second round trip of a connection, and with the option `quarantine` a third one.
     async fn greet(
         &mut self,
         config: &Config,
@@ -154,12 +156,12 @@ impl Wire {
     ) -> Result<(), Failure> {
         // A sentinel runs no scripts, and a server of a quorum runs others.
         let runs_these = !matches!(config.place, Location::Sentinel(_)) && !config.votes();
-        let form = if config.grace.is_some() { Form::Guarded } else { Form::Plain };
+        let form = if config.quarantine.is_some() { Form::Guarded } else { Form::Plain };
         let scripts = scripts::all().into_iter().filter(|_| runs_these);
         let loads =
             scripts.map(|script| cmd("SCRIPT").arg("LOAD").arg(&script.source(form).text).take());
         let is_local = async {
-            let is_fixed = config.grace.is_some() && matches!(config.place, Location::At(_));
+            let is_fixed = config.quarantine.is_some() && matches!(config.place, Location::At(_));
             let ends = ends.filter(|(_, other)| is_fixed && other.ip().is_loopback())?;
             let client = self.ask(cmd("CLIENT").arg("INFO").take()).await.ok()??;
             Some(quarantine::is_local(&decode::<String>(client).ok()?, ends))
@@ -173,7 +175,7 @@ impl Wire {
         );
         check(&config.place, &hello?)?;
         subscribed.into_iter().collect::<Result<(), _>>()?;
-        if let Some(grace) = config.grace {
+        if let Some(grace) = config.quarantine {
             self.life = Some(self.meet_life(grace, is_local == Some(true)).await?);
         }
         Ok(())

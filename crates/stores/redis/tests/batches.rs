@@ -108,7 +108,7 @@ async fn a_full_server_still_refuses_a_try_of_a_batch() {
 async fn a_batch_grants_nothing_during_a_quarantine() {
     let server = Redis::start();
     server.restart(Memory::Lost);
-    let node = Node::with_ttl(&format!("{}?grace=15m", server.url()), BATCHED).await;
+    let node = Node::with_ttl(&format!("{}?quarantine=15m", server.url()), BATCHED).await;
     let [place] = node.enter_among_many([&claim("job")], Enter::Try).await;
     assert!(matches!(place, Ok(Place::Refused(_))), "{place:?}");
 }

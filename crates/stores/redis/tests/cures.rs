@@ -53,9 +53,9 @@ async fn the_rules_in_the_error_are_enough_for_each_url() {
     servers.iter().for_each(Redis::end_quarantine);
     for url in [
         format!("{one}/3"),
-        format!("{one}?grace=15m"),
+        format!("{one}?quarantine=15m"),
         format!("{one}?replicas=1&timeout=10m"),
-        format!("{quorum}?grace=15m"),
+        format!("{quorum}?quarantine=15m"),
         format!("{quorum}/3"),
     ] {
         servers.iter().for_each(|server| drop(server.cli(&WITHOUT_RIGHTS)));
@@ -115,8 +115,8 @@ async fn the_cures_for_the_state_of_a_server_work() {
     raw.run::<()>(&["CONFIG", "SET", "maxclients", "100"]);
     works(&url).await.unwrap();
 
-    fails(&format!("{url}?grace=1m"), "longer than `?grace=60s`").await;
-    works(&format!("{url}?grace=10m")).await.unwrap();
+    fails(&format!("{url}?quarantine=1m"), "longer than `?quarantine=60s`").await;
+    works(&format!("{url}?quarantine=10m")).await.unwrap();
     fails(&format!("{url}/1?replicas=1&timeout=1s"), "ask for fewer").await;
     works(&format!("{url}/2?replicas=0")).await.unwrap();
 

@@ -1,4 +1,4 @@
-//! With the option `grace`: when the life of a server ends, and when its quarantine begins.
+//! With the option `quarantine`: when the life of a server ends, and when its quarantine begins.
 
 use std::time::Duration;
 
@@ -69,7 +69,7 @@ async fn a_failover_behind_a_kept_connection_begins_a_quarantine() {
     follow(&replica, &primary).await;
     replica.cli(&["REPLICAOF", "NO", "ONE"]);
     let keeper = Keeper::before(&primary).await;
-    let url = format!("{}?grace=15m", primary.url_on(keeper.port));
+    let url = format!("{}?quarantine=15m", primary.url_on(keeper.port));
     the_hold_outlasts(&url, async || keeper.switch_to(&replica)).await;
 }
 
@@ -77,7 +77,7 @@ async fn a_failover_behind_a_kept_connection_begins_a_quarantine() {
 #[tokio::test]
 async fn a_primary_that_was_a_replica_meanwhile_has_a_new_life() {
     let (primary, replica) = (serving(), serving());
-    let url = format!("{}?grace=15m", primary.url());
+    let url = format!("{}?quarantine=15m", primary.url());
     Node::new(&url).await;
     follow(&replica, &primary).await;
     replica.cli(&["REPLICAOF", "NO", "ONE"]);
@@ -91,7 +91,7 @@ async fn a_primary_that_was_a_replica_meanwhile_has_a_new_life() {
 #[tokio::test]
 async fn a_flush_begins_a_quarantine() {
     let server = serving();
-    let url = format!("{}?grace=15m", server.url());
+    let url = format!("{}?quarantine=15m", server.url());
     the_hold_outlasts(&url, async || drop(server.cli(&["FLUSHALL"]))).await;
 }
 
@@ -99,7 +99,7 @@ async fn a_flush_begins_a_quarantine() {
 #[tokio::test]
 async fn a_first_replica_disturbs_no_request() {
     let (primary, replica) = (serving(), serving());
-    let node = Node::new(&format!("{}?grace=15m", primary.url())).await;
+    let node = Node::new(&format!("{}?quarantine=15m", primary.url())).await;
     let history = || Raw::new(&primary).info_text("replication", "master_replid");
     let before = history();
     follow(&replica, &primary).await;
@@ -114,7 +114,7 @@ async fn a_quarantine_counts_from_the_start_of_a_local_server() {
     server.set_clock(3600);
     until(|| Raw::new(&server).info("server", "uptime_in_seconds") >= 3600).await;
     let attempt = async |port, key| {
-        let node = Node::new(&format!("{}?grace=15m", server.url_on(port))).await;
+        let node = Node::new(&format!("{}?quarantine=15m", server.url_on(port))).await;
         node.attempt(&claim(key)).await
     };
     assert!(matches!(attempt(server.port(), "local").await, Place::Held(_)));
@@ -127,7 +127,7 @@ async fn a_quarantine_counts_from_the_start_of_a_local_server() {
 #[tokio::test]
 async fn a_semaphore_with_room_names_the_quarantine() {
     let server = serving();
-    let node = Node::new(&format!("{}?grace=15m", server.url())).await;
+    let node = Node::new(&format!("{}?quarantine=15m", server.url())).await;
     node.acquire(&share("pool", 1, 3)).await;
     server.cli(&["DEL", "leasehold:{life}"]);
     let place = twice(async || node.try_enter(&share("pool", 1, 3), Enter::Try).await).await;

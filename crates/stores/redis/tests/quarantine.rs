@@ -1,4 +1,4 @@
-//! With the option `grace`, a server that may have forgotten locks grants nothing new.
+//! With the option `quarantine`, a server that may have forgotten locks grants nothing new.
 
 use std::num::NonZeroU32;
 use std::slice;
@@ -19,7 +19,7 @@ const LEASE: Duration = Duration::from_mins(15);
 const SHORT: Duration = Duration::from_secs(2);
 
 fn url(redis: &Redis, grace: Duration) -> String {
-    format!("{}?grace={}s", redis.url(), grace.as_secs())
+    format!("{}?quarantine={}s", redis.url(), grace.as_secs())
 }
 
 async fn renewed(node: &Node, roll: &[Claim]) -> Renewed {
@@ -84,7 +84,7 @@ async fn holds_come_back_even_if_this_takes_longer_than_a_request() {
     let redis = Redis::start();
     redis.end_quarantine();
     let proxy = Proxy::before(redis.port());
-    let url = format!("{}?timeout=2s&grace={}s", redis.url_on(proxy.port()), LEASE.as_secs());
+    let url = format!("{}?timeout=2s&quarantine={}s", redis.url_on(proxy.port()), LEASE.as_secs());
     let alice = Node::with_ttl(&url, LEASE).await;
     let held = [claim("k"), claim("another")];
     for claim in &held {
@@ -340,7 +340,7 @@ async fn of_two_holds_that_come_back_the_later_one_stays() {
     let redis = Redis::start();
     redis.end_quarantine();
     let proxy = Proxy::before(redis.port());
-    let far = format!("{}?grace={}s", redis.url_on(proxy.port()), LEASE.as_secs());
+    let far = format!("{}?quarantine={}s", redis.url_on(proxy.port()), LEASE.as_secs());
     let alice = Node::with_ttl(&url(&redis, LEASE), LEASE).await;
     let bob = Node::with_ttl(&far, LEASE).await;
     let [revoked, later] = replace_holds(&alice, &bob).await;
@@ -364,7 +364,7 @@ async fn holds_that_only_exceed_the_limit_together_all_stay() {
     let redis = Redis::start();
     redis.end_quarantine();
     let proxy = Proxy::before(redis.port());
-    let far = format!("{}?grace={}s", redis.url_on(proxy.port()), LEASE.as_secs());
+    let far = format!("{}?quarantine={}s", redis.url_on(proxy.port()), LEASE.as_secs());
     let alice = Node::with_ttl(&far, LEASE).await;
     let bob = Node::with_ttl(&url(&redis, LEASE), LEASE).await;
     let one_of_three = || share("k", 1, 3);
@@ -399,7 +399,7 @@ async fn a_share_comes_back_ahead_of_the_claims_that_wait() {
     let redis = Redis::start();
     redis.end_quarantine();
     let proxy = Proxy::before(redis.port());
-    let far = format!("{}?grace={}s", redis.url_on(proxy.port()), LEASE.as_secs());
+    let far = format!("{}?quarantine={}s", redis.url_on(proxy.port()), LEASE.as_secs());
     let alice = Node::with_ttl(&far, LEASE).await;
     let (held, waiting) = (share("k", 1, 3), share("k", 3, 3));
     alice.acquire(&held).await;
@@ -483,7 +483,7 @@ async fn a_lease_longer_than_the_grace_is_refused() {
     let redis = Redis::start();
     let client = Client::builder().url(&url(&redis, SHORT)).ttl(SHORT * 2).build().unwrap();
     let error = client.mutex("k").unwrap().attempt().await.unwrap_err().to_string();
-    assert!(error.contains("`?grace=2s`"), "{error}");
+    assert!(error.contains("`?quarantine=2s`"), "{error}");
 }
 
 #[tokio::test]
@@ -506,7 +506,7 @@ async fn the_doctor_names_a_quarantine() {
 async fn hold_through_a_failover_without_the_hand_over(waited: bool) {
     let servers = RedisSentinel::start(&Redis::options());
     servers.servers()[0].end_quarantine();
-    let node = Node::with_ttl(&format!("{}?grace=15m", servers.url()), LEASE).await;
+    let node = Node::with_ttl(&format!("{}?quarantine=15m", servers.url()), LEASE).await;
     let (earlier, held) = (claim("job"), claim("job"));
     node.acquire(&earlier).await;
     if waited {

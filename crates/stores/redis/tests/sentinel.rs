@@ -75,7 +75,8 @@ async fn a_grant_that_no_replica_has_is_lost_and_the_fence_grows() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn with_a_grace_a_failover_gives_no_lock_to_two() {
-    let (_servers, failover) = under_writers(&format!("?grace={}s", Failover::TTL.as_secs())).await;
+    let (_servers, failover) =
+        under_writers(&format!("?quarantine={}s", Failover::TTL.as_secs())).await;
     failover.assert_the_hold_is_kept().await;
 }
 

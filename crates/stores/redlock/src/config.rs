@@ -3,7 +3,7 @@
 use std::fmt;
 use std::time::Duration;
 
-use leasehold_redis::config::{Address, Config as Server, Location};
+use leasehold_redis::config::{Address, Config as Server, FORMER, Location};
 use leasehold_store::error::Result;
 use leasehold_store::url::{self, StoreUrl, invalid};
 
@@ -12,10 +12,11 @@ const PORT: u16 = 6379;
 const MOST: usize = 15;
 /// The options of a Redis server without `replicas`, because a quorum does not rely on the replicas
 /// of its servers.
-pub(crate) const OPTIONS: &[&str] = &["timeout", "grace", "ca", "cert", "key", "password_file"];
+pub(crate) const OPTIONS: &[&str] =
+    &["timeout", "quarantine", "ca", "cert", "key", "password_file"];
 /// The counter of a server may be 10 s ahead of its clock. A server that forgot the counter must
 /// not vote before its clock has passed it.
-const LEAST_GRACE: Duration = Duration::from_secs(20);
+const LEAST_QUARANTINE: Duration = Duration::from_secs(20);
 
 /// The addresses of the servers, and how to speak to them.
 #[derive(Debug)]
@@ -33,10 +34,13 @@ impl Config {
                 "servers that vote are named by redlock://HOST,HOST,HOST, or over TLS by redlocks:",
             ));
         }
-        let servers = Server::each(&url, PORT, &url.path, &mut url.options(OPTIONS)?)?;
+        let mut options = url.options_or_former(OPTIONS, FORMER)?;
+        let servers = Server::each(&url, PORT, &url.path, &mut options)?;
         check(&servers)?;
-        if servers[0].grace.is_some_and(|grace| grace < LEAST_GRACE) {
-            return Err(invalid(format!("`grace` is at least {LEAST_GRACE:?} for a quorum")));
+        if servers[0].quarantine.is_some_and(|time| time < LEAST_QUARANTINE) {
+            return Err(invalid(format!(
+                "`quarantine` is at least {LEAST_QUARANTINE:?} for a quorum"
+            )));
         }
         Ok(Self { servers })
     }
@@ -133,10 +137,12 @@ mod tests {
             ("redlock://a,b,c,d", "an odd number"),
             ("redlock://a,b,A", "`A:6379` is named twice"),
             ("redlock://a,b,a:6379", "named twice"),
-            ("redlock://a,b,c?replicas=1", "the store has: timeout, grace, ca, cert, key"),
+            ("redlock://a,b,c?replicas=1", "the store has: timeout, quarantine, ca, cert, key"),
             ("redlock://a,b,", "lacks the name of a host"),
             ("redlock://a,b,c?timeout=0s", "`timeout` is a time from 1ms"),
+            ("redlock://a,b,c?quarantine=5s", "at least 20s"),
             ("redlock://a,b,c?grace=5s", "at least 20s"),
+            ("redlock://a,b,c?grace=30s&quarantine=30s", "give only `quarantine`"),
             ("redlock://a,b,c?ca=/ca.pem", "need a scheme that means TLS"),
             ("redlock://a,b,c/x", "database of the URL is not a number"),
             ("redis://a,b,c", "redlock://HOST,HOST,HOST"),

@@ -169,10 +169,10 @@ fn clocks(found: &[Option<ServerFindings>]) -> Option<Finding> {
 fn for_a_quorum(finding: Finding) -> Finding {
     match (finding.topic, finding.severity) {
         ("durability", Severity::Fine | Severity::Unknown) => finding,
-        // The option `grace` makes this a note about the locks that a single server forgets.
+        // The option `quarantine` makes this a note about the locks that a single server forgets.
         ("durability", Severity::Note) => {
             let says = "A restart of the server may forget its votes. So the server does not vote \
-                        until every lease that it forgot has ended (`grace`).";
+                        until every lease that it forgot has ended (`quarantine`).";
             Finding::fine("durability", says)
         }
         ("durability", _) => {

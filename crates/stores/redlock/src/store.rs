@@ -102,7 +102,7 @@ impl Redlock {
 #[async_trait]
 impl Store for Redlock {
     fn guarantees(&self) -> Guarantees {
-        let properties = match self.quorum.config.common().grace {
+        let properties = match self.quorum.config.common().quarantine {
             // A server that may have forgotten votes refuses claims of leasehold, and no others.
             Some(_) => PROPERTIES - Property::ForeignClients.into(),
             None => PROPERTIES,

@@ -16,7 +16,7 @@ pub enum Vote {
     /// The server could not be asked, or refused, for this reason.
     Failed(String),
     /// The server does not vote for a while, because it may have forgotten votes. Contains the
-    /// reason. Only with the option `grace`.
+    /// reason. Only with the option `quarantine`.
     Quarantined(String),
     /// The server had not answered after this time.
     Silent(Duration),

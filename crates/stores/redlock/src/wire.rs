@@ -159,8 +159,8 @@ impl Server {
         configs.iter().zip(fellows.iter()).map(server).collect()
     }
 
-    /// Asks for the vote of this server. With the option `grace`, a server that may have forgotten
-    /// votes does not vote.
+    /// Asks for the vote of this server. With the option `quarantine`, a server that may have
+    /// forgotten votes does not vote.
     ///
     /// The request may have to wait for a connection, and a restarted server needs it twice. If the
     /// claim `is_over` by then, the server is not asked.

@@ -1,4 +1,4 @@
-//! With the option `grace`, a server that may have forgotten its votes does not vote.
+//! With the option `quarantine`, a server that may have forgotten its votes does not vote.
 
 use leasehold::{Client, Effect, ErrorKind, Severity};
 use leasehold_scenes::writers::Failover;
@@ -11,7 +11,7 @@ use leasehold_scenes::redis::Keeper;
 #[tokio::test]
 async fn the_doctor_names_a_quarantine() {
     let quorum = Redis::options().start_quorum(3);
-    let client = Client::open(&format!("{}?grace=15m", quorum.url())).unwrap();
+    let client = Client::open(&format!("{}?quarantine=15m", quorum.url())).unwrap();
     let found = client.examine("").await.unwrap();
     let probe = found.about("probe").next().unwrap();
     assert_eq!(probe.severity, Severity::Note, "{probe:?}");
@@ -24,7 +24,7 @@ async fn the_doctor_names_a_quarantine() {
 async fn a_server_that_forgot_its_vote_lets_nobody_else_in() {
     let quorum = Redis::options().start_quorum(3);
     quorum.iter().for_each(Redis::end_quarantine);
-    let url = format!("{}?grace=15m", quorum.url());
+    let url = format!("{}?quarantine=15m", quorum.url());
     let alice = Node::new(&url).await;
     // A majority without the third server.
     quorum[2].kill();
@@ -52,7 +52,7 @@ async fn writers_do_not_overlap_if_a_majority_forgets() {
         quorum[1..].iter().for_each(Redis::kill);
         quorum[1..].iter().for_each(Redis::start_again);
     };
-    let url = format!("{}?grace=20s", quorum.url());
+    let url = format!("{}?quarantine=20s", quorum.url());
     Failover::stage(&url, || {}, forget).await.assert_the_deadline_is_kept().await;
 }
 
@@ -66,7 +66,7 @@ async fn a_token_that_comes_back_does_not_count_as_kept() {
         redis.set_clock(-4);
         redis.end_quarantine();
     }
-    let url = format!("{}?grace=15m&timeout=10m", quorum.url());
+    let url = format!("{}?quarantine=15m&timeout=10m", quorum.url());
     let alice = Node::new(&url).await;
     let held = claim("k");
     alice.holds_at_all(&held, &quorum).await;
@@ -84,7 +84,7 @@ async fn servers_that_took_over_behind_proxies_do_not_vote() {
     let [before, after] = [(); 2].map(|()| Redis::options().start_quorum(3));
     before.iter().for_each(Redis::end_quarantine);
     let keepers = futures::future::join_all(before.iter().map(Keeper::before)).await;
-    let url = format!("{}?grace=15m", before.url_on(|index, _| keepers[index].port));
+    let url = format!("{}?quarantine=15m", before.url_on(|index, _| keepers[index].port));
     let (alice, bob) = (Node::new(&url).await, Node::new(&url).await);
     alice.holds_at_all(&claim("k"), &before).await;
     bob.holds_at_all(&claim("other"), &before).await;

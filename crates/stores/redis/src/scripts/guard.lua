@@ -1,4 +1,4 @@
--- With the option `grace`, each script begins with this. A proxy may keep a connection while
+-- With the option `quarantine`, each script begins with this. A proxy may keep a connection while
 -- another server takes over behind it, so the script checks that the life of life.lua goes on.
 -- The last two of ARGV are the history and the beginning that the connection met.
 do

@@ -1,66 +1,26 @@
-//! The connection that a store handle shares: the other half of `search.rs`. It is made for the
-//! first request. It is replaced when it ends, or when the server does not answer on it any more.
+//! The connection that a store handle shares. It is made for the first request. It is replaced
+//! when it ends, or when the server does not answer on it any more.
 //!
 //! Callers give up after deadlines of their own. So the search for a connection and the judgement
 //! of a connection are separate tasks, which continue when a caller gives up.
 
-use std::collections::HashSet;
-use std::fmt;
 use std::pin::pin;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::Ordering;
 use std::time::Duration;
 
-use ::redis::{ToRedisArgs, Value};
 use futures::future::FutureExt as _;
-use leasehold_store::error::ErrorKind;
-use leasehold_store::pace::Pace;
 use leasehold_store::random;
 use parking_lot::Mutex;
 use tokio_util::sync::CancellationToken;
-use tokio_util::task::AbortOnDropHandle;
 
 use super::super::config::Config;
-use super::Wire;
 use super::failure::{Failure, FailureExt as _};
-use super::lanes::{Lane, Lanes};
-use super::pulse::Stake;
-use super::reclaim::ForgottenHold;
-use super::scripts::Script;
-use super::search::{Found, Search};
+use super::live::{Listener, Live};
+use super::search::{Found, Search, Seeker};
 
 /// The waits between attempts to reconnect in the background.
 const RETRY: (Duration, Duration) = (Duration::from_millis(50), Duration::from_secs(2));
-
-/// Receives the messages that the server publishes.
-pub trait Listener: fmt::Debug + Send + Sync + 'static {
-    /// The names of all channels to subscribe to.
-    fn channels(&self) -> HashSet<String>;
-
-    /// How much depends on the connection.
-    fn stake(&self) -> Stake;
-
-    /// A new pace, which hurries with the renewals of the handle.
-    fn pace(&self) -> Pace;
-
-    /// The holds that a server in its quarantine gets back, before any other request.
-    fn held(&self) -> Vec<ForgottenHold> {
-        Vec::new()
-    }
-
-    /// Receives a message of the server.
-    fn message(&self, channel: &[u8], text: &[u8]);
-
-    /// The server will send no more messages on a channel, although the connection continues. Only
-    /// a node of a cluster does this by itself.
-    fn unsubscribed(&self, _channel: &[u8]) {}
-
-    /// The connection ended. No messages arrive until there is another connection.
-    fn ended(&self) {}
-
-    /// There is another connection. Messages that were published in between are lost.
-    fn reconnected(&self);
-}
 
 /// The connection of a store handle. A request waits for it no longer than the time-out. In the
 /// background the search goes on without end, as long as there is a session that may receive
@@ -79,115 +39,6 @@ struct Current {
     /// The connections that ended since the last connection was made. A caller may still wait for
     /// an answer on an ended connection.
     ended: Vec<CancellationToken>,
-}
-
-/// A connection that works, as far as is known.
-#[derive(Debug)]
-pub struct Live {
-    pub wire: Wire,
-    pub(super) number: u64,
-    /// The subscriptions that the server confirmed, in the order of its answers.
-    pub(super) subscribed: Arc<Mutex<HashSet<Vec<u8>>>>,
-    /// The connections of the requests that wait for replicas.
-    pub(super) lanes: Lanes,
-    /// How to reach this server.
-    pub(super) config: Config,
-    /// Whether the connection ended, perhaps before its first use.
-    pub(super) over: Arc<AtomicBool>,
-    /// Cancelled when another connection works in place of this one.
-    pub(super) replaced: CancellationToken,
-    /// The tasks that watch this connection. They end with it.
-    pub(super) _watches: Vec<AbortOnDropHandle<()>>,
-}
-
-impl Live {
-    /// Subscribes to a channel, if it is not subscribed to. Returns whether the subscription is
-    /// new.
-    pub async fn subscribe(&self, channel: &str) -> Result<bool, Failure> {
-        let known = self.subscribed.lock().contains(channel.as_bytes());
-        if !known {
-            self.wire.subscribe(channel).await?;
-        }
-        Ok(!known)
-    }
-
-    /// Another connection to the same server, for one request that waits for replicas.
-    async fn lane(&self) -> Result<Lane<'_>, Failure> {
-        let connect = Wire::connect(&self.config, &[], |_| {}, || {});
-        self.lanes.take(self.config.timeout / 4, connect).await
-    }
-}
-
-/// A connection to the right server, for one request.
-#[derive(Debug)]
-pub(in super::super) struct Visit {
-    pub(in super::super) live: Arc<Live>,
-    /// The server is still taking over the slot. The request must say that its sender knows this
-    /// (`ASKING`).
-    pub(in super::super) asking: bool,
-}
-
-impl Visit {
-    /// How long the server grants nothing new.
-    pub(in super::super) fn quarantine(&self) -> Duration {
-        self.live.wire.quarantine().map_or(Duration::ZERO, |quarantine| quarantine.left())
-    }
-
-    pub(in super::super) async fn run(
-        &self,
-        script: &Script,
-        keys: &[String],
-        arguments: &[impl ToRedisArgs],
-    ) -> Result<Value, Failure> {
-        self.run_on(&self.live.wire, script, keys, arguments).await
-    }
-
-    /// Runs the script on another connection to the same server.
-    async fn run_on(
-        &self,
-        wire: &Wire,
-        script: &Script,
-        keys: &[String],
-        arguments: &[impl ToRedisArgs],
-    ) -> Result<Value, Failure> {
-        if self.asking {
-            wire.run_there(script, keys, arguments).await
-        } else {
-            wire.run(script, keys, arguments).await
-        }
-    }
-
-    /// Runs a script and reads its answer with `read`. If the script wrote something that must be
-    /// durable (`wrote`), waits until the replicas that the URL asks for have it.
-    pub(in super::super) async fn run_for_certain<T>(
-        &self,
-        (script, keys, arguments): (&Script, &[String], &[impl ToRedisArgs]),
-        read: impl FnOnce(Value) -> Result<T, Failure>,
-        wrote: impl FnOnce(&T) -> bool,
-    ) -> Result<T, Failure> {
-        let Config { replicas: wanted, timeout, .. } = self.live.config;
-        if wanted == 0 {
-            return read(self.run(script, keys, arguments).await?);
-        }
-        // This is on the heap, so that the futures of requests without replicas stay small.
-        let lane = Box::pin(self.live.lane()).await?;
-        if !lane.wire.continues(&self.live.wire) {
-            // Another server answers at this address by now, and it does not have our holds yet.
-            return Err(Failure::end_of_connection());
-        }
-        let answer = read(self.run_on(&lane.wire, script, keys, arguments).await?)?;
-        lane.served();
-        let had =
-            if wrote(&answer) { lane.wire.replicated(wanted, timeout / 2).await? } else { wanted };
-        lane.give_back();
-        if had >= wanted {
-            return Ok(answer);
-        }
-        let detail = format!(
-            "{had} of the {wanted} replicas that `replicas=` asks for have it; see to the replicas, or ask for fewer"
-        );
-        Err(Failure::new(ErrorKind::Unavailable, detail).outcome_unknown())
-    }
 }
 
 impl Connection {
@@ -238,7 +89,7 @@ impl Connection {
         };
         if answer.as_ref().is_err_and(Failure::is_end_of_connection) {
             // The task of the connection cannot report the end if its runtime has ended.
-            self.ended(live.number);
+            Arc::clone(self).ended(live.number);
         }
         answer
     }
@@ -246,7 +97,7 @@ impl Connection {
     fn timed_out(self: &Arc<Self>, limit: Duration, live: &Live) -> Failure {
         // The connection is about to be judged as dead. The next request does not wait for this.
         if live.wire.unanswered() >= self.search.patience() * 3 / 4 {
-            self.ended(live.number);
+            Arc::clone(self).ended(live.number);
         }
         self.search.located(Failure::unanswered(limit)).outcome_unknown()
     }
@@ -291,11 +142,13 @@ impl Connection {
         if current.search.as_ref().is_some_and(has_ended) {
             current.search = None;
         }
-        current.search.get_or_insert_with(|| self.search.begin(Arc::downgrade(self)))
+        current.search.get_or_insert_with(|| self.search.begin(Arc::<Self>::downgrade(self)))
     }
+}
 
+impl Seeker for Connection {
     /// Ends a search. Its result is used from now on.
-    pub(super) fn searched(&self, found: &Result<Arc<Live>, Failure>) {
+    fn searched(&self, found: &Result<Arc<Live>, Failure>) {
         let mut current = self.current.lock();
         current.search = None;
         let Ok(live) = found else { return };
@@ -313,7 +166,7 @@ impl Connection {
 
     /// Later requests do not use the connection any more. Another connection is made in the
     /// background.
-    pub(super) fn ended(self: &Arc<Self>, number: u64) {
+    fn ended(self: Arc<Self>, number: u64) {
         let mut current = self.current.lock();
         let Some(ended) = current.live.take_if(|live| live.number == number) else { return };
         current.ended.push(ended.replaced.clone());
@@ -328,7 +181,7 @@ impl Connection {
             return;
         }
         tracing::debug!(store = %self.config(), "the connection ended; connecting again");
-        let connection = Arc::downgrade(self);
+        let connection = Arc::downgrade(&self);
         tokio::spawn(async move {
             let mut backoff = random::backoff(RETRY);
             loop {
@@ -349,6 +202,7 @@ impl Connection {
 mod tests {
     use leasehold_testbed::{Memory, Redis};
 
+    use super::super::live::Visit;
     use super::super::scripts;
     use super::*;
     use crate::inbox::Inbox;
@@ -358,7 +212,7 @@ mod tests {
     #[tokio::test]
     async fn a_lane_to_another_server_in_its_quarantine_is_not_used() {
         let server = Redis::start();
-        let url = format!("{}?replicas=1&grace=15m&timeout=10m", server.url());
+        let url = format!("{}?replicas=1&quarantine=15m&timeout=10m", server.url());
         let config = Config::parse(&url).unwrap();
         let connection = Connection::new(config, Arc::new(Inbox::default()));
         let live = connection.request(async |live| Ok(live)).await.unwrap();

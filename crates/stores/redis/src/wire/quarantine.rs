@@ -1,5 +1,5 @@
-//! The life and the quarantine of a server that may have forgotten locks, for the option `grace`.
-//! The rules are in `crates/core/tests/model/server.rs`.
+//! The life and the quarantine of a server that may have forgotten locks, for the option
+//! `quarantine`. The rules are in `crates/core/tests/model/server.rs`.
 //!
 //! A server process that has just begun may have forgotten locks. So may a replica that took over.
 //! The key `leasehold:{life}` names the process that served last, and the time of its first client.

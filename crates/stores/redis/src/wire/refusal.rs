@@ -116,7 +116,7 @@ pub(super) fn failed(error: &RedisError) -> Failure {
         ),
         "NORUNID" => none(
             ErrorKind::Unsupported,
-            "the server does not tell its run_id, which the option `grace` needs",
+            "the server does not tell its run_id, which the option `quarantine` needs",
         ),
         "CROSSSLOT" => {
             none(ErrorKind::Invalid, "the server is a node of a cluster; name it by redis+cluster://HOST,HOST")
@@ -225,7 +225,7 @@ pub(super) fn permissions(config: &Config) -> String {
         (config.votes(), VOTER),
         (matches!(config.place, Location::Node(_)), NODE),
         (config.replicas > 0, "+wait"),
-        (config.grace.is_some(), "+info"),
+        (config.quarantine.is_some(), "+info"),
     ];
     let rules: Vec<_> = rules.iter().filter(|(needed, _)| *needed).map(|(_, rule)| *rule).collect();
     format!(

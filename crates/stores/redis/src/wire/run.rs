@@ -1,4 +1,4 @@
-//! Runs scripts on a connection: the other half of `wire.rs`.
+//! Runs scripts on a connection.
 
 use std::sync::atomic::Ordering;
 use std::time::Duration;
@@ -12,7 +12,7 @@ use super::failure::{Failure, FailureExt as _};
 use super::quarantine::{self, Life, Quarantine};
 use super::scripts::{self, Form, Script};
 
-/// The life of the server, as a connection with the option `grace` knows it.
+/// The life of the server, as a connection with the option `quarantine` knows it.
 #[derive(Debug)]
 pub(super) struct KnownLife {
     grace: Duration,
@@ -120,8 +120,8 @@ impl Wire {
         }
         if life == *sent {
             let detail = "several servers share the keys behind this address, and the option \
-                          `grace` cannot tell which of them forgot locks; use a database with one \
-                          shard";
+                          `quarantine` cannot tell which of them forgot locks; use a database with \
+                          one shard";
             return Err(Failure::new(ErrorKind::Unsupported, detail));
         }
         *known.life.lock() = life;
@@ -136,7 +136,7 @@ impl Wire {
         arguments: &[impl ToRedisArgs],
     ) -> Result<Value, Failure> {
         // ASKING allows only the next command on the connection, and other requests use the same
-        // connection. So both commands are sent together. A cluster has no `grace`.
+        // connection. So both commands are sent together. A cluster has no `quarantine`.
         let mut both = ::redis::pipe();
         both.cmd("ASKING").add_command(call(
             "EVAL",

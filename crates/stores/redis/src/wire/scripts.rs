@@ -12,7 +12,7 @@ pub struct Script {
 /// The form of a script that a connection uses.
 #[derive(Debug, Clone, Copy)]
 pub(super) enum Form {
-    /// Without the option `grace`.
+    /// Without the option `quarantine`.
     Plain,
     /// The script first checks the life of the server.
     Guarded,

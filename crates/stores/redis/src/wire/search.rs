@@ -15,15 +15,24 @@ use tokio_util::sync::CancellationToken;
 use tokio_util::task::AbortOnDropHandle;
 
 use super::super::config::{Address, Config, Location};
-use super::connection::{Connection, Listener, Live};
 use super::failure::{Failure, FailureExt as _};
 use super::lanes::Lanes;
+use super::live::{Listener, Live};
 use super::reclaim;
 use super::sentinel::SentinelWatch;
 use super::{PushMessage, Wire};
 
 /// The result of a search.
 pub(super) type Found = Flight<Result<Arc<Live>, Failure>>;
+
+/// The owner of a search, and of the connection that it finds.
+pub(super) trait Seeker: Send + Sync {
+    /// The search has ended.
+    fn searched(&self, found: &Result<Arc<Live>, Failure>);
+
+    /// The connection with this number has ended.
+    fn ended(self: Arc<Self>, number: u64);
+}
 
 /// The data that is needed to make a connection.
 #[derive(Debug)]
@@ -65,7 +74,7 @@ impl Search {
     }
 
     /// Begins a task. The task ends when nothing refers to its result any more.
-    pub(super) fn begin(self: &Arc<Self>, connection: Weak<Connection>) -> Found {
+    pub(super) fn begin(self: &Arc<Self>, connection: Weak<dyn Seeker>) -> Found {
         let search = Arc::clone(self);
         flight::begin(async move {
             let found = search.find_in_turn(&connection).await;
@@ -78,7 +87,7 @@ impl Search {
 
     /// Searches after the pause. During a long pause, the callers get the last failure again before
     /// their own time is up.
-    async fn find_in_turn(&self, connection: &Weak<Connection>) -> Result<Arc<Live>, Failure> {
+    async fn find_in_turn(&self, connection: &Weak<dyn Seeker>) -> Result<Arc<Live>, Failure> {
         if !self.pace.turn(self.patience() / 2).await {
             return Err(self.last_failure.lock().clone().unwrap_or_else(Failure::paused));
         }
@@ -93,7 +102,7 @@ impl Search {
     }
 
     /// Connects within the time-out, and then puts back the holds that the server forgot.
-    async fn find(&self, connection: &Weak<Connection>) -> Result<Arc<Live>, Failure> {
+    async fn find(&self, connection: &Weak<dyn Seeker>) -> Result<Arc<Live>, Failure> {
         let limit = self.config.timeout;
         let raced = tokio::time::timeout(limit, self.race(connection)).await;
         let live = raced.unwrap_or_else(|_| Err(self.located(Failure::unanswered(limit))))?;
@@ -121,7 +130,7 @@ impl Search {
 
     /// The result of the first attempt that ends. An attempt may get no answer because its packets
     /// were lost, or because the server is slow. Therefore another attempt joins it after a while.
-    async fn race(&self, connection: &Weak<Connection>) -> Result<Arc<Live>, Failure> {
+    async fn race(&self, connection: &Weak<dyn Seeker>) -> Result<Arc<Live>, Failure> {
         let mut attempts = FuturesUnordered::new();
         let patience = self.patience();
         let mut pause = patience;
@@ -152,7 +161,7 @@ impl Search {
         }
     }
 
-    async fn attempt(&self, connection: &Weak<Connection>) -> Result<Arc<Live>, Failure> {
+    async fn attempt(&self, connection: &Weak<dyn Seeker>) -> Result<Arc<Live>, Failure> {
         let patience = self.patience().min(self.config.timeout / 2);
         let number = self.made.fetch_add(1, Ordering::Relaxed);
         let mut config = self.config.clone();
@@ -217,7 +226,7 @@ impl Search {
 struct ConnectionEnd {
     number: u64,
     over: Arc<AtomicBool>,
-    connection: Weak<Connection>,
+    connection: Weak<dyn Seeker>,
 }
 
 impl ConnectionEnd {
