@@ -8,6 +8,7 @@
 //! the tests compare the other stores with it.
 
 // The root has all names of the hidden modules. They are public because released programs use them.
+pub mod acquire;
 pub mod advice;
 pub mod backoff;
 pub mod change;

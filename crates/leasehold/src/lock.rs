@@ -12,7 +12,7 @@ use leasehold_core::{Ahead, Enter, Key, Note};
 
 use crate::error::{Error, ErrorKind, Result};
 use crate::guard::{Guard, Released};
-use crate::session::{Acquired, Handle, Observer, Request, Wait, Wanted};
+use crate::session::{self, Acquired, Handle, Observer, Request, Wait, Wanted};
 use crate::slot_count;
 
 /// A lock: a key and a share of it, across all processes that use the same store.
@@ -80,7 +80,9 @@ impl Lock {
         let Some(slots) = self.slots else { return Ok(self.clone()) };
         let read = || slot_count::share(&self.handle, &self.key, slots);
         let share = match enter {
-            Enter::Wait => self.handle.outlast(&self.key, self.observer.as_ref(), read).await?,
+            Enter::Wait => {
+                session::outlast(&self.handle, &self.key, self.observer.as_ref(), read).await?
+            }
             Enter::Try | Enter::Stay => read().await?,
         };
         Ok(Self { share, slots: None, ..self.clone() })
@@ -264,8 +266,8 @@ impl Lock {
         let wanted = [self.wanted()];
         let mut request = Request::new(&self.handle.settings().groups, &wanted, enter);
         (request.observer, request.takes_over) = (self.observer.as_ref(), self.takes_over);
-        let acquired = self.handle.acquire(&request).await;
-        let hold = match request.ended(acquired)? {
+        let acquired = session::acquire(&self.handle, &request).await;
+        let hold = match Acquired::ends(request, acquired)? {
             Acquired::Held(holds) => holds.into_iter().next(),
             Acquired::Refused(ahead) => return Ok(Attempt::Refused(ahead)),
             Acquired::Apart => None,

@@ -12,7 +12,7 @@ use crate::client::Client;
 use crate::error::{Error, ErrorKind, Result};
 use crate::guard::Guard;
 use crate::lock::Lock;
-use crate::session::{Acquired, Request};
+use crate::session::{self, Acquired, Request};
 
 /// Several locks at once.
 impl Client {
@@ -131,8 +131,8 @@ async fn try_together(locks: &[Lock]) -> Result<Acquired> {
     let locks = try_join_all(present).await?;
     let wanted: Vec<_> = locks.iter().map(Lock::wanted).collect();
     let request = Request::new(&handle.settings().groups, &wanted, Enter::Try);
-    let acquired = handle.acquire(&request).await;
-    request.ended(acquired)
+    let acquired = session::acquire(handle, &request).await;
+    Acquired::ends(request, acquired)
 }
 
 /// Locks one key after the other and watches the guards so far. If a hold is lost during a wait, it

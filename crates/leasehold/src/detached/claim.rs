@@ -1,13 +1,13 @@
 //! Claims that wait and hold without this process. Each claim has a session of its own, so that its
 //! lease ends alone, and any process with the token can go on with it.
 
-use std::future::pending;
 use std::pin::pin;
 use std::sync::Arc;
 use std::time::Duration;
 
 use futures::FutureExt as _;
 use futures::future::maybe_done;
+use leasehold_core::acquire::{Course, End, Event, Question};
 use leasehold_core::backoff::Backoff;
 use leasehold_core::line::Share;
 use leasehold_core::{Ahead, Enter, Moment, Place, Renewed, Terms, Waiting};
@@ -21,7 +21,7 @@ use crate::lock::Lock;
 use crate::metrics::{WaitMetrics, WaitOutcome};
 use crate::property::Property;
 use crate::random;
-use crate::session::close_later;
+use crate::session::{Claimant, Handle, close_later, heard, pursue};
 use crate::store::LeaseScope;
 
 const ATTEMPT: &str = "claim";
@@ -118,9 +118,10 @@ impl Client {
                 Err(error) => next_try.after(error, &mut patience).await?,
             }
         };
-        let mut claim = DetachedClaim::new(self, grant, extended);
+        let mut claim = DetachedClaim::new(self, lock, grant, extended);
         claim.is_known = true;
-        claim.go_on(lock, Enter::Wait, &mut patience).await
+        let course = Course::of_token((&mut patience).now_or_never().is_none());
+        claim.settle(course, &mut patience).await
     }
 
     /// Ends the session of a detached claim, and with it everything of the claim that is left. Call
@@ -173,8 +174,8 @@ impl Client {
             }
         };
         let grant = Grant::new(session, handle.claim(&lock.wanted())?, self.timing());
-        let mut claim = DetachedClaim::new(self, grant, extended);
-        let claimed = claim.go_on(lock, enter, &mut patience).await;
+        let mut claim = DetachedClaim::new(self, lock, grant, extended);
+        let claimed = claim.settle(Course::detached(enter), &mut patience).await;
         claim.is_known = matches!(claimed, Ok(Claimed::Held(..) | Claimed::Waiting(..)));
         claimed
     }
@@ -190,7 +191,7 @@ fn is_extended(renewed: &Renewed) -> bool {
     matches!(renewed, Renewed::Extended { lost } if lost.is_empty())
 }
 
-/// When a caller asks again while the store is in trouble.
+/// When a caller asks again for the session of its claim while the store is in trouble.
 struct NextTry(Backoff);
 
 impl NextTry {
@@ -217,8 +218,9 @@ impl NextTry {
 }
 
 /// A claim with its own session. Dropping it ends both, unless somebody else knows the token.
-struct DetachedClaim {
-    client: Client,
+struct DetachedClaim<'a> {
+    client: &'a Client,
+    lock: &'a Lock,
     grant: Grant,
     /// When the last request that extended the lease was sent. If another process made the claim,
     /// and the claim has a lease of its own, this counts only after `enter`.
@@ -227,28 +229,71 @@ struct DetachedClaim {
     is_known: bool,
     /// Whether the store may know the claim.
     has_entered: bool,
-    /// Whether the store has said that the claim waits.
-    is_in_line: bool,
 }
 
-impl DetachedClaim {
-    fn new(client: &Client, grant: Grant, extended: Moment) -> Self {
-        let client = client.clone();
-        Self { client, grant, extended, is_known: false, has_entered: false, is_in_line: false }
+impl Claimant for DetachedClaim<'_> {
+    const ATTEMPT: &'static str = ATTEMPT;
+
+    fn handle(&self) -> &Handle {
+        self.lock.handle()
+    }
+
+    async fn ask(&mut self, question: Question) -> Result<Event> {
+        self.has_entered = true;
+        let store = self.client.store_of(&self.grant);
+        let lease = store.guarantees().lease;
+        if lease == LeaseScope::Session && question.is_kept {
+            self.extend().await?;
+        }
+        let (grant, sent) = (&self.grant, clock::now());
+        let limit = if question.is_brief { short_limit(grant.ttl()) } else { grant.ttl() };
+        let entering = store.enter(&grant.session, &grant.claim, question.enter);
+        let place = self.client.answered_within(limit, grant, ATTEMPT, entering).await?;
+        if lease == LeaseScope::Claim {
+            self.extended = sent;
+        }
+        self.has_entered = !matches!(place, Place::Refused(_));
+        Ok(place.into())
+    }
+
+    async fn wait(&mut self, mut waiting: Waiting) -> Result<Event> {
+        // The next question renews the lease. A message may have come since the last renewal.
+        let due = self.extended + self.client.timing().renew_every();
+        waiting.recheck = waiting.recheck.min(due.since(clock::now()));
+        let store = self.client.store_of(&self.grant);
+        Ok(heard(store.woken(&self.grant.session, &self.grant.claim, waiting).await, true))
+    }
+
+    async fn pause(&mut self, pause: Duration) -> Result<Event> {
+        tokio::time::sleep(pause).await;
+        Ok(Event::Woken)
+    }
+
+    fn lapsed(&self, _: Error) -> Error {
+        gone(self.lock)
+    }
+}
+
+impl<'a> DetachedClaim<'a> {
+    const fn new(client: &'a Client, lock: &'a Lock, grant: Grant, extended: Moment) -> Self {
+        Self { client, lock, grant, extended, is_known: false, has_entered: false }
     }
 
     /// Asks the store until the claim holds or is refused, or `patience` is ready.
-    async fn go_on(
+    async fn settle(
         &mut self,
-        lock: &Lock,
-        enter: Enter,
+        course: Course,
         patience: &mut (impl Future<Output = ()> + Unpin),
     ) -> Result<Claimed> {
-        let demanded = self.client.handle_of(lock.key()).shared.check_demand(ATTEMPT, true);
-        demanded.map_err(|error| error.about(lock.key()))?;
+        let key = self.lock.key();
+        let demanded = self.client.handle_of(key).shared.check_demand(ATTEMPT, true);
+        demanded.map_err(|error| error.about(key))?;
         let began = *self.grant.waits_since.get_or_insert_with(clock::now);
-        let measured = WaitMetrics::begin(&self.client.settings().groups, lock.key()).since(began);
-        let claimed = self.ask(lock, enter, patience).await;
+        let measured = WaitMetrics::begin(&self.client.settings().groups, key).since(began);
+        let claimed = match pursue(self, course, &mut random::retries(), patience).await {
+            Ok(end) => self.accept(end).await,
+            Err(error) => Err(error.about(key)),
+        };
         measured.end(match &claimed {
             Ok(Claimed::Held(..)) => WaitOutcome::Granted,
             Ok(Claimed::Refused(_)) => WaitOutcome::Refused,
@@ -258,127 +303,38 @@ impl DetachedClaim {
         claimed
     }
 
-    async fn ask(
-        &mut self,
-        lock: &Lock,
-        enter: Enter,
-        patience: &mut (impl Future<Output = ()> + Unpin),
-    ) -> Result<Claimed> {
-        let mut next_try = NextTry::new();
-        let mut place = self.enter(lock, enter, &mut next_try, patience).await?;
-        loop {
-            let waiting = match place {
-                Place::Held(fence) => {
-                    // A hand-over does not extend a lease.
-                    self.extend(lock).await?;
-                    (self.grant.fence, self.grant.is_place) = (Some(fence), false);
-                    return Ok(Claimed::Held(self.grant.clone(), self.deadline()?));
-                }
-                Place::Refused(ahead) => {
-                    self.has_entered = false;
-                    Self::check_quarantine(lock, &ahead)?;
-                    return Ok(Claimed::Refused(ahead));
-                }
-                Place::Waiting(waiting) => waiting,
-            };
-            self.is_in_line = true;
-            let ahead = waiting.ahead.clone();
-            place = tokio::select! {
-                biased;
-                () = &mut *patience => return self.still_waits(lock, ahead),
-                place = self.next_place(lock, waiting, &mut next_try) => place?,
-            };
-        }
-    }
-
-    fn check_quarantine(lock: &Lock, ahead: &Ahead) -> Result<()> {
-        lock.handle().check_quarantine(ATTEMPT, ahead).map_err(|error| error.about(lock.key()))
-    }
-
-    /// The answer to a caller without patience. This asks the store nothing, because the store may
-    /// be in trouble. The last renewal keeps the place.
-    fn still_waits(&self, lock: &Lock, ahead: Ahead) -> Result<Claimed> {
-        Self::check_quarantine(lock, &ahead)?;
-        if !self.client.store_of(&self.grant).guarantees().has(Property::Line) {
-            return Ok(Claimed::Refused(ahead));
-        }
-        let mut place = self.grant.clone();
-        place.is_place = true;
-        Ok(Claimed::Waiting(place, self.deadline()?, ahead))
-    }
-
-    /// Waits until the place may have changed, and asks for it through any trouble.
-    async fn next_place(
-        &mut self,
-        lock: &Lock,
-        mut waiting: Waiting,
-        next_try: &mut NextTry,
-    ) -> Result<Place> {
-        // The next question renews the lease. A message may have come since the last renewal.
-        let due = self.extended + self.client.timing().renew_every();
-        waiting.recheck = waiting.recheck.min(due.since(clock::now()));
-        let store = self.client.store_of(&self.grant);
-        let woken = store.woken(&self.grant.session, &self.grant.claim, waiting).await;
-        if woken.is_err() {
-            tokio::time::sleep(next_try.0.next_wait()).await;
-        }
-        self.enter(lock, Enter::Wait, next_try, &mut pending()).await
-    }
-
-    /// Enters until the store answers, or until `patience` is ready after a failure.
-    async fn enter(
-        &mut self,
-        lock: &Lock,
-        enter: Enter,
-        next_try: &mut NextTry,
-        patience: &mut (impl Future<Output = ()> + Unpin),
-    ) -> Result<Place> {
-        let ttl = self.grant.ttl();
-        // If the first question hangs, a known place lapses unless another question follows soon.
-        // The first question may arrive late: it is an `Enter::Stay`, which never joins the line.
-        let another_can_follow = self.is_known && (&mut *patience).now_or_never().is_none();
-        let mut limit = if another_can_follow { short_limit(ttl) } else { ttl };
-        loop {
-            match self.try_enter(lock, enter, limit).await {
-                Ok(place) => return Ok(place),
-                Err(error) if error.kind() == ErrorKind::SessionEnded => return Err(gone(lock)),
-                Err(error) => next_try.after(error, patience).await?,
+    /// The answer to the caller, if the deadline of the lease allows it.
+    async fn accept(&mut self, end: End) -> Result<Claimed> {
+        let has_line = self.client.store_of(&self.grant).guarantees().has(Property::Line);
+        match end {
+            End::Held(fences) => {
+                // A hand-over does not extend a lease.
+                self.extend().await?;
+                (self.grant.fence, self.grant.is_place) = (fences.first().copied(), false);
+                Ok(Claimed::Held(self.grant.clone(), self.deadline()?))
             }
-            limit = ttl;
+            // This asks the store nothing, because the store may be in trouble. The last renewal
+            // keeps the place.
+            End::InLine(ahead) if has_line => {
+                self.grant.is_place = true;
+                Ok(Claimed::Waiting(self.grant.clone(), self.deadline()?, ahead))
+            }
+            End::InLine(ahead) | End::Refused(ahead) => Ok(Claimed::Refused(ahead)),
+            End::Apart => unreachable!("only several claims can be apart"),
         }
-    }
-
-    async fn try_enter(&mut self, lock: &Lock, enter: Enter, limit: Duration) -> Result<Place> {
-        self.has_entered = true;
-        let lease = self.client.store_of(&self.grant).guarantees().lease;
-        if lease == LeaseScope::Session && (self.is_known || self.is_in_line) {
-            // Before the store has answered, it may not know the claim, and would call it lost.
-            self.extend(lock).await?;
-        }
-        let (store, sent) = (self.client.store_of(&self.grant), clock::now());
-        // Others may release a claim that they know, at any time.
-        let enter = if self.is_known { Enter::Stay } else { enter };
-        let entering = store.enter(&self.grant.session, &self.grant.claim, enter);
-        let place = self.client.answered_within(limit, &self.grant, ATTEMPT, entering).await?;
-        if lease == LeaseScope::Claim {
-            self.extended = sent;
-        }
-        Ok(place)
     }
 
     /// Renews the lease, unless that was done a short time ago.
-    async fn extend(&mut self, lock: &Lock) -> Result<()> {
-        let is_fresh = clock::now().since(self.extended) < self.client.timing().renew_every();
-        if is_fresh { Ok(()) } else { self.renew(lock).await }
-    }
-
-    async fn renew(&mut self, lock: &Lock) -> Result<()> {
-        let (client, grant) = (&self.client, &self.grant);
+    async fn extend(&mut self) -> Result<()> {
+        let (client, grant) = (self.client, &self.grant);
+        if clock::now().since(self.extended) < client.timing().renew_every() {
+            return Ok(());
+        }
         let roll = std::slice::from_ref(&grant.claim);
         let renewing = || client.store_of(grant).renew(&grant.session, roll);
         let LastAnswer { body, sent, .. } = client.insist(grant, ATTEMPT, renewing).await?;
         if !is_extended(&body) {
-            return Err(gone(lock));
+            return Err(gone(self.lock));
         }
         self.extended = sent;
         Ok(())
@@ -390,7 +346,7 @@ impl DetachedClaim {
     }
 }
 
-impl Drop for DetachedClaim {
+impl Drop for DetachedClaim<'_> {
     fn drop(&mut self) {
         if !self.is_known
             && let Ok(runtime) = tokio::runtime::Handle::try_current()

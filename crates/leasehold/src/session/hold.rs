@@ -1,5 +1,4 @@
-//! A grant that passes from task to task within one client: the other half of `queues.rs`, which
-//! chooses the next task.
+//! A grant that passes from task to task within one client. `queues.rs` chooses the next task.
 
 use std::fmt;
 use std::num::NonZeroU32;
@@ -8,11 +7,12 @@ use std::sync::Arc;
 use leasehold_core::{Ahead, Fence, Fences};
 use parking_lot::Mutex;
 
-use super::queues::{Seat, Served};
+use super::queues::{PassedHold, Seat, Served};
+use super::request::Request;
 use super::{ClaimEnd, Entry, Handle};
 use crate::clock;
 use crate::error::Result;
-use crate::metrics::HoldMetrics;
+use crate::metrics::{HoldMetrics, WaitOutcome};
 
 /// How many fences the store is asked for at least when a hold is first passed on. Each time they
 /// are used up, the store is asked for twice as many, so that few requests serve many tasks and few
@@ -28,6 +28,24 @@ pub(crate) enum Acquired {
     Refused(Ahead),
     /// The store cannot lock these keys in one step.
     Apart,
+}
+
+impl Acquired {
+    /// Completes the metrics and the span of the request that has this result.
+    pub(crate) fn ends(request: Request<'_>, acquired: Result<Self>) -> Result<Self> {
+        let (outcome, hold) = match &acquired {
+            Ok(Self::Held(holds)) if holds.iter().any(Hold::was_passed_on) => {
+                (WaitOutcome::PassedOn, holds.first())
+            }
+            Ok(Self::Held(holds)) => (WaitOutcome::Granted, holds.first()),
+            Ok(Self::Refused(_)) => (WaitOutcome::Refused, None),
+            // The locks are asked for one by one then.
+            Ok(Self::Apart) => (WaitOutcome::Continued, None),
+            Err(_) => (WaitOutcome::Failed, None),
+        };
+        request.ended(outcome, hold.map(|hold| (&hold.entry.claim, hold.fence)));
+        acquired
+    }
 }
 
 /// A hold of one task. If it is dropped, it goes to the next task of the client that waits for the
@@ -69,6 +87,13 @@ impl Hold {
             spare: 0,
             reserved: 0,
         }
+    }
+
+    /// A hold that another task passed on. It needs [a fence of its own](Hold::renumber).
+    pub(super) fn passed(handle: &Arc<Handle>, passed: PassedHold) -> Self {
+        let PassedHold { seat, entry, fence, spare, reserved, measured } = passed;
+        let (handle, seat, end) = (Arc::clone(handle), Some(seat), Mutex::default());
+        Self { handle, entry, fence, seat, end, spare, reserved, _measured: measured }
     }
 
     pub(crate) const fn handle(&self) -> &Arc<Handle> {
@@ -125,16 +150,21 @@ impl Hold {
         let Some(seat) = self.seat.take() else { return false };
         let passed = seat.pass(entry, |seat| {
             entry.change_owner();
-            Served::Held(Self {
-                handle: Arc::clone(&self.handle),
+            Served::Held(PassedHold {
+                seat,
                 entry: Arc::clone(entry),
-                seat: Some(seat),
-                end: Mutex::default(),
-                _measured: HoldMetrics::begin(&self.handle.settings().groups, &entry.claim.key),
-                ..*self
+                fence: self.fence,
+                spare: self.spare,
+                reserved: self.reserved,
+                measured: HoldMetrics::begin(&self.handle.settings().groups, &entry.claim.key),
             })
         });
-        self.seat = passed.err();
+        match passed {
+            // The next task is gone. Its hold goes to another task, or back to the store.
+            Ok(Some(Served::Held(unread))) => drop(Self::passed(&self.handle, unread)),
+            Ok(_) => {}
+            Err(seat) => self.seat = Some(seat),
+        }
         self.seat.is_none()
     }
 

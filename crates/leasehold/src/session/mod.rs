@@ -2,10 +2,10 @@
 //!
 //! | type | what it is |
 //! |---|---|
-//! | `Handle` | a client's access to the store. The client, its locks and its guards share it |
+//! | `Handle` | a client's access to the store. The client, its locks and its guards share it (`handle.rs`) |
 //! | `Shared` | the part of the handle that the background task also uses. The task renews everything (`renewals.rs`) |
 //! | `Entry` | a claim of this process, with its lease |
-//! | `Pending` | the claims of one request, until they are granted (`acquire.rs`) |
+//! | `Pending` | the claims of one request, until they are granted (`pending.rs`) |
 //! | `Seat` | the place of a task in the client's queue for a key (`queues.rs`) |
 //! | `Hold` | a granted claim, and the task that has it now |
 //!
@@ -17,27 +17,25 @@ mod awake;
 mod concurrency;
 mod entries;
 mod entry;
+mod handle;
 mod hold;
 mod leaving;
 mod opening;
-mod quarantine;
+mod pending;
+mod pursuit;
 mod queues;
 mod renewals;
 mod request;
 mod trouble;
 
-use std::fmt;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 use futures::FutureExt as _;
 use leasehold_core::advice::Experience;
-use leasehold_core::duration::exact;
-use leasehold_core::{Ahead, Key, Left, Moment, Party, Record, SessionId, Terms, Timing};
-use leasehold_store::flight::Flights;
+use leasehold_core::{Ahead, Moment, Record, SessionId, Terms, Timing};
 use parking_lot::Mutex;
-use tokio::sync::mpsc::{UnboundedReceiver, UnboundedSender, unbounded_channel};
 use tokio::sync::oneshot;
 use tokio_util::sync::CancellationToken;
 
@@ -47,21 +45,21 @@ use crate::metrics::{self, KeyGroups};
 use crate::property::Properties;
 use crate::random::ClaimIds;
 use crate::store::{LeaseScope, Store};
+pub(crate) use acquire::{acquire, outlast};
 use concurrency::ConcurrencyLimit;
 use entries::Entries;
 pub(crate) use entry::Entry;
+pub(crate) use handle::Handle;
 pub(crate) use hold::{Acquired, Hold};
 use leaving::GivenUpClaims;
 pub(crate) use leaving::close_later;
-use queues::{Queues, StoreNews};
+pub(crate) use pursuit::{Claimant, heard, pursue};
 pub use request::Wait;
 pub(crate) use request::{Observer, Request, Wanted};
 use trouble::Trouble;
 
 /// A healthy store answers within this time.
 const PROMPT: Duration = Duration::from_millis(250);
-/// The task says within this time how long it needs to release everything.
-const CLOSING: Duration = Duration::from_secs(5);
 
 /// The settings of a session.
 #[derive(Debug, Clone)]
@@ -76,17 +74,6 @@ pub(crate) struct Settings {
     pub(crate) demand: Properties,
     /// The keys that the metrics distinguish.
     pub(crate) groups: KeyGroups,
-}
-
-/// A client's access to one store.
-pub(crate) struct Handle {
-    pub(crate) shared: Arc<Shared>,
-    queues: Arc<Queues>,
-    orders: UnboundedSender<TaskOrder>,
-    /// The task's end of the channel, until the first use within a runtime spawns the task.
-    unspawned: Mutex<Option<UnboundedReceiver<TaskOrder>>>,
-    /// Opens a session for all callers that need one.
-    opening: Flights<(), (), Error>,
 }
 
 /// The part of a [`Handle`] that the background task also uses.
@@ -164,237 +151,6 @@ pub(crate) enum ClaimEnd {
     AtDeadline,
 }
 
-impl Handle {
-    pub(crate) fn new(store: Arc<dyn Store>, settings: Settings) -> Arc<Self> {
-        let (orders, receiver) = unbounded_channel();
-        // Each task needs a fence of its own. `max_hold` counts for each hold by itself, and a
-        // detached hold may be known to other processes.
-        let passes =
-            store.guarantees().reserves && settings.max_hold.is_none() && !settings.terms.detached;
-        let quantum = if passes { settings.quantum } else { Duration::ZERO };
-        Arc::new(Self {
-            queues: Queues::new(quantum, settings.terms.owner.clone(), Arc::clone(&store)),
-            shared: Arc::new(Shared::new(store, settings)),
-            orders,
-            unspawned: Mutex::new(Some(receiver)),
-            opening: Flights::default(),
-        })
-    }
-
-    pub(crate) fn store(&self) -> &Arc<dyn Store> {
-        &self.shared.store
-    }
-
-    pub(crate) fn settings(&self) -> &Settings {
-        &self.shared.settings
-    }
-
-    /// Releases everything and ends the task. The remaining guards are lost.
-    pub(crate) async fn close(&self) -> Result<()> {
-        self.shared.state.lock().closed = true;
-        if self.unspawned.lock().take().is_some() {
-            self.shared.ended.cancel();
-            return Ok(());
-        }
-        self.order(TaskOrder::Close);
-        self.queues.close();
-        loop {
-            match tokio::time::timeout(CLOSING, self.shared.ended.cancelled()).await {
-                // Several calls may close the client, and each of them gets the result.
-                Ok(()) => return self.shared.state.lock().unconfirmed.clone().map_or(Ok(()), Err),
-                // Many claims take longer.
-                Err(_) if clock::now() < self.shared.state.lock().closes_by + CLOSING => {}
-                Err(_) => break,
-            }
-        }
-        let detail = "the runtime that the client was first used on stands still; the TTL ends the \
-                      holds";
-        Err(self.error(ErrorKind::Unavailable, "close the client", detail))
-    }
-
-    /// The delays, losses and recoveries since the last call.
-    pub(crate) fn take_renewals(&self) -> Experience {
-        std::mem::take(&mut *self.shared.renewals.lock())
-    }
-
-    /// Cancelled when the last handle is gone and everything was released.
-    pub(crate) fn ended(&self) -> CancellationToken {
-        self.shared.ended.clone()
-    }
-
-    /// Waits at most for `wait`. `None` if that was too short.
-    ///
-    /// # Errors
-    ///
-    /// If there is no runtime with a timer, or the client was closed.
-    pub(crate) async fn within<F: Future>(
-        &self,
-        wait: Duration,
-        future: F,
-    ) -> Result<Option<F::Output>> {
-        self.ensure_task()?;
-        Ok(tokio::time::timeout(wait, future).await.ok())
-    }
-
-    fn order(&self, order: TaskOrder) {
-        // Without a task, because its runtime was shut down, nothing can be done. The TTL ends the
-        // holds.
-        let _ = self.orders.send(order);
-    }
-
-    /// Spawns the task at the first use.
-    fn ensure_task(&self) -> Result<()> {
-        if self.is_closed(&self.shared.state.lock()) {
-            return Err(self.shared.closed());
-        }
-        let Ok(runtime) = tokio::runtime::Handle::try_current() else {
-            let detail = "there is no tokio runtime; use leasehold::blocking outside of one";
-            return Err(self.error(ErrorKind::Invalid, "use the client", detail));
-        };
-        self.queues.run_on(&runtime);
-        if let Some(orders) = self.unspawned.lock().take() {
-            let awake = awake::keep(&runtime, self.settings().timing.ttl() / 10);
-            let renewals = renewals::run(Arc::clone(&self.shared), orders);
-            let shared = Arc::clone(&self.shared);
-            runtime.spawn(async move {
-                tokio::select! {
-                    biased;
-                    () = renewals => {}
-                    () = shared.entering.watch() => {}
-                    () = shared.leaving.watch() => {}
-                }
-                drop(awake);
-            });
-        }
-        Ok(())
-    }
-
-    fn is_closed(&self, state: &SessionState) -> bool {
-        state.closed || self.orders.is_closed()
-    }
-
-    /// Gives up a claim in the background.
-    fn give_up(&self, entry: &Arc<Entry>, end: ClaimEnd) {
-        let mut state = self.shared.state.lock();
-        state.entries.remove(&entry.claim.id);
-        if matches!(end, ClaimEnd::AtDeadline) {
-            state.lapses_until = state.lapses_until.max(entry.deadline());
-        } else {
-            // If the task of the session ends, nobody waits for the answer any more.
-            self.shared.given_up.add(&entry.claim, self.shared.ended.child_token());
-        }
-        drop(state);
-        self.order(TaskOrder::GiveUp(Arc::clone(entry), end));
-    }
-
-    /// Removes a claim from the renewals without leaving it. It lasts for its TTL.
-    pub(crate) fn detach(&self, entry: &Entry) {
-        let mut state = self.shared.state.lock();
-        state.entries.remove(&entry.claim.id);
-        // The guard of a lost hold can be detached later than its session ended.
-        let is_open = state.open.as_ref().is_some_and(|open| open.id == entry.session);
-        state.detached |= is_open;
-    }
-
-    /// Removes a claim from the renewals and asks the store once to end it. The claim is renewed
-    /// until the request has a permit.
-    pub(crate) async fn leave(&self, entry: &Entry) -> Result<Left> {
-        let leaving = async {
-            // The claim leaves the roll first. A pending renewal may then report it lost, which
-            // concerns nobody.
-            self.shared.state.lock().entries.remove(&entry.claim.id);
-            self.store().leave(&entry.session, &entry.claim).await
-        };
-        let left = self.shared.left_with_permit("release", leaving).await;
-        left.map_err(|error| error.about(&entry.claim.key))
-    }
-
-    /// The holder of a mutex. Thousands may wait for it, so this does not read the whole line.
-    pub(crate) async fn holder(&self, key: &Key) -> Result<Option<Party>> {
-        let head = self.shared.answered("inspect", self.store().head(key, 1)).await;
-        Ok(head.map_err(|error| error.about(key))?.line.holders.into_iter().next())
-    }
-
-    /// The error of a wait for keys that ran out after `wait`. Each key comes with its session. The
-    /// error distinguishes a busy lock from a store in trouble. `missed` is the message for a busy
-    /// lock. Call this before the wait is dropped, because the queues then forget the last news of
-    /// the store.
-    pub(crate) fn ran_out<'a>(
-        &self,
-        keys: impl IntoIterator<Item = (&'a Self, &'a Key)>,
-        wait: Duration,
-        attempt: &'static str,
-        missed: &str,
-    ) -> Error {
-        let (mut answered, mut silent) = (false, false);
-        let heard = |(handle, key): (&'a Self, &Key)| Some((handle, handle.queues.heard(key)?));
-        let mut heard: Vec<_> = keys.into_iter().filter_map(heard).collect();
-        if heard.is_empty() {
-            // The wait did not get as far as the queues.
-            heard.extend(self.shared.waiting.last().map(|error| (self, StoreNews::Trouble(error))));
-        }
-        for (handle, heard) in heard {
-            match heard {
-                StoreNews::Trouble(error) => {
-                    let detail = format!("the store still failed after {}", exact(wait));
-                    return handle.error(error.kind(), attempt, detail).because(error);
-                }
-                StoreNews::Quarantine(left) => return handle.quarantined(attempt, left),
-                StoreNews::Nothing => silent = true,
-                StoreNews::Answer => answered = true,
-            }
-        }
-        if silent || !answered {
-            let detail = format!("the store did not answer within {}", exact(wait));
-            // A healthy store may need longer than a shorter wait.
-            let is_trouble = wait >= PROMPT;
-            let kind = if is_trouble { ErrorKind::Unavailable } else { ErrorKind::TimedOut };
-            return self.error(kind, attempt, detail);
-        }
-        self.error(ErrorKind::TimedOut, attempt, format!("{missed} within {}", exact(wait)))
-    }
-
-    /// Handles the store's answer that it does not know a hold any more.
-    pub(crate) fn lost(&self, entry: &Entry) {
-        let known = self.shared.state.lock().entries.remove(&entry.claim.id);
-        entry.lose();
-        if known.is_some() {
-            renewals::tell_loss(&self.shared, entry, renewals::UNKNOWN);
-        }
-    }
-
-    /// Asks the task for a renewal and waits until it was tried.
-    async fn renew_now(&self) {
-        let (done, renewed) = oneshot::channel();
-        self.order(TaskOrder::Renew(done));
-        let _ = renewed.await;
-    }
-
-    pub(crate) fn error(
-        &self,
-        kind: ErrorKind,
-        attempt: &'static str,
-        detail: impl Into<String>,
-    ) -> Error {
-        Error::new(kind, attempt, detail).at(self.store())
-    }
-}
-
-/// The debug text of clients, locks and guards contains this. So it has no more than the store.
-impl fmt::Debug for Handle {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}", self.store())
-    }
-}
-
-impl Drop for Handle {
-    fn drop(&mut self) {
-        if self.unspawned.lock().is_some() {
-            self.shared.ended.cancel();
-        }
-    }
-}
-
 impl Shared {
     fn new(store: Arc<dyn Store>, settings: Settings) -> Self {
         Self {
@@ -417,6 +173,18 @@ impl Shared {
             renewals: Mutex::default(),
             disturbed: AtomicU64::new(0),
         }
+    }
+
+    /// Fails if the store lacks a demanded property for such holds. Some properties are known only
+    /// after a connection was made.
+    pub(crate) fn check_demand(&self, attempt: &'static str, detached: bool) -> Result<()> {
+        let missing = self.settings.demand - self.store.guarantees().of_holds(detached);
+        if missing.is_empty() {
+            return Ok(());
+        }
+        let whose = if detached { " for detached holds" } else { "" };
+        let detail = format!("the store lacks what is demanded{whose}: {missing}");
+        Err(Error::new(ErrorKind::Unsupported, attempt, detail).at(&self.store))
     }
 
     /// Notes that the store told of a loss.

@@ -9,16 +9,15 @@ use std::time::Duration;
 
 use leasehold_core::line::{Share, disagreement};
 use leasehold_core::queue::{Queue, Ticket};
-use leasehold_core::{Ahead, Key, Moment, Note, Party};
+use leasehold_core::{Ahead, Fence, Key, Moment, Note, Party};
 use parking_lot::Mutex;
 use tokio::sync::oneshot;
 use tokio_util::task::AbortOnDropHandle;
 
-use super::acquire::Pending;
-use super::{Entry, Hold};
+use super::Entry;
 use crate::clock;
 use crate::error::Error;
-use crate::metrics;
+use crate::metrics::{self, HoldMetrics};
 use crate::store::Store;
 
 /// The queues of one client.
@@ -80,17 +79,29 @@ pub(super) enum StoreNews {
     Trouble(Error),
 }
 
-/// The end of a task's wait in the queue.
+/// The end of a task's wait in the queue. Dropping this does not give a claim up. So the task that
+/// is left with it, the sender or the receiver, has to make a `Pending` or a `Hold` of it.
 #[derive(Debug)]
 pub(super) enum Served {
     /// The task has to ask the store.
     Ask(Seat),
     /// The task goes on with the claim of a task that gave up.
-    Claimed(Pending),
+    Claimed(Seat, Arc<Entry>),
     /// Another task of this client passed its hold on.
-    Held(Hold),
+    Held(PassedHold),
     /// The store refuses this task as well.
     Refused(Error),
+}
+
+/// A hold on its way to the next task, with the fields of a `Hold`.
+#[derive(Debug)]
+pub(super) struct PassedHold {
+    pub(super) seat: Seat,
+    pub(super) entry: Arc<Entry>,
+    pub(super) fence: Fence,
+    pub(super) spare: u32,
+    pub(super) reserved: u32,
+    pub(super) measured: HoldMetrics,
 }
 
 /// The place of a task in the queue of a key, from the time that it asks the store to the end of
@@ -333,12 +344,13 @@ impl Seat {
     /// Gives the place of a hold, or of a claim in the store's line, to the next task that waits
     /// here for the same share with the same note. `serve` makes the answer for this task.
     ///
-    /// If no task does, the place comes back.
+    /// If no task does, the place comes back. If the task was dropped meanwhile, its answer comes
+    /// back.
     pub(super) fn pass(
         mut self,
         entry: &Arc<Entry>,
         serve: impl FnOnce(Self) -> Served,
-    ) -> Result<(), Self> {
+    ) -> Result<Option<Served>, Self> {
         let mut by_key = self.queues.by_key.lock();
         let next = by_key.get_mut(&self.key).and_then(|tasks| {
             let suits = |waiter: &Waiter| waiter.takes_over && waiter.note == entry.claim.note;
@@ -359,8 +371,7 @@ impl Seat {
         drop(by_key);
         let Some((ticket, waiter)) = next else { return Err(self) };
         self.ticket = ticket;
-        waiter.serve(serve(self));
-        Ok(())
+        Ok(waiter.served.send(serve(self)).err())
     }
 
     /// Gives an error to all tasks that wait here. Asking again would not help them.
@@ -392,15 +403,20 @@ impl Drop for Seat {
 
 impl WaitingTask {
     /// Waits until the task is served. `None` if the client was closed.
-    pub(super) async fn served(mut self) -> Option<Served> {
+    pub(super) async fn served(&mut self) -> Option<Served> {
         (&mut self.served).await.ok()
+    }
+
+    /// The answer that the task has not read. No answer arrives after this call.
+    pub(super) fn unread(&mut self) -> Option<Served> {
+        self.served.close();
+        self.served.try_recv().ok()
     }
 }
 
 impl Drop for WaitingTask {
     fn drop(&mut self) {
-        // A task that was served is not in the queue any more. Its place is in the channel, which
-        // drops it.
+        // A task that was served is not in the queue any more.
         let waiter = self.queues.change(&self.key, |tasks, _| tasks.queue.end_waiting(self.ticket));
         drop(waiter);
     }

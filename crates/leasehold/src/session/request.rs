@@ -5,10 +5,9 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use leasehold_core::line::Share;
-use leasehold_core::{Ahead, Enter, Key, Note};
+use leasehold_core::{Ahead, Claim, Enter, Fence, Key, Note};
 
-use super::{Acquired, Hold};
-use crate::error::{Error, Result};
+use crate::error::Error;
 use crate::metrics::{KeyGroups, WaitMetrics, WaitOutcome};
 use crate::traces;
 
@@ -69,23 +68,12 @@ impl<'a> Request<'a> {
         Self { wanted, enter, observer: None, takes_over: true, told, warned, traced, measured }
     }
 
-    /// Completes the metrics and the span of the request.
-    pub(crate) fn ended(self, acquired: Result<Acquired>) -> Result<Acquired> {
-        let (outcome, hold) = match &acquired {
-            Ok(Acquired::Held(holds)) if holds.iter().any(Hold::was_passed_on) => {
-                (WaitOutcome::PassedOn, holds.first())
-            }
-            Ok(Acquired::Held(holds)) => (WaitOutcome::Granted, holds.first()),
-            Ok(Acquired::Refused(_)) => (WaitOutcome::Refused, None),
-            // The locks are asked for one by one then.
-            Ok(Acquired::Apart) => (WaitOutcome::Continued, None),
-            Err(_) => (WaitOutcome::Failed, None),
-        };
-        self.traced.ended(outcome.label(), hold.map(|hold| (&hold.entry().claim, hold.fence())));
+    /// Completes the metrics and the span of the request. `hold` is its first hold.
+    pub(super) fn ended(self, outcome: WaitOutcome, hold: Option<(&Claim, Fence)>) {
+        self.traced.ended(outcome.label(), hold);
         for measured in self.measured {
             measured.end(outcome);
         }
-        acquired
     }
 
     /// With several keys, the store's error already names the right one.

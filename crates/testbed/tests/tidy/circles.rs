@@ -29,7 +29,7 @@ fn all_uses(tree: &Tree) -> Vec<Use> {
     uses.filter(|one| one.from != one.to).collect()
 }
 
-fn uses_in(folder: &ModulePath, tree: &Tree, all: &[Use]) -> Uses {
+fn uses_in(folder: &ModulePath, all: &[Use]) -> Uses {
     let mut uses = Uses::new();
     let in_folder = |path: &ModulePath| {
         let is_below = path.len() > folder.len() && path.starts_with(folder);
@@ -37,17 +37,11 @@ fn uses_in(folder: &ModulePath, tree: &Tree, all: &[Use]) -> Uses {
     };
     for Use { from, to, name } in all {
         let (Some(from), Some(to)) = (in_folder(from), in_folder(to)) else { continue };
-        if from != to && !is_other_half(tree, &from, &to) {
+        if from != to {
             uses.entry(from).or_default().entry(to).or_default().insert(name.clone());
         }
     }
     uses
-}
-
-/// Whether the file says that it is the other half of the file that it uses.
-fn is_other_half(tree: &Tree, from: &ModulePath, to: &ModulePath) -> bool {
-    let file = to.last().map_or("", String::as_str);
-    tree.modules[from].head.contains(&format!("the other half of `{file}.rs`"))
 }
 
 /// The files that `from` uses, also through others.
@@ -65,7 +59,7 @@ fn circles(tree: &Tree) -> Vec<String> {
     let folders: BTreeSet<_> =
         tree.modules.keys().filter_map(|path| Some(path.split_last()?.1.to_vec())).collect();
     for folder in folders {
-        let uses = uses_in(&folder, tree, &all);
+        let uses = uses_in(&folder, &all);
         let reached: BTreeMap<_, _> = uses.keys().map(|file| (file, reach(&uses, file))).collect();
         for (from, to) in &uses {
             for (file, names) in to {
@@ -84,9 +78,5 @@ fn circles(tree: &Tree) -> Vec<String> {
 #[test]
 fn no_files_import_each_other_in_a_circle() {
     let found: Vec<_> = crates::all().iter().flat_map(|name| circles(&Tree::read(name))).collect();
-    assert_none(
-        &found,
-        "Move what both need into a lower file. If two files are halves of one type, the upper one \
-         says in its first lines: \"the other half of `lower.rs`\".",
-    );
+    assert_none(&found, "Move what both need into a lower file.");
 }

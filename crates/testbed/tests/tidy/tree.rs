@@ -30,8 +30,6 @@ pub(crate) struct Tree {
 pub(crate) struct Module {
     /// The path of the module that has the text. A module in braces has none of its own.
     pub(crate) owner: ModulePath,
-    /// The documentation at the head of the file.
-    pub(crate) head: String,
     pub(crate) items: Vec<syn::Item>,
     pub(crate) imports: Vec<Import>,
 }
@@ -71,20 +69,11 @@ impl Tree {
     fn add_file(&mut self, path: &ModulePath, file: &Path, below: &Path) {
         let text = std::fs::read_to_string(file).expect("it can be read");
         let parsed = syn::parse_file(&text).expect("the compiler reads it too");
-        let lines = text.lines().map_while(|line| line.strip_prefix("//!"));
-        let head = lines.map(str::trim).collect::<Vec<_>>().join(" ");
-        self.add(path.clone(), path, head, parsed.items, below);
+        self.add(path.clone(), path, parsed.items, below);
     }
 
-    fn add(
-        &mut self,
-        path: ModulePath,
-        owner: &ModulePath,
-        head: String,
-        items: Vec<syn::Item>,
-        below: &Path,
-    ) {
-        let mut module = Module { owner: owner.clone(), head, ..Module::default() };
+    fn add(&mut self, path: ModulePath, owner: &ModulePath, items: Vec<syn::Item>, below: &Path) {
+        let mut module = Module { owner: owner.clone(), ..Module::default() };
         for item in items {
             match item {
                 _ if is_for_tests(&item) => {}
@@ -93,7 +82,7 @@ impl Tree {
                     let folder = below.join(&name);
                     let child = [path.as_slice(), std::slice::from_ref(&name)].concat();
                     if let Some((_, items)) = inner.content.clone() {
-                        self.add(child, owner, String::new(), items, &folder);
+                        self.add(child, owner, items, &folder);
                     } else {
                         let own: [PathBuf; 2] =
                             [below.join(format!("{name}.rs")), folder.join("mod.rs")];

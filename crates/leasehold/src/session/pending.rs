@@ -1,0 +1,318 @@
+//! The claims of a task from their first request to their grant. The session renews them meanwhile.
+
+use std::sync::Arc;
+use std::sync::atomic::Ordering;
+use std::time::Duration;
+
+use futures::stream::{FuturesUnordered, StreamExt};
+use leasehold_core::acquire::{Course, End, Event, Question};
+use leasehold_core::backoff::Backoff;
+use leasehold_core::{Claim, Enter, Fence, Moment, SessionId, Waiting};
+
+use super::pursuit::{Claimant, heard, pursue};
+use super::queues::{Seat, Served};
+use super::request::{Request, Wait};
+use super::{Acquired, ClaimEnd, Entry, Handle, Hold, Open, TaskOrder};
+use crate::clock;
+use crate::error::{Effect, Error, ErrorKind, Result};
+use crate::property::Property;
+use crate::store::LeaseScope;
+
+/// Reports to the caller and, through its seat, to the tasks that wait behind it. Trouble is also
+/// logged.
+pub(super) fn report(handle: &Handle, request: &Request<'_>, seat: Option<&Seat>, wait: Wait<'_>) {
+    match wait {
+        Wait::Behind(ahead) | Wait::BehindItself(ahead) => {
+            if let Some(seat) = seat {
+                seat.stands_behind(ahead);
+            }
+            request.tell(wait);
+            if handle.shared.is_of_this_task(ahead) && !request.warned.swap(true, Ordering::Relaxed)
+            {
+                request.tell(Wait::BehindItself(ahead));
+            }
+        }
+        Wait::Trouble(error) => {
+            handle.shared.waiting.is(error);
+            if let Some(seat) = seat {
+                seat.asks_again(Some(error));
+            }
+            request.tell(wait);
+        }
+    }
+}
+
+/// The pending claims of one request. Dropping this passes a claim on to the next task, or gives
+/// the claims up.
+#[derive(Debug)]
+pub(super) struct Pending {
+    handle: Arc<Handle>,
+    session: SessionId,
+    entries: Vec<Arc<Entry>>,
+    seat: Option<Seat>,
+    /// Whether the store may know the claims.
+    asked: bool,
+}
+
+/// Pending claims, with the request of the task that has them now.
+struct TaskClaims<'a> {
+    pending: &'a mut Pending,
+    request: &'a Request<'a>,
+}
+
+impl Claimant for TaskClaims<'_> {
+    const ATTEMPT: &'static str = "lock";
+
+    fn handle(&self) -> &Handle {
+        &self.pending.handle
+    }
+
+    fn ask(&mut self, question: Question) -> impl Future<Output = Result<Event>> + Send {
+        self.pending.ask(self.request, question.enter)
+    }
+
+    async fn wait(&mut self, waiting: Waiting) -> Result<Event> {
+        let Pending { handle, session, entries, .. } = &*self.pending;
+        // Only a single claim waits.
+        let [entry] = &entries[..] else { return Ok(Event::Woken) };
+        let lost = entry.lost();
+        let woken = tokio::select! {
+            biased;
+            woken = handle.store().woken(session, &entry.claim, waiting) => woken,
+            () = lost.cancelled() => Ok(None),
+        };
+        self.pending.still_known()?;
+        Ok(heard(woken, entry.is_doubtful()))
+    }
+
+    /// The loss of a place ends the pause.
+    async fn pause(&mut self, pause: Duration) -> Result<Event> {
+        let mut lost = FuturesUnordered::new();
+        for entry in &self.pending.entries {
+            lost.push(entry.lost().cancelled_owned());
+        }
+        tokio::select! {
+            biased;
+            Some(()) = lost.next() => {}
+            () = tokio::time::sleep(pause) => {}
+        }
+        self.pending.still_known().map(|()| Event::Woken)
+    }
+
+    fn tell(&self, wait: Wait<'_>) {
+        report(&self.pending.handle, self.request, self.pending.seat.as_ref(), wait);
+    }
+
+    fn lapsed(&self, error: Error) -> Error {
+        // If the claim alone was lost, this says nothing about its session.
+        if !self.pending.is_lost() {
+            self.pending.handle.shared.end(&self.pending.session);
+        }
+        error
+    }
+}
+
+impl Pending {
+    pub(super) fn new(handle: &Arc<Handle>, request: &Request<'_>, open: &Open) -> Result<Self> {
+        let claims = request.wanted.iter().map(|wanted| handle.claim(wanted));
+        let claims = claims.collect::<Result<Vec<_>>>()?;
+        let entries = claims.into_iter().map(|claim| handle.register(claim, open)).collect();
+        let (handle, session) = (Arc::clone(handle), open.id.clone());
+        Ok(Self { handle, session, entries, seat: None, asked: false })
+    }
+
+    /// The claim of a task that gave up. The store may know it.
+    pub(super) fn passed(handle: &Arc<Handle>, seat: Option<Seat>, entry: Arc<Entry>) -> Self {
+        let (handle, session) = (Arc::clone(handle), entry.session.clone());
+        Self { handle, session, entries: vec![entry], seat, asked: true }
+    }
+
+    /// Brings the claims to their end. Takes the seat, and puts it back after an error.
+    pub(super) async fn settle(
+        mut self,
+        request: &Request<'_>,
+        seat: &mut Option<Seat>,
+        backoff: &mut Backoff,
+    ) -> Result<Acquired> {
+        self.seat = seat.take();
+        let mut claims = TaskClaims { pending: &mut self, request };
+        // A task gives up by dropping this future.
+        let mut patience = std::future::pending();
+        let end = pursue(&mut claims, Course::of_task(request.enter), backoff, &mut patience).await;
+        let outcome = match end {
+            Ok(End::Held(fences)) => self.accept(fences).await,
+            Ok(End::Refused(ahead) | End::InLine(ahead)) => Ok(Acquired::Refused(ahead)),
+            Ok(End::Apart) => Ok(Acquired::Apart),
+            Err(error) => Err(error),
+        };
+        if outcome.is_err() {
+            *seat = self.seat.take();
+        }
+        outcome
+    }
+
+    async fn ask(&mut self, request: &Request<'_>, enter: Enter) -> Result<Event> {
+        let shared = &self.handle.shared;
+        let permit = shared.entering.permit_until(&shared.ended).await;
+        self.still_known()?;
+        self.handle.extend_to_session(&self.entries);
+        request.traced.asks();
+        // An earlier request may still arrive after a later request was answered.
+        let suspect = self.entries.iter().any(|entry| entry.is_suspect());
+        self.asked = true;
+        self.set_suspect(true);
+        let sent = clock::now();
+        self.entries.iter().for_each(|entry| entry.asks(sent));
+        let attempt = match self.entries[..] {
+            [_] => "enter the line of",
+            _ => "enter several lines",
+        };
+        let answer = self.handle.shared.answered(attempt, self.send(enter)).await;
+        if let (Some(permit), Ok(_)) = (&permit, &answer) {
+            self.handle.shared.entering.answered(permit);
+        }
+        drop(permit);
+        let answer = answer.map_err(|error| request.about(error));
+        if !matches!(&answer, Err(error) if error.effect() == Effect::Unknown) {
+            self.set_suspect(suspect);
+        }
+        let guarantees = self.handle.store().guarantees();
+        if answer.is_ok() {
+            self.handle.shared.waiting.is_over();
+        }
+        match &answer {
+            // A store without a line keeps nothing of a waiting claim that a renewal could extend.
+            Ok(Event::Waiting(_)) if !guarantees.has(Property::Line) => {}
+            Ok(Event::Answered(End::Held(_)) | Event::Waiting(_)) => {
+                let extended = (guarantees.lease == LeaseScope::Claim).then_some(sent);
+                for entry in &self.entries {
+                    entry.set_entered(clock::now(), extended);
+                }
+            }
+            Ok(Event::Answered(End::Refused(_) | End::Apart)) => self.asked = suspect,
+            _ => {}
+        }
+        if matches!(answer, Ok(Event::Answered(End::Held(_))))
+            && self.handle.shared.is_disturbed_since(sent)
+        {
+            // The message may have been about this hold. The renewal after the message did not
+            // contain it, because its answer had not been read yet.
+            self.handle.renew_now().await;
+        }
+        answer
+    }
+
+    async fn send(&self, enter: Enter) -> Result<Event> {
+        let store = self.handle.store();
+        if let [only] = &self.entries[..] {
+            return Ok(store.enter(&self.session, &only.claim, enter).await?.into());
+        }
+        let claims: Vec<Claim> = self.entries.iter().map(|entry| entry.claim.clone()).collect();
+        Ok(store.enter_all(&self.session, &claims).await?.into())
+    }
+
+    /// A claim that lapsed is never used again. The caller makes a new claim.
+    fn still_known(&self) -> Result<()> {
+        if self.is_lost() {
+            let detail = "the place in line lapsed; enter again";
+            return Err(self.handle.error(ErrorKind::SessionEnded, "wait for", detail));
+        }
+        Ok(())
+    }
+
+    fn is_lost(&self) -> bool {
+        self.entries.iter().any(|entry| entry.is_lost())
+    }
+
+    fn are_good(&self, now: Moment) -> bool {
+        self.entries.iter().all(|entry| entry.is_good(now))
+    }
+
+    fn set_suspect(&self, suspect: bool) {
+        for entry in &self.entries {
+            entry.set_suspect(suspect);
+        }
+    }
+
+    /// Accepts the grants of the store if their deadlines allow it.
+    ///
+    /// A hand-over has no send time of its own. It counts from the waiter's last acknowledged
+    /// renewal, so little time may be left.
+    async fn accept(&mut self, fences: Vec<Fence>) -> Result<Acquired> {
+        let timing = *self.handle.settings().timing;
+        let mut now = clock::now();
+        let soon = now + timing.renew_every();
+        if self.are_good(now) && self.entries.iter().any(|entry| entry.lost_at() < soon) {
+            self.handle.renew_now().await;
+            now = clock::now();
+        }
+        if !self.are_good(now) {
+            // The caller does not use the grant. It drops `self`, which releases the claim.
+            self.set_suspect(true);
+            if self.entries.iter().all(|entry| now < entry.lost_at()) {
+                // The renewal found that the store does not know the claim any more.
+                self.still_known()?;
+            }
+            let detail = "the grant arrived after its deadline and was given back; the store \
+                          answers too slowly for this TTL";
+            return Err(self.handle.error(ErrorKind::Unavailable, "acquire", detail));
+        }
+        if fences.len() != self.entries.len() {
+            let detail =
+                "the store gave another number of fences than of grants; this is a bug in it";
+            return Err(self.handle.error(ErrorKind::Unsupported, "acquire", detail));
+        }
+        // From here on the caller has the holds, so there is nothing to give up.
+        let entries = std::mem::take(&mut self.entries);
+        for entry in &entries {
+            entry.set_held();
+        }
+        self.handle.count_from(now, &entries);
+        // The task looks at all holds when the next renewal begins, and when the present one ends.
+        let next_look = now + timing.renew_every().max(timing.patience());
+        let loss = entries.iter().map(|entry| entry.lapses_at()).min();
+        if let Some(loss) = loss.filter(|loss| *loss < next_look) {
+            self.handle.order(TaskOrder::Expect(loss));
+        }
+        let holds = entries.into_iter().zip(fences).map(|(entry, fence)| {
+            let seat = match self.seat.take() {
+                Some(seat) => {
+                    seat.holds(&entry);
+                    seat
+                }
+                None => self.handle.queues.join_holding(&entry),
+            };
+            Hold::new(&self.handle, entry, fence, seat)
+        });
+        Ok(Acquired::Held(holds.collect()))
+    }
+}
+
+impl Drop for Pending {
+    fn drop(&mut self) {
+        let mut seat = self.seat.take();
+        if let [entry] = &self.entries[..]
+            && self.asked
+            && !self.is_lost()
+            && let Some(own) = seat.take()
+        {
+            match own.pass(entry, |seat| Served::Claimed(seat, Arc::clone(entry))) {
+                // The next task is gone. Its claim goes to another task, or is given up.
+                Ok(Some(Served::Claimed(seat, entry))) => {
+                    return drop(Self::passed(&self.handle, Some(seat), entry));
+                }
+                Ok(_) => return,
+                Err(own) => seat = Some(own),
+            }
+        }
+        for entry in &self.entries {
+            if self.asked {
+                self.handle.give_up(entry, ClaimEnd::Now);
+            } else {
+                self.handle.shared.state.lock().entries.remove(&entry.claim.id);
+            }
+        }
+        // The next task asks only now, after the claims were given up.
+        drop(seat);
+    }
+}

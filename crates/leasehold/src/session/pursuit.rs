@@ -1,0 +1,112 @@
+//! The one loop that brings a claim to its grant, for tasks and for detached claims.
+//! [`leasehold_core::acquire`] decides on each step, and a [`Claimant`] carries it out.
+
+use std::ops::ControlFlow;
+use std::time::Duration;
+
+use leasehold_core::acquire::{ClaimStep, Course, End, Event, Question, Setback};
+use leasehold_core::backoff::Backoff;
+use leasehold_core::{Fence, Waiting};
+
+use super::handle::Handle;
+use super::request::Wait;
+use crate::error::{Effect, Error, ErrorKind, Result};
+
+/// The owner of pending claims. Claimants differ in who keeps the lease meanwhile.
+pub(crate) trait Claimant: Send {
+    /// The name of the attempt in errors.
+    const ATTEMPT: &'static str;
+
+    fn handle(&self) -> &Handle;
+
+    /// Asks the store for the place of the claims.
+    fn ask(&mut self, question: Question) -> impl Future<Output = Result<Event>> + Send;
+
+    /// Waits until the place may have changed.
+    fn wait(&mut self, waiting: Waiting) -> impl Future<Output = Result<Event>> + Send;
+
+    /// Waits for this time.
+    fn pause(&mut self, pause: Duration) -> impl Future<Output = Result<Event>> + Send;
+
+    /// Hears why the claims do not hold yet.
+    fn tell(&self, _wait: Wait<'_>) {}
+
+    /// Hears that the store does not know the claims any more. Returns the error for the caller.
+    fn lapsed(&self, error: Error) -> Error;
+}
+
+/// Takes the steps of `course` until the store has decided, or until `patience` is ready.
+pub(crate) async fn pursue<C: Claimant>(
+    claimant: &mut C,
+    mut course: Course,
+    backoff: &mut Backoff,
+    patience: &mut (impl Future<Output = ()> + Unpin),
+) -> Result<End> {
+    let mut step = ClaimStep::Ask;
+    // The result if the patience ends: the place in line, or else the last error.
+    let mut so_far = None;
+    let end = loop {
+        let (may_stop, question) = (course.may_stop(&step), course.question());
+        let event = tokio::select! {
+            biased;
+            () = &mut *patience, if may_stop => {
+                break End::InLine(so_far.expect("the first question is not interrupted")?);
+            }
+            event = async {
+                match step {
+                    ClaimStep::Ask => claimant.ask(question).await,
+                    ClaimStep::Wait(waiting) => claimant.wait(waiting).await,
+                    ClaimStep::Pause => claimant.pause(backoff.next_wait()).await,
+                }
+            } => event,
+        };
+        step = match event.map(|event| course.after(event)) {
+            Ok(ControlFlow::Break(end)) => break end,
+            Ok(ControlFlow::Continue(next)) => {
+                if let ClaimStep::Wait(Waiting { ahead, .. }) = &next {
+                    claimant.tell(Wait::Behind(ahead));
+                    so_far = Some(Ok::<_, Error>(ahead.clone()));
+                }
+                next
+            }
+            Err(error) => {
+                let setback = setback(&error);
+                let Some(next) = course.after_failure(setback) else {
+                    let has_lapsed = setback == Setback::Lapsed;
+                    return Err(if has_lapsed { claimant.lapsed(error) } else { error });
+                };
+                claimant.tell(Wait::Trouble(&error));
+                if !course.is_in_line() {
+                    so_far = Some(Err(error));
+                }
+                next
+            }
+        };
+    };
+    if let End::Refused(ahead) | End::InLine(ahead) = &end {
+        claimant.handle().check_quarantine(C::ATTEMPT, ahead)?;
+    }
+    Ok(end)
+}
+
+pub(super) fn setback(error: &Error) -> Setback {
+    match error.kind() {
+        ErrorKind::SessionEnded => Setback::Lapsed,
+        ErrorKind::Disagrees => Setback::Disagrees,
+        _ if !error.is_transient() => Setback::Final,
+        _ if error.effect() == Effect::Unknown => Setback::Unknown,
+        _ => Setback::Trouble,
+    }
+}
+
+/// The meaning of the result of `Store::woken`.
+pub(crate) fn heard(woken: Result<Option<Fence>>, may_be_old: bool) -> Event {
+    match woken {
+        Ok(Some(fence)) => Event::Granted { fence, may_be_old },
+        Ok(None) => Event::Woken,
+        Err(error) => {
+            tracing::debug!(%error, "no wake-up from the store");
+            Event::Unheard
+        }
+    }
+}
