@@ -388,7 +388,7 @@ fn the_script_finds_its_program_in_a_relative_directory() {
     std::fs::copy(script, lab.path("copy/leasehold")).unwrap();
     // Nothing is installed or compiled.
     let functions = "build_packages() { :; }; rust_packages() { :; }; check_compiler() { :; }
-        cargo() { install -D /bin/echo \"$CARGO_TARGET_DIR/release/leasehold\"; }";
+        cargo() { install -D /bin/echo \"$CARGO_TARGET_DIR/quick/leasehold\"; }";
     std::fs::write(lab.path("copy/tools/install.sh"), functions).unwrap();
     let mut command = Command::new("bash");
     command.args(["copy/leasehold", "it", "ran"]).env("CARGO_TARGET_DIR", "out");

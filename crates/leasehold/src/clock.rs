@@ -3,4 +3,4 @@
 pub use leasehold_store::clock::now;
 #[cfg(feature = "simulation")]
 pub use leasehold_store::clock::{simulate, simulate_from};
-pub(crate) use leasehold_store::clock::{sleep_until, wall, wall_micros};
+pub(crate) use leasehold_store::clock::{sleep_until, wall};

@@ -68,7 +68,7 @@ impl Memory {
     /// Keeps the records. The fences go on from the clock.
     #[cfg(feature = "simulation")]
     pub fn forget(&self) {
-        self.table().forget(clock::wall_micros());
+        self.table().forget(leasehold_store::clock::wall_micros());
     }
 
     /// Runs one step of the rule, and then wakes the claims that it granted.
