@@ -3,7 +3,14 @@
 # manual, the completions and the units for systemd. They are written to target/release-files.
 #     tools/package.sh             builds the program first
 #     tools/package.sh PROGRAM     takes this one
+#     tools/package.sh --clients   builds the program, and the packages for Python and Node too
+# RELEASE_FILES names another folder. On macOS it needs the tools of GNU in PATH.
 set -euo pipefail
+clients=no
+if [[ ${1-} == --clients ]]; then
+    clients=yes
+    shift
+fi
 # The caller means a path below its own folder.
 program=${1:+$(realpath "$1")}
 cd "$(dirname "$0")/.."
@@ -13,15 +20,16 @@ if [[ -z $program ]]; then
     program=target/release/leasehold
 fi
 version=$("$program" --version | cut -d' ' -f2)
+system=$(uname -s | tr '[:upper:]' '[:lower:]')
 machine=$(uname -m)
-files=target/release-files
+files=${RELEASE_FILES:-target/release-files}
 tree=$(mktemp -d)
 trap 'rm -rf "$tree"' EXIT
 mkdir -p "$files"
 chmod 755 "$tree"
 
 install -D "$program" "$tree/usr/bin/leasehold"
-install -Dm644 -t "$tree/usr/lib/systemd/system" tools/package/*.service
+[[ $system != linux ]] || install -Dm644 -t "$tree/usr/lib/systemd/system" tools/package/*.service
 tools/pages.sh "$tree/usr/share/doc/leasehold"
 mkdir -p "$tree/usr/share/man/man1"
 "$program" man --dir "$tree/usr/share/man/man1"
@@ -34,7 +42,7 @@ completions bash bash-completion/completions/leasehold
 completions zsh zsh/vendor-completions/_leasehold
 completions fish fish/vendor_completions.d/leasehold.fish
 
-tar --owner=0 --group=0 --numeric-owner -czf "$files/leasehold-$version-linux-$machine.tar.gz" -C "$tree" usr
+tar --owner=0 --group=0 --numeric-owner -czf "$files/leasehold-$version-$system-$machine.tar.gz" -C "$tree" usr
 
 if command -v dpkg-deb >/dev/null; then
     # The newest symbols of the C library that the program uses say which one it needs.
@@ -59,5 +67,9 @@ CONTROL
     # A release writes the address of the project there.
     sed -n 's/^repository = "\(.*\)"$/Homepage: \1/p' Cargo.toml >>"$tree/DEBIAN/control"
     dpkg-deb --root-owner-group --build "$tree" "$files" >/dev/null
+fi
+if [[ $clients == yes ]]; then
+    tools/wheels.sh "$(realpath "$files")"
+    tools/npm.sh "$(realpath "$files")"
 fi
 (cd "$files" && sha256sum -- * | grep -v SHA256SUMS >SHA256SUMS.new && mv SHA256SUMS.new SHA256SUMS && cat SHA256SUMS)

@@ -6,13 +6,9 @@
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
-# In the order in which they depend on each other.
-readonly CRATES=(
-    leasehold-core leasehold leasehold-json leasehold-gateway leasehold-proxy leasehold-contract
-    leasehold-cli
-)
+readonly MANIFESTS=(crates/*/Cargo.toml crates/*/*/Cargo.toml)
 # pip and npm read these files, and not Cargo.toml.
-readonly CLIENTS=(clients/python/leasehold_client/__init__.py clients/node/package.json)
+readonly CLIENTS=(clients/python/leasehold_client/version.py clients/node/package.json)
 
 stop() {
     printf 'release: %s\n' "$1" >&2
@@ -20,6 +16,10 @@ stop() {
 }
 
 current_version() { sed -n 's/^version = "\(.*\)"$/\1/p' Cargo.toml; }
+
+published_crates() {
+    grep -L '^publish = false' "${MANIFESTS[@]}" | xargs grep -hm1 '^name = ' | cut -d'"' -f2
+}
 
 check_version() {
     [[ $1 =~ ^[0-9]+\.[0-9]+\.[0-9]+(-[0-9A-Za-z.]+)?$ ]] || stop "$1 is not a version like 1.2.3"
@@ -31,7 +31,8 @@ check_tree() {
 }
 
 set_version() { # set_version OLD NEW
-    sed -i "s/^version = \"$1\"$/version = \"$2\"/; /^leasehold/s/version = \"$1\"/version = \"$2\"/" Cargo.toml
+    sed -i "s/^version = \"$1\"$/version = \"$2\"/; /^leasehold/s/version = \"$1\"/version = \"$2\"/" \
+        Cargo.toml "${MANIFESTS[@]}"
     cargo update --quiet --workspace --offline
     [[ $(current_version) == "$2" ]] || stop "Cargo.toml still has version $(current_version)"
     local file
@@ -52,7 +53,7 @@ set_address() { # set_address ADDRESS
         return
     fi
     sed -i "s|^license = .*|&\nrepository = \"$1\"|" Cargo.toml
-    sed -i 's|^license.workspace = true$|&\nrepository.workspace = true|' crates/*/Cargo.toml
+    sed -i 's|^license.workspace = true$|&\nrepository.workspace = true|' "${MANIFESTS[@]}"
     sed -i "s|^  \"license\": .*|&\n  \"repository\": \"$1\",|" clients/node/package.json
     printf '\n[project.urls]\nRepository = "%s"\n' "$1" >>clients/python/pyproject.toml
     sed -i "s|](\.\./\.\./|]($1/blob/main/|g" clients/*/README.md
@@ -70,11 +71,11 @@ set_changelog() { # set_changelog VERSION
 package() { # package VERSION [OPTION OF CARGO…]
     local version=$1 names=() name
     shift
-    for name in "${CRATES[@]}"; do names+=(-p "$name"); done
+    for name in $(published_crates); do names+=(-p "$name"); done
     cargo package --quiet --locked "${names[@]}" "$@"
     rm -rf target/release-files
     mkdir -p target/release-files
-    for name in "${CRATES[@]}"; do
+    for name in $(published_crates); do
         cp "target/package/$name-$version.crate" target/release-files/
     done
     (cd target/release-files && sha256sum -- *.crate >SHA256SUMS && cat SHA256SUMS)
@@ -103,7 +104,7 @@ release() {
     set_version "$(current_version)" "$1"
     set_changelog "$1"
     package "$1" --allow-dirty
-    tools/package.sh
+    tools/package.sh --clients
     git commit --quiet --all --message "Release $1"
     git tag --annotate "v$1" --message "leasehold $1"
     echo "Committed and tagged. The files of the release are in target/release-files."

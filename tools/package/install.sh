@@ -1,0 +1,60 @@
+#!/bin/sh
+# Installs the program leasehold, its manual and its completions from a release. It needs no root.
+#     sh install.sh                      into ~/.local
+#     PREFIX=/usr/local sh install.sh    into this folder
+set -eu
+
+# tools/publish.sh fills these in.
+version='@VERSION@'
+downloads='@DOWNLOADS@'
+
+stop() {
+    printf 'install.sh: %s\n' "$1" >&2
+    exit 1
+}
+
+download() {
+    curl --fail --silent --show-error --location --output "$1" "$downloads/$1" ||
+        stop "cannot download $downloads/$1"
+}
+
+checksum() {
+    if command -v sha256sum >/dev/null; then sha256sum "$1"; else shasum -a 256 "$1"; fi | cut -d' ' -f1
+}
+
+# A function, so that a script that is cut off in a pipe does nothing.
+main() {
+    prefix=${PREFIX:-$HOME/.local}
+    case $prefix in /*) ;; *) prefix=$PWD/$prefix ;; esac
+    archive=leasehold-$version-$(uname -s | tr '[:upper:]' '[:lower:]')-$(uname -m).tar.gz
+    compile="build it with: cargo install --locked leasehold-cli"
+    command -v curl >/dev/null || stop "curl is missing: install it first"
+    work=$(mktemp -d)
+    trap 'rm -rf "$work"' EXIT
+    cd "$work"
+
+    download SHA256SUMS
+    expected=$(awk -v name="$archive" '$2 == name { print $1 }' SHA256SUMS)
+    [ -n "$expected" ] || stop "this release has no $archive; $compile"
+    download "$archive"
+    [ "$(checksum "$archive")" = "$expected" ] || stop "the checksum of $archive is wrong; try again"
+    tar -xzf "$archive"
+
+    mkdir -p "$prefix/bin" "$prefix/share" || stop "cannot write to $prefix; choose another PREFIX"
+    # A program that runs cannot be overwritten, but it can be replaced.
+    new=$prefix/bin/.leasehold.new
+    cp usr/bin/leasehold "$new"
+    if ! "$new" --version >/dev/null; then
+        rm "$new"
+        stop "the program does not run here, perhaps because the C library is too old; $compile"
+    fi
+    mv "$new" "$prefix/bin/leasehold"
+    cp -R usr/share/. "$prefix/share"
+    echo "leasehold $version is in $prefix/bin."
+    case :$PATH: in
+        *:"$prefix/bin":*) ;;
+        *) echo "Add this folder to PATH." ;;
+    esac
+}
+
+main
