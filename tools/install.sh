@@ -1,4 +1,5 @@
-# Installs Debian packages, only the missing ones, and starts no service. ./test and ./leasehold
+# shellcheck shell=bash
+# Installs packages, only the missing ones, and starts no service. ./test and ./leasehold
 # source this file. They run in the root of the repository.
 
 # Debian keeps servers where only root looks.
@@ -13,8 +14,8 @@ build_packages() {
     compgen -G '/etc/ssl/certs/*' >/dev/null || [[ -d /etc/pki ]] || echo ca-certificates
 }
 
-# Debian's own newer Rust, in its security archive. It has no clippy. The script updates it if it is
-# too old, and leaves a Rust from elsewhere alone.
+# Debian's own newer Rust, in its security archive. The script updates it if it is too old, and
+# leaves a Rust from elsewhere alone.
 rust_packages() {
     if ! have cargo || { ! is_recent_rust && dpkg -s cargo-web >/dev/null 2>&1; }; then
         printf '%s\n' cargo-web rustc-web
@@ -71,4 +72,26 @@ check_compiler() {
     echo "That archive is this line in /etc/apt/sources.list, with the name of your Debian:"
     echo "    deb http://deb.debian.org/debian-security bookworm-security main"
     return 1
+}
+
+# provide_venv REQUIREMENTS FOLDER [OPTION OF PIP…]: installed for exactly this list, or again
+provide_venv() {
+    local list=$1 to=$2
+    shift 2
+    ! cmp -s "$list" "$to/requirements.txt" || return 0
+    rm -rf "$to"
+    python3 -m venv "$to"
+    "$to/bin/python" -m pip install --quiet --disable-pip-version-check "$@" -r "$list"
+    cp "$list" "$to/requirements.txt"
+}
+
+# provide_node_modules PACKAGE FOLDER: the same for the lock file of a package of npm
+provide_node_modules() {
+    local from=$1 to=$2
+    ! cmp -s "$from/package-lock.json" "$to/installed.json" || return 0
+    rm -rf "$to"
+    mkdir -p "$to"
+    cp "$from/package.json" "$from/package-lock.json" "$from/.npmrc" "$to/"
+    (cd "$to" && npm ci --loglevel=error)
+    cp "$from/package-lock.json" "$to/installed.json"
 }

@@ -13,14 +13,29 @@ concurrency:
   cancel-in-progress: true
 
 jobs:
-  test:
+  # As a newcomer runs it: an ordinary user, in an ordinary container.
+  short:
     runs-on: ubuntu-latest
-    # ./test installs the servers from Debian's packages, which takes root. Some tests make
-    # namespaces and mounts, which Docker forbids without this option (moby/moby#43086).
+    container: rust:1-bookworm
+    timeout-minutes: 40
+    steps:
+      - uses: actions/checkout@v4
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          init-shell: none
+          micromamba-binary-path: /usr/local/bin/micromamba
+      - run: ./test --quick --install
+      - run: useradd --create-home tester && chown -R tester . "$CARGO_HOME"
+      - run: setpriv --reuid=tester --regid=tester --clear-groups env HOME=/home/tester ./test
+
+  all:
+    runs-on: ubuntu-latest
+    # ./test --all installs the servers from Debian's packages, which takes root. Some tests
+    # make namespaces and mounts, which Docker forbids without this option (moby/moby#43086).
     container:
       image: rust:1-bookworm
       options: --privileged
-    timeout-minutes: 120
+    timeout-minutes: 90
     steps:
       - uses: actions/checkout@v4
         with:
@@ -33,7 +48,11 @@ jobs:
             target
           key: ${{ runner.os }}-${{ hashFiles('Cargo.lock') }}
           restore-keys: ${{ runner.os }}-
-      - run: ./test --advisories
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          init-shell: none
+          micromamba-binary-path: /usr/local/bin/micromamba
+      - run: .ci/run --advisories
       - uses: actions/upload-artifact@v4
         if: always()
         with:

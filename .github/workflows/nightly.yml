@@ -10,6 +10,21 @@ permissions:
   contents: read
 
 jobs:
+  # Every case on every setup, and each store compiled alone.
+  matrix:
+    runs-on: ubuntu-latest
+    container:
+      image: rust:1-bookworm
+      options: --privileged
+    timeout-minutes: 180
+    steps:
+      - uses: actions/checkout@v4
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          init-shell: none
+          micromamba-binary-path: /usr/local/bin/micromamba
+      - run: ./test --nightly --advisories
+
   long:
     runs-on: ubuntu-latest
     container:
@@ -21,6 +36,10 @@ jobs:
         with:
           # The released commits are built from git.
           fetch-depth: 0
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          init-shell: none
+          micromamba-binary-path: /usr/local/bin/micromamba
       - run: ./test --install
       # It prints the seed of each run, and at the end how many steps it took.
       - name: Simulated processes

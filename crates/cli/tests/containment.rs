@@ -218,6 +218,7 @@ fn first_of(namespace: &Process) -> String {
 }
 
 #[test]
+#[ignore = "needs root"]
 fn a_first_process_that_does_not_reap_keeps_no_lock() {
     let lab = Lab::new();
     // A program that never waits replaces the shell, so each run leaves a zombie. If each run
@@ -232,6 +233,7 @@ fn a_first_process_that_does_not_reap_keeps_no_lock() {
 }
 
 #[test]
+#[ignore = "needs root"]
 fn a_group_that_lies_outside_the_namespace_is_no_hindrance() {
     let lab = Lab::new();
     // /proc may belong to the namespace or not. It shows other process numbers if it does not.
@@ -257,6 +259,7 @@ time.sleep(1000)
 
 /// Once, such a command went on for ever after the loss of the lock.
 #[test]
+#[ignore = "needs root"]
 fn a_command_that_proc_hides_ends_with_the_lock() {
     let lab = Lab::new();
     std::fs::write(lab.path("hidden.py"), HIDDEN).unwrap();
@@ -283,6 +286,7 @@ fn a_command_that_proc_hides_ends_with_the_lock() {
 
 /// Once, the program waited without a word for as long as such a command ran.
 #[test]
+#[ignore = "needs root"]
 fn a_command_that_cannot_be_killed_is_reported() {
     let lab = Lab::new();
     // Without the capability, root may not signal the processes of other users.
@@ -310,6 +314,7 @@ fn a_command_that_cannot_be_killed_is_reported() {
 }
 
 #[test]
+#[ignore = "needs root"]
 fn as_the_first_process_it_reaps_what_falls_to_it() {
     let lab = Lab::new();
     let script = "exec $LEASEHOLD run k -- sh -c 'touch began; until test -e stop; do sleep 0.01; \
@@ -341,6 +346,7 @@ fn as_the_first_process_it_reaps_what_falls_to_it() {
 }
 
 #[test]
+#[ignore = "needs root"]
 fn a_visitor_of_a_namespace_can_run_a_command() {
     let lab = Lab::new();
     let holder = in_a_namespace(&lab, &["--mount-proc"], "echo $$ > began; exec sleep 1000");
@@ -355,6 +361,7 @@ fn a_visitor_of_a_namespace_can_run_a_command() {
 }
 
 #[test]
+#[ignore = "needs root"]
 fn as_the_first_process_it_ends_by_a_signal_in_every_wait() {
     let lab = Lab::new();
     assert_eq!(lab.run(&["limit", "k", "--rate", "1/h"]).code, Some(0));
@@ -374,6 +381,7 @@ fn as_the_first_process_it_ends_by_a_signal_in_every_wait() {
 }
 
 #[test]
+#[ignore = "needs root"]
 fn a_store_of_the_machine_is_not_made_for_its_first_user_alone() {
     let lab = Lab::new();
     let script = "mount -t tmpfs none /var/lib && ! $LEASEHOLD run k --system -- touch ran && \
@@ -385,6 +393,7 @@ fn a_store_of_the_machine_is_not_made_for_its_first_user_alone() {
 
 /// Such a file once excluded nobody outside of the container.
 #[test]
+#[ignore = "needs root"]
 fn a_file_that_is_mounted_alone_is_refused_in_an_old_container() {
     let lab = Lab::new();
     std::fs::write(lab.path("old.py"), OLD_CONTAINER).unwrap();

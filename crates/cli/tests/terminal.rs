@@ -169,6 +169,7 @@ fn a_key_reaches_a_command_that_made_a_group_of_its_own() {
 }
 
 #[test]
+#[ignore = "needs root"]
 fn a_key_ends_the_first_process_of_a_namespace_with_130() {
     let lab = Lab::new();
     let terminal = Terminal::new(&lab);

@@ -198,9 +198,9 @@ fn the_torture_of_other_locks_runs() {
     let page = lab.path("peers.md");
     std::fs::copy(concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/peers.md"), &page).unwrap();
     let script = concat!(env!("CARGO_MANIFEST_DIR"), "/../../tests/peers/torture.py");
-    // The worker that locks with rslock is an example of leasehold-testbed.
+    // The worker that locks with rslock is an example of leasehold-scenes.
     let worker = Path::new(LEASEHOLD).with_file_name("examples").join("toil");
-    let missing = "is missing: cargo build -p leasehold-testbed --example toil";
+    let missing = "is missing: cargo build -p leasehold-scenes --example toil";
     assert!(worker.exists(), "{} {missing}", worker.display());
     let mut command = std::process::Command::new("setpriv");
     command.args(["--pdeathsig", "KILL", "python3", script]).args(LOCKS);

@@ -64,7 +64,9 @@ fn simulated_processes_exclude_each_other_and_get_their_turn() {
     let patience = Duration::from_secs(number("LEASEHOLD_SIMULATION_SECONDS").unwrap_or(20));
     let only = number("LEASEHOLD_SIMULATION_SEED");
     let (began, mut runs, mut holds, mut refused) = (Instant::now(), 0, 0, 0);
-    while runs == 0 || (only.is_none() && began.elapsed() < patience) {
+    // A busy machine has time for one run, and not each run has a stale holder.
+    let goes_on = |runs, refused| began.elapsed() < patience || (refused == 0 && runs < 10);
+    while runs == 0 || (only.is_none() && goes_on(runs, refused)) {
         let seed = only.unwrap_or_else(any_seed);
         println!("LEASEHOLD_SIMULATION_SEED={seed} {REPEAT}");
         let notes = run(seed);

@@ -165,6 +165,8 @@ async fn what_cannot_be_reached_logs_no_password() {
 #[tokio::test]
 async fn what_cannot_be_reached_is_said_in_a_sentence() {
     for url in UNREACHABLE {
+        // On a busy machine, a short time ends before the refusal is read.
+        let url = url.replace("timeout=100ms", "timeout=3s");
         let store = connect(&url.replace("{}", "p")).unwrap();
         let error = store.inspect(&Key::new("k").unwrap()).await.unwrap_err();
         let said = format!("{error:?}");

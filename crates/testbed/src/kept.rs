@@ -29,7 +29,7 @@ pub(crate) fn kept(name: &str, source: impl Hash, make: impl FnOnce(&Path)) -> P
 }
 
 /// A directory that only this user can write to. Servers run programs from it.
-fn home() -> PathBuf {
+pub(crate) fn home() -> PathBuf {
     let user = geteuid().as_raw();
     // Each run of `./test` has a `$TMPDIR` of its own, and removes it.
     let home = Path::new("/var/tmp").join(format!("leasehold-kept-{user}"));

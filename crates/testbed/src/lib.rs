@@ -46,7 +46,7 @@ pub use certificates::Certificates;
 pub use cluster::RedisCluster;
 pub use etcd::{Etcd, EtcdOptions};
 pub use leasehold_proxy::{self as proxy, Proxy};
-pub use missing::require;
+pub use missing::{conda, require};
 pub use peer::Peer;
 pub use pgbouncer::PgBouncer;
 pub use port::Port;

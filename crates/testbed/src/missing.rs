@@ -3,6 +3,8 @@
 use std::env;
 use std::path::PathBuf;
 
+use crate::kept::home;
+
 /// The path of a program that a test needs.
 #[must_use]
 pub fn require(program: &str, package: &str) -> PathBuf {
@@ -15,7 +17,23 @@ pub fn require(program: &str, package: &str) -> PathBuf {
         .unwrap_or_else(|| {
             panic!(
                 "`{program}` is not installed, and this test is nothing without it: \
-                 `apt-get install {package}`, or run ./test, which installs what is missing"
+                 `apt-get install {package}`, or run `./test --install`"
             )
         })
+}
+
+/// The path of a program of a package from conda-forge, such as `conda("postgresql=18", "psql")`.
+/// `./test` installs the package if the crate's `test-needs.txt` has `conda:postgresql=18`.
+#[must_use]
+pub fn conda(package: &str, program: &str) -> PathBuf {
+    // The user of a server may have no access to the repository.
+    let prefix = home().join(format!("conda-{}", package.replace('=', "-")));
+    let path = prefix.join("bin").join(program);
+    assert!(
+        path.is_file(),
+        "`{program}` of {package} is not installed, and this test is nothing without it: \
+         `micromamba create -p {} -c conda-forge {package}`, or run `./test --install`",
+        prefix.display()
+    );
+    path
 }

@@ -42,17 +42,6 @@ fn installed() -> PathBuf {
     env::var_os(DIRECTORY).map_or_else(|| root().join("target/peers"), PathBuf::from)
 }
 
-/// The server of Valkey. Debian 12 does not have it, so a Python package brings it.
-pub(crate) fn valkey_server() -> PathBuf {
-    let program = installed().join("venv/bin/valkey-server");
-    assert!(
-        program.exists(),
-        "Valkey is not installed ({} is missing): run `./test --install`",
-        program.display()
-    );
-    program
-}
-
 /// The command of a process that measures a lock, and dies with the thread that starts it.
 /// `tests/peers/toil.py` describes what it reads and says. `place` is a file for `filelock`, and
 /// `HOST:PORT,…` for `redis-py`, `python-redis-lock`, `node-redlock`, `kazoo` and `curator`.

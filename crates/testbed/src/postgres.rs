@@ -5,6 +5,7 @@ use std::fs;
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 use std::process::Command;
+use std::sync::LazyLock;
 
 use rustix::process::{Pid, Signal, geteuid, kill_process};
 use tempfile::TempDir;
@@ -12,9 +13,10 @@ use tempfile::TempDir;
 use crate::certificates::Certificates;
 use crate::clock::Clock;
 use crate::kept::kept;
-use crate::missing::require;
+use crate::missing::{conda, require};
 use crate::port::Port;
-use crate::server::{Server, Spec};
+use crate::process::is_alive;
+use crate::server::{Server, Spec, until};
 
 /// The role for the tests. It owns the database and is not a superuser.
 pub const ROLE: &str = "app";
@@ -27,6 +29,8 @@ pub const PASSWORD: &str = "open-sesame-4711";
 #[derive(Debug, Clone, Default)]
 #[expect(clippy::struct_excessive_bools, reason = "each is an option of its own")]
 pub struct PostgresOptions {
+    /// The server, if it is not the PostgreSQL of the system.
+    programs: Option<Programs>,
     tls: bool,
     client_certificates: bool,
     durable: bool,
@@ -37,6 +41,15 @@ pub struct PostgresOptions {
 }
 
 impl PostgresOptions {
+    /// Starts PostgreSQL 18 in place of the PostgreSQL of the system.
+    #[must_use]
+    pub fn version_18(mut self) -> Self {
+        let psql = conda("postgresql=18", "psql");
+        let bin = psql.parent().expect("a file is in a directory").to_owned();
+        self.programs = Some(Programs { bin, psql });
+        self
+    }
+
     /// Offers TLS, with [`Postgres::certificates`].
     #[must_use]
     pub fn tls(mut self) -> Self {
@@ -86,7 +99,7 @@ impl PostgresOptions {
     /// Starts the server and waits until it answers.
     #[must_use]
     pub fn start(self) -> Postgres {
-        let programs = Programs::find();
+        let programs = self.programs.clone().unwrap_or_else(Programs::find);
         let home = TempDir::with_prefix("leasehold-postgres-").expect("cannot make a directory");
         let directory = home.path().to_owned();
         if let Some((socket, port)) = &self.primary {
@@ -286,9 +299,11 @@ impl Postgres {
     pub fn kill(&self) {
         let family = self.family();
         self.server.kill();
-        for pid in family {
-            signal(pid, Signal::KILL);
+        for pid in &family {
+            signal(*pid, Signal::KILL);
         }
+        // The server refuses to start as long as an old backend has its shared memory.
+        until(self, "the end of the backends", || !family.iter().any(|pid| is_alive(*pid)));
     }
 
     /// Starts the server again with its old data.
@@ -352,6 +367,21 @@ impl Drop for Postgres {
         if self.server.is_running() {
             self.kill();
         }
+        if !*HAS_NAMESPACES {
+            free_shared_memory(&self.home.path().join("data"));
+        }
+    }
+}
+
+/// A killed server leaves a segment of shared memory, and a machine has only 4,096 of them.
+fn free_shared_memory(data: &Path) {
+    // A server that ended in order has removed the segment and this file.
+    let Ok(state) = fs::read_to_string(data.join("postmaster.pid")) else { return };
+    // The seventh line has the key and the id of the segment.
+    if let Some(id) = state.lines().nth(6).and_then(|line| line.split_whitespace().nth(1)) {
+        // In an ordinary container, only the owner may remove it.
+        let (program, args) = as_user(&require("ipcrm", "util-linux"), &["-m".into(), id.into()]);
+        let _ = Command::new(program).args(args).output();
     }
 }
 
@@ -371,6 +401,7 @@ fn signal(pid: u32, signal: Signal) {
     }
 }
 
+#[derive(Debug, Clone)]
 struct Programs {
     bin: PathBuf,
     psql: PathBuf,
@@ -454,11 +485,18 @@ pub(crate) fn as_user(program: &Path, args: &[OsString]) -> (PathBuf, Vec<OsStri
     (require("setpriv", "util-linux"), all)
 }
 
-/// The same in namespaces of its own. The kernel then ends all backends with the server, also
-/// stopped ones, and frees its shared memory. Only root can make a namespace.
+/// Only root can make a namespace, and in an ordinary container not even root.
+static HAS_NAMESPACES: LazyLock<bool> = LazyLock::new(|| {
+    let mut unshare = Command::new(require("unshare", "util-linux"));
+    let tried = unshare.args(["--pid", "--ipc", "--fork", "true"]).output();
+    tried.is_ok_and(|tried| tried.status.success())
+});
+
+/// [`as_user`] in namespaces of its own, where that is possible. The kernel then ends all backends
+/// with the server, also stopped ones, and frees its shared memory.
 fn as_server(program: &Path, args: &[OsString]) -> (PathBuf, Vec<OsString>) {
     let (program, args) = as_user(program, args);
-    if !geteuid().is_root() {
+    if !*HAS_NAMESPACES {
         return (program, args);
     }
     let mut all: Vec<OsString> =

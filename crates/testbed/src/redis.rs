@@ -9,8 +9,7 @@ use tempfile::TempDir;
 
 use crate::certificates::Certificates;
 use crate::clock::Clock;
-use crate::missing::require;
-use crate::peer::valkey_server;
+use crate::missing::{conda, require};
 use crate::port::{Port, hosts};
 use crate::resp;
 use crate::server::{self, Memory, Server, Spec};
@@ -27,7 +26,8 @@ const NODE_DELAY: i64 = 3;
 #[derive(Debug, Clone, Default)]
 #[expect(clippy::struct_excessive_bools, reason = "each is an option of its own")]
 pub struct RedisOptions {
-    valkey: bool,
+    /// The server, if it is not the Redis of the system.
+    program: Option<PathBuf>,
     password: Option<String>,
     users: Vec<(String, String, String)>,
     tls: bool,
@@ -42,10 +42,17 @@ pub struct RedisOptions {
 }
 
 impl RedisOptions {
-    /// Starts Valkey in place of Redis.
+    /// Starts Valkey 9 in place of the Redis of the system.
     #[must_use]
     pub fn valkey(mut self) -> Self {
-        self.valkey = true;
+        self.program = Some(conda("valkey-server=9", "valkey-server"));
+        self
+    }
+
+    /// Starts Redis 8 in place of the Redis of the system.
+    #[must_use]
+    pub fn version_8(mut self) -> Self {
+        self.program = Some(conda("redis-server=8", "redis-server"));
         self
     }
 
@@ -118,8 +125,8 @@ impl RedisOptions {
     /// Starts the server and waits until it answers.
     #[must_use]
     pub fn start(self) -> Redis {
-        let program =
-            if self.valkey { valkey_server() } else { require("redis-server", "redis-server") };
+        let program = self.program.clone();
+        let program = program.unwrap_or_else(|| require("redis-server", "redis-server"));
         let home = TempDir::with_prefix("leasehold-redis-").expect("cannot make a directory");
         let directory = home.path().to_owned();
         std::fs::create_dir(directory.join("data")).expect("cannot make a directory");

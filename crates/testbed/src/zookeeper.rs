@@ -429,7 +429,7 @@ fn class_path(more: &[&str]) -> String {
     assert!(
         jar.is_file(),
         "{} is not there, and this test is nothing without it: `apt-get install zookeeper`, or \
-         run ./test, which installs what is missing",
+         run `./test --install`",
         jar.display()
     );
     let netty = ["netty-codec", "netty-resolver", "netty-transport-native-unix-common"].into_iter();

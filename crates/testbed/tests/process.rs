@@ -108,6 +108,13 @@ fn a_missing_program_names_its_package() {
 }
 
 #[test]
+fn a_missing_program_of_conda_forge_names_its_package() {
+    let missing = std::panic::catch_unwind(|| leasehold_testbed::conda("no-such=1", "server"));
+    let message = *missing.expect_err("it panics").downcast::<String>().expect("a message");
+    assert!(message.contains("conda-no-such-1 -c conda-forge no-such=1`"), "{message}");
+}
+
+#[test]
 fn a_worker_that_is_paused_says_nothing_until_it_goes_on() {
     if worker::task().is_some() {
         worker::say("ready");

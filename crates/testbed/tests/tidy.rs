@@ -284,10 +284,13 @@ fn nothing_is_left_undone_or_skipped() {
     let mut breaches = Vec::new();
     for source in sources().iter().filter(|source| source.is_rust() && !source.is_this()) {
         breaches.extend(uses_of(source, FORBIDDEN));
-        let ignored = source.code().filter(|(_, line)| line.trim().starts_with("#[ignore"));
+        // `./test --all` runs the tests that need root, and `./test` says so.
+        let ignored = source.code().filter(|(_, line)| {
+            line.trim().starts_with("#[ignore") && line.trim() != "#[ignore = \"needs root\"]"
+        });
         breaches.extend(ignored.map(|(number, line)| format!("{}:{number}:{line}", source.path)));
     }
-    assert_none(&breaches, "Finish it, or leave it out. A test that cannot run fails.");
+    assert_none(&breaches, "Finish it, or leave it out. Only a test that `needs root` is ignored.");
 }
 
 #[test]

@@ -3,7 +3,7 @@
 use leasehold_contract::{Link, Server};
 use leasehold_core::Key;
 use leasehold_scenes::service::{Service, ServiceBench, link_to};
-use leasehold_testbed::{PgBouncer, Postgres};
+use leasehold_testbed::{PgBouncer, Postgres, PostgresOptions};
 
 /// A server, and the pooler before it if there is one.
 #[derive(Debug)]
@@ -15,17 +15,21 @@ pub(crate) struct PostgresService {
 
 /// The clients connect to the server.
 pub(crate) async fn start() -> ServiceBench<PostgresService> {
-    ServiceBench(PostgresService::start(None))
+    ServiceBench(PostgresService::start(Postgres::options(), None))
+}
+
+pub(crate) async fn start_18() -> ServiceBench<PostgresService> {
+    ServiceBench(PostgresService::start(Postgres::options().version_18(), None))
 }
 
 /// The clients connect to PgBouncer in transaction mode, where waiters cannot be woken.
 pub(crate) async fn start_pooled() -> ServiceBench<PostgresService> {
-    ServiceBench(PostgresService::start(Some("transaction")))
+    ServiceBench(PostgresService::start(Postgres::options(), Some("transaction")))
 }
 
 impl PostgresService {
-    fn start(pool_mode: Option<&str>) -> Self {
-        let server = Postgres::options().own_clock().start();
+    fn start(options: PostgresOptions, pool_mode: Option<&str>) -> Self {
+        let server = options.own_clock().start();
         Self { pooler: pool_mode.map(|mode| PgBouncer::before(&server, mode)), server }
     }
 

@@ -63,6 +63,10 @@ pub(crate) async fn start() -> ServiceBench<RedisService> {
     ServiceBench(RedisService(options().start()))
 }
 
+pub(crate) async fn start_8() -> ServiceBench<RedisService> {
+    ServiceBench(RedisService(options().version_8().start()))
+}
+
 pub(crate) async fn start_valkey() -> ServiceBench<RedisService> {
     ServiceBench(RedisService(options().valkey().start()))
 }

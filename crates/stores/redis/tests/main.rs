@@ -30,6 +30,7 @@ use leasehold_scenes::node::{Node, TTL, ahead, claim, fence, share, soon, store,
 use leasehold_scenes::redis::counted;
 
 leasehold_contract::suite!(redis_server, contract::start);
+leasehold_contract::suite!(redis_8, contract::start_8);
 leasehold_contract::suite!(valkey, contract::start_valkey);
 leasehold_contract::suite!(redis_sentinel, contract::sentinel::start);
 leasehold_contract::suite!(redis_cluster, contract::cluster::start);

@@ -100,6 +100,16 @@ fn a_directory_that_others_may_write_to_is_refused() {
     }
     std::fs::set_permissions(&planted, Permissions::from_mode(0o700)).unwrap();
     Directory::open(&place).unwrap();
+}
+
+#[test]
+#[ignore = "needs root"]
+fn a_directory_of_another_user_is_refused() {
+    let root = tempfile::tempdir().unwrap();
+    let place = DatabaseFile::prepare(&root.path().join("l.db")).unwrap();
+    let planted = root.path().join("l.db-peers");
+    std::fs::create_dir(&planted).unwrap();
+    std::fs::set_permissions(&planted, Permissions::from_mode(0o700)).unwrap();
     std::os::unix::fs::chown(&planted, Some(65534), None).expect("the test runs as root");
     assert_eq!(Directory::open(&place).unwrap_err().kind, ErrorKind::Denied);
 }

@@ -3,7 +3,7 @@
 use std::fs::{Permissions, set_permissions};
 use std::os::unix::fs::{PermissionsExt as _, chown};
 use std::process::Command;
-use std::sync::{Arc, OnceLock};
+use std::sync::Arc;
 
 use futures::future::{BoxFuture, FutureExt};
 use leasehold::store::Store;
@@ -16,9 +16,12 @@ use tempfile::TempDir;
 const GROUP: u32 = 64_000;
 const MEMBER: u32 = 64_001;
 
-/// A directory of the group with the file, and a directory with the program, which all may run.
 #[derive(Debug)]
-pub(crate) struct SqliteBench(TempDir, OnceLock<TempDir>);
+pub(crate) struct SqliteBench {
+    locks: TempDir,
+    /// A directory with a copy of this program, if other users take part.
+    program: Option<TempDir>,
+}
 
 impl SqliteBench {
     fn url(&self) -> String {
@@ -26,7 +29,7 @@ impl SqliteBench {
     }
 
     fn file(&self) -> std::path::PathBuf {
-        self.0.path().join("locks.db")
+        self.locks.path().join("locks.db")
     }
 }
 
@@ -58,13 +61,7 @@ impl Bench for SqliteBench {
 
     /// As root, as another member of the group, and in a PID namespace.
     fn workers(&self) -> Vec<Command> {
-        let program = self.1.get_or_init(|| {
-            let directory = tempfile::tempdir().expect("a directory");
-            set_permissions(directory.path(), Permissions::from_mode(0o755)).expect("it is ours");
-            let program = std::env::current_exe().expect("the program has a path");
-            std::fs::copy(program, directory.path().join("worker")).expect("copies the program");
-            directory
-        });
+        let Some(program) = &self.program else { return vec![self.worker()] };
         let mut member = Command::new("setpriv");
         member.args([format!("--reuid={MEMBER}"), format!("--regid={MEMBER}")]);
         member.arg(format!("--groups={GROUP}"));
@@ -92,8 +89,23 @@ impl Bench for SqliteBench {
 }
 
 pub(crate) async fn start() -> SqliteBench {
-    let locks = tempfile::tempdir().expect("a directory");
+    SqliteBench { locks: tempfile::tempdir().expect("a directory"), program: None }
+}
+
+/// The file is in a directory of the group, and all users may run the program.
+async fn start_shared() -> SqliteBench {
+    let SqliteBench { locks, .. } = start().await;
     chown(locks.path(), None, Some(GROUP)).expect("the test runs as root");
     set_permissions(locks.path(), Permissions::from_mode(0o2770)).expect("it is ours");
-    SqliteBench(locks, OnceLock::new())
+    let copy = tempfile::tempdir().expect("a directory");
+    set_permissions(copy.path(), Permissions::from_mode(0o755)).expect("it is ours");
+    let program = std::env::current_exe().expect("the program has a path");
+    std::fs::copy(program, copy.path().join("worker")).expect("copies the program");
+    SqliteBench { locks, program: Some(copy) }
+}
+
+#[test]
+#[ignore = "needs root"]
+fn users_and_containers_in_turmoil_keep_the_rules() {
+    leasehold_contract::run("processes_in_turmoil_keep_the_rules", start_shared);
 }

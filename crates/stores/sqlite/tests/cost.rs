@@ -109,12 +109,23 @@ async fn many_locks_are_one_commit_and_nobody_sees_a_part_of_them() {
     // As long as somebody reads, no checkpoint begins the log anew.
     let reader = rusqlite::Connection::open(&file).unwrap();
     reader.execute_batch("BEGIN; SELECT * FROM sessions").unwrap();
-    let before = commits(&file);
-    let locks: Vec<_> = (0..300).map(|n| client.mutex(format!("k{n}")).unwrap()).collect();
-    let guards = client.lock_all(locks).await.unwrap();
-    assert_eq!((guards.len(), commits(&file) - before), (300, 1));
-    let before = commits(&file);
-    let tried = ["free", "k7"].map(|key| other.mutex(key).unwrap());
-    assert!(other.try_lock_all(tried).await.unwrap().is_none());
-    assert_eq!(commits(&file) - before, 1, "a refusal is one step");
+    // The clients also commit in the background, such as a reservation of fences. So the least
+    // count of several rounds is that of the request.
+    let (mut granting, mut refusing, mut held) = (usize::MAX, usize::MAX, Vec::new());
+    for round in 0..10 {
+        let key = |n| format!("k{round}/{n}");
+        let locks: Vec<_> = (0..300).map(|n| client.mutex(key(n)).unwrap()).collect();
+        let before = commits(&file);
+        held.push(client.lock_all(locks).await.unwrap());
+        granting = granting.min(commits(&file) - before);
+        assert_eq!(held[round].len(), 300);
+        let before = commits(&file);
+        let tried = [key(300), key(7)].map(|key| other.mutex(key).unwrap());
+        assert!(other.try_lock_all(tried).await.unwrap().is_none());
+        refusing = refusing.min(commits(&file) - before);
+        if (granting, refusing) == (1, 1) {
+            break;
+        }
+    }
+    assert_eq!((granting, refusing), (1, 1), "a grant is one step, and so is a refusal");
 }

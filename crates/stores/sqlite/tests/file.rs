@@ -169,6 +169,8 @@ async fn a_newer_layout_is_told_from_a_damaged_one() {
 /// Each error names its cure, and the cure works.
 #[tokio::test]
 async fn a_refused_place_works_after_its_cure() {
+    // All files stay until the end, so that no file gets the inode of one that is being closed.
+    let all = tempfile::tempdir().unwrap();
     for (fault, says, cure) in [
         ("touch l.db; ln l.db other", "keep one name", "rm other"),
         ("ln -s target l.db", "make the file that it points to", "touch target"),
@@ -176,12 +178,12 @@ async fn a_refused_place_works_after_its_cure() {
         ("ln -s elsewhere l.db-wal", "remove the link", "rm l.db-wal"),
         ("mkdir -m 777 l.db-peers", "correct its owner and mode", "chmod 700 l.db-peers"),
     ] {
-        let root = tempfile::tempdir().unwrap();
+        let root = tempfile::tempdir_in(&all).unwrap().keep();
         let shell = |script: &str| {
             let mut shell = std::process::Command::new("sh");
             assert!(shell.args(["-ec", script]).current_dir(&root).status().unwrap().success());
         };
-        let file = root.path().join("l.db");
+        let file = root.join("l.db");
         shell(fault);
         let error = refusal(&file).await;
         assert!(error.to_string().contains(says), "{fault}: {error}");
@@ -291,6 +293,7 @@ async fn the_lifeline_does_not_wait_for_a_busy_file() {
 }
 
 #[test]
+#[ignore = "needs root"]
 fn a_file_that_this_user_may_not_write_is_a_clear_error() {
     if let Some(directory) = worker::task() {
         for name in ["private.db", "new.db"] {

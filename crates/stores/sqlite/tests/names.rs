@@ -58,6 +58,7 @@ fn bind(root: &str, what: &str, name: &str) {
 }
 
 #[test]
+#[ignore = "needs root"]
 fn a_file_that_is_mounted_alone_is_refused() {
     if let Some(root) = worker::task() {
         bind(&root, "l.db", "l.db");
@@ -68,6 +69,7 @@ fn a_file_that_is_mounted_alone_is_refused() {
 }
 
 #[test]
+#[ignore = "needs root"]
 fn a_log_that_is_mounted_apart_is_refused() {
     if let Some(root) = worker::task() {
         let log = format!("{root}/real/l.db-wal");
@@ -80,6 +82,7 @@ fn a_log_that_is_mounted_apart_is_refused() {
 }
 
 #[test]
+#[ignore = "needs root"]
 fn peers_that_are_mounted_apart_are_refused() {
     if let Some(root) = worker::task() {
         mount(&["-t", "tmpfs", "none", &format!("{root}/real/l.db-peers")]);
@@ -90,6 +93,7 @@ fn peers_that_are_mounted_apart_are_refused() {
 }
 
 #[test]
+#[ignore = "needs root"]
 fn a_directory_that_is_mounted_elsewhere_is_the_same_store() {
     if let Some(root) = worker::task() {
         mount(&["--bind", &format!("{root}/real"), &format!("{root}/elsewhere")]);
@@ -101,6 +105,7 @@ fn a_directory_that_is_mounted_elsewhere_is_the_same_store() {
 
 /// Two logs of one ledger: each would accept writes that the other refuses.
 #[test]
+#[ignore = "needs root"]
 fn a_ledger_that_is_mounted_alone_is_refused() {
     if let Some(root) = worker::task() {
         bind(&root, "fences.db", "fences.db");
@@ -353,6 +358,7 @@ fn pretend_another_boot(root: &str) {
 }
 
 #[test]
+#[ignore = "needs root"]
 fn another_boot_id_on_one_kernel_deletes_nothing() {
     if let Some(root) = worker::task() {
         pretend_another_boot(&root);
@@ -365,6 +371,7 @@ fn another_boot_id_on_one_kernel_deletes_nothing() {
 /// The process of the session is gone, so no lock in the directory of the peers shows that it
 /// lives.
 #[test]
+#[ignore = "needs root"]
 fn another_boot_id_keeps_a_detached_hold() {
     if let Some(root) = worker::task() {
         let file = Path::new(&root).join("l.db");
@@ -383,6 +390,7 @@ fn another_boot_id_keeps_a_detached_hold() {
 
 /// Somebody removed the files of living processes, so it cannot be known whether they live.
 #[test]
+#[ignore = "needs root"]
 fn another_boot_id_ends_no_hold_whose_peer_was_removed() {
     if let Some(root) = worker::task() {
         pretend_another_boot(&root);

@@ -156,6 +156,7 @@ fn a_detached_hold_outlives_its_process_until_its_ttl() {
 }
 
 #[test]
+#[ignore = "needs root"]
 fn a_time_namespace_does_not_shift_a_lease() {
     if let Some(file) = worker::task() {
         return hold_in_a_worker(&file, TTL, false);
@@ -265,6 +266,7 @@ async fn wait_out_a_full_disk(directory: &Path) {
 }
 
 #[test]
+#[ignore = "needs root"]
 fn a_full_disk_is_waited_out() {
     on_a_small_disk(&test_name!(), "size=1m", wait_out_a_full_disk);
 }
@@ -304,6 +306,7 @@ async fn hold_on_a_full_disk(directory: &Path) {
 
 /// Once, a job that filled the disk lost its own lock, and was killed for it.
 #[test]
+#[ignore = "needs root"]
 fn a_full_disk_ends_no_hold() {
     on_a_small_disk(&test_name!(), "size=2m", hold_on_a_full_disk);
 }
@@ -318,6 +321,7 @@ async fn work_on_a_full_disk(directory: &Path) {
 }
 
 #[test]
+#[ignore = "needs root"]
 fn working_clients_outlast_a_full_disk() {
     on_a_small_disk(&test_name!(), "size=4m", work_on_a_full_disk);
 }
@@ -348,11 +352,13 @@ async fn use_a_full_disk(directory: &Path) {
 }
 
 #[test]
+#[ignore = "needs root"]
 fn a_full_disk_is_a_clear_error_and_no_loss() {
     on_a_small_disk(&test_name!(), "size=1m", use_a_full_disk);
 }
 
 #[test]
+#[ignore = "needs root"]
 fn a_filesystem_that_is_mounted_read_only_is_a_clear_error() {
     if let Some(directory) = worker::task() {
         let [written, read] = ["written", "read"].map(|name| format!("{directory}/{name}"));

@@ -91,6 +91,7 @@ fn the_end_of_one_is_seen_by_another(shared: &Shared, test: &str) {
 }
 
 #[test]
+#[ignore = "needs root"]
 fn a_group_that_shares_a_directory_shares_its_locks() {
     if let Some(task) = worker::task() {
         return act(&task);
@@ -104,6 +105,7 @@ fn a_group_that_shares_a_directory_shares_its_locks() {
 /// The same as after `install -m 660 -g GROUP /dev/null l.db`. New files get the group of the user
 /// that makes them.
 #[test]
+#[ignore = "needs root"]
 fn a_group_that_shares_a_file_shares_its_locks() {
     if let Some(task) = worker::task() {
         return act(&task);
@@ -119,6 +121,7 @@ fn a_group_that_shares_a_file_shares_its_locks() {
 /// Once, the user could not enter the directory that root had made, and did not see root's
 /// processes end. After a boot, a file that was left of them kept the user from all locks.
 #[test]
+#[ignore = "needs root"]
 fn root_can_use_the_file_of_a_user() {
     if let Some(task) = worker::task() {
         return act(&task);
@@ -142,6 +145,7 @@ fn root_can_use_the_file_of_a_user() {
 /// With `sudo -E`, root has the home of a user. Once, root made the default store there for itself,
 /// and the user could not lock any more.
 #[test]
+#[ignore = "needs root"]
 fn root_makes_no_default_store_in_the_home_of_a_user() {
     if worker::task().is_some() {
         let opened = block_on(Sqlite::new("sqlite:").unwrap().open(&terms(TTL))).map(drop);
@@ -173,6 +177,7 @@ fn root_makes_no_default_store_in_the_home_of_a_user() {
 /// beside it could hold a lock there. This lock could stop all users, or make a dead process look
 /// alive.
 #[test]
+#[ignore = "needs root"]
 fn a_reader_of_the_file_can_lock_nothing_beside_it() {
     const NOBODY: [&str; 3] = ["--reuid=65534", "--regid=65534", "--clear-groups"];
     let shared = Shared::new(0o755);

@@ -1,0 +1,87 @@
+# shellcheck shell=bash disable=SC2154 # ./test sets `tier`, `build` and `advisories`
+# A part of ./test: the checks.
+
+# The programs from conda-forge that the checks of --all use.
+readonly TOOLS=(cargo-deny=0.19.0 mdbook=0.5.2 shellcheck=0.11.0 actionlint=1.7.12)
+
+needs_of_checks() {
+    [[ $tier != short ]] || return 0
+    printf '%s\n' "${TOOLS[@]/#/conda:}" git curl binutils:objdump python3 python3-venv nodejs:node npm
+}
+
+with_tools() { # with_tools COMMAND…
+    local tool
+    for tool in "${TOOLS[@]}"; do PATH=$(conda_prefix "$tool")/bin:$PATH; done
+    "$@"
+}
+
+lint() { cargo clippy "${build[@]}" --all-targets --test beside -- -D warnings; }
+
+run_tests() {
+    local log=target/test-log status=0
+    # After Ctrl-C, the runner ends its tests and reports. So tee must not end before.
+    nextest run 2>&1 | tee -i "$log" || status=$?
+    sed 's/\x1b\[[0-9;]*m//g' "$log" | grep -oE '[0-9]+ tests? run:.*' | tail -n1 >"$COUNTS" || true
+    return $status
+}
+
+documentation_tests() { cargo test "${build[@]}" --doc; }
+
+# Without the program, whose pages would have the same names as the library's. With the examples,
+# the dependencies have the features that clippy has checked them with.
+documentation() { RUSTDOCFLAGS='-D warnings' cargo doc "${build[@]}" --lib --examples --no-deps; }
+
+dependencies() {
+    cargo-deny "${build[@]}" check --hide-inclusion-graph bans licenses sources
+    if [[ $advisories == yes ]]; then
+        cargo-deny "${build[@]}" check advisories
+    else
+        echo "Advisories were not checked: ./test --advisories does, where github.com can be reached."
+    fi
+}
+
+# The library with each store as its only one. Features that share no code are checked together.
+feature_matrix() {
+    local store features stores=() beside=()
+    for store in crates/stores/*; do
+        stores+=("${store##*/}")
+        # Beside all stores, the dependencies have the same features each time, and are checked
+        # once. So only the nightly run notices a store that relies on the features of another.
+        [[ $tier == nightly ]] || beside+=(-p "$(package_of "$store")")
+    done
+    for features in "" cron,tower "${stores[@]}"; do
+        lint_alone leasehold "$features" "${beside[@]}"
+    done
+    # The program passes most features on. Without any, it checks the library with `metrics` alone.
+    lint_alone leasehold-cli ""
+    lint_alone leasehold-cli serve
+    [[ $tier != nightly ]] || lint_alone leasehold-cli cron,otel,sqlite
+}
+
+lint_alone() { # lint_alone CRATE FEATURES [OPTION OF CARGO…]: with these features and no other
+    local crate=$1 features=$2
+    shift 2
+    echo "$crate with ${features:-no feature}"
+    cargo clippy --quiet --locked -p "$crate" "$@" --no-default-features --features "$features" -- -D warnings
+}
+
+# Makes the files of a release from the program of the tests, and installs from them.
+installer() {
+    local home=$TMPDIR/installer
+    export RELEASE_FILES=$home/files DPKG_DEB_COMPRESSOR_TYPE=none
+    tools/package.sh "${CARGO_TARGET_DIR:-target}/debug/leasehold"
+    tools/publish.sh gather "file://$RELEASE_FILES"
+    PREFIX=$home/good sh "$RELEASE_FILES/install.sh"
+    "$home/good/bin/leasehold" run k --store "sqlite:$home/locks.db" -- echo "the installed program works"
+    [[ -e $home/good/share/man/man1/leasehold-run.1.gz ]]
+    echo damage | tee -a "$RELEASE_FILES"/*.tar.gz >/dev/null
+    if PREFIX=$home/bad sh "$RELEASE_FILES/install.sh" 2>"$home/said"; then
+        echo "the installer took a damaged archive"
+        return 1
+    fi
+    grep -q checksum "$home/said"
+    [[ ! -e $home/bad ]]
+}
+
+# That it runs: the figures of such a short run are of no use.
+benchmark() { cargo test "${build[@]}" --bench locks -- --quick; }

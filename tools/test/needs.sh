@@ -1,0 +1,184 @@
+# shellcheck shell=bash disable=SC2154 # ./test sets `tier` and `names`
+# A part of ./test: reads the `test-needs.txt` of each crate, and chooses from them the crates to
+# build, the tests to run and the programs to install. CONTRIBUTING.md describes the file.
+
+declare -rA RANK=([short]=1 [all]=2 [nightly]=3)
+
+# The rows of all files. A pattern is a glob for the name of a test.
+row_package=() row_tier=() row_pattern=() row_needs=()
+# The options of cargo. Each tier has one set of them, so it compiles each dependency once.
+build=()
+
+is_in_tier() { ((RANK[$1] <= RANK[$tier])); }
+
+package_of() { sed -n '/^name = /{s/^name = "\(.*\)"/\1/p;q}' "$1/Cargo.toml"; }
+
+read_needs() {
+    local manifest file package level pattern needs
+    for manifest in crates/*/Cargo.toml crates/*/*/Cargo.toml; do
+        file=${manifest%/*}/test-needs.txt package=$(package_of "${manifest%/*}")
+        add_row "$package" all '*' ''
+        [[ -f $file ]] || continue
+        while read -r level pattern needs || [[ -n $level ]]; do
+            [[ -n $level && $level != '#'* ]] || continue
+            if [[ -z ${RANK[$level]-} || ! $pattern =~ ^[A-Za-z0-9_:*]+(@essential)?$ ]]; then
+                echo "$file: \"$level $pattern\" is not a tier (short, all, nightly) and a glob of tests" >&2
+                exit 1
+            fi
+            add_row "$package" "$level" "$pattern" "$needs"
+        done <"$file"
+    done
+}
+
+add_row() { row_package+=("$1") row_tier+=("$2") row_pattern+=("$3") row_needs+=("$4"); }
+
+globs_of() { # globs_of PATTERN
+    if [[ $1 == *@essential ]]; then
+        sed -n "s/^[a-z]/${1%@essential}&/p" crates/contract/essential-cases.txt
+    else
+        echo "$1"
+    fi
+}
+
+packages_of_tier() {
+    local row
+    for row in "${!row_package[@]}"; do
+        if is_in_tier "${row_tier[row]}"; then echo "${row_package[row]}"; fi
+    done | uniq
+}
+
+choose_build() {
+    local package
+    if [[ $tier == short ]]; then
+        for package in $(packages_of_tier); do build+=(-p "$package"); done
+    else
+        build=(--workspace --all-features)
+    fi
+    build+=(--locked)
+}
+
+# The filter of nextest. The last row that matches a test gives its tier.
+filter_of_tier() {
+    local package row tests sign filter='none()'
+    for package in $(packages_of_tier); do
+        tests='none()'
+        for row in "${!row_package[@]}"; do
+            [[ ${row_package[row]} == "$package" ]] || continue
+            if is_in_tier "${row_tier[row]}"; then sign='|'; else sign='-'; fi
+            tests="($tests) $sign ($(globs_of "${row_pattern[row]}" | sed 's/.*/test(#&)/' | paste -sd'|'))"
+        done
+        filter+=" | (package(=$package) & ($tests))"
+    done
+    echo "$filter"
+}
+
+filter_of_names() {
+    local name store filter='none()'
+    ((${#names[@]})) || filter='all()'
+    for name in "${names[@]}"; do
+        filter+=" | test(~$name)" store=${name%%::*}
+        [[ -n $store && -d crates/stores/$store ]] || continue
+        name=${name#"$store"}
+        filter+=" | (package(=$(package_of "crates/stores/$store")) & test(/${name#::}.*/))"
+    done
+    echo "$filter"
+}
+
+nextest() { # nextest VERB [OPTION…], for the chosen tests
+    local verb=$1 filter options=(--run-ignored all)
+    shift
+    filter="($(filter_of_tier)) & ($(filter_of_names))"
+    # The short tier builds no example, and leaves out the tests that need root.
+    [[ $tier != short ]] || options=(--tests)
+    cargo nextest "$verb" "${build[@]}" "${options[@]}" -E "$filter" "$@"
+}
+
+# A line for each chosen test: its package and its name.
+list_tests() { nextest list --message-format oneline --color never | sed 's/^\([^: ]*\)[^ ]* /\1 /'; }
+
+matches() { # matches ROW FILE: whether a row matches a test in the output of list_tests
+    grep -qxf <(globs_of "${row_pattern[$1]}" | sed "s/\*/.*/g; s/^/${row_package[$1]} /") "$2"
+}
+
+needs_of_row() {
+    local needs need more
+    read -ra needs <<<"${row_needs[$1]}"
+    for need in "${needs[@]}"; do
+        more=("$need")
+        if [[ $need == store:* ]]; then
+            read -ra more < <(awk '$2 == "*" { $1 = $2 = ""; print }' "crates/stores/${need#store:}/test-needs.txt")
+        fi
+        printf '%s\n' "${more[@]}"
+    done
+}
+
+needs_of_tier() {
+    local row
+    for row in "${!row_package[@]}"; do
+        if is_in_tier "${row_tier[row]}"; then needs_of_row "$row"; fi
+    done
+}
+
+provide_for_names() {
+    local row needs=()
+    list_tests >"$TMPDIR/tests"
+    if [[ ! -s $TMPDIR/tests ]]; then
+        echo "No test has such a name: ${names[*]}"
+        return 1
+    fi
+    for row in "${!row_package[@]}"; do
+        if matches "$row" "$TMPDIR/tests"; then mapfile -tO "${#needs[@]}" needs < <(needs_of_row "$row"); fi
+    done
+    provide "${needs[@]}"
+}
+
+# After a test is renamed, its row would be without effect, and nobody would notice.
+check_needs() {
+    local row glob status=0
+    tier=nightly list_tests >"$TMPDIR/tests"
+    for row in "${!row_package[@]}"; do
+        [[ ${row_pattern[row]} != '*' ]] || continue
+        while read -r glob; do
+            grep -qx "${row_package[row]} ${glob//\*/.*}" "$TMPDIR/tests" && continue
+            echo "${row_package[row]} has no test $glob: correct its test-needs.txt, or essential-cases.txt"
+            status=1
+        done < <(globs_of "${row_pattern[row]}")
+    done
+    return $status
+}
+
+# The tests of the next tier, a line for each crate.
+tests_beyond_tier() {
+    local row packages next=all
+    [[ $tier == short ]] || next=nightly
+    packages=$(packages_of_tier)
+    for row in "${!row_package[@]}"; do
+        [[ ${row_tier[row]} == "$next" ]] || continue
+        if ! grep -qx "${row_package[row]}" <<<"$packages"; then
+            echo "crates ${row_package[row]#leasehold-}"
+        elif [[ ${row_pattern[row]} != '*' ]]; then
+            echo "${row_package[row]#leasehold-} ${row_pattern[row]}"
+        elif [[ -n ${row_needs[row]} ]]; then
+            echo "${row_package[row]#leasehold-} its-own-tests"
+        fi
+    done | uniq | awk '
+        { if (!($1 in of)) order[n++] = $1; of[$1] = of[$1] " " $2 }
+        END { for (i = 0; i < n; i++) print "  " order[i] ":" of[order[i]] }' |
+        fold -sw 96 | sed 's/ $//; /^  /!s/^/    /'
+}
+
+name_what_did_not_run() {
+    ((${#names[@]} == 0)) || return 0
+    case $tier in
+        short)
+            echo "Only ./test --all runs the lints of scripts, rustdoc, the book, the checks of dependencies,"
+            echo "features and packages, the native clients, the benchmark, the tests that need root, and:"
+            tests_beyond_tier
+            ;;
+        all)
+            echo "Only ./test --nightly compiles each store alone, and runs more than the essential cases of:"
+            tests_beyond_tier
+            ;;
+    esac
+    echo "Not run: released programs beside today's (tools/beside.sh COMMIT)."
+}

@@ -1,0 +1,120 @@
+# shellcheck shell=bash
+# A part of ./test: installs what is missing, from Debian, conda-forge, PyPI and npm.
+
+# The oldest that understands .config/nextest.toml as it is meant.
+readonly NEXTEST_VERSION=0.9.132
+# The testbed looks here (`kept.rs`). The user of a server may have no access to the repository.
+readonly KEPT=/var/tmp/leasehold-kept-$EUID
+
+conda_prefix() { echo "$KEPT/conda-${1//=/-}"; }
+
+is_recent_nextest() {
+    local version
+    version=$("$1" nextest --version 2>/dev/null | sed -n 's/^cargo-nextest \([0-9.]*\).*/\1/p')
+    [[ -n $version && $(printf '%s\n' "$NEXTEST_VERSION" "$version" | sort -V | head -n1) == "$NEXTEST_VERSION" ]]
+}
+# A recent runner in PATH is used. Otherwise provide_nextest puts one here.
+is_recent_nextest cargo-nextest || PATH=$PWD/target/tools/bin:$PATH
+
+# provide NEED…: the needs are those of test-needs.txt. The compilers are always needed.
+provide() {
+    local need debian=() conda=() peers=no
+    # The testbed uses these for each process.
+    for need in util-linux:setpriv procps:ps "$@"; do
+        case $need in
+            conda:*) conda+=("${need#conda:}") ;;
+            peers) peers=yes && debian+=(python3 python3-venv nodejs:node npm) ;;
+            *) debian+=("$need") ;;
+        esac
+    done
+    provide_conda "${conda[@]}"
+    mapfile -t debian < <({ missing_packages "${debian[@]}"; build_packages; rust_tools; } | sort -u)
+    install_packages "${debian[@]}"
+    [[ $peers == no ]] || provide_peers
+}
+
+missing_packages() { # missing_packages PACKAGE[:PROGRAM or :/PATH]…
+    local need sign
+    for need in "$@"; do
+        sign=${need#*:}
+        case $sign in
+            python3-venv) python3 -c 'import venv, ensurepip' 2>/dev/null ;;
+            /*) compgen -G "$sign" >/dev/null ;;
+            *) have "$sign" ;;
+        esac || echo "${need%%:*}"
+    done
+}
+
+# A Rust of Debian gets Debian's rustfmt and clippy. A Rust from elsewhere is left alone.
+rust_tools() {
+    rust_packages
+    if ! have cargo || { ! have rustup && dpkg -s cargo-web >/dev/null 2>&1; }; then
+        missing_packages rustfmt-web:cargo-fmt rust-web-clippy:cargo-clippy
+    fi
+}
+
+check_rust() {
+    check_compiler
+    if ! cargo fmt --version || ! cargo clippy --version; then
+        echo "rustfmt or clippy is missing: rustup component add rustfmt clippy"
+        return 1
+    fi
+}
+
+provide_conda() { # provide_conda PACKAGE=VERSION…: each in an environment of its own
+    local package prefix
+    (($#)) || return 0
+    [[ -e $KEPT ]] || mkdir -m 755 "$KEPT"
+    if [[ -L $KEPT || ! -O $KEPT || -n $(find "$KEPT" -maxdepth 0 -perm /022) ]]; then
+        echo "$KEPT belongs to somebody else: delete it"
+        return 1
+    fi
+    for package in "$@"; do
+        prefix=$(conda_prefix "$package")
+        [[ ! -e $prefix/installed ]] || continue
+        if ! have micromamba; then
+            echo "micromamba is missing. It installs $package and other programs from conda-forge. See"
+            echo "https://mamba.readthedocs.io, or run ./test without options, which does not need it."
+            return 1
+        fi
+        echo "installing $package from conda-forge"
+        rm -rf "$prefix"
+        (umask 022 && micromamba create --quiet --yes --prefix "$prefix" --override-channels -c conda-forge "$package")
+        touch "$prefix/installed"
+    done
+}
+
+provide_peers() {
+    provide_venv tests/peers/requirements.txt "$LEASEHOLD_PEERS_DIR/venv" --require-hashes --no-deps
+    provide_node_modules tests/peers/node "$LEASEHOLD_PEERS_DIR/node"
+}
+
+# Time limits, retries and groups of tests are nextest's (.config/nextest.toml): cargo's own runner
+# has none of them.
+provide_nextest() {
+    if ! is_recent_nextest cargo-nextest; then
+        mkdir -p target/tools/bin
+        if have micromamba; then
+            provide_conda "cargo-nextest=$NEXTEST_VERSION"
+            ln -sf "$(conda_prefix "cargo-nextest=$NEXTEST_VERSION")/bin/cargo-nextest" target/tools/bin/
+        else
+            echo "Compiling cargo-nextest. It takes minutes; https://nexte.st has it ready to run."
+            # Not optimised: it compiles in a third of the time.
+            CARGO_PROFILE_DEV_DEBUG=0 cargo install cargo-nextest --version "$NEXTEST_VERSION" --locked \
+                --debug --force --root target/tools --target-dir target/tools/build
+            rm -rf target/tools/build
+        fi
+    fi
+    cargo nextest --version | sed -n 1p
+}
+
+# Most tests do not need this, so they run in any case.
+check_rights() {
+    if ((EUID == 0)) && unshare --mount --pid --fork true; then
+        echo "this user may make namespaces and mounts"
+        return
+    fi
+    echo "Some tests fail here. They change users, and make namespaces and mounts. This needs root, and"
+    echo "in a container of Docker the option --privileged. ./test without options needs neither."
+    return 1
+}

@@ -1,0 +1,84 @@
+# shellcheck shell=bash
+# A part of ./test: its sections, its temporary files, and the report at its end.
+
+readonly COUNTS=target/test-counts
+# .config/nextest.toml asks for this file.
+readonly TIMES=target/nextest/default/junit.xml
+
+passed=0 failed=()
+
+section() { # section TITLE COMMAND…: goes on after a failure, so that one run tells all
+    local title=$1 begun=$SECONDS status=0
+    shift
+    printf '\n== %s\n' "$title"
+    # A subshell with its own -e: inside a condition bash would ignore every failure but the last.
+    set +e
+    (
+        set -e
+        "$@"
+    )
+    status=$?
+    set -e
+    if ((status == 0)); then
+        passed=$((passed + 1))
+        printf -- '-- %s: passed, %d s\n' "$title" $((SECONDS - begun))
+    else
+        failed+=("$title")
+        printf -- '-- %s: FAILED, %d s\n' "$title" $((SECONDS - begun))
+    fi
+}
+
+# Without these there is no point in going on.
+section_or_stop() {
+    section "$@"
+    ((${#failed[@]} == 0)) || finish
+}
+
+finish() {
+    local title
+    [[ ! -f $TIMES ]] || slowest_tests
+    printf '\n'
+    if [[ -s $COUNTS ]]; then
+        name_what_did_not_run
+        printf 'tests: %s\n' "$(<"$COUNTS")"
+    fi
+    for title in "${failed[@]}"; do printf 'FAILED: %s\n' "$title"; done
+    printf '%d passed, %d failed (sections), %d s\n' "$passed" "${#failed[@]}" "$SECONDS"
+    exit $((${#failed[@]} > 0))
+}
+
+slowest_tests() {
+    local times
+    times=$(sed -n 's/.*<testcase name="\([^"]*\)" classname="\([^"]*\)".* time="\([0-9.]*\)".*/\3 \2 \1/p' "$TIMES")
+    [[ -n $times ]] || return 0
+    printf '\nThe slowest tests:\n'
+    LC_ALL=C sort -rn <<<"$times" | awk 'NR <= 10 { printf "%8.1f s  %s %s\n", $1, $2, $3 }'
+    printf 'The slowest modules, with the sum of their tests:\n'
+    awk '{ sub(/::.*/, "", $3); sum[$2 " " $3] += $1 } END { for (of in sum) print sum[of], of }' <<<"$times" |
+        LC_ALL=C sort -rn | awk 'NR <= 5 { printf "%8.1f s  %s %s\n", $1, $2, $3 }'
+}
+
+# A test that is killed leaves its files. So each run has a directory for the files of all tests,
+# with the number of its process in the name, and removes it. If the run is killed, the next run
+# does this. Everybody may write there, as in /tmp, because some tests run processes of other users.
+make_directory_for_files() {
+    local all=${TMPDIR:-/tmp} left
+    for left in "$all"/leasehold-test-*; do
+        # This fails for the directory of another user.
+        [[ -e /proc/${left##*-} ]] || rm -rf "$left" 2>/dev/null || true
+    done
+    export TMPDIR=$all/leasehold-test-$$
+    rm -rf "$TMPDIR"
+    mkdir -m 1777 "$TMPDIR"
+    trap remove_directory_for_files EXIT
+}
+
+remove_directory_for_files() {
+    # The message of a failed test may name a file. So the next run removes the files.
+    ((${#failed[@]} == 0)) || return 0
+    # The servers of killed tests end at the same moment, and may still write.
+    for _ in {1..50}; do
+        if rm -rf "$TMPDIR" 2>/dev/null; then return; fi
+        sleep 0.1
+    done
+}
