@@ -27,7 +27,9 @@ check() { # check PATTERN COMMAND…: runs the command on the new files that mat
 }
 
 check '\.pyi?$' ruff check --quiet
-check '^clients/python/(?!tests/|test_).*\.pyi?$' mypy --strict --config-file clients/python/pyproject.toml
+# The settings of a client name its sources, here and for tsc.
+echo "mypy: clients/python"
+(cd clients/python && mypy --strict) || status=1
 check '\.[cm]?js$' eslint --max-warnings 0
 check '^clients/.*/tsconfig\.json$' tsc --noEmit --typeRoots "$NODE_PATH/@types" --project
 check '\.sh$|^test$|^\.ci/run$' shellcheck --external-sources

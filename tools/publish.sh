@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # The steps of the release workflow that follow tools/package.sh. See docs/releasing.md.
-#     tools/publish.sh gather URL     adds the installer, which downloads from URL, and the checksums
+#     tools/publish.sh gather URL     adds the checksums, and an installer that downloads from URL
 #     tools/publish.sh notes TAG      checks that the tag is this version, and prints its changes
 #     tools/publish.sh image NAME     builds an image from each tarball for Linux, and pushes them
 # The files are in target/release-files, or in RELEASE_FILES.

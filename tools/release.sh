@@ -8,7 +8,9 @@ cd "$(dirname "$0")/.."
 
 readonly MANIFESTS=(crates/*/Cargo.toml crates/*/*/Cargo.toml)
 # pip and npm read these files, and not Cargo.toml.
-readonly CLIENTS=(clients/python/leasehold_client/version.py clients/node/package.json)
+readonly CLIENTS=(
+    clients/python/leasehold_client/version.py clients/python/pyproject.toml clients/node/package.json
+)
 
 stop() {
     printf 'release: %s\n' "$1" >&2
@@ -37,8 +39,8 @@ set_version() { # set_version OLD NEW
     [[ $(current_version) == "$2" ]] || stop "Cargo.toml still has version $(current_version)"
     local file
     for file in "${CLIENTS[@]}"; do
-        sed -i "s/^\(__version__ = \|  \"version\": \)\"$1\"/\1\"$2\"/" "$file"
-        grep -qF "\"$2\"" "$file" || stop "$file does not have version $1"
+        sed -i "s/^\(__version__ = \|  \"version\": \)\"$1\"/\1\"$2\"/; s/-native==$1\"/-native==$2\"/" "$file"
+        grep -qF "$2\"" "$file" || stop "$file does not have version $1"
     done
 }
 
