@@ -8,6 +8,7 @@ use axum::extract::State;
 use axum::response::Response;
 use futures::stream::{self, StreamExt, TryStreamExt};
 use leasehold::{Claimed, Key, Leadership, Observed, OfficeObserver, Property, clock};
+use leasehold_json::Leader;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
@@ -158,26 +159,9 @@ pub(crate) struct Office {
     leader: Option<Leader>,
 }
 
-/// A leader.
-#[derive(Debug, Serialize, ToSchema)]
-pub(crate) struct Leader {
-    /// Its term, if the store knows it: the fence of its hold. It is greater than every earlier
-    /// term.
-    fence: Option<u64>,
-    /// Its name.
-    owner: String,
-    /// Its address, or another text.
-    note: String,
-}
-
 impl Office {
     fn new(key: &Key, leader: Option<Leadership>) -> Self {
-        let leader = leader.map(|leader| Leader {
-            fence: leader.term.map(leasehold::Fence::get),
-            owner: leader.owner.as_str().to_owned(),
-            note: parts::shown(&leader.note),
-        });
-        Self { key: key.to_string(), leader }
+        Self { key: key.to_string(), leader: leader.map(|leader| Leader::from(&leader)) }
     }
 }
 

@@ -5,8 +5,8 @@ use std::time::Duration;
 
 use axum::Json;
 use axum::extract::State;
-use leasehold::{Begin, Claimed, Fence, Key, Run, Schedule, clock};
-use leasehold_json::{Party, millis};
+use leasehold::{Begin, Claimed, Fence, Key, Schedule, clock};
+use leasehold_json::{Job, Party, Times};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
@@ -22,51 +22,6 @@ use crate::sessions::Unanswered;
 pub(crate) struct Jobs {
     /// The jobs, in the order of their keys.
     jobs: Vec<Job>,
-}
-
-/// A job with its last run. Its times are milliseconds since 1970, by the clock of the store.
-#[derive(Debug, Serialize, ToSchema)]
-pub(crate) struct Job {
-    /// The key.
-    key: String,
-    /// `running`, `succeeded`, `failed`, `interrupted` (given up) or `died`.
-    state: &'static str,
-    /// The version, or the time at which the period began.
-    period: String,
-    /// Whether `period` is a time.
-    is_periodic: bool,
-    /// The client that ran the job.
-    owner: String,
-    /// The fencing token of the run.
-    fence: Option<u64>,
-    /// When the run began.
-    started_unix_ms: u64,
-    /// When the run ended.
-    ended_unix_ms: Option<u64>,
-    /// The exit code, if a program was run.
-    code: Option<i32>,
-    /// How many runs of this period failed.
-    failures: u32,
-    /// When the next period begins.
-    next_unix_ms: Option<u64>,
-}
-
-impl Job {
-    fn new(key: &Key, run: Run) -> Self {
-        Self {
-            key: key.to_string(),
-            state: run.state.as_str(),
-            period: run.period,
-            is_periodic: run.period_begins.is_some(),
-            owner: run.owner,
-            fence: run.fence.map(leasehold::Fence::get),
-            started_unix_ms: millis(run.started),
-            ended_unix_ms: run.ended.map(millis),
-            code: run.code,
-            failures: run.failures,
-            next_unix_ms: run.next.map(millis),
-        }
-    }
 }
 
 /// List the jobs with their last runs
@@ -159,19 +114,6 @@ pub(crate) struct Begun {
     times: Option<Times>,
 }
 
-/// The times of a schedule, in milliseconds since 1970 by the clock of the store.
-#[derive(Debug, Serialize, ToSchema)]
-pub(crate) struct Times {
-    /// When the present period began.
-    previous_unix_ms: Option<u64>,
-    /// When the next period begins.
-    next_unix_ms: Option<u64>,
-    /// The time zone whose clocks count.
-    zone: String,
-    /// How `cron` was read, if Spring or Quartz read it differently.
-    note: Option<String>,
-}
-
 impl Begun {
     fn not_now(key: &Key, begin: Begin) -> Self {
         let (outcome, run) = match begin {
@@ -187,12 +129,7 @@ impl Begun {
 
     /// The answer for a job that is not due, with the times that explain it.
     async fn not_due(gateway: &Gateway, job: &leasehold::Job, begin: Begin) -> Json<Self> {
-        let times = gateway.ask(job.times()).await.ok().flatten().map(|times| Times {
-            previous_unix_ms: times.previous.map(millis),
-            next_unix_ms: times.next.map(millis),
-            zone: times.zone,
-            note: times.note,
-        });
+        let times = gateway.ask(job.times()).await.ok().flatten().map(Times::from);
         Json(Self { times, ..Self::not_now(job.lock().key(), begin) })
     }
 }

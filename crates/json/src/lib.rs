@@ -1,10 +1,10 @@
-//! The JSON that the program and the HTTP gateway of leasehold have in common. The names of the
-//! fields are part of the interface of both. The comments on the fields are the text of the
-//! gateway's `/openapi.json`.
+//! The JSON that the program, the HTTP gateway and the native packages of leasehold have in common.
+//! The names of the fields are part of their interfaces. The comments on the fields are the text of
+//! the gateway's `/openapi.json`.
 
 use std::time::Duration;
 
-use leasehold::{Experience, Key};
+use leasehold::{Experience, Key, Leadership, Note, Run};
 use serde::Serialize;
 use utoipa::ToSchema;
 
@@ -18,6 +18,13 @@ pub const NAMES_SPAN: &str = "traceparent=";
 #[must_use]
 pub fn names_span(note: &str) -> bool {
     note.starts_with(NAMES_SPAN)
+}
+
+/// A note for people to read. A note that names the span of a `leasehold run` is for others that
+/// trace, and counts as empty.
+#[must_use]
+pub fn shown_note(note: &Note) -> String {
+    if names_span(note.as_str()) { String::new() } else { note.as_str().to_owned() }
 }
 
 /// A holder or a waiter.
@@ -50,6 +57,12 @@ pub struct Party {
 }
 
 impl Party {
+    /// A party with its [`shown_note`].
+    #[must_use]
+    pub fn shown(party: &leasehold::Party) -> Self {
+        Self::new(party, shown_note(&party.note))
+    }
+
     /// A party with this text as its note. The gateway hides a note that only names a span for
     /// traces, and the program shows it.
     ///
@@ -215,6 +228,128 @@ impl From<&leasehold::Choice> for Choice {
             lost_of_1000_at_most: choice.risk.at_most,
             others_wait_ms: millis(choice.others_wait),
             longest_grace_ms: millis(choice.longest_grace),
+        }
+    }
+}
+
+/// A job with its last run. Its times are milliseconds since 1970, by the clock of the store.
+#[derive(Debug, Serialize, ToSchema)]
+pub struct Job {
+    /// The key.
+    key: String,
+    /// `running`, `succeeded`, `failed`, `interrupted` (given up) or `died`.
+    state: &'static str,
+    /// The version, or the time at which the period began.
+    period: String,
+    /// Whether `period` is a time.
+    is_periodic: bool,
+    /// The client that ran the job.
+    owner: String,
+    /// The fencing token of the run.
+    fence: Option<u64>,
+    /// When the run began.
+    started_unix_ms: u64,
+    /// When the run ended.
+    ended_unix_ms: Option<u64>,
+    /// The exit code, if a program was run.
+    code: Option<i32>,
+    /// How many runs of this period failed.
+    failures: u32,
+    /// When the next period begins.
+    next_unix_ms: Option<u64>,
+}
+
+impl Job {
+    /// The job of `key` with this run.
+    #[must_use]
+    pub fn new(key: &Key, run: Run) -> Self {
+        Self {
+            key: key.to_string(),
+            state: run.state.as_str(),
+            period: run.period,
+            is_periodic: run.period_begins.is_some(),
+            owner: run.owner,
+            fence: run.fence.map(leasehold::Fence::get),
+            started_unix_ms: millis(run.started),
+            ended_unix_ms: run.ended.map(millis),
+            code: run.code,
+            failures: run.failures,
+            next_unix_ms: run.next.map(millis),
+        }
+    }
+}
+
+/// The times of a schedule, in milliseconds since 1970 by the clock of the store.
+#[derive(Debug, Serialize, ToSchema)]
+pub struct Times {
+    /// When the present period began.
+    previous_unix_ms: Option<u64>,
+    /// When the next period begins.
+    next_unix_ms: Option<u64>,
+    /// The time zone whose clocks count.
+    zone: String,
+    /// How `cron` was read, if Spring or Quartz read it differently.
+    note: Option<String>,
+}
+
+impl From<leasehold::Times> for Times {
+    fn from(times: leasehold::Times) -> Self {
+        Self {
+            previous_unix_ms: times.previous.map(millis),
+            next_unix_ms: times.next.map(millis),
+            zone: times.zone,
+            note: times.note,
+        }
+    }
+}
+
+/// A leader.
+#[derive(Debug, Serialize, ToSchema)]
+pub struct Leader {
+    /// Its term, if the store knows it: the fence of its hold. It is greater than every earlier
+    /// term.
+    fence: Option<u64>,
+    /// Its name.
+    owner: String,
+    /// Its address, or another text.
+    note: String,
+}
+
+impl From<&Leadership> for Leader {
+    fn from(leader: &Leadership) -> Self {
+        Self {
+            fence: leader.term.map(leasehold::Fence::get),
+            owner: leader.owner.as_str().to_owned(),
+            note: shown_note(&leader.note),
+        }
+    }
+}
+
+/// The state of a rate.
+#[derive(Debug, Clone, Serialize, ToSchema)]
+pub struct Decision {
+    /// Whether the caller got the permits.
+    allowed: bool,
+    /// The burst.
+    #[schema(value_type = u64)]
+    limit: u32,
+    /// How many permits could be taken now.
+    #[schema(value_type = u64)]
+    remaining: u32,
+    /// How long until the permits can be there. 0 if the caller got them.
+    retry_after_ms: u64,
+    /// How long until the whole burst is there, if nobody takes a permit.
+    reset_after_ms: u64,
+}
+
+impl From<&leasehold::Decision> for Decision {
+    fn from(decision: &leasehold::Decision) -> Self {
+        Self {
+            allowed: decision.allowed,
+            limit: decision.limit,
+            remaining: decision.remaining,
+            retry_after_ms: millis_up(decision.retry_after),
+            reset_after_ms: millis_up(decision.reset_after),
         }
     }
 }

@@ -1,0 +1,120 @@
+//! A hold that another process has handed over by its token. The library has no guard for it, only
+//! single renewals, which prove its deadline.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use leasehold::{Client, Grant, Moment, Released, Timing, clock};
+use parking_lot::Mutex;
+use tokio_util::sync::CancellationToken;
+use tokio_util::task::AbortOnDropHandle;
+
+use crate::problem::{ANSWER, Problem, Result, within};
+
+/// Timers do not count the time that the machine sleeps, so the clock is read so often.
+const LOOK: Duration = Duration::from_secs(1);
+
+#[derive(Debug)]
+pub(crate) struct Adopted {
+    lease: Arc<AdoptedLease>,
+    _renewals: AbortOnDropHandle<()>,
+}
+
+#[derive(Debug)]
+struct AdoptedLease {
+    client: Client,
+    grant: Grant,
+    timing: Timing,
+    deadline: Mutex<Moment>,
+    lost: CancellationToken,
+}
+
+impl Adopted {
+    pub(crate) async fn begin(client: Client, grant: Grant) -> Result<Self> {
+        let timing = Timing::new(grant.ttl()).map_err(|error| Problem::invalid(error.to_string()))?;
+        let deadline = within(ANSWER, client.renew(&grant)).await?;
+        let deadline = Mutex::new(deadline.ok_or_else(|| Problem::lost(grant.key()))?);
+        let lost = CancellationToken::new();
+        let lease = Arc::new(AdoptedLease { client, grant, timing, deadline, lost });
+        let kept = Arc::clone(&lease);
+        let renewals = tokio::spawn(async move {
+            tokio::select! {
+                () = kept.renew() => {}
+                () = kept.until_left(Duration::ZERO) => {}
+            }
+            kept.lost.cancel();
+        });
+        Ok(Self { lease, _renewals: AbortOnDropHandle::new(renewals) })
+    }
+
+    pub(crate) fn remaining(&self) -> Duration {
+        self.lease.remaining()
+    }
+
+    pub(crate) fn cancellation(&self) -> CancellationToken {
+        self.lease.lost.child_token()
+    }
+
+    /// Stops the renewals.
+    pub(crate) fn detach(self) -> Grant {
+        self.lease.grant.clone()
+    }
+
+    pub(crate) async fn release(self) -> leasehold::Result<Released> {
+        let client = self.lease.client.clone();
+        let grant = self.detach();
+        // The release goes on if the caller gives up.
+        let releasing = tokio::spawn(async move {
+            let released = client.release(&grant).await?;
+            client.end(&grant).await.ok();
+            Ok(released)
+        });
+        releasing.await.unwrap_or(Ok(Released::Lost))
+    }
+}
+
+impl AdoptedLease {
+    fn remaining(&self) -> Duration {
+        if self.lost.is_cancelled() {
+            return Duration::ZERO;
+        }
+        self.deadline.lock().since(clock::now()).saturating_sub(self.timing.grace())
+    }
+
+    async fn until_left(&self, left: Duration) {
+        while self.remaining() > left {
+            tokio::time::sleep(self.remaining().saturating_sub(left).min(LOOK)).await;
+        }
+    }
+
+    /// Renews until the store does not know the hold any more.
+    async fn renew(&self) {
+        let due = self.grant.acts_for().saturating_sub(self.timing.renew_every());
+        loop {
+            self.until_left(due).await;
+            match self.client.renew(&self.grant).await {
+                // A renewal that ends after the loss changes nothing.
+                Ok(Some(deadline)) if !self.remaining().is_zero() => {
+                    *self.deadline.lock() = deadline;
+                }
+                Ok(_) => return,
+                Err(error) => tracing::warn!(%error, "a lock cannot be renewed; asking again"),
+            }
+            tokio::time::sleep(self.timing.grace().min(LOOK)).await;
+        }
+    }
+}
+
+/// Ends the session of a hold that was handed over, once the hold has ended. Until then the handle
+/// of the store remembers the session.
+pub(crate) async fn forget_later(client: Client, grant: Grant) {
+    loop {
+        tokio::time::sleep(grant.ttl()).await;
+        // `check` also says `None` shortly before the end of a lease, when a renewal may still come.
+        let Ok(line) = client.store().inspect(grant.key()).await else { continue };
+        if !line.holders.iter().any(|holder| holder.claim.as_ref() == Some(grant.claim_id())) {
+            client.end(&grant).await.ok();
+            return;
+        }
+    }
+}

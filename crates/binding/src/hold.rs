@@ -1,0 +1,150 @@
+//! A hold of any kind.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use leasehold::{Client, Grant, Guard, Key, Leader, Released, Turn};
+use parking_lot::Mutex;
+use tokio_util::sync::CancellationToken;
+
+use crate::adopted::{Adopted, forget_later};
+use crate::problem::{Problem, Result, within};
+
+/// How long a caller waits for a release. It then goes on in the background.
+const RELEASE: Duration = Duration::from_secs(5);
+
+/// A lock, an office or the run of a job. It is renewed until it ends. If it is dropped, it is
+/// released in the background; only an adopted hold then ends with its TTL.
+#[derive(Debug)]
+pub struct Hold {
+    key: Key,
+    fence: u64,
+    kind: Mutex<Option<HoldKind>>,
+}
+
+#[derive(Debug)]
+pub(crate) enum HoldKind {
+    Lock(Guard),
+    /// With a client that has no hold, for the time after the hand-over.
+    Detached(Guard, Client),
+    Adopted(Adopted, Client),
+    /// It is shared with a `proclaim` that is under way.
+    Leader(Arc<Leader>),
+    Turn(Box<Turn>),
+}
+
+impl HoldKind {
+    fn look<T>(&self, guard: impl FnOnce(&Guard) -> T, adopted: impl FnOnce(&Adopted) -> T) -> T {
+        match self {
+            Self::Lock(own) | Self::Detached(own, _) => guard(own),
+            Self::Leader(leader) => guard(leader.guard()),
+            Self::Turn(turn) => guard(turn.guard()),
+            Self::Adopted(own, _) => adopted(own),
+        }
+    }
+
+    fn remaining(&self) -> Duration {
+        self.look(Guard::remaining, Adopted::remaining)
+    }
+
+    async fn release(self) -> leasehold::Result<Released> {
+        match self {
+            Self::Lock(guard) | Self::Detached(guard, _) => guard.release().await,
+            Self::Adopted(adopted, _) => adopted.release().await,
+            // These are on the heap, so that the release of a lock stays small.
+            Self::Turn(turn) => Box::pin(turn.give_up()).await,
+            Self::Leader(leader) => match Arc::into_inner(leader) {
+                Some(leader) => Box::pin(leader.resign()).await,
+                // The end of the `proclaim` resigns.
+                None => Ok(Released::Held),
+            },
+        }
+    }
+}
+
+impl Hold {
+    pub(crate) const fn new(key: Key, fence: u64, kind: HoldKind) -> Self {
+        Self { key, fence, kind: Mutex::new(Some(kind)) }
+    }
+
+    /// The key.
+    #[must_use]
+    pub fn key(&self) -> &str {
+        self.key.as_str()
+    }
+
+    /// The fencing token.
+    #[must_use]
+    pub const fn fence(&self) -> u64 {
+        self.fence
+    }
+
+    /// The time until the loss, if no renewal succeeds. Zero after the loss, and after the end.
+    /// This reads the clock itself, so it is right after a pause.
+    #[must_use]
+    pub fn remaining(&self) -> Duration {
+        self.kind.lock().as_ref().map_or(Duration::ZERO, HoldKind::remaining)
+    }
+
+    /// Resolves at the loss. This future needs no runtime. Drop it when the hold ends: it would
+    /// wait for ever, or tell of the loss of the next task that has the key.
+    pub fn lost(&self) -> impl Future<Output = ()> + Send + use<> {
+        let token = |kind: &HoldKind| kind.look(Guard::cancellation, Adopted::cancellation);
+        let token: Option<CancellationToken> = self.kind.lock().as_ref().map(token);
+        async move {
+            if let Some(token) = token {
+                token.cancelled().await;
+            }
+        }
+    }
+
+    /// Releases a lock, leaves an office, or gives a job back. Returns whether the hold was still
+    /// ours. Without an answer of the store, the deadline decides.
+    pub fn release(&self) -> impl Future<Output = bool> + Send + use<> {
+        let kind = self.kind.lock().take();
+        async move {
+            let Some(kind) = kind else { return false };
+            let was_ours = !kind.remaining().is_zero();
+            let released = within(RELEASE, kind.release()).await;
+            was_ours && !matches!(released, Ok(Released::Lost))
+        }
+    }
+
+    /// Records the end of a job's run, with the exit code of a program. After an error, another
+    /// client may do the work, too.
+    pub async fn end(&self, ok: bool, code: Option<i32>) -> Result<()> {
+        let turn = self.kind.lock().take_if(|kind| matches!(kind, HoldKind::Turn(_)));
+        let Some(HoldKind::Turn(turn)) = turn else { return Err(Problem::lost(&self.key)) };
+        Ok(turn.end(ok, code).await?)
+    }
+
+    /// Changes the note of a leader.
+    pub async fn proclaim(&self, note: &str) -> Result<()> {
+        let leader = match &*self.kind.lock() {
+            Some(HoldKind::Leader(leader)) => Arc::clone(leader),
+            _ => return Err(Problem::lost(&self.key)),
+        };
+        Ok(leader.proclaim(note).await?)
+    }
+
+    /// Stops the renewals, and returns `FENCE:TOKEN` for [`Engine::adopt`](crate::Engine::adopt).
+    /// Call it inside the runtime.
+    pub fn detach(&self) -> Result<String> {
+        let mut kind = self.kind.lock();
+        let (grant, client): (Grant, _) = match kind.take() {
+            Some(HoldKind::Detached(guard, client)) => (guard.detach(), client),
+            Some(HoldKind::Adopted(adopted, client)) => (adopted.detach(), client),
+            None => return Err(Problem::lost(&self.key)),
+            other => {
+                *kind = other;
+                return Err(Problem::invalid(format!(
+                    "the hold on {:?} ends with this process; take it with the option `detached`",
+                    self.key
+                )));
+            }
+        };
+        let token = format!("{}:{}", self.fence, grant.token());
+        tokio::spawn(forget_later(client, grant));
+        Ok(token)
+    }
+}

@@ -1,0 +1,145 @@
+//! Jobs: the beginning of a run, and the last runs.
+
+use std::time::Duration;
+
+use leasehold::{Begin, Error, ErrorKind, Job, Schedule, clock};
+use leasehold_json::{self as shape, Party};
+use serde_json::{Value, json};
+
+use crate::engine::{Engine, Terms};
+use crate::hold::{Hold, HoldKind};
+use crate::problem::{ANSWER, PROMPT, Problem, Result, within};
+
+/// The pause after trouble with the store, and between two looks whether the store answers.
+const PAUSE: Duration = Duration::from_millis(500);
+
+/// The job that a caller wants to run. It has one of `every`, `cron` and `version`.
+#[derive(Debug, Clone, Default)]
+pub struct JobWish {
+    /// Once in each period of this length.
+    pub every: Option<Duration>,
+    /// Once in each period that begins at a time of this expression.
+    pub cron: Option<String>,
+    /// The time zone of `cron`. Default: `UTC`.
+    pub zone: Option<String>,
+    /// Once for this version.
+    pub version: Option<String>,
+    /// As [`Job::at_least`].
+    pub at_least: Duration,
+    /// As [`Job::retry_failed`].
+    pub retries: u32,
+    /// As [`Job::no_later_than`].
+    pub no_later_than: Option<Duration>,
+}
+
+/// Whether the caller runs the job now.
+#[derive(Debug)]
+pub enum Begun {
+    /// It does.
+    Turn(Hold),
+    /// It does not. This is the answer of the gateway: `key`, `outcome`, `run`, `holder`, `times`.
+    Not(Value),
+}
+
+impl JobWish {
+    fn schedule(&self) -> Result<Schedule> {
+        Ok(match (self.every, &self.cron, &self.version) {
+            (Some(every), None, None) => Schedule::every(every)?,
+            (None, Some(times), None) => {
+                Schedule::cron(times, self.zone.as_deref().unwrap_or("UTC"))?
+            }
+            (None, None, Some(version)) => Schedule::version(version)?,
+            _ => return Err(Problem::invalid("give one of `every`, `cron` and `version`")),
+        })
+    }
+}
+
+impl Engine {
+    /// Begins a job if it is due. `wait` is the longest wait for another runner, and through
+    /// trouble. If the job is due within 30 seconds, the call waits for this in any case.
+    pub async fn begin(
+        &self,
+        key: &str,
+        wish: &JobWish,
+        terms: &Terms,
+        wait: Option<Duration>,
+    ) -> Result<Begun> {
+        let job = self.client(terms)?.job(key, wish.schedule()?)?;
+        let job = job.at_least(wish.at_least).retry_failed(wish.retries);
+        let asked = clock::now();
+        loop {
+            let waited = clock::now().since(asked);
+            // The time spent waiting does not count as lateness.
+            let late = wish.no_later_than.map(|late| late.saturating_add(waited));
+            let job = late.map_or_else(|| job.clone(), |late| job.clone().no_later_than(late));
+            let left = wait.map(|wait| wait.saturating_sub(waited));
+            let begun = match left {
+                None => job.begin_or_wait().await,
+                Some(Duration::ZERO) => try_to_begin(&job).await,
+                Some(left) => match tokio::time::timeout(left, job.begin_or_wait()).await {
+                    Ok(begun) => begun,
+                    Err(_) => continue,
+                },
+            };
+            let passes = |error: &Error| error.is_transient() || error.kind() == ErrorKind::Lost;
+            match begun {
+                Err(error) if passes(&error) && left != Some(Duration::ZERO) => {
+                    tracing::debug!(%error, "the job did not begin; asking again");
+                    tokio::time::sleep(left.map_or(PAUSE, |left| left.min(PAUSE))).await;
+                }
+                begun => return Ok(answer(&job, begun?).await),
+            }
+        }
+    }
+
+    /// The jobs whose keys begin with `prefix`, each with its last run.
+    pub async fn jobs(&self, prefix: &str) -> Result<Value> {
+        let jobs = within(ANSWER, self.reader.jobs(prefix)).await?.into_iter();
+        Ok(jobs.map(|(key, run)| json!(shape::Job::new(&key, run))).collect())
+    }
+}
+
+/// A job that is due soon takes long to begin. So other requests tell whether the store answers.
+async fn try_to_begin(job: &Job) -> leasehold::Result<Begin> {
+    let silence = async {
+        loop {
+            tokio::time::sleep(PAUSE).await;
+            if let Err(error) = within(PROMPT, job.last()).await {
+                return error;
+            }
+        }
+    };
+    tokio::select! {
+        biased;
+        begun = job.begin() => begun,
+        error = silence => Err(error),
+    }
+}
+
+async fn answer(job: &Job, begun: Begin) -> Begun {
+    let key = job.lock().key();
+    let (outcome, run, holder) = match begun {
+        Begin::Turn(turn) => {
+            let fence = turn.fence().get();
+            return Begun::Turn(Hold::new(key.clone(), fence, HoldKind::Turn(Box::new(turn))));
+        }
+        Begin::Ran(run) => ("ran", Some(run), None),
+        Begin::Failed(run) => ("failed", Some(run), None),
+        Begin::TooSoon(run) => ("too_soon", Some(run), None),
+        Begin::Missed => ("missed", None, None),
+        Begin::Running(ahead) => ("running", None, ahead.holder),
+        _ => ("running", None, None),
+    };
+    // Only the errors of a client show the times.
+    let times = match outcome {
+        "missed" | "failed" => within(PROMPT, job.times()).await.ok().flatten(),
+        _ => None,
+    };
+    Begun::Not(json!({
+        "key": key.as_str(),
+        "outcome": outcome,
+        "run": run.map(|run| shape::Job::new(key, run)),
+        "holder": holder.as_ref().map(Party::shown),
+        "times": times.map(shape::Times::from),
+    }))
+}

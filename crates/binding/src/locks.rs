@@ -1,0 +1,146 @@
+//! Locks and offices: how they are taken.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use leasehold::{Ahead, Attempt, Client, ErrorKind, Grant, Guard, Key, Lock};
+
+use crate::adopted::Adopted;
+use crate::engine::{Engine, Terms};
+use crate::hold::{Hold, HoldKind};
+use crate::problem::{ANSWER, PROMPT, Problem, Result, within};
+
+/// The share of a key that a caller wants. By default it wants the whole key.
+#[derive(Debug, Clone, Default)]
+pub struct LockWish {
+    /// A text for others to read.
+    pub note: String,
+    /// Hold the key together with others that say this.
+    pub shared: bool,
+    /// Let so many hold the key at a time.
+    pub slots: Option<u32>,
+    /// How many of the slots to take. Default: 1.
+    pub units: Option<u32>,
+}
+
+impl LockWish {
+    fn lock(&self, client: &Client, key: &str) -> Result<Lock> {
+        let lock = match (self.shared, self.slots, self.units) {
+            (false, None, None) => client.mutex(key)?,
+            (true, None, None) => client.rwlock(key)?.reader().clone(),
+            (false, Some(slots), units) => {
+                client.semaphore(key, slots)?.units(units.unwrap_or(1))?
+            }
+            _ => {
+                let detail = "give `shared`, or `slots` with or without `units`, or none of them";
+                return Err(Problem::invalid(detail));
+            }
+        };
+        Ok(if self.note.is_empty() { lock } else { lock.note(&self.note)? })
+    }
+}
+
+/// Each `wait` is the longest wait: zero tries once, and `None` waits for ever, also through
+/// trouble. A call ends at most a few seconds after its wait. A key that is not free is the problem
+/// `held`.
+impl Engine {
+    /// Takes a lock.
+    pub async fn acquire(
+        &self,
+        key: &str,
+        wish: &LockWish,
+        terms: &Terms,
+        wait: Option<Duration>,
+    ) -> Result<Hold> {
+        let lock = wish.lock(&self.client(terms)?, key)?;
+        let guard = match wait {
+            None => lock.lock().await?,
+            Some(wait) => lock_within(&lock, wait).await?,
+        };
+        Ok(self.hold(guard, terms))
+    }
+
+    /// Takes several locks, all or none. The holds are in the order of `keys`.
+    pub async fn acquire_all(
+        &self,
+        keys: &[String],
+        wish: &LockWish,
+        terms: &Terms,
+        wait: Option<Duration>,
+    ) -> Result<Vec<Hold>> {
+        if terms.detached {
+            return Err(Problem::invalid("several keys cannot be `detached`; take each alone"));
+        }
+        let client = self.client(terms)?;
+        let locks = keys.iter().map(|key| wish.lock(&client, key)).collect::<Result<Vec<_>>>()?;
+        let guards = match wait {
+            None => client.lock_all(locks).await?,
+            Some(wait) => {
+                within(wait.saturating_add(PROMPT), client.lock_all_within(locks, wait)).await?
+            }
+        };
+        Ok(guards.into_iter().map(|guard| self.hold(guard, terms)).collect())
+    }
+
+    /// Becomes the leader. `note` is its address.
+    pub async fn campaign(
+        &self,
+        key: &str,
+        note: &str,
+        terms: &Terms,
+        wait: Option<Duration>,
+    ) -> Result<Hold> {
+        let office = self.client(terms)?.election(key)?;
+        let leader = match wait {
+            None => office.campaign(note).await?,
+            Some(wait) => {
+                let guard = lock_within(&office.lock().clone().note(note)?, wait).await?;
+                within(ANSWER, office.take_office(guard)).await?
+            }
+        };
+        let (key, term) = (office.lock().key().clone(), leader.term().get());
+        Ok(Hold::new(key, term, HoldKind::Leader(Arc::new(leader))))
+    }
+
+    /// Goes on with the hold of a token from [`Hold::detach`]. The problem is `lost` if the hold
+    /// has ended.
+    pub async fn adopt(&self, key: &str, token: &str) -> Result<Hold> {
+        let key = valid(key)?;
+        let parts = token.split_once(':').and_then(|(fence, of)| Some((fence.parse().ok()?, of)));
+        let (fence, token) =
+            parts.ok_or_else(|| Problem::invalid("this is no token from `detach`; pass it as it is"))?;
+        let grant = Grant::from_token(key.clone(), token)?;
+        let adopted = Adopted::begin(self.reader.clone(), grant).await?;
+        Ok(Hold::new(key, fence, HoldKind::Adopted(adopted, self.reader.clone())))
+    }
+
+    fn hold(&self, guard: Guard, terms: &Terms) -> Hold {
+        let (key, fence) = (guard.key().clone(), guard.fence().get());
+        let kind = if terms.detached {
+            HoldKind::Detached(guard, self.reader.clone())
+        } else {
+            HoldKind::Lock(guard)
+        };
+        Hold::new(key, fence, kind)
+    }
+}
+
+pub(crate) fn valid(key: &str) -> Result<Key> {
+    Key::new(key).map_err(|error| Problem::invalid(format!("could not use the key: {error}")))
+}
+
+/// Ends with a try. It names the holder, and gets a free key if the wait was too short for the
+/// first connection.
+async fn lock_within(lock: &Lock, wait: Duration) -> Result<Guard> {
+    if !wait.is_zero() {
+        match lock.lock_within(wait).await {
+            Err(error) if error.kind() == ErrorKind::TimedOut => {}
+            locked => return Ok(locked?),
+        }
+    }
+    let refused = |ahead: Ahead| Problem::held(lock.key(), &ahead);
+    match within(PROMPT, lock.attempt()).await? {
+        Attempt::Held(guard) => Ok(guard),
+        Attempt::Refused(ahead) => Err(refused(ahead)),
+    }
+}

@@ -1,0 +1,87 @@
+//! Errors, with the names and the statuses of the gateway's problems.
+
+use std::time::Duration;
+
+use leasehold::{Ahead, Error, ErrorKind, Key};
+use leasehold_json::Party;
+use serde_json::{Value, json};
+
+/// `Result` with a [`Problem`].
+pub type Result<T> = std::result::Result<T, Problem>;
+
+/// How long the store may take for an answer after the end of a wait.
+pub(crate) const PROMPT: Duration = Duration::from_secs(3);
+/// How long the store may take for an answer if the call has no wait.
+pub(crate) const ANSWER: Duration = Duration::from_secs(10);
+
+/// A failure. It contains neither a password nor a token.
+#[derive(Debug, Clone)]
+pub struct Problem {
+    /// `invalid`, `unsupported`, `disagrees`, `held`, `lost`, `stale`, `store-failed` or
+    /// `store-away`.
+    pub name: &'static str,
+    /// The status that a gateway would answer with.
+    pub status: u16,
+    /// The failure, its place, and the way out.
+    pub detail: String,
+    holder: Option<Box<Party>>,
+}
+
+impl Problem {
+    fn new(kind: ErrorKind, detail: String) -> Self {
+        let (name, status) = match kind {
+            ErrorKind::Invalid => ("invalid", 422),
+            ErrorKind::Unsupported => ("unsupported", 501),
+            ErrorKind::Disagrees => ("disagrees", 409),
+            ErrorKind::TimedOut => ("held", 409),
+            ErrorKind::Lost => ("lost", 410),
+            ErrorKind::Stale => ("stale", 410),
+            ErrorKind::Denied | ErrorKind::Corrupt => ("store-failed", 502),
+            // The library may add kinds.
+            _ => ("store-away", 503),
+        };
+        Self { name, status, detail, holder: None }
+    }
+
+    /// A mistake of the caller.
+    pub fn invalid(detail: impl Into<String>) -> Self {
+        Self::new(ErrorKind::Invalid, detail.into())
+    }
+
+    pub(crate) fn held(key: &Key, ahead: &Ahead) -> Self {
+        let holder = ahead.holder.as_ref().map(|holder| Box::new(Party::shown(holder)));
+        Self { holder, ..Self::new(ErrorKind::TimedOut, format!("{key:?} is not free")) }
+    }
+
+    pub(crate) fn lost(key: &Key) -> Self {
+        let detail = format!(
+            "the hold on {key:?} has lapsed, was released or was broken; stop what you do under it"
+        );
+        Self::new(ErrorKind::Lost, detail)
+    }
+
+    /// The body that a gateway would answer with: `type`, `status`, `detail` and `holder`.
+    #[must_use]
+    pub fn answer(&self) -> Value {
+        let Self { name, status, detail, holder } = self;
+        json!({ "type": format!("/problems#{name}"), "status": status, "detail": detail, "holder": holder })
+    }
+}
+
+impl From<Error> for Problem {
+    fn from(error: Error) -> Self {
+        // This form has the causes.
+        Self::new(error.kind(), format!("{error:?}"))
+    }
+}
+
+/// Waits at most for `limit`. The library waits for up to a TTL, and more than once.
+pub(crate) async fn within<T>(
+    limit: Duration,
+    request: impl Future<Output = leasehold::Result<T>>,
+) -> leasehold::Result<T> {
+    tokio::time::timeout(limit, request).await.unwrap_or_else(|_| {
+        let detail = format!("no answer within {limit:.1?}; look whether its server runs");
+        Err(Error::new(ErrorKind::Unavailable, "ask the store", detail))
+    })
+}
