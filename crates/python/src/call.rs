@@ -1,0 +1,141 @@
+//! A request that is under way. Its caller polls it, so a lock that is ready at once changes no
+//! thread.
+
+use std::io::{Read as _, Write as _};
+use std::os::fd::{AsRawFd as _, RawFd};
+use std::os::unix::net::UnixStream;
+use std::sync::Arc;
+use std::task::{Poll, Wake, Waker};
+
+use futures::future::BoxFuture;
+use leasehold_binding::{Problem, Result};
+use parking_lot::Mutex;
+use pyo3::prelude::*;
+use serde_json::Value;
+
+use crate::process::{discard, is_forked, runtime};
+use crate::values::{of_json, raised, seconds};
+
+/// Makes the result of a call, once its thread has the GIL.
+pub(crate) type Outcome = Box<dyn FnOnce(Python<'_>) -> PyResult<Py<PyAny>> + Send>;
+type Work = BoxFuture<'static, Result<Outcome>>;
+
+pub(crate) fn json(value: Value) -> Outcome {
+    Box::new(move |py| of_json(py, &value))
+}
+
+/// Both methods that poll return `...` as long as the call goes on.
+#[pyclass(frozen, module = "leasehold_native._native")]
+pub(crate) struct Call(Mutex<Option<Work>>);
+
+impl Call {
+    pub(crate) fn of(work: impl Future<Output = Result<Outcome>> + Send + 'static) -> Self {
+        Self(Mutex::new(Some(Box::pin(work))))
+    }
+
+    /// Polls with the GIL. If the call is not ready, `wait` may go on without the GIL.
+    fn advance(
+        &self,
+        py: Python<'_>,
+        waker: &Waker,
+        wait: Option<f64>,
+    ) -> Result<Poll<Result<Outcome>>> {
+        let runtime = runtime()?;
+        let work = self.0.lock().take();
+        let mut work = work.ok_or_else(|| Problem::invalid("this call has ended"))?;
+        let mut polled = runtime.poll(work.as_mut(), waker)?;
+        if let (Poll::Pending, Some(wait)) = (&polled, wait) {
+            let piece = async { tokio::time::timeout(seconds(wait), &mut work).await };
+            polled = py.detach(|| runtime.block_on(piece))?.map_or(Poll::Pending, Poll::Ready);
+        }
+        if polled.is_pending() {
+            *self.0.lock() = Some(work);
+        }
+        Ok(polled)
+    }
+}
+
+fn result(py: Python<'_>, polled: Result<Poll<Result<Outcome>>>) -> PyResult<Py<PyAny>> {
+    match polled {
+        Ok(Poll::Pending) => Ok(py.Ellipsis()),
+        Ok(Poll::Ready(Ok(outcome))) => outcome(py),
+        Ok(Poll::Ready(Err(problem))) | Err(problem) => Err(raised(py, &problem)),
+    }
+}
+
+#[pymethods]
+impl Call {
+    /// Blocks for `seconds` at most. Python handles its signals between two such pieces.
+    fn wait(&self, py: Python<'_>, seconds: f64) -> PyResult<Py<PyAny>> {
+        result(py, self.advance(py, Waker::noop(), Some(seconds)))
+    }
+
+    /// Does not block. The bell rings with `number` when the next poll is due.
+    fn poll(&self, py: Python<'_>, bell: &Bell, number: u64) -> PyResult<Py<PyAny>> {
+        let waker = Waker::from(Arc::new(Ringer(Arc::clone(&bell.0), number)));
+        result(py, self.advance(py, &waker, None))
+    }
+
+    /// Gives the call up. It leaves no claim behind.
+    fn cancel(&self) {
+        if !is_forked() {
+            let work = self.0.lock().take();
+            discard(work);
+        }
+    }
+}
+
+impl Drop for Call {
+    fn drop(&mut self) {
+        if let Some(work) = self.0.get_mut().take() {
+            discard(work);
+        }
+    }
+}
+
+/// Wakes an event loop, which waits until the descriptor can be read.
+#[pyclass(frozen, module = "leasehold_native._native")]
+pub(crate) struct Bell(Arc<Rings>);
+
+struct Rings {
+    numbers: Mutex<Vec<u64>>,
+    reader: UnixStream,
+    writer: UnixStream,
+}
+
+struct Ringer(Arc<Rings>, u64);
+
+impl Wake for Ringer {
+    fn wake(self: Arc<Self>) {
+        let mut numbers = self.0.numbers.lock();
+        if numbers.is_empty() {
+            // The socket has room, because it has one byte at most.
+            let _ = (&self.0.writer).write(&[1]);
+        }
+        numbers.push(self.1);
+    }
+}
+
+#[pymethods]
+impl Bell {
+    #[new]
+    fn new() -> PyResult<Self> {
+        let (reader, writer) = UnixStream::pair()?;
+        reader.set_nonblocking(true)?;
+        Ok(Self(Arc::new(Rings { numbers: Mutex::default(), reader, writer })))
+    }
+
+    fn fileno(&self) -> RawFd {
+        self.0.reader.as_raw_fd()
+    }
+
+    /// The numbers of the calls that were woken. `None` in a forked child.
+    fn take(&self) -> Option<Vec<u64>> {
+        if is_forked() {
+            return None;
+        }
+        let mut numbers = self.0.numbers.lock();
+        let _ = (&self.0.reader).read(&mut [0]);
+        Some(std::mem::take(&mut numbers))
+    }
+}

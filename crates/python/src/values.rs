@@ -1,0 +1,51 @@
+//! Answers and problems as values of Python.
+
+use std::sync::OnceLock;
+use std::time::Duration;
+
+use leasehold_binding::Problem;
+use pyo3::IntoPyObjectExt as _;
+use pyo3::exceptions::PyRuntimeError;
+use pyo3::prelude::*;
+use pyo3::types::PyDict;
+use serde_json::Value;
+
+/// Makes an exception of the client from the body of a problem.
+pub(crate) static ERROR_OF: OnceLock<Py<PyAny>> = OnceLock::new();
+
+pub(crate) fn raised(py: Python<'_>, problem: &Problem) -> PyErr {
+    let Some(error_of) = ERROR_OF.get() else {
+        return PyRuntimeError::new_err(problem.detail.clone());
+    };
+    let made = of_json(py, &problem.answer()).and_then(|answer| error_of.bind(py).call1((answer,)));
+    made.map_or_else(|error| error, PyErr::from_value)
+}
+
+pub(crate) fn of_json(py: Python<'_>, value: &Value) -> PyResult<Py<PyAny>> {
+    match value {
+        Value::Null => Ok(py.None()),
+        Value::Bool(truth) => truth.into_py_any(py),
+        Value::Number(number) => match number.as_i128() {
+            Some(whole) => whole.into_py_any(py),
+            None => number.as_f64().into_py_any(py),
+        },
+        Value::String(text) => text.into_py_any(py),
+        Value::Array(items) => {
+            let items = items.iter().map(|item| of_json(py, item));
+            items.collect::<PyResult<Vec<_>>>()?.into_py_any(py)
+        }
+        Value::Object(fields) => {
+            let dict = PyDict::new(py);
+            for (name, field) in fields {
+                dict.set_item(name, of_json(py, field)?)?;
+            }
+            dict.into_py_any(py)
+        }
+    }
+}
+
+/// A negative time is zero, and no time is longer than a century.
+pub(crate) fn seconds(seconds: f64) -> Duration {
+    const CENTURY: f64 = 100.0 * 365.0 * 86_400.0;
+    Duration::try_from_secs_f64(seconds.clamp(0.0, CENTURY)).unwrap_or_default()
+}
