@@ -4,7 +4,8 @@ The test `outside` of the program runs them, and sets LEASEHOLD (the program), S
 CERTIFICATES (a folder).
 Most cases wait for leases. So all files in `tests` and `../cases` run at the same time, each in a
 process of its own and over a store of its own. A file also runs alone: `python3 -m unittest
-tests.jobs`, or `CASES=../cases/jobs.txt python3 -m unittest tests.steps`.
+tests.jobs`, or `CASES=../cases/jobs.txt python3 -m unittest tests.steps`. check.sh runs
+the tests of the native engine.
 """
 
 import os
@@ -20,10 +21,13 @@ FILES += sorted(HERE.glob("../cases/*.txt"))
 
 
 def run(number, file):
-    store = os.environ["STORE"].replace("NUMBER", str(number))
+    store = os.environ["STORE"]
+    if store.startswith("redis"):  # it has only 16 databases
+        store = f"{store.replace('NUMBER', '0')}&prefix={number}/"
     module = "steps" if file.suffix == ".txt" else file.stem
+    module = f"native.{module}" if file.parent.name == "native" else module
     command = [sys.executable, "-B", "-W", "error", "-m", "unittest", f"tests.{module}"]
-    env = {**os.environ, "STORE": store, "CASES": str(file)}
+    env = {**os.environ, "STORE": store.replace("NUMBER", str(number)), "CASES": str(file)}
     return subprocess.run(command, cwd=HERE, env=env, capture_output=True, text=True)
 
 

@@ -1,11 +1,15 @@
 """Answers that were lost, or that never came."""
 
 from concurrent.futures import ThreadPoolExecutor
-from unittest import mock
 
-import leasehold_client
-from leasehold_client import Client, Error, NotAcquired, now
-from tests.site import PATIENCE, Lossy, SiteTest
+from leasehold_client import Error, NotAcquired
+from tests.site import (
+    PATIENCE,
+    Lossy,
+    Meddling,
+    SiteTest,
+    clock_ahead,
+)
 
 
 class AnswersTest(SiteTest):
@@ -30,7 +34,7 @@ class AnswersTest(SiteTest):
             Error("it is not free", 409, {"doubtful": False}),
         ]
 
-        class Refused(Client):
+        class Refused(Meddling):
             def _ask(self, *request):
                 nonlocal ahead
                 if not failures:
@@ -39,20 +43,20 @@ class AnswersTest(SiteTest):
                     ahead = wait  # nothing but the doubt prolongs the wait
                 raise failures.pop(0)
 
-        with mock.patch.object(leasehold_client, "now", lambda: now() + ahead):
+        with clock_ahead(lambda: ahead):
             Refused(self.addresses[0]).acquire("k", wait=wait).release()
 
     def test_a_grant_that_always_comes_late_ends_with_the_wait(self):
         answers = []
 
-        class Slow(Client):
+        class Slow(Meddling):
             def _send(self, *request):
                 assert len(answers) < 9, "it goes on"
                 answers.append(super()._send(*request))
                 return answers[-1]
 
         slow = Slow(self.addresses[0])
-        with mock.patch.object(leasehold_client, "now", lambda: now() + 60.0 * len(answers)):
+        with clock_ahead(lambda: 60.0 * len(answers)):
             for take, options in ((slow.acquire, {}), (slow.begin, {"version": "1"})):
                 with self.assertRaisesRegex(Error, "longer than the lease"):
                     take("slow", wait=0, **options)
@@ -60,16 +64,16 @@ class AnswersTest(SiteTest):
     def test_grants_that_come_late_are_told_once(self):
         answers = []
 
-        class Slow(Client):
+        class Slow(Meddling):
             def _send(self, *request):
                 answers.append(super()._send(*request))
                 return answers[-1]
 
         def clock():
             # Two grants come late, and each is released.
-            return now() + 60.0 * min(len(answers), 4)
+            return 60.0 * min(len(answers), 4)
 
-        with mock.patch.object(leasehold_client, "now", clock):
+        with clock_ahead(clock):
             with self.assertLogs("leasehold") as logged:
                 Slow(self.addresses[0]).acquire("late").release()
         self.assertEqual(len(logged.output), 1, logged.output)
@@ -79,7 +83,7 @@ class AnswersTest(SiteTest):
         for kind, doubtful in (("#closing", False), ("#overloaded", False), (None, True)):
             answers = [(503, {"type": kind}), (200, {"jobs": []})]
 
-            class Answered(Client):
+            class Answered(Meddling):
                 def _send(self, *_):
                     return answers.pop(0)
 

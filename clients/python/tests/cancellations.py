@@ -1,20 +1,23 @@
 """Waits that are cancelled."""
 
 import asyncio
+import contextlib
+import os
 import socket
 import threading
 
-from leasehold_client import Cancelled, Client, Lost, NotAcquired, now
-from tests.site import PATIENCE, SiteTest
+from leasehold_client import Cancelled, Client, Lost, Nested, NotAcquired, now
+from tests.site import PATIENCE, Meddling, SiteTest, gateway_only
 
 
 class CancellationsTest(SiteTest):
+    @gateway_only
     def test_a_grant_that_comes_after_the_cancellation_is_released(self):
         cancel = threading.Event()
 
-        class Late(Client):
-            def _request(self, *arguments):
-                response = super()._request(*arguments)
+        class Late(Meddling):
+            def _send(self, *arguments):
+                response = super()._send(*arguments)
                 cancel.set()
                 return response
 
@@ -42,6 +45,7 @@ class CancellationsTest(SiteTest):
                 1 / 0
         self.assertTrue(self.second.run_job("stopped", id, version="1"))
 
+    @gateway_only
     def test_a_machine_that_is_off_does_not_delay_for_long(self):
         # The kernel answers no further client of this socket.
         with socket.create_server(("127.0.0.1", 0), backlog=0) as silent:
@@ -106,3 +110,66 @@ class AsyncioTest(SiteTest):
 
         asyncio.run(work())
         self.first.acquire("k", wait=0).release()
+
+    def test_a_cancelled_thread_does_not_take_the_lock_later(self):
+        async def give_up():
+            with self.assertRaises(asyncio.TimeoutError):
+                await asyncio.wait_for(asyncio.to_thread(self.second.acquire, "thread"), 0.3)
+            held.release()
+
+        held = self.first.acquire("thread")
+        asyncio.run(give_up())  # it waits for the thread
+        self.first.acquire("thread", wait=10).release()
+
+    def test_a_loss_cancels_the_task_that_uses_the_block(self):
+        async def work():
+            block = self.first.lock("moved", ttl=3.0)
+            await asyncio.create_task(block.__aenter__())
+            async with contextlib.AsyncExitStack() as stack:
+                stack.push_async_exit(block)
+                await self.second.break_lock_async("moved")
+                await asyncio.sleep(PATIENCE)
+
+        with self.assertRaises(Lost):
+            asyncio.run(work())
+
+    def test_waiting_tasks_need_neither_threads_nor_descriptors(self):
+        async def wait(key):
+            async with self.second.lock(key):
+                self.fail("it is not free")
+
+        def used():
+            return sum(len(os.listdir(f"/proc/self/{part}")) for part in ("task", "fd"))
+
+        async def crowd():
+            async with await self.first.acquire_async("crowd") as held:
+                before = used()
+                tasks = [asyncio.create_task(wait("crowd")) for _ in range(1000)]
+                while not (await self.first.inspect_async("crowd"))["waiters"]:
+                    await asyncio.sleep(0.01)
+                self.assertLess(used() - before, 30)
+                held.check()
+                for task in tasks:
+                    task.cancel()
+                await asyncio.wait(tasks)
+            await (await self.first.acquire_async("crowd", wait=10)).release_async()
+
+        asyncio.run(crowd())
+
+    def test_a_task_may_wait_for_the_block_of_its_parent(self):
+        @self.first.locked(lambda number: f"parent/{number}")
+        async def work(number):
+            return number
+
+        async def parent():
+            async with self.first.lock("parent/1"):
+                child = asyncio.create_task(work(1))
+                with self.assertRaises(Nested):
+                    await work(1)
+                await asyncio.sleep(0)
+            self.assertEqual(await child, 1)
+            self.assertTrue(await self.first.take_async("parent rate", "1/h"))
+            async for event in self.first.observe("parent office"):
+                return event["event"]
+
+        self.assertEqual(asyncio.run(parent()), "vacant")

@@ -8,7 +8,8 @@ import threading
 import unittest
 from http.server import BaseHTTPRequestHandler
 
-from leasehold_client import Client, Error
+from leasehold_client import Error
+from tests.site import Meddling
 
 # Each grant comes too late, so no hold is left.
 GRANT = {"key": "k", "token": "t", "fence": 1, "waited_ms": 0, "left_ms": 0}
@@ -25,6 +26,7 @@ FIELDS = {
     "type": "#exceeded",
     "detail": "d",
     "decision": {"retry_after_ms": 9},
+    "holders": [],
 }
 OTHERS = [None, True, -1, 0.5, 1e999, 10**400, "x", [], {}, {"owner": 1}]
 
@@ -65,7 +67,7 @@ class GarbageTest(unittest.TestCase):
         self.addCleanup(server.server_close)
         threading.Thread(target=server.serve_forever, daemon=True).start()
         self.addCleanup(server.shutdown)
-        client = Client(f"http://127.0.0.1:{server.server_address[1]}")
+        client = Meddling(f"http://127.0.0.1:{server.server_address[1]}")
         calls = [
             lambda: client.acquire("k", wait=0),
             lambda: client.campaign("k", wait=0),

@@ -9,9 +9,8 @@ import time
 from http.server import BaseHTTPRequestHandler
 from unittest import mock
 
-import leasehold_client
-from leasehold_client import Client, Error, now
-from tests.site import PATIENCE, SiteTest
+from leasehold_client import Client, Error
+from tests.site import PATIENCE, Meddling, SiteTest, clock_ahead
 
 
 class NoJobs(BaseHTTPRequestHandler):
@@ -54,20 +53,19 @@ class GatewaysTest(SiteTest):
         self.assertIn("no events from 127.0.0.1:", logged.output[0])
 
     def test_another_program_is_not_taken_for_a_gateway(self):
-        answers = [mock.Mock(status=200, read=lambda: b'{"status": "ok"}')]
-
-        class Mistaken(Client):
-            def _request(self, *request):
-                return answers.pop() if answers else super()._request(*request)
-
-        self.assertIsNone(Mistaken(*self.addresses).leader("k"))
-        answers.append(mock.Mock(status=404, read=lambda: b'["no such page"]'))
-        self.assertEqual(next(Mistaken(*self.addresses).events("k"))["event"], "free")
+        other = socketserver.TCPServer(("127.0.0.1", 0), NoJobs)
+        self.addCleanup(other.server_close)
+        threading.Thread(target=other.serve_forever, daemon=True).start()
+        self.addCleanup(other.shutdown)
+        addresses = (f"http://127.0.0.1:{other.server_address[1]}", self.addresses[0])
+        self.assertIsNone(Client(*addresses).leader("k"))
+        self.assertEqual(next(Client(*addresses).events("k"))["event"], "free")
 
     def test_a_proxy_without_connections_is_outlasted(self):
-        answers = [(500, {}), (200, {"allowed": True})]
+        answers = [(500, {}), (200, {"allowed": True, "limit": 1, "remaining": 0})]
+        answers[1][1].update(retry_after_ms=0, reset_after_ms=1000)
 
-        class Proxied(Client):
+        class Proxied(Meddling):
             def _send(self, *_):
                 return answers.pop(0)
 
@@ -99,7 +97,7 @@ class GatewaysTest(SiteTest):
     def test_the_next_gateway_gets_the_rest_of_the_wait(self):
         waits = []
 
-        class Slow(Client):
+        class Slow(Meddling):
             def _send(self, _, path, body, *others):
                 waits.append(body["wait_ms"])
                 if len(waits) == 1:
@@ -107,7 +105,7 @@ class GatewaysTest(SiteTest):
                 return 422, {}
 
         # The answer of each gateway takes 20 s.
-        with mock.patch.object(leasehold_client, "now", lambda: now() + 20.0 * len(waits)):
+        with clock_ahead(lambda: 20.0 * len(waits)):
             with self.assertRaises(Error):
                 Slow(*self.addresses).acquire("k")
         self.assertGreater(waits[0], 40_000)
@@ -116,7 +114,7 @@ class GatewaysTest(SiteTest):
     def test_a_lock_is_released_after_a_refusal(self):
         refusals = [(401, {"detail": "the file of the tokens is being replaced"})]
 
-        class Refused(Client):
+        class Refused(Meddling):
             def _send(self, gateway, path, *others):
                 if path.endswith("/release") and refusals:
                     return refusals.pop()
@@ -126,9 +124,9 @@ class GatewaysTest(SiteTest):
         self.second.acquire("k", wait=0).release()
 
     def test_a_refused_renewal_is_told_once(self):
-        class Refused(Client):
+        class Refused(Meddling):
             def _send(self, gateway, path, *others):
-                if path.endswith("/renew"):
+                if path == "renew":
                     return 401, {"detail": "no such token"}
                 return super()._send(gateway, path, *others)
 

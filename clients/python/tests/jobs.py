@@ -3,8 +3,8 @@
 import time
 from concurrent.futures import ThreadPoolExecutor
 
-from leasehold_client import Client, JobMissed
-from tests.site import Lossy, SiteTest
+from leasehold_client import JobMissed
+from tests.site import Lossy, Meddling, SiteTest, gateway_only
 
 
 class JobsTest(SiteTest):
@@ -29,10 +29,11 @@ class JobsTest(SiteTest):
         with ThreadPoolExecutor() as pool:
             self.assertEqual(list(pool.map(outcome, (None, 0.5))), [ZeroDivisionError] * 2)
 
+    @gateway_only
     def test_a_wait_for_a_job_makes_nobody_late(self):
         limits, turn = [], self.second.begin("late", version="1")
 
-        class Watched(Client):
+        class Watched(Meddling):
             def _ask(self, path, body, *others):
                 limits.append(body["no_later_than_ms"])
                 if len(limits) == 3:
@@ -44,6 +45,7 @@ class JobsTest(SiteTest):
         self.assertEqual(limits, sorted(set(limits)))
         self.assertGreaterEqual(limits[0], 60_000)
 
+    @gateway_only
     def test_a_job_whose_beginning_was_not_answered_is_done(self):
         client = Lossy(*self.addresses)
         turn = client.begin("unanswered", version="1", ttl=2.0)

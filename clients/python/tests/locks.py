@@ -4,11 +4,14 @@ import decimal
 import os
 import sys
 import threading
+import warnings
 from concurrent.futures import ThreadPoolExecutor
 from unittest import mock
 
-from leasehold_client import JobFailed, Lost, NotAcquired
-from tests.site import PATIENCE, SiteTest
+from leasehold_client import Invalid, JobFailed, Lost, NotAcquired
+from tests.site import PATIENCE, SiteTest, gateway_only
+
+warnings.filterwarnings("ignore", ".*use of fork")
 
 
 class LocksTest(SiteTest):
@@ -105,9 +108,35 @@ class LocksTest(SiteTest):
             with self.assertRaises(TypeError):
                 take("begins", ttl=None, **options)
             take("begins", ttl=decimal.Decimal(30), wait=0, **options).release()
-        with mock.patch("threading.Thread.start", side_effect=RuntimeError):
+
+    @gateway_only
+    def test_a_hold_without_a_thread_leaves_nothing_behind(self):
+        with mock.patch("leasehold_client.background.Background.start", side_effect=RuntimeError):
             for take, options in ((self.first.acquire, {}), (self.first.begin, {"version": "1"})):
                 with self.assertRaises(RuntimeError):
                     take("begins", **options)
         self.second.acquire("begins", wait=0).release()
         self.second.begin("begins", version="1").release()
+
+    def test_several_keys_are_held_together_or_not_at_all(self):
+        with self.first.lock_all(["all/b", "all/a"]) as held:
+            self.assertEqual(list(held.fences), ["all/b", "all/a"])
+            with self.assertRaises(NotAcquired):
+                self.second.acquire_all(["all/0", "all/b"], wait=0)
+            self.both.acquire("all/0", wait=10).release()
+            holder = self.second.inspect("all/a")["holders"][0]
+            self.assertEqual(holder["fence"], held.fences["all/a"])
+        self.second.acquire_all(["all/a", "all/b"], wait=0).release()
+        with self.assertRaises(Invalid):
+            self.first.acquire_all(["twice", "twice"])
+
+    def test_a_program_that_hangs_frees_its_lock_after_max_hold(self):
+        held = self.first.acquire("hangs", ttl=20.0, max_hold=1.5)
+        self.second.acquire("hangs", wait=12).release()
+        self.assertTrue(held.lost.is_set())
+
+    def test_a_block_is_not_nested_if_it_has_room(self):
+        for options in ({"shared": True}, {"slots": 2}):
+            key = f"room {options}"
+            with self.first.lock(key, **options), self.first.lock(key, **options) as held:
+                held.check()

@@ -4,10 +4,13 @@ import ast
 import asyncio
 import math
 import pathlib
+import subprocess
+import sys
+import tempfile
 
 import leasehold_client
 from leasehold_client import Client, Error
-from tests.site import SiteTest
+from tests.site import Meddling, SiteTest, gateway_only, program
 
 
 class OptionsTest(SiteTest):
@@ -18,8 +21,9 @@ class OptionsTest(SiteTest):
                 Client(address, token=token)
             self.assertNotIn("s3", str(caught.exception))
 
+    @gateway_only
     def test_nothing_that_a_program_may_log_has_a_secret(self):
-        class Closing(Client):
+        class Closing(Meddling):
             def _send(self, *_):
                 return 503, {"type": "#closing", "place": "s3cret"}
 
@@ -30,7 +34,7 @@ class OptionsTest(SiteTest):
             Closing(*self.addresses).acquire("k", wait=0)
         errors = [refused.exception, closing.exception]
         texts = [client, client.lock("k"), held, errors, [error.answer for error in errors]]
-        for secret in ("s3cret", held._token):
+        for secret in ("s3cret", held._grip.token):
             self.assertNotIn(secret, repr(texts))
 
     def test_a_bad_number_of_retries_does_not_skip_the_work(self):
@@ -64,11 +68,25 @@ class OptionsTest(SiteTest):
         with self.first.lock("k") as held:
             self.assertEqual(repr(held), f"<Held 'k', fence {held.fence}>")
 
-    def test_the_oldest_python_can_read_the_client(self):
-        code = pathlib.Path(leasehold_client.__file__).read_text()
+    @gateway_only
+    def test_the_single_file_works_without_the_package(self):
+        maker = pathlib.Path(leasehold_client.__file__).parent.parent / "single_file.py"
+        code = subprocess.check_output([sys.executable, "-B", maker], text=True)
         ast.parse(code, feature_version=(3, 9))
+        use = """if True:
+            import sys, leasehold_client as single
+            with single.Client(sys.argv[1]).lock("single") as held:
+                print(held.key, single.__file__.endswith("leasehold_client.py"))
+            sys.modules["leasehold_native"] = None
+            single.Client("redis://127.0.0.1:1")
+        """
+        with tempfile.TemporaryDirectory() as folder:
+            pathlib.Path(folder, "leasehold_client.py").write_text(code)
+            done = program(use, self.addresses[0], cwd=folder)
+        self.assertEqual(done.stdout, "single True\n", done.stderr)
+        self.assertIn("pip install 'leasehold-client[native]'", done.stderr)
 
-    def test_an_address_is_a_url_of_the_web(self):
-        for address in ("127.0.0.1:7600", "redis://127.0.0.1"):
+    def test_an_address_is_a_url(self):
+        for addresses in (["127.0.0.1:7600"], ["localhost:7600"], ["redis://a", "redis://b"], []):
             with self.assertRaises(ValueError):
-                Client(address)
+                Client(*addresses)

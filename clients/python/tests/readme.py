@@ -5,9 +5,10 @@ import pathlib
 import re
 import sqlite3
 import subprocess
+import tempfile
 from unittest import mock
 
-from tests.site import SiteTest
+from tests.site import NATIVE, SiteTest
 
 README = pathlib.Path(__file__).parent.parent / "README.md"
 
@@ -18,12 +19,21 @@ class ReadmeTest(SiteTest):
         for number, address in enumerate(self.addresses, 1):
             text = text.replace(f"http://locks-{number}:7600", address)
         text = text.replace("http://127.0.0.1:7600", self.addresses[0])
+        store = self.addresses[0]
+        text = text.replace("redis://localhost", store).replace("http://locks-2:7600", store)
+        if NATIVE:  # one store has neither a second address nor a token
+            text = text.replace(f', "{store}", token=TOKEN', "")
+        else:
+            text = re.sub(r"^## Only with the native engine$.*?^## ", "", text, flags=re.S | re.M)
         examples = re.findall(r"^```python\n(.*?)^```", text, re.DOTALL | re.MULTILINE)
         self.assertGreater(len(examples), 10)
         app = mock.MagicMock()
         app.has_work.side_effect = [True, False]
         app.work_async = mock.AsyncMock()
         names = {"pages": [1, 2], "db": self.database(), "TOKEN": "secret"}
+        folder = tempfile.TemporaryDirectory()
+        self.addCleanup(folder.cleanup)
+        names["report"] = pathlib.Path(folder.name, "report.csv")
         calls = ("send", "write_report", "migrate", "serve", "has_work", "schedule", "connect")
         calls += ("call_api", "work_async")
         names.update({name: getattr(app, name) for name in calls})

@@ -4,7 +4,7 @@ import threading
 from concurrent.futures import ThreadPoolExecutor
 
 from leasehold_client import Lost
-from tests.site import PATIENCE, SiteTest
+from tests.site import PATIENCE, SiteTest, program
 
 
 class RunsTest(SiteTest):
@@ -46,3 +46,13 @@ class RunsTest(SiteTest):
         turn = self.second.begin("lost", version="1", wait=None)
         self.assertIsNotNone(turn, "nobody runs it again")
         turn.release()
+
+    def test_an_exit_in_a_signal_handler_gives_the_work_back(self):
+        code = """if True:
+            import signal, sys, leasehold_client
+            signal.signal(signal.SIGTERM, lambda *_: sys.exit(0))
+            with leasehold_client.Client(*sys.argv[1:]).job("signalled", version="1"):
+                signal.raise_signal(signal.SIGTERM)
+        """
+        self.assertEqual(program(code, *self.addresses).returncode, 0)
+        self.assertTrue(self.second.run_job("signalled", id, version="1"))

@@ -1,15 +1,112 @@
 """The gateways of each case, and their clients."""
 
+import contextlib
 import os
 import pathlib
 import signal
+import socket
 import subprocess
+import sys
+import threading
 import time
 import unittest
+import urllib.parse
+from unittest import mock
 
 from leasehold_client import Client
+from leasehold_client.drivers import run
+from leasehold_client.wire import NoAnswer
 
 PATIENCE = 60.0  # seconds, on a machine that is busy with other tests
+NATIVE = os.environ.get("WAY") == "native"
+
+
+def gateway_only(test):
+    """A test about HTTP itself, which the native way does not have."""
+    return None if NATIVE else test
+
+
+def clock_ahead(seconds):
+    """Sets the clock of the client ahead by the result of `seconds`."""
+    real = time.clock_gettime
+    return mock.patch("time.clock_gettime", lambda clock: real(clock) + seconds())
+
+
+def program(code, *arguments, **options):
+    """Runs another program to its end."""
+    command = [sys.executable, "-c", code, *arguments]
+    return subprocess.run(command, capture_output=True, text=True, timeout=PATIENCE, **options)
+
+
+def until(is_so):
+    end = time.monotonic() + PATIENCE
+    while not is_so():
+        assert time.monotonic() < end, "it does not happen"
+        time.sleep(0.01)
+
+
+class Relay:
+    """A relay for TCP in front of a URL. It counts, freezes and refuses."""
+
+    def __init__(self, target, host="127.0.0.1"):
+        self.target, self.host, self.port = urllib.parse.urlsplit(target), host, 0
+        self.said, self.sockets, self.refuses, self.runs = b"", [], False, threading.Event()
+        self.restart()
+        place = f"[{host}]:{self.port}" if ":" in host else f"{host}:{self.port}"
+        self.address = self.target._replace(netloc=place).geturl()
+
+    def restart(self):
+        family = socket.AF_INET6 if ":" in self.host else socket.AF_INET
+        self.server = socket.create_server((self.host, self.port), family=family)
+        self.port = self.server.getsockname()[1]
+        self.thaw()
+        threading.Thread(target=self._accept, args=(self.server,), daemon=True).start()
+
+    def _accept(self, server):
+        with contextlib.suppress(OSError):
+            while caller := server.accept()[0]:
+                if self.refuses:
+                    caller.close()
+                    continue
+                called = socket.create_connection((self.target.hostname, self.target.port))
+                self.sockets += [caller, called]
+                for ends in ((caller, called, True), (called, caller, False)):
+                    ends[0].setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+                    threading.Thread(target=self._pass, args=ends, daemon=True).start()
+
+    def _pass(self, source, target, counts):
+        with contextlib.suppress(OSError):
+            while data := source.recv(65536):
+                self.said += data if counts else b""
+                self.runs.wait()
+                target.sendall(data)
+            self.runs.wait()
+            target.shutdown(socket.SHUT_WR)
+
+    def kill(self):
+        for each in [self.server, *self.sockets]:
+            with contextlib.suppress(OSError):
+                each.shutdown(socket.SHUT_RDWR)
+            each.close()
+        self.thaw()
+
+    def freeze(self):
+        self.runs.clear()
+
+    def thaw(self):
+        self.runs.set()
+
+    def refuse(self):
+        self.refuses = True
+
+    def connections(self):
+        return len(self.sockets) // 2
+
+    def requests(self):
+        return self.said.count(b"POST /")
+
+    def agent(self):
+        return self.said.rpartition(b"User-Agent: ")[2].partition(b"/")[0].decode()
 
 
 class Gateway:
@@ -45,7 +142,7 @@ class Gateway:
         self.process.stderr.close()
 
     def freeze(self):
-        """Stops the process outside of a transaction of SQLite, in which it would block all others."""
+        """Stops the process outside of a transaction of SQLite, which would block all others."""
         scheme, _, path = os.environ["STORE"].partition(":")
         probe = ["sqlite3", "-cmd", ".timeout 100", path, "BEGIN IMMEDIATE; ROLLBACK"]
         for _ in range(50):
@@ -67,7 +164,34 @@ class Gateway:
         self.process.send_signal(signal.SIGCONT)
 
 
-class Lossy(Client):
+class Meddling(Client):
+    """Subclasses change its requests: `_ask` goes to all gateways, `_send` to one."""
+
+    def __init__(self, *addresses):
+        super().__init__(*addresses)
+        self._gateways = gateways = self._calls.way().gateways
+        gateways.ask = lambda *request: self._steps(self._ask, *request)
+        for each in gateways.all:
+            each.exchange = lambda path, *rest, each=each: self._steps(
+                self._send, each, path.removeprefix("v1/"), *rest
+            )
+
+    def _steps(self, call, *request):
+        yield from ()
+        try:
+            return call(*request)
+        except (ConnectionResetError, TimeoutError) as error:
+            raise NoAnswer(error) from None
+
+    def _ask(self, *request):
+        return run(type(self._gateways).ask(self._gateways, *request))
+
+    def _send(self, gateway, path, *rest):
+        path = path if path.endswith("z") else f"v1/{path}"
+        return run(type(gateway).exchange(gateway, path, *rest))
+
+
+class Lossy(Meddling):
     """Loses the first answer."""
 
     lost = False
@@ -84,13 +208,17 @@ class SiteTest(unittest.TestCase):
     """Each case has two gateways, and a client for each and for both."""
 
     def setUp(self):
-        self.gateways = [Gateway(), Gateway()]
+        store = os.environ["STORE"]
+        self.gateways = [Relay(store) if NATIVE else Gateway() for _ in range(2)]
         self.addCleanup(lambda: [gateway.kill() for gateway in self.gateways])
         self.addresses = [gateway.address for gateway in self.gateways]
-        self.both = Client(*self.addresses)
         self.first, self.second = map(Client, self.addresses)
-        self.detour = Client("http://127.0.0.1:1", self.addresses[1])
-        self.astray = Client(self.addresses[0] + "/none", self.addresses[1])
+        if NATIVE:
+            self.addresses = [store]
+        self.both = self.detour = self.astray = Client(*self.addresses)
+        if not NATIVE:
+            self.detour = Client("http://127.0.0.1:1", self.addresses[1])
+            self.astray = Client(self.addresses[0] + "/none", self.addresses[1])
 
     def break_lock(self, key):
         command = [os.environ["LEASEHOLD"], "break", key, "--yes", "-q"]

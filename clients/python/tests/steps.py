@@ -1,21 +1,43 @@
 """Carries out a file of ../../cases, whose README.md says what the steps mean."""
 
+import asyncio
+import gc
 import json
 import os
 import pathlib
+import pickle
 import re
+import signal
+import ssl
+import subprocess
+import sys
 import threading
 import time
-from concurrent.futures import ThreadPoolExecutor
+from concurrent.futures import Future, wait
 
-from leasehold_client import Held
-from tests.site import PATIENCE, SiteTest
+from leasehold_client import Client, Denied, Disagrees, Held, Invalid, Unavailable, Unsupported
+from tests.site import NATIVE, PATIENCE, Relay, SiteTest
 
-STEP = re.compile(r"\S+ (?:(\w+) = )?(later )?(\w+)\.(\w+)\((.*?)\)(?: -> (.+))?")
+STEP = re.compile(r"\S+ (?:(\w+) = )?(?:(\d+) )?(later )?(\w+)\.(\w+)\((.*?)\)(?: -> (.+))?")
+NAMES = dict.fromkeys((Denied, Disagrees, Invalid, Unavailable, Unsupported), "Error")
+NAMES |= dict.fromkeys((TypeError, ValueError), "Mistake")
 
 
-def event(stream):
-    return next(event for event in stream if event["event"] != "trouble")
+def in_thread(call, *arguments, **options):
+    future = Future()
+
+    def run():
+        try:
+            future.set_result(call(*arguments, **options))
+        except Exception as error:
+            future.set_exception(error)
+
+    threading.Thread(target=run, daemon=True).start()
+    return future
+
+
+def event(stream, limit=PATIENCE * 1000):
+    return in_thread(next, (it for it in stream if it["event"] != "trouble")).result(limit / 1000)
 
 
 def loss(held):
@@ -29,11 +51,79 @@ def renewal(held):
         before, left = left, held.remaining()
 
 
-def end(call, limit=PATIENCE * 1000):
-    return call.result(limit / 1000)
+class Calls:
+    """Calls that go on."""
+
+    def __init__(self, times, call, *arguments, **options):
+        stop = threading.Event()
+        self.cancel = stop.set
+        self.all = [in_thread(call, *arguments, **options, cancel=stop) for _ in range(times)]
+
+    def end(self, limit=PATIENCE * 1000):
+        assert not wait(self.all, limit / 1000).not_done, "it goes on"
+        return [each.result() for each in self.all][0]
+
+    def ended(self):
+        return sum(each.done() for each in self.all)
 
 
-VERBS = {"next": event, "loss": loss, "renewal": renewal, "end": end}
+class Program:
+    def sleep(self, millis):
+        time.sleep(millis / 1000)
+
+    def busy(self, pieces, millis):
+        async def work():
+            for _ in range(pieces):
+                self.sleep(millis)
+                await asyncio.sleep(0)
+
+        asyncio.run(work())
+
+    def collect(self):
+        gc.collect()
+
+    def alarm(self, millis):
+        def ring(*_):
+            raise TimeoutError("the program's own limit")
+
+        signal.signal(signal.SIGALRM, ring)
+        signal.setitimer(signal.ITIMER_REAL, millis / 1000)
+
+    def client(self, address, tls):
+        return Client(address, tls=ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT) if tls else None)
+
+    def copy(self, client):
+        return pickle.loads(pickle.dumps(client))
+
+
+def forever(client, kind, key, **options):
+    getattr(client, kind)(key, **options).__enter__()
+
+
+def nest(client, outer, inner):
+    with client.lock(outer), client.lock(inner, wait=20):
+        return True
+
+
+def decorated(client, kind, key, **options):
+    @getattr(client, kind)(key, **options)
+    def work(holders):
+        return len(client.inspect(key)["holders"]) == holders
+
+    return bool(work(1))
+
+
+def child(client, *words):
+    scenes = pathlib.Path(__file__).with_name("scenes.py")
+    command = [sys.executable, "-c", scenes.read_text(), *map(str, words), *client._calls.addresses]
+    code = subprocess.run(command, timeout=PATIENCE).returncode
+    return None if code < 0 else code
+
+
+VERBS = {each.__name__: each for each in (loss, renewal, forever, nest, decorated, child)}
+VERBS["next"] = event
+VERBS["break"] = Client.break_lock
+VERBS["retry_after"] = lambda client, key, rate: client.decide(key, rate).retry_after * 1000
 
 
 def option(name, value):
@@ -50,45 +140,60 @@ def is_like(value, expected):
     return value == expected
 
 
-class StepsTest(SiteTest):
-    def later(self, call, *arguments, **options):
-        cancel = threading.Event()
-        self.addCleanup(cancel.set)  # if the case fails
-        going_on = ThreadPoolExecutor().submit(call, *arguments, **options, cancel=cancel)
-        going_on.cancel = cancel.set
-        return going_on
+def fits(result, expected):
+    if bound := re.fullmatch(r"at (most|least) (\d+)", expected):
+        return result <= int(bound[2]) if bound[1] == "most" else result >= int(bound[2])
+    return not expected or (not expected[0].isupper() and is_like(result, json.loads(expected)))
 
-    def call(self, thing, later, verb, arguments):
+
+def is_expected(error, expected):
+    kind, _, text = expected.partition(": ")
+    has_text = text in str(error) or (NATIVE and text == "no answer")
+    return kind == NAMES.get(type(error), type(error).__name__) and has_text
+
+
+class StepsTest(SiteTest):
+    def call(self, things, times, later, thing, verb, arguments):
         arguments, options = json.loads(f"[{arguments}]"), {}
         if arguments and isinstance(arguments[-1], dict):
             options = dict(option(*each) for each in arguments.pop().items())
+        arguments = [things[it[1:]] if str(it).startswith("$") else it for it in arguments]
         if verb in VERBS:
-            return VERBS[verb](thing, *arguments)
-        call = getattr(thing, verb)
-        return self.later(call, *arguments, **options) if later else call(*arguments, **options)
+            return VERBS[verb](things[thing], *arguments, **options)
+        call = getattr(things[thing], verb)
+        if not later:
+            return call(*arguments, **options)
+        calls = Calls(int(times or 1), call, *arguments, **options)
+        self.addCleanup(calls.cancel)
+        return calls
 
     def play(self, steps):
         clients = ("first", "second", "both", "detour", "astray")
-        things = {name: getattr(self, name) for name in clients}
+        things = {"program": Program(), **{name: getattr(self, name) for name in clients}}
         things["gateway1"], things["gateway2"] = self.gateways
+        if any(" meter" in step for step in steps):
+            things["meter"] = meter = Relay(self.addresses[0], "::1")
+            things["metered"] = Client(meter.address)
+            self.addCleanup(meter.kill)
         fences = {}
         for step in steps:
-            name, later, thing, verb, arguments, expected = STEP.fullmatch(step).groups("")
+            name, *parts, expected = STEP.fullmatch(step).groups("")
             try:
-                result = self.call(things[thing], later, verb, arguments)
+                result = self.call(things, *parts)
             except Exception as error:
-                kind, _, text = expected.partition(": ")
-                if kind != type(error).__name__ or text not in str(error):
+                if not is_expected(error, expected):
                     raise AssertionError(step) from error
                 continue
-            if expected and (expected[0].isupper() or not is_like(result, json.loads(expected))):
-                self.fail(f"{step}\n{result!r}")
-            if isinstance(result, Held):
+            self.assertTrue(fits(result, expected), f"{step}\n{result!r}")
+            if isinstance(result, Held) and ".adopt(" in step:
+                self.assertEqual(result.fence, fences[result.key], step)
+            elif isinstance(result, Held):
                 self.assertGreater(result.fence, fences.get(result.key, 0), step)
                 fences[result.key] = result.fence
             things[name] = result
 
 
+steps = []
 FILE = pathlib.Path(os.environ["CASES"])
 for number, line in enumerate(FILE.read_text().splitlines(), 1):
     if line.startswith(" "):
@@ -96,4 +201,5 @@ for number, line in enumerate(FILE.read_text().splitlines(), 1):
     elif line and not line.startswith("#"):
         steps = []
         name = f"test_{line}".replace(" ", "_")
-        setattr(StepsTest, name, lambda self, steps=steps: self.play(steps))
+        if not (NATIVE and line.endswith("(gateway)")):
+            setattr(StepsTest, name, lambda self, steps=steps: self.play(steps))

@@ -31,7 +31,8 @@ struct AdoptedLease {
 
 impl Adopted {
     pub(crate) async fn begin(client: Client, grant: Grant) -> Result<Self> {
-        let timing = Timing::new(grant.ttl()).map_err(|error| Problem::invalid(error.to_string()))?;
+        let timing =
+            Timing::new(grant.ttl()).map_err(|error| Problem::invalid(error.to_string()))?;
         let deadline = within(ANSWER, client.renew(&grant)).await?;
         let deadline = Mutex::new(deadline.ok_or_else(|| Problem::lost(grant.key()))?);
         let lost = CancellationToken::new();

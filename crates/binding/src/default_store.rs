@@ -15,7 +15,9 @@ const VARIABLE: &str = "LEASEHOLD_STORE";
 /// store of this user.
 pub fn default_store() -> Result<String> {
     let (url, origin) = match env::var_os(VARIABLE) {
-        Some(url) if !url.is_empty() && env::var_os("LEASEHOLD_STORE_REDACTED") == Some(url.clone()) => {
+        Some(url)
+            if !url.is_empty() && env::var_os("LEASEHOLD_STORE_REDACTED") == Some(url.clone()) =>
+        {
             return Err(Problem::invalid(format!(
                 "{VARIABLE} lacks its password, which the leasehold around this program does not \
                  pass on; give the whole URL to the client"
@@ -88,7 +90,8 @@ fn refuse_second_file() -> Result<()> {
     let (Some(state), Some(home)) = (directory("XDG_STATE_HOME"), directory("HOME")) else {
         return Ok(());
     };
-    let [own, other] = [state, home.join(".local/state")].map(|it| it.join("leasehold/leasehold.db"));
+    let [own, other] =
+        [state, home.join(".local/state")].map(|it| it.join("leasehold/leasehold.db"));
     if !other.exists() || own.canonicalize().ok() == other.canonicalize().ok() {
         return Ok(());
     }

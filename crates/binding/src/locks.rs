@@ -55,7 +55,8 @@ impl Engine {
         let lock = wish.lock(&self.client(terms)?, key)?;
         let guard = match wait {
             None => lock.lock().await?,
-            Some(wait) => lock_within(&lock, wait).await?,
+            // This is on the heap, so that thousands of waiters stay small.
+            Some(wait) => Box::pin(lock_within(&lock, wait)).await?,
         };
         Ok(self.hold(guard, terms))
     }
@@ -107,8 +108,8 @@ impl Engine {
     pub async fn adopt(&self, key: &str, token: &str) -> Result<Hold> {
         let key = valid(key)?;
         let parts = token.split_once(':').and_then(|(fence, of)| Some((fence.parse().ok()?, of)));
-        let (fence, token) =
-            parts.ok_or_else(|| Problem::invalid("this is no token from `detach`; pass it as it is"))?;
+        let (fence, token) = parts
+            .ok_or_else(|| Problem::invalid("this is no token from `detach`; pass it as it is"))?;
         let grant = Grant::from_token(key.clone(), token)?;
         let adopted = Adopted::begin(self.reader.clone(), grant).await?;
         Ok(Hold::new(key, fence, HoldKind::Adopted(adopted, self.reader.clone())))

@@ -45,10 +45,6 @@ impl Engine {
         Ok(Self(Some(Arc::new(engine))))
     }
 
-    fn name(&self) -> String {
-        self.shared().name()
-    }
-
     fn url_for_others(&self, url: &str) -> String {
         self.shared().url_for_others(url)
     }

@@ -30,7 +30,9 @@ pub(crate) fn is_forked() -> bool {
 /// The runtime, which starts with the first request.
 pub(crate) fn runtime() -> Result<&'static Runtime> {
     if is_forked() {
-        return Err(Problem::invalid("this call belongs to the parent of this process; call again"));
+        return Err(Problem::invalid(
+            "this call belongs to the parent of this process; call again",
+        ));
     }
     if let Some(runtime) = RUNTIME.get() {
         return Ok(runtime);

@@ -1,0 +1,56 @@
+"""Whether an answer is that of a gateway. A proxy or another program may answer in its way."""
+
+from __future__ import annotations
+
+import json
+
+from .errors import Answer
+
+
+def parsed(said: bytes) -> Answer:
+    """The object of an answer. It is empty if the answer has none."""
+    try:
+        answer = json.loads(said)
+    except (ValueError, RecursionError):
+        return {}
+    return answer if isinstance(answer, dict) else {}
+
+
+def has_fields(answer: object, **fields: type) -> bool:
+    """Whether an answer has these fields. Numbers are from 0 to 2^64 - 1."""
+    if not isinstance(answer, dict):
+        return False
+    if any(type(answer.get(name)) is not kind for name, kind in fields.items()):
+        return False
+    return all(0 <= answer[name] < 2**64 for name, kind in fields.items() if kind is int)
+
+
+def is_grant(answer: object) -> bool:
+    return has_fields(answer, key=str, token=str, fence=int, waited_ms=int, left_ms=int)
+
+
+def is_decision(answer: object) -> bool:
+    times = {"retry_after_ms": int, "reset_after_ms": int}
+    return has_fields(answer, allowed=bool, limit=int, remaining=int, **times)
+
+
+def is_answer(path: str, answer: Answer) -> bool:
+    """Whether an answer has the fields that the callers of this path read."""
+    kind, *rest = path.split("?")[0].split("/")
+    verb = rest[1] if len(rest) == 2 else kind
+    if verb in ("acquire", "campaign"):
+        return is_grant(answer) if "token" in answer else has_fields(answer, place=str)
+    if verb == "begin":
+        is_turn = answer.get("outcome") == "turn"
+        return is_grant(answer.get("turn")) if is_turn else has_fields(answer, outcome=str)
+    if verb == "elections":
+        return "leader" in answer
+    if verb in ("release", "resign"):
+        return has_fields(answer, held=bool)
+    if verb == "renew":
+        return has_fields(answer, left_ms=int) if rest else has_fields(answer, holds=list)
+    if verb == "jobs":
+        return has_fields(answer, jobs=list)
+    if verb in ("locks", "break"):
+        return has_fields(answer, holders=list)
+    return is_decision(answer) if verb == "take" else "key" in answer

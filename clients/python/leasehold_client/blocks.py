@@ -1,0 +1,187 @@
+"""Blocks under a hold, and the callers that they belong to."""
+
+from __future__ import annotations
+
+import contextvars
+import sys
+import threading
+from collections.abc import AsyncIterator, Callable, Iterator
+from types import FrameType, TracebackType
+from typing import Any, Generic, TypeVar
+
+from .drivers import run, run_async
+from .errors import Answer, Cancelled, Nested
+from .holds import Held
+from .steps import Cancel, Steps, raise_if, running_task
+from .way import Feed, Way
+from .wishes import LockWish
+
+Entered = TypeVar("Entered", bound="Held | None")
+
+# The blocks around the code that runs, each with its thread or task. A new task inherits the
+# context, and may wait for its parent. A thread of a pool gets a new context with its next work.
+OUTER: contextvars.ContextVar[tuple[tuple[object, Held, dict[str, Any]], ...]]
+OUTER = contextvars.ContextVar("leasehold", default=())
+
+
+def caller() -> object:
+    return id(running_task() or threading.current_thread())
+
+
+def refuse_nesting(way: Way, key: str, wish: LockWish) -> None:
+    """Raises Nested if outer blocks of this caller leave no room for the wish."""
+    units = wish.units or 1
+    for owner, held, options in OUTER.get():
+        if held._is_released or held._way is not way or owner != caller():
+            continue
+        if key in getattr(held, "fences", (held.key,)) and held.remaining() > 0.0:
+            units += options.get("units") or 1
+            if not (wish.shared and options.get("shared")) and units > (wish.slots or 1):
+                raise Nested(
+                    f"the lock on {key!r} is nested in a block that holds it, and would wait for "
+                    "itself: locks are not re-entrant, so pass the hold on"
+                )
+
+
+class Block(Generic[Entered]):
+    """A hold for a `with` or an `async with` block.
+
+    In asyncio, a task that is cancelled while it waits leaves nothing behind. The loss of the hold
+    cancels the block, which then ends with Lost.
+    """
+
+    _held: Entered | None = None
+
+    def __init__(
+        self, take: Callable[..., Steps[Entered]], arguments: tuple[Any, ...], options: Any
+    ) -> None:
+        self._unused = [(take, arguments)]
+        self._options = options
+        self._maker = running_task()
+
+    def _begin(self) -> Steps[Entered]:
+        # Of two threads with the same block, the first to leave would release the other's hold.
+        try:
+            take, arguments = self._unused.pop()
+        except IndexError:
+            said = "call the method of the client again: its result is for one block"
+            raise RuntimeError(said) from None
+        return take(*arguments, **self._options)
+
+    def _note(self, held: Entered) -> Entered:
+        if held is not None:
+            self._held = held
+            outer = [each for each in OUTER.get() if not each[1]._is_released]
+            OUTER.set((*outer, (caller(), held, self._options)))
+        return held
+
+    def __enter__(self) -> Entered:
+        return self._note(run(self._begin(), self._options.get("cancel")))
+
+    def __exit__(
+        self,
+        kind: type[BaseException] | None,
+        error: BaseException | None,
+        traceback: TracebackType | None,
+    ) -> None:
+        held, self._held = self._held, None
+        if held is not None:
+            run(held._leave(error), None, True)
+
+    async def __aenter__(self) -> Entered:
+        refuse_cancel(self._options)
+        held = self._note(await run_async(self._begin()))
+        if held is not None:
+            held._interrupt_on_loss(self._maker)
+        return held
+
+    async def __aexit__(
+        self,
+        kind: type[BaseException] | None,
+        error: BaseException | None,
+        traceback: TracebackType | None,
+    ) -> None:
+        held, self._held = self._held, None
+        if held is not None:
+            await held.__aexit__(kind, error, traceback)
+
+
+def refuse_cancel(options: Any) -> None:
+    if options.get("cancel") is not None:
+        raise TypeError("cancel the task: a call for asyncio has no option `cancel`")
+
+
+class Awaited:
+    """The work of a thread that a task waits for, as under `asyncio.to_thread`. asyncio does not
+    tell the thread that the task was cancelled, and nobody would release its hold. So this reads
+    the link between the two futures."""
+
+    def __init__(self, future: Any, cancel: Cancel | None) -> None:
+        self.future, self._cancel = future, cancel
+
+    def is_given_up(self) -> bool:
+        for callback in list(getattr(self.future, "_done_callbacks", ())):
+            if getattr(callback, "__module__", None) == "asyncio.futures":
+                for cell in getattr(callback, "__closure__", None) or ():
+                    other = cell.cell_contents
+                    if hasattr(other, "get_loop") and other.cancelled():
+                        return True
+        return False
+
+    def is_set(self) -> bool:
+        return self.is_given_up() or (self._cancel is not None and self._cancel.is_set())
+
+
+def run_for_caller(steps: Steps[Entered], cancel: Cancel | None) -> Entered:
+    """Takes a hold without a block."""
+    frame: FrameType | None = sys._getframe() if "asyncio" in sys.modules else None
+    while frame is not None and frame.f_globals.get("__name__") != "concurrent.futures.thread":
+        frame = frame.f_back
+    while frame is not None and not hasattr(frame.f_locals.get("self"), "future"):
+        frame = frame.f_back
+    if frame is None:
+        return run(steps, cancel)
+    awaited = Awaited(frame.f_locals["self"].future, cancel)
+    held = run(steps, awaited)
+
+    def release_if_given_up(future: Any) -> None:
+        if held is not None and awaited.is_given_up() and not future.exception():
+            if future.result() is held:
+                held.release()
+
+    awaited.future.add_done_callback(release_if_given_up)
+    return held
+
+
+class Stream(Iterator[Answer], AsyncIterator[Answer]):
+    """Events for `for` and for `async for`."""
+
+    def __init__(self, follow: Callable[[], Feed], cancel: Cancel | None) -> None:
+        self._follow, self._cancel = follow, cancel
+        self._feed: Feed | None = None
+        self._is_closed = False
+
+    def _next(self) -> Steps[Answer]:
+        if self._is_closed:
+            raise Cancelled
+        raise_if(self._cancel)
+        self._feed = self._feed or self._follow()
+        return self._feed.next()
+
+    def __next__(self) -> Answer:
+        try:
+            return run(self._next(), self._cancel)
+        except Cancelled:
+            self.close()
+            raise StopIteration from None
+
+    async def __anext__(self) -> Answer:
+        try:
+            return await run_async(self._next())
+        except Cancelled:
+            self.close()
+            raise StopAsyncIteration from None
+
+    def close(self) -> None:
+        """Ends the stream, and its connection."""
+        self._feed, self._is_closed = None, True

@@ -1,0 +1,233 @@
+"""The steps behind the methods of a client: they check the options, and choose the way."""
+
+from __future__ import annotations
+
+import os
+import time
+from collections.abc import Iterable
+from typing import TYPE_CHECKING, Any
+
+from .blocks import refuse_nesting
+from .errors import Invalid, JobFailed, JobMissed, Unsupported
+from .holds import Held, HeldAll, Leader, Turn
+from .process import this_process
+from .steps import Cancel, Steps, raise_if
+from .way import Grip, Way
+from .wishes import Decision, JobWish, LockWish, RateWish, Terms, check_call
+
+if TYPE_CHECKING:
+    import ssl
+
+AGAIN = "to run it again, use `leasehold forget KEY`, more `retries` or a new version"
+
+
+class Calls:
+    """The settings of a client, and its way in each process."""
+
+    def __init__(
+        self,
+        addresses: tuple[str, ...],
+        token: str | None,
+        tls: ssl.SSLContext | None,
+        demand: str | None,
+    ) -> None:
+        self.addresses, self.token, self.tls, self.demand = addresses, token, tls, demand
+        scheme, colon, rest = addresses[0].strip().partition(":")
+        # `host:7600` is the address of a gateway that lacks its scheme.
+        is_url = bool(colon) and scheme[:1].isalpha() and not rest.partition("/")[0].isdigit()
+        self._is_store = len(addresses) == 1 and is_url and scheme.lower() not in ("http", "https")
+        self._ways: dict[int, Way] = {}
+        if self._is_store and (token is not None or tls is not None):
+            raise ValueError("`token` and `tls` are for gateways: a store has both in its URL")
+        if not self._is_store:
+            from .remote import checked_tls
+
+            self._context = checked_tls(addresses, token, tls)
+            if demand is not None:
+                raise Unsupported("a gateway demands for its clients: `leasehold serve --demand`")
+        self.way()
+
+    def way(self) -> Way:
+        """A forked child gets a new way, and so a session and connections of its own."""
+        return self._ways.get(os.getpid()) or self._ways.setdefault(os.getpid(), self._open())
+
+    def _open(self) -> Way:
+        way: Way
+        if self._is_store:
+            from .engine import EngineWay
+
+            way = EngineWay(self.addresses[0], self.demand)
+            self.addresses = (way.engine.url_for_others(self.addresses[0]),)
+        else:
+            from .remote import GatewayWay
+
+            way = GatewayWay(self.addresses, self.token, self._context)
+        this_process().ways.add(way)
+        return way
+
+    def _ready(self, key: str, wish: LockWish, wait: float | None, cancel: Cancel | None) -> Way:
+        check_call(key, wait)
+        if cancel is not None:
+            raise_if(cancel)
+        way = self.way()
+        if wait is None or wait > 0:
+            refuse_nesting(way, key, wish)
+        return way
+
+    def acquire(
+        self,
+        key: str,
+        *,
+        ttl: float = 30.0,
+        wait: float | None = None,
+        owner: str | None = None,
+        cancel: Cancel | None = None,
+        note: str | None = None,
+        shared: bool = False,
+        slots: int | None = None,
+        units: int | None = None,
+        max_hold: float | None = None,
+        detached: bool = False,
+    ) -> Steps[Held]:
+        wish = LockWish(note or "", bool(shared), slots, units)
+        way = self._ready(key, wish, wait, cancel)
+        terms = Terms(float(ttl), owner or None, max_hold, bool(detached))
+        grip = yield from way.acquire(key, wish, terms, wait)
+        if cancel is not None:
+            yield from unless_cancelled(grip, cancel)
+        held = Held(way, key, grip)
+        held._is_detached = detached
+        return held
+
+    def acquire_all(self, keys: Iterable[str], **options: Any) -> Steps[HeldAll]:
+        if isinstance(keys, str):
+            raise TypeError("give a list of keys, and not one string")
+        named, wait, cancel = list(keys), options.pop("wait", None), options.pop("cancel", None)
+        ttl, owner = float(options.pop("ttl", 30.0)), options.pop("owner", None)
+        terms = Terms(ttl, owner or None, options.pop("max_hold", None), False)
+        if options.pop("detached", False):
+            raise Invalid("several keys cannot be `detached`; take each alone", 422)
+        wish = LockWish(**{**options, "note": options.get("note") or ""})
+        for key in named:
+            way = self._ready(key, wish, wait, cancel)
+        if not named or len(set(named)) < len(named):
+            raise Invalid("give at least one key, and each key once", 422)
+        held = HeldAll(way, named, (yield from way.acquire_all(named, wish, terms, wait)))
+        if cancel is not None and cancel.is_set():
+            yield from held._release()
+            raise_if(cancel)
+        return held
+
+    def campaign(
+        self,
+        key: str,
+        note: str = "",
+        *,
+        ttl: float = 30.0,
+        wait: float | None = None,
+        owner: str | None = None,
+        cancel: Cancel | None = None,
+        max_hold: float | None = None,
+    ) -> Steps[Leader]:
+        way = self._ready(key, LockWish(), wait, cancel)
+        terms = Terms(float(ttl), owner or None, max_hold, False)
+        grip = yield from way.campaign(key, note or "", terms, wait)
+        yield from unless_cancelled(grip, cancel)
+        return Leader(way, key, grip)
+
+    def begin(
+        self,
+        key: str,
+        *,
+        every: float | None = None,
+        cron: str | None = None,
+        zone: str | None = None,
+        version: str | None = None,
+        at_least: float = 0.0,
+        retries: int = 0,
+        no_later_than: float | None = None,
+        ttl: float = 30.0,
+        wait: float | None = 0,
+        owner: str | None = None,
+        cancel: Cancel | None = None,
+        max_hold: float | None = None,
+    ) -> Steps[Turn | None]:
+        way = self._ready(key, LockWish(), wait, cancel)
+        count = int(retries) if isinstance(retries, float) and retries % 1 == 0 else retries
+        wish = JobWish(every, cron, zone, version, at_least or 0.0, count or 0, no_later_than)
+        terms = Terms(float(ttl), owner or None, max_hold, False)
+        begun = yield from way.begin(key, wish, terms, wait)
+        if not isinstance(begun, dict):
+            yield from unless_cancelled(begun, cancel)
+            turn = Turn(way, key, begun)
+            turn._cancel = cancel
+            return turn
+        if begun["outcome"] == "failed":
+            raise JobFailed(f"the job {key!r} failed, and is not repeated: {AGAIN}", answer=begun)
+        if begun["outcome"] == "missed":
+            said = f"the job {key!r} was missed: {why_missed(begun.get('times'))}"
+            raise JobMissed(said, answer=begun)
+        return None
+
+    def adopt(self, key: str, token: str) -> Steps[Held]:
+        way = self._ready(key, LockWish(), 0, None)
+        held = Held(way, key, (yield from way.adopt(key, token)))
+        held._is_detached = True
+        return held
+
+    def decide(
+        self,
+        key: str,
+        rate: str,
+        permits: int = 1,
+        *,
+        burst: int | None = None,
+        wait: float | None = 0,
+        cancel: Cancel | None = None,
+        away: str = "closed",
+    ) -> Steps[Decision]:
+        check_call(key, wait)
+        raise_if(cancel)
+        if away not in ("open", "closed"):
+            raise ValueError('`away` is "open" or "closed"')
+        said = yield from self.way().take(key, RateWish(rate, burst, permits, away == "open"), wait)
+        retry_after, reset_after = said["retry_after_ms"] / 1000, said["reset_after_ms"] / 1000
+        counts, alone = (said["remaining"], said["limit"]), said.get("alone") is True
+        return Decision(said["allowed"], retry_after, *counts, reset_after, alone)
+
+    def about(self, key: str) -> Way:
+        """The way for a call that only has a key."""
+        check_call(key)
+        return self.way()
+
+    def close(self) -> Steps[None]:
+        way = self.way()
+        for hold in list(this_process().holds):
+            if hold._way is way:
+                yield from hold._release()
+        yield from way.close()
+
+
+def unless_cancelled(grip: Grip, cancel: Cancel | None) -> Steps[None]:
+    """Gives back a grant that came too late for its caller."""
+    if cancel is not None and cancel.is_set():
+        yield from grip.release()
+        raise_if(cancel)
+
+
+def why_missed(times: object) -> str:
+    """Names the previous and the next time of a job. An older gateway does not send them."""
+    if not isinstance(times, dict):
+        return "its period began too long ago"
+
+    def shown(name: str) -> str:
+        at = times.get(name)
+        if not isinstance(at, int) or not 0 <= at < 10**14:
+            return "none"
+        return time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(at // 1000))
+
+    note = f". Note: {times['note']}" if times.get("note") else ""
+    return (
+        f"this is not its time. Previous time: {shown('previous_unix_ms')}; "
+        f"next time: {shown('next_unix_ms')} (its time zone is {times.get('zone')}){note}"
+    )

@@ -1,0 +1,387 @@
+"""The client: one API for gateways and for stores."""
+
+from __future__ import annotations
+
+import threading
+from collections.abc import Awaitable, Callable, Iterable
+from typing import TYPE_CHECKING, Any, Literal, TypeVar, cast
+
+from .blocks import Block, Stream, refuse_cancel, run_for_caller
+from .calls import Calls
+from .drivers import run, run_async
+from .engine import native_module
+from .errors import Answer
+from .holds import Held, HeldAll, Leader, Turn
+from .wishes import Decision, HoldOptions, JobOptions, LockOptions, RateOptions
+from .work import decorator, run_work, run_work_async
+
+if TYPE_CHECKING:
+    import ssl
+
+    from typing_extensions import Unpack
+
+Function = TypeVar("Function", bound=Callable[..., Any])
+#: The clients that came through pickle. A pool sends the same client with each piece of work.
+UNPICKLED: dict[tuple[Any, ...], Calls] = {}
+
+
+class Client:
+    """A client of a store, or of one or more gateways of the same store. Threads may share it, it
+    works in a forked child, and it can be pickled.
+
+    The URL of a store, such as redis://localhost, needs the native package. `demand` then names the
+    properties that the store must have, as in "line,survives-crash".
+
+    For addresses with https, `tls` can have an authority or a certificate of your own.
+    """
+
+    def __init__(
+        self,
+        *gateways: str,
+        token: str | None = None,
+        tls: ssl.SSLContext | None = None,
+        demand: str | Iterable[str] | None = None,
+    ) -> None:
+        if not gateways:
+            raise ValueError(
+                "give the URL of a store, or the address of a gateway, such as "
+                "http://127.0.0.1:7600; `Client.default()` has the store of `leasehold run`"
+            )
+        if not all(isinstance(address, str) for address in gateways):
+            raise TypeError("give each address as an argument: Client(one, another)")
+        if demand is not None and not isinstance(demand, str):
+            demand = ",".join(demand)
+        self._calls = Calls(gateways, token, tls, demand or None)
+
+    @classmethod
+    def default(cls, *, demand: str | Iterable[str] | None = None) -> Client:
+        """A client of the store that `leasehold run` uses: the embedded store of this user, unless
+        LEASEHOLD_STORE or the configuration file names another. Needs the native package."""
+        return cls(native_module().default_store(), demand=demand)
+
+    def __getstate__(self) -> dict[str, Any]:
+        """The settings, with the password or the token. Holds stay in their process."""
+        calls = self._calls
+        if calls.tls is not None:
+            raise TypeError("an SSLContext cannot be pickled: make the client in the worker")
+        return {**vars(self), "_calls": (calls.addresses, calls.token, None, calls.demand)}
+
+    def __setstate__(self, state: dict[str, Any]) -> None:
+        settings = state["_calls"]
+        calls = UNPICKLED.get(settings) or UNPICKLED.setdefault(settings, Calls(*settings))
+        vars(self).update(state, _calls=calls)
+
+    def close(self) -> None:
+        """Releases the holds of this client. A later call connects again."""
+        run(self._calls.close(), None, True)
+
+    async def close_async(self) -> None:
+        """`close` for asyncio."""
+        await run_async(self._calls.close(), True)
+
+    def lock(self, key: str, **options: Unpack[LockOptions]) -> Block[Held]:
+        """Holds the lock for a `with` block. The options are those of `acquire`.
+
+        Raises Lost at the end of the block if the lock was lost meanwhile.
+        """
+        return Block(self._calls.acquire, (key,), options)
+
+    def lock_all(self, keys: Iterable[str], **options: Unpack[LockOptions]) -> Block[HeldAll]:
+        """Holds several locks for a `with` block: all or none, in any order without a deadlock."""
+        return Block(self._calls.acquire_all, (keys,), options)
+
+    def locked(
+        self, key: str | Callable[..., str], **options: Unpack[LockOptions]
+    ) -> Callable[[Function], Function]:
+        """A decorator: each call holds the lock. `key` may be a function of the same arguments."""
+
+        def call(key: str, work: Callable[[], Any]) -> Any:
+            with self.lock(key, **options):
+                done = work()
+                if hasattr(done, "__await__"):
+                    raise TypeError(
+                        f"the work of {key!r} would run after the lock: use `async def`"
+                    )
+                return done
+
+        async def call_async(key: str, work: Callable[[], Any]) -> Any:
+            async with self.lock(key, **options):
+                return await work()
+
+        return decorator(key, call, call_async)
+
+    def acquire(
+        self,
+        key: str,
+        *,
+        ttl: float = 30.0,
+        wait: float | None = None,
+        owner: str | None = None,
+        cancel: threading.Event | None = None,
+        note: str | None = None,
+        shared: bool = False,
+        slots: int | None = None,
+        units: int | None = None,
+        max_hold: float | None = None,
+        detached: bool = False,
+    ) -> Held:
+        """Takes the lock, and returns a `Held`. Its `release` or a `with` block must end it.
+
+        ttl     seconds that the lock lasts after its last renewal: how long a crash blocks others
+        wait    seconds to wait; 0 tries once, None waits for ever, also through trouble
+        owner   the name of the holder, and `note` a text beside it, for others to read
+        cancel  an event that ends the wait with Cancelled. It does not end a hold
+        shared  holds the key together with others that say this
+        slots   lets so many hold the key at a time, of which this holder takes `units`
+        max_hold  seconds after which the lock is lost, so that a program that hangs frees it
+        detached  allows `Held.detach`, which hands the hold to another worker
+        """
+        steps = self._calls.acquire(
+            key,
+            ttl=ttl,
+            wait=wait,
+            owner=owner,
+            cancel=cancel,
+            note=note,
+            shared=shared,
+            slots=slots,
+            units=units,
+            max_hold=max_hold,
+            detached=detached,
+        )
+        return run_for_caller(steps, cancel)
+
+    async def acquire_async(self, key: str, **options: Unpack[LockOptions]) -> Held:
+        """`acquire` for asyncio."""
+        refuse_cancel(options)
+        return await run_async(self._calls.acquire(key, **options))
+
+    def acquire_all(self, keys: Iterable[str], **options: Unpack[LockOptions]) -> HeldAll:
+        """Takes several locks, all or none. The options are those of `acquire`."""
+        return run_for_caller(self._calls.acquire_all(keys, **options), options.get("cancel"))
+
+    async def acquire_all_async(
+        self, keys: Iterable[str], **options: Unpack[LockOptions]
+    ) -> HeldAll:
+        """`acquire_all` for asyncio."""
+        refuse_cancel(options)
+        return await run_async(self._calls.acquire_all(keys, **options))
+
+    def adopt(self, key: str, token: str) -> Held:
+        """Goes on with the hold of a token from `Held.detach`. Raises Lost if it has ended."""
+        return run_for_caller(self._calls.adopt(key, token), None)
+
+    async def adopt_async(self, key: str, token: str) -> Held:
+        """`adopt` for asyncio."""
+        return await run_async(self._calls.adopt(key, token))
+
+    def inspect(self, key: str) -> Answer:
+        """Who holds the key: a dict with `holders`, `waiters` and `record`."""
+        return cast("Answer", run(self._calls.about(key).inspect(key)))
+
+    async def inspect_async(self, key: str) -> Answer:
+        """`inspect` for asyncio."""
+        return cast("Answer", await run_async(self._calls.about(key).inspect(key)))
+
+    def break_lock(self, key: str, *, fence: int | None = None) -> list[Answer]:
+        """Ends the hold with this fence, or all holds, by force. Returns their holders."""
+        return cast("list[Answer]", run(self._calls.about(key).break_holds(key, fence)))
+
+    async def break_lock_async(self, key: str, *, fence: int | None = None) -> list[Answer]:
+        """`break_lock` for asyncio."""
+        return cast("list[Answer]", await run_async(self._calls.about(key).break_holds(key, fence)))
+
+    def events(self, key: str, *, cancel: threading.Event | None = None) -> Stream:
+        """Yields the present holders and waiters and then every change, until `cancel` is set:
+        dicts with `event`, `owner`, `note` and `fence`. After a broken connection it begins anew.
+        """
+        return Stream(lambda: self._calls.about(key).follow(key, False), cancel)
+
+    def lead(self, key: str, note: str = "", **options: Unpack[HoldOptions]) -> Block[Leader]:
+        """Leads for a `with` block. The options are those of `campaign`.
+
+        Raises Lost at the end of the block if another may lead already.
+        """
+        return Block(self._calls.campaign, (key, note), options)
+
+    def campaign(
+        self,
+        key: str,
+        note: str = "",
+        *,
+        ttl: float = 30.0,
+        wait: float | None = None,
+        owner: str | None = None,
+        cancel: threading.Event | None = None,
+        max_hold: float | None = None,
+    ) -> Leader:
+        """Becomes the leader, and returns a `Leader` that must resign. `note` is its address."""
+        steps = self._calls.campaign(
+            key, note, ttl=ttl, wait=wait, owner=owner, cancel=cancel, max_hold=max_hold
+        )
+        return run_for_caller(steps, cancel)
+
+    async def campaign_async(
+        self, key: str, note: str = "", **options: Unpack[HoldOptions]
+    ) -> Leader:
+        """`campaign` for asyncio."""
+        refuse_cancel(options)
+        return await run_async(self._calls.campaign(key, note, **options))
+
+    def leader(self, key: str) -> Answer | None:
+        """The present leader: a dict with `fence` (its term), `owner` and `note`, or None."""
+        return cast("Answer | None", run(self._calls.about(key).leader(key)))
+
+    async def leader_async(self, key: str) -> Answer | None:
+        """`leader` for asyncio."""
+        return cast("Answer | None", await run_async(self._calls.about(key).leader(key)))
+
+    def observe(self, key: str, *, cancel: threading.Event | None = None) -> Stream:
+        """Yields the present leader and then every change, until `cancel` is set: dicts with
+        `event` (`leads`, `vacant`, `missed` or `trouble`), and `fence`, `owner` and `note` of a
+        leader."""
+        return Stream(lambda: self._calls.about(key).follow(key, True), cancel)
+
+    def job(self, key: str, **options: Unpack[JobOptions]) -> Block[Turn | None]:
+        """Runs a `with` block as a job, with a `Turn`, or with None if the work is done or another
+        client does it. The options are those of `begin`, and so are the errors. An exception in the
+        block is a failure. A block cannot run twice: for `retries`, use `run_job`."""
+        return Block(self._calls.begin, (key,), options)
+
+    def run_job(
+        self, key: str, work: Callable[[Turn], object], **options: Unpack[JobOptions]
+    ) -> bool:
+        """Calls `work(turn)` if the job is due, and again after an exception while `retries` allows
+        it. Returns whether the work was done here. The options are those of `begin`, and so are the
+        errors. The last exception of `work` comes out."""
+        return bool(run_work(self._calls, key, work, options))
+
+    async def run_job_async(
+        self, key: str, work: Callable[[Turn], Awaitable[object]], **options: Unpack[JobOptions]
+    ) -> bool:
+        """`run_job` for asyncio."""
+        return bool(await run_work_async(self._calls, key, work, options))
+
+    def once(
+        self, key: str | Callable[..., str], **options: Unpack[JobOptions]
+    ) -> Callable[[Callable[..., Any]], Callable[..., Any]]:
+        """A decorator: a call runs the function as in `run_job`, and returns None if the work is
+        done or another client does it. `key` may be a function of the same arguments."""
+
+        def call(key: str, work: Callable[[], Any]) -> Any:
+            return next(iter(run_work(self._calls, key, lambda _: work(), options)), None)
+
+        async def call_async(key: str, work: Callable[[], Any]) -> Any:
+            done = await run_work_async(self._calls, key, lambda _: work(), options)
+            return next(iter(done), None)
+
+        return decorator(key, call, call_async)
+
+    def begin(
+        self,
+        key: str,
+        *,
+        every: float | None = None,
+        cron: str | None = None,
+        zone: str | None = None,
+        version: str | None = None,
+        at_least: float = 0.0,
+        retries: int = 0,
+        no_later_than: float | None = None,
+        ttl: float = 30.0,
+        wait: float | None = 0,
+        owner: str | None = None,
+        cancel: threading.Event | None = None,
+        max_hold: float | None = None,
+    ) -> Turn | None:
+        """Begins a job. Returns a `Turn`, or None if the work is done or another client does it.
+        With `version` and `wait=None`, None means that the version is done.
+
+        Raises JobFailed if the job failed and is not repeated, and JobMissed if it was missed.
+
+        every    seconds of a period, `cron` (with `zone`) the times, or `version` a name: at most
+                 one run succeeds in each period or for each version, while the store keeps the
+                 record of the job
+        retries  how often a run is repeated in its period after a failure. The next call of a
+                 client repeats it, and waits for the end of a pause (1 to 30 seconds)
+        no_later_than
+                 seconds after which a period that has had no run is missed. Default: no limit, so a
+                 first call at noon runs the job of the night. `leasehold once --cron` has 300
+        wait     seconds to wait while another client runs the job; None waits for ever, also
+                 through trouble
+        cancel   an event that ends the wait with Cancelled. If it is set while the work runs, an
+                 exception of the work is not a failure, and the next client runs the job
+        The others are as in `leasehold once --help`.
+        """
+        steps = self._calls.begin(
+            key,
+            every=every,
+            cron=cron,
+            zone=zone,
+            version=version,
+            at_least=at_least,
+            retries=retries,
+            no_later_than=no_later_than,
+            ttl=ttl,
+            wait=wait,
+            owner=owner,
+            cancel=cancel,
+            max_hold=max_hold,
+        )
+        return run_for_caller(steps, cancel)
+
+    async def begin_async(self, key: str, **options: Unpack[JobOptions]) -> Turn | None:
+        """`begin` for asyncio."""
+        refuse_cancel(options)
+        return await run_async(self._calls.begin(key, **options))
+
+    def jobs(self, prefix: str = "") -> list[Answer]:
+        """The jobs whose keys begin with `prefix`, each with its last run."""
+        return cast("list[Answer]", run(self._calls.about(prefix).jobs(prefix)))
+
+    async def jobs_async(self, prefix: str = "") -> list[Answer]:
+        """`jobs` for asyncio."""
+        return cast("list[Answer]", await run_async(self._calls.about(prefix).jobs(prefix)))
+
+    def take(
+        self,
+        key: str,
+        rate: str,
+        permits: int = 1,
+        *,
+        burst: int | None = None,
+        wait: float | None = 0,
+        cancel: threading.Event | None = None,
+        away: Literal["open", "closed"] = "closed",
+    ) -> bool:
+        """Takes permits of a rate that all callers of the key share. Returns whether they were
+        there.
+
+        rate     such as "100/s", "5/min" or "10/500ms". All users of the key give the same
+        permits  are taken together or not at all
+        burst    how many permits there are after an idle time; by default those of one period
+        wait     seconds to wait for the permits; None waits for ever, also through trouble
+        away     "open" lets this process keep to the rate alone while the store is away
+        """
+        return self.decide(
+            key, rate, permits, burst=burst, wait=wait, cancel=cancel, away=away
+        ).allowed
+
+    async def take_async(
+        self, key: str, rate: str, permits: int = 1, **options: Unpack[RateOptions]
+    ) -> bool:
+        """`take` for asyncio."""
+        return (await self.decide_async(key, rate, permits, **options)).allowed
+
+    def decide(
+        self, key: str, rate: str, permits: int = 1, **options: Unpack[RateOptions]
+    ) -> Decision:
+        """Like `take`, and the answer also says when to ask again: `retry_after`."""
+        return run(self._calls.decide(key, rate, permits, **options), options.get("cancel"))
+
+    async def decide_async(
+        self, key: str, rate: str, permits: int = 1, **options: Unpack[RateOptions]
+    ) -> Decision:
+        """`decide` for asyncio."""
+        refuse_cancel(options)
+        return await run_async(self._calls.decide(key, rate, permits, **options))

@@ -1,0 +1,66 @@
+"""Carries out steps in a thread or in a task.
+
+If the caller is interrupted, its exception comes out at once. The steps get `Abandoned`, and tidy
+up in the background. Steps that end a hold are `shielded`: they go on there as they are.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import os
+from typing import Any
+
+from .background import background
+from .errors import Error
+from .steps import Abandoned, Cancel, Pending, Result, Steps
+
+
+def run(steps: Steps[Result], cancel: Cancel | None = None, shielded: bool = False) -> Result:
+    process = os.getpid()
+    try:
+        pending = next(steps)
+        while True:
+            try:
+                result = pending.block(cancel)
+            except Error as error:
+                pending = steps.throw(error)
+            except BaseException:
+                abandon(steps, pending, shielded, process)
+                raise
+            else:
+                pending = steps.send(result)
+    except StopIteration as end:
+        outcome: Result = end.value
+        return outcome
+
+
+async def run_async(steps: Steps[Result], shielded: bool = False) -> Result:
+    process = os.getpid()
+    try:
+        pending = next(steps)
+        while True:
+            try:
+                result = await pending.wait()
+            except Error as error:
+                pending = steps.throw(error)
+            except BaseException:
+                abandon(steps, pending, shielded, process)
+                raise
+            else:
+                pending = steps.send(result)
+    except StopIteration as end:
+        outcome: Result = end.value
+        return outcome
+
+
+def abandon(steps: Steps[Any], pending: Pending, shielded: bool, process: int) -> None:
+    if process != os.getpid():  # the claims belong to the parent
+        return
+    if not shielded:
+        try:
+            pending = steps.throw(Abandoned())
+        except (Abandoned, StopIteration, Error):
+            return
+    background().add(steps, pending)
+    with contextlib.suppress(RuntimeError):  # without a thread, the TTL tidies up
+        background().start()

@@ -1,0 +1,291 @@
+"""The native way: the Rust library opens the store. The package `leasehold_native` has it."""
+
+from __future__ import annotations
+
+import itertools
+import os
+import sys
+import threading
+import weakref
+from collections.abc import Callable
+from typing import TYPE_CHECKING, Any
+
+from .errors import (
+    Answer,
+    Error,
+    Invalid,
+    Lost,
+    NotAcquired,
+    Unsupported,
+    error_of,
+    log,
+    not_acquired,
+)
+from .process import this_process
+from .steps import LOOK, PIECE, Cancel, Pending, Steps, now, raise_if
+from .version import __version__
+from .way import Feed, Grip
+from .wishes import JobWish, LockWish, RateWish, Terms
+
+if TYPE_CHECKING:
+    from leasehold_native import _native
+
+NUMBERS = itertools.count()
+#: The functions that signal the loss of a hold, by its number.
+ON_LOSS: dict[int, Callable[[], object]] = {}
+
+
+def native_module() -> Any:
+    """The extension module of this process."""
+    try:
+        import leasehold_native
+    except ModuleNotFoundError as error:
+        raise Unsupported(
+            "this needs the native engine: pip install 'leasehold-client[native]'. Without it, "
+            "give the address of a gateway, such as http://127.0.0.1:7600"
+        ) from error
+    module = leasehold_native.module()
+    if module.VERSION != __version__:
+        raise Unsupported(
+            f"leasehold-native has the version {module.VERSION}, and the client {__version__}: "
+            f"pip install 'leasehold-client[native]=={__version__}', and start the program again"
+        )
+    module.connect(error_of, log.log, tell_loss, log.isEnabledFor(10))
+    if module.dismiss_courier not in this_process().last_words:
+        this_process().last_words.append(module.dismiss_courier)
+    return module
+
+
+def tell_loss(number: int) -> None:
+    ON_LOSS.pop(number, int)()
+
+
+class Ringing:
+    """The bell of an event loop, and the calls that wait in this loop."""
+
+    def __init__(self, module: Any) -> None:
+        self.bell: _native.Bell = module.Bell()
+        self.waiting: dict[int, Any] = {}  # futures of asyncio or gevent
+        self.stop: Callable[[], object] = int
+
+    def ring(self) -> None:
+        numbers = self.bell.take()
+        if numbers is None:  # the bell belongs to the parent of this process
+            self.stop()
+        for number in numbers or ():
+            woken = self.waiting.pop(number, None)
+            if woken is not None and not woken.done():
+                woken.set_result(None)
+
+
+#: For each event loop of asyncio or gevent, its bell in each process.
+RINGING: weakref.WeakKeyDictionary[Any, dict[Any, Ringing]] = weakref.WeakKeyDictionary()
+
+
+class EngineCall(Pending):
+    """A request to the engine. The thread that waits for it also polls it."""
+
+    def __init__(self, module: Any, call: _native.Call) -> None:
+        self._module, self._call = module, call
+
+    def block(self, cancel: Cancel | None) -> Any:
+        if "gevent" in sys.modules and is_green():
+            return self._switch(cancel)
+        piece = PIECE
+        while (result := self._call.wait(piece)) is ...:
+            raise_if(cancel)
+            # Only the main thread handles signals, and thousands of others may wait.
+            if cancel is None and threading.current_thread() is not threading.main_thread():
+                piece = LOOK
+        return result
+
+    async def wait(self) -> Any:
+        loop = sys.modules["asyncio"].get_running_loop()
+        ringing = RINGING.get(loop, {}).get(self._module)
+        if ringing is None:
+            ringing = RINGING.setdefault(loop, {})[self._module] = Ringing(self._module)
+            loop.add_reader(ringing.bell.fileno(), ringing.ring)
+        number = next(NUMBERS)
+        try:
+            while (result := self._call.poll(ringing.bell, number)) is ...:
+                woken = loop.create_future()
+                ringing.waiting[number] = woken
+                await woken
+        finally:
+            ringing.waiting.pop(number, None)
+        return result
+
+    def _switch(self, cancel: Cancel | None) -> Any:
+        """Lets other greenlets run during the wait."""
+        gevent: Any = __import__("gevent.event")
+        hub, number = gevent.get_hub(), next(NUMBERS)
+        ringing = RINGING.get(hub, {}).get(self._module)
+        if ringing is None:
+            ringing = RINGING.setdefault(hub, {})[self._module] = Ringing(self._module)
+            # The bell alone must not keep the loop running.
+            watcher = hub.loop.io(ringing.bell.fileno(), 1, ref=False)
+            ringing.stop = watcher.stop
+            watcher.start(ringing.ring)
+        try:
+            while (result := self._call.poll(ringing.bell, number)) is ...:
+                woken = gevent.event.AsyncResult()
+                ringing.waiting[number] = woken
+                woken.wait(LOOK if cancel is None else PIECE)
+                raise_if(cancel)
+        finally:
+            ringing.waiting.pop(number, None)
+        return result
+
+    def look(self, wake: Callable[[], None]) -> Any:
+        unheard = RINGING.setdefault(EngineCall, {})
+        ringing = unheard.get(self._module) or unheard.setdefault(
+            self._module, Ringing(self._module)
+        )
+        ringing.ring()
+        return self._call.poll(ringing.bell, 0)
+
+    def due(self) -> float:
+        return now() + 0.001
+
+
+def is_green() -> bool:
+    gevent, monkey = sys.modules["gevent"], sys.modules.get("gevent.monkey")
+    current = gevent.getcurrent()
+    if isinstance(current, gevent.hub.Hub):  # a signal handler, which cannot switch
+        return False
+    is_patched = monkey is not None and monkey.is_module_patched("socket")
+    return is_patched or isinstance(current, gevent.Greenlet)
+
+
+class EngineWay:
+    """A store that this process has opened."""
+
+    def __init__(self, url: str, demand: str | None) -> None:
+        self.module = native_module()
+        try:
+            self.engine: _native.Engine = self.module.Engine(url, demand)
+        except Invalid as error:
+            raise ValueError(str(error)) from None
+
+    def call(self, make: Callable[..., _native.Call], *arguments: Any) -> Steps[Any]:
+        try:
+            call = make(*arguments)
+        except (OverflowError, TypeError) as error:
+            raise Invalid(f"an option has a wrong type, or is out of range: {error}", 422) from None
+        try:
+            result = yield EngineCall(self.module, call)
+        except BaseException as error:
+            call.cancel()
+            if isinstance(error, Error):
+                this_process().stop_if_ending()
+            if isinstance(error, NotAcquired) and isinstance(arguments[0], str):
+                # A claim has its key first, and its wait last.
+                raise not_acquired(arguments[0], arguments[-1], error.answer) from None
+            raise
+        return EngineGrip(self, result) if type(result) is self.module.Hold else result
+
+    def acquire(self, key: str, wish: LockWish, terms: Terms, wait: float | None) -> Steps[Grip]:
+        return self.call(self.engine.acquire, key, wish, terms, wait)
+
+    def acquire_all(
+        self, keys: list[str], wish: LockWish, terms: Terms, wait: float | None
+    ) -> Steps[list[Grip]]:
+        holds = yield from self.call(self.engine.acquire_all, keys, wish, terms, wait)
+        return [EngineGrip(self, hold) for hold in holds]
+
+    def campaign(self, key: str, note: str, terms: Terms, wait: float | None) -> Steps[Grip]:
+        return self.call(self.engine.campaign, key, note, terms, wait)
+
+    def begin(
+        self, key: str, wish: JobWish, terms: Terms, wait: float | None
+    ) -> Steps[Grip | Answer]:
+        return self.call(self.engine.begin, key, wish, terms, wait)
+
+    def adopt(self, key: str, token: str) -> Steps[Grip]:
+        return self.call(self.engine.adopt, key, token)
+
+    def take(self, key: str, wish: RateWish, wait: float | None) -> Steps[Answer]:
+        return self.call(self.engine.take, key, wish, wait)
+
+    def leader(self, key: str) -> Steps[Any]:
+        return self.call(self.engine.leader, key)
+
+    def jobs(self, prefix: str) -> Steps[Any]:
+        return self.call(self.engine.jobs, prefix)
+
+    def inspect(self, key: str) -> Steps[Any]:
+        return self.call(self.engine.inspect, key)
+
+    def break_holds(self, key: str, fence: int | None) -> Steps[Any]:
+        return self.call(self.engine.break_holds, key, fence)
+
+    def follow(self, key: str, is_office: bool) -> Feed:
+        return EngineFeed(self, self.engine.follow(key, is_office))
+
+    def close(self) -> Steps[None]:
+        if self.module.works_in() == os.getpid():  # otherwise it would start the thread
+            yield from self.call(self.engine.close)
+
+
+class EngineFeed:
+    def __init__(self, way: EngineWay, events: _native.Events) -> None:
+        self._way, self._events = way, events
+
+    def next(self) -> Steps[Answer]:
+        return self._way.call(self._events.next)
+
+
+class EngineGrip:
+    _number = -1
+
+    def __init__(self, way: EngineWay, hold: _native.Hold) -> None:
+        self._way, self._hold, self.fence = way, hold, hold.fence
+
+    def remaining(self) -> float:
+        return self._hold.remaining()
+
+    def watch(self, on_loss: Callable[[], object]) -> None:
+        if self._number < 0:
+            self._number = next(NUMBERS)
+            ON_LOSS[self._number] = on_loss
+            self._hold.watch(self._number)
+
+    def release(self) -> Steps[bool]:
+        ON_LOSS.pop(self._number, None)
+        return self._way.call(self._hold.release)
+
+    def end(self, ok: bool, code: int | None) -> Steps[None]:
+        ON_LOSS.pop(self._number, None)
+        try:
+            yield from self._way.call(self._hold.end, ok, code)
+        except Invalid:
+            yield from self.release()
+            raise
+        except Error as error:  # another client may do the work, too
+            raise Lost(str(error), error.status, error.answer) from None
+
+    def proclaim(self, note: str) -> Steps[None]:
+        return self._way.call(self._hold.proclaim, note)
+
+    def detach(self) -> Steps[str]:
+        ON_LOSS.pop(self._number, None)
+        return self._way.call(self._hold.detach)
+
+
+def write_fenced(path: str | os.PathLike[str], fence: int, data: bytes | str) -> None:
+    """Replaces a file as a whole. Raises Stale if the file has seen a greater fence. All writers
+    use this, or `leasehold fence write`. Needs the native package."""
+    native_module().write_fenced(path, fence, data.encode() if isinstance(data, str) else data)
+
+
+def fence_sql(
+    dialect: str,
+    *,
+    schema: str = "public",
+    table: str | None = None,
+    key: str | None = None,
+    column: str | None = None,
+) -> str:
+    """The SQL that lets a "postgres" or "sqlite" database refuse a stale writer. The options are
+    those of `leasehold fence sql`. Needs the native package."""
+    return str(native_module().fence_sql(dialect, schema, table, key, column))

@@ -1,0 +1,110 @@
+"""The exceptions, and the problem of a gateway or of the engine that each stands for."""
+
+from __future__ import annotations
+
+import logging
+from typing import Any
+
+log = logging.getLogger("leasehold")
+
+Answer = dict[str, Any]
+
+
+class Error(Exception):
+    """A request failed. The message says what to do."""
+
+    def __init__(
+        self, message: str, status: int | None = None, answer: Answer | None = None
+    ) -> None:
+        super().__init__(message)
+        #: The status of the answer; None if there was none.
+        self.status = status
+        #: The problem, as the gateway describes it.
+        self.answer: Answer = answer or {}
+
+    def _is(self, problem: str) -> bool:
+        return str(self.answer.get("type")).endswith("#" + problem)
+
+
+class NotAcquired(Error):
+    """The lock was not free, or was not granted in time. Nothing is held."""
+
+
+class Nested(NotAcquired):
+    """An outer block of the same thread or task holds the key, so the wait would never end."""
+
+
+class Cancelled(Exception):
+    """`cancel` ended the wait. Nothing is held. This is not an `Error`, because nothing failed."""
+
+
+class Lost(Error):
+    """The lock was lost: somebody else may hold it now, or soon."""
+
+
+class Stale(Lost):
+    """The resource has seen a greater fence: a later holder has written to it."""
+
+
+class JobFailed(Error):
+    """The job failed, and is not repeated in this period or for this version."""
+
+
+class JobMissed(Error):
+    """The period began too long ago, and the job has had no run in it. `answer["times"]` has the
+    previous and the next time of the job."""
+
+
+class Invalid(Error):
+    """A key, a rate, a time or another argument is not valid."""
+
+
+class Unavailable(Error):
+    """The store or the gateways do not answer. The same call may succeed later."""
+
+
+class Denied(Error):
+    """The store or the gateway refuses the credentials or the request."""
+
+
+class Unsupported(Error):
+    """The store cannot do this, or the native package is missing."""
+
+
+class Disagrees(Error):
+    """Others use the key with another number of slots."""
+
+
+KINDS: dict[str, type[Error]] = {
+    "held": NotAcquired,
+    "lost": Lost,
+    "stale": Stale,
+    "invalid": Invalid,
+    "unsupported": Unsupported,
+    "disagrees": Disagrees,
+    "store-failed": Denied,
+    "unauthenticated": Denied,
+    "forbidden": Denied,
+}
+AWAY = (500, 502, 503, 504)  # the gateway, its store or a proxy is in trouble
+
+
+def error_of(answer: Answer, status: int | None = None) -> Error:
+    """The exception for the body of a problem."""
+    status = status or answer["status"]
+    other = Unavailable if status in AWAY else Error
+    kind = KINDS.get(str(answer.get("type")).rpartition("#")[2], other)
+    return kind(answer.get("detail") or f"the gateway answered with {status}", status, answer)
+
+
+def holder_in(answer: Answer) -> Answer:
+    holder = answer.get("holder")
+    return holder if isinstance(holder, dict) else {}
+
+
+def not_acquired(key: str, wait: float | None, answer: Answer) -> NotAcquired:
+    """Says that a lock was not granted, and names its holder if the store knows the holder."""
+    by, note = holder_in(answer).get("owner"), holder_in(answer).get("note")
+    by = f": {by} holds it" + (f" ({note})" if note else "") if by else ""
+    within = f"was not granted within {wait:g} s" if wait and wait > 0 else "is not free"
+    return NotAcquired(f"the lock on {key!r} {within}{by}", 409, answer)

@@ -1,0 +1,64 @@
+"""The streams of events of the gateways."""
+
+from __future__ import annotations
+
+from .answers import parsed
+from .errors import Answer, error_of, log
+from .gateways import ANSWER, Gateways
+from .steps import Pause, Steps, now
+from .wire import LONGEST, Connection, NoAnswer
+
+
+class GatewayFeed:
+    """A stream that goes on at the next gateway."""
+
+    def __init__(self, gateways: Gateways, path: str) -> None:
+        self._gateways, self._path, self._index = gateways.all, path, gateways.best
+        self._connection: Connection | None = None
+        self._text = b""
+        self._last: Answer | None = None
+        self._is_first = True  # the first event of a new stream is often known
+        self._failures, self._pause = 0, Pause(2.0)
+
+    def next(self) -> Steps[Answer]:
+        while True:
+            gateway = self._gateways[self._index % len(self._gateways)]
+            try:
+                if self._connection is None:
+                    connection = yield from gateway.begin(self._path, None, now() + 2 * ANSWER)
+                    yield from self._accept(connection)
+                    self._connection, self._text, self._is_first = connection, b"", True
+                event = yield from self._read(self._connection)
+            except NoAnswer as error:
+                self._failures += 1 if self._connection is None or self._is_first else 0
+                if self._failures == len(self._gateways):
+                    log.warning("no events from %s: %s", gateway.name, error)
+                self._connection, self._index = None, self._index + 1
+                yield self._pause.rest()
+                continue
+            is_known, self._is_first = self._is_first and event == self._last, False
+            self._failures = 0
+            if not is_known:
+                self._last, self._pause = event, Pause(2.0)
+                return event
+
+    def _accept(self, connection: Connection) -> Steps[None]:
+        status = yield from connection.head()
+        if status != 200:
+            error = error_of(parsed((yield from connection.body())), status or 500)
+            is_last = self._failures + 1 >= len(self._gateways)
+            if status in (400, 401, 403, 404, 422, 501) and is_last:
+                raise error
+            raise NoAnswer(str(error))
+
+    def _read(self, connection: Connection) -> Steps[Answer]:
+        while True:
+            while b"\n" in self._text:
+                line, _, self._text = self._text.partition(b"\n")
+                if line.startswith(b"data: ") and "event" in (event := parsed(line[6:])):
+                    return event
+            connection.until = now() + 2 * ANSWER  # the gateway says something every 15 s
+            piece = yield from connection.piece()
+            if not piece or len(self._text) > LONGEST:
+                raise NoAnswer("the stream has no events")
+            self._text += piece

@@ -1,0 +1,320 @@
+"""Holds: a lock, several locks, an office, and the run of a job."""
+
+from __future__ import annotations
+
+import os
+import signal
+import threading
+import weakref
+from collections.abc import Callable
+from types import TracebackType
+from typing import Any, TypeVar
+
+from .drivers import run, run_async
+from .errors import Error, Invalid, Lost
+from .process import this_process
+from .steps import Cancel, Steps, call_soon, running_task
+from .way import Grip, Way
+
+Hold = TypeVar("Hold", bound="Held")
+
+
+class Held:
+    """A lock that is held. It is renewed until it is released or lost, or the program ends."""
+
+    _lost: threading.Event | None = None
+    _is_released = False
+    _is_detached = False
+    _interruption: Interruption | None = None
+
+    def __init__(self, way: Way, key: str, grip: Grip) -> None:
+        self.key: str = key
+        #: The fencing token: greater for each later holder. Send it to what the lock protects.
+        self.fence: int = grip.fence
+        self._way, self._grip, self._process = way, grip, os.getpid()
+        self._keeper = this_process()
+        self._keeper.keep(self)
+        if self._keeper.ending_thread is not None:
+            self._keeper.stop_if_ending()
+
+    def __repr__(self) -> str:
+        return f"<{type(self).__name__} {self.key!r}, fence {self.fence}>"
+
+    def __reduce__(self) -> str:
+        raise TypeError("a hold belongs to its process: pass on the token of `detach()`")
+
+    def __enter__(self: Hold) -> Hold:
+        return self
+
+    def __exit__(
+        self,
+        kind: type[BaseException] | None,
+        error: BaseException | None,
+        traceback: TracebackType | None,
+    ) -> None:
+        run(self._leave(error), None, True)
+
+    async def __aenter__(self: Hold) -> Hold:
+        self._interrupt_on_loss(None)
+        return self
+
+    async def __aexit__(
+        self,
+        kind: type[BaseException] | None,
+        error: BaseException | None,
+        traceback: TracebackType | None,
+    ) -> None:
+        interruption, self._interruption = self._interruption, None
+        is_lost = interruption is not None and interruption.end(error)
+        await run_async(self._leave(error), True)
+        if is_lost:
+            raise Lost(f"the lock on {self.key!r} is lost") from error
+
+    @property
+    def lost(self) -> threading.Event:
+        """Set when the lock is lost, before the lease runs out. If an operator broke the lock, or
+        the store forgot it, others may have it up to a renewal (a third of the TTL) earlier."""
+        lost: threading.Event = self._lost or vars(self).setdefault("_lost", threading.Event())
+        if not self._is_over():
+            self._grip.watch(self._lose)
+        # The thread that sets it may not have run since a pause, and a forked child has none.
+        if self.remaining() <= 0.0 and not self._is_released:
+            lost.set()
+        return lost
+
+    def remaining(self) -> float:
+        """The seconds until the loss, if no renewal succeeds; 0 if the lock is lost or released,
+        and in a forked child."""
+        return 0.0 if self._is_over() else self._grip.remaining()
+
+    def check(self) -> None:
+        """Raises Lost unless the lock is still held. Cheap: it asks nobody but the clock.
+
+        In a forked child it always raises Lost, because the child learns of no loss or release.
+        """
+        if os.getpid() != self._process:
+            raise Lost(f"the lock on {self.key!r} belongs to the parent of this process")
+        if self._is_released:
+            raise Lost(f"the lock on {self.key!r} was released: do nothing more under it")
+        if self._grip.remaining() <= 0.0:
+            self._lose()
+            raise Lost(f"the lock on {self.key!r} is lost: stop what you do under it")
+        if self._interruption is not None:
+            self._interruption.add(running_task())
+
+    def release(self) -> bool:
+        """Releases the lock, or gives a job back. Returns whether it was still ours.
+
+        If an answer is lost, the deadline of the lease decides. Then the result is also True for a
+        lock that an operator broke, or that the store forgot, since the last renewal.
+
+        In a forked child this does nothing, because the lock belongs to the parent.
+        """
+        return run(self._release(), None, True)
+
+    async def release_async(self) -> bool:
+        """`release` for asyncio."""
+        return await run_async(self._release(), True)
+
+    def detach(self) -> str:
+        """Stops the renewals of a hold that was taken with `detached=True`, and returns a secret
+        token. One worker passes it to `Client.adopt` within `remaining()` seconds."""
+        self.check()
+        if not self._is_detached:
+            raise Invalid(f"take the lock on {self.key!r} with `detached=True` to hand it over")
+        self._forget()
+        return run(self._grip.detach())
+
+    def _is_over(self) -> bool:
+        """Whether there is nothing to end: it was released, or belongs to the parent of a fork."""
+        return self._is_released or os.getpid() != self._process
+
+    def _forget(self) -> None:
+        self._is_released = True
+        self._keeper.holds.discard(self)
+
+    def _lose(self) -> None:
+        if not self._is_over():
+            if self._lost is not None:
+                self._lost.set()
+            if (interruption := self._interruption) is not None:
+                call_soon(interruption.loop, interruption.interrupt)
+
+    def _interrupt_on_loss(self, maker: Any) -> None:
+        if (task := running_task()) is not None and not self._is_over():
+            self._interruption = Interruption(task, maker)
+            self._grip.watch(self._lose)
+
+    def _release(self) -> Steps[bool]:
+        if self._is_over():
+            return False
+        self._forget()
+        return (yield from self._grip.release())
+
+    def _leave(self, error: BaseException | None) -> Steps[None]:
+        """Ends the hold after its block."""
+        if not self._is_over():
+            self._forget()
+            if not (yield from self._grip.release()) and error is None:
+                raise Lost(f"the lock on {self.key!r} was lost before the end of its block")
+
+
+class Interruption:
+    """Cancels the task of a block at the loss. That task may have only entered the block, as under
+    `wait_for`. Then the task that made the block is cancelled, and those that called `check`."""
+
+    def __init__(self, task: Any, maker: Any) -> None:
+        self.loop, self._task, self._before = task.get_loop(), task, cancels_of(task)
+        self._users: weakref.WeakSet[Any] | None = None
+        self._cancelled: dict[Any, int] | None = None
+        self.add(maker)
+
+    def add(self, task: Any) -> None:
+        if task is not None and task is not self._task and task.get_loop() is self.loop:
+            self._users = self._users or weakref.WeakSet()
+            self._users.add(task)
+
+    def interrupt(self) -> None:
+        if self._cancelled is None:
+            tasks = list(self._users or ()) if self._task.done() else [self._task]
+            self._cancelled = {it: self._before if it is self._task else 0 for it in tasks}
+            for task in tasks:
+                task.cancel()
+
+    def end(self, error: BaseException | None) -> bool:
+        """Whether the loss, and nothing else, has cancelled the task that leaves the block."""
+        cancelled, self._cancelled = self._cancelled, {}
+        if not cancelled or (task := running_task()) not in cancelled:
+            return False
+        import asyncio
+
+        if hasattr(task, "uncancel"):  # Python 3.11
+            task.uncancel()
+        return isinstance(error, asyncio.CancelledError) and cancels_of(task) <= cancelled[task]
+
+
+def cancels_of(task: Any) -> int:
+    return int(task.cancelling()) if hasattr(task, "cancelling") else 0  # Python 3.11
+
+
+class HeldAll(Held):
+    """Several locks. If one of them is lost, all count as lost. `key` and `fence` are those of the
+    first key."""
+
+    def __init__(self, way: Way, keys: list[str], grips: list[Grip]) -> None:
+        #: The fencing token of each key.
+        self.fences: dict[str, int] = {key: grips[at].fence for at, key in enumerate(keys)}
+        super().__init__(way, keys[0], Grips(grips))
+
+
+class Grips(Grip):
+    def __init__(self, grips: list[Grip]) -> None:
+        self._grips, self.fence = grips, grips[0].fence
+
+    def remaining(self) -> float:
+        return min(grip.remaining() for grip in self._grips)
+
+    def watch(self, on_loss: Callable[[], object]) -> None:
+        for grip in self._grips:
+            grip.watch(on_loss)
+
+    def release(self) -> Steps[bool]:
+        ours = True
+        for grip in self._grips:
+            ours &= yield from grip.release()
+        return ours
+
+    def end(self, ok: bool, code: int | None) -> Steps[None]:
+        raise TypeError("several locks are no job")
+
+    def proclaim(self, note: str) -> Steps[None]:
+        raise TypeError("several locks are no office")
+
+    def detach(self) -> Steps[str]:
+        raise TypeError("several locks have no token")
+
+
+class Leader(Held):
+    """An office that is held. `fence` is the term: a follower refuses a smaller one."""
+
+    def proclaim(self, note: str) -> None:
+        """Changes the note. Followers see it at once."""
+        self.check()
+        run(self._grip.proclaim(note))
+
+    async def proclaim_async(self, note: str) -> None:
+        """`proclaim` for asyncio."""
+        self.check()
+        await run_async(self._grip.proclaim(note))
+
+
+class Turn(Held):
+    """The run of a job. Say how it ended: `succeed`, `fail`, or `release` to give it back."""
+
+    _cancel: Cancel | None = None
+    _recorded: bool | None = None
+
+    def succeed(self) -> None:
+        """Records that the work is done. Raises Lost if another client may also do it."""
+        run(self._end(True, None), None, True)
+
+    async def succeed_async(self) -> None:
+        """`succeed` for asyncio."""
+        await run_async(self._end(True, None), True)
+
+    def fail(self, code: int | None = None) -> None:
+        """Records that the work failed, with the exit code of a program."""
+        run(self._end(False, code), None, True)
+
+    async def fail_async(self, code: int | None = None) -> None:
+        """`fail` for asyncio."""
+        await run_async(self._end(False, code), True)
+
+    def _leave(self, error: BaseException | None) -> Steps[None]:
+        if self._is_over():
+            return
+        if error is None:
+            yield from self._end(True, None)
+            return
+        # A program that is asked to end has not failed, and neither has work that lost its lock:
+        # the next client runs the job.
+        is_stopped = self.remaining() <= 0.0 or (self._cancel is not None and self._cancel.is_set())
+        code = exit_code_of(error)
+        if is_stopped or (code is None and not isinstance(error, Exception)):
+            yield from self._release()
+            return
+        try:
+            yield from self._end(code == 0, code)
+        except Error:
+            if code == 0:  # the program must not report a success that nobody knows of
+                raise
+
+    def _end(self, ok: bool, code: int | None) -> Steps[None]:
+        if os.getpid() != self._process:
+            raise Error("the run belongs to the parent of this process, which has to end it")
+        if self._recorded is ok:
+            return
+        if self._is_released:
+            raise Lost(f"the run of {self.key!r} has ended already")
+        self._forget()
+        yield from self._grip.end(ok, code)
+        self._recorded = ok
+
+
+def exit_code_of(error: BaseException) -> int | None:
+    """The code of `sys.exit`. None if a signal handler called it: the work was interrupted then,
+    and gunicorn, for one, exits with 0."""
+    if not isinstance(error, SystemExit):
+        return None
+    handlers = set()
+    for number in signal.valid_signals():
+        handler: Any = signal.getsignal(number)
+        handlers.add(getattr(getattr(handler, "func", handler), "__code__", None))
+    place = error.__traceback__
+    while place is not None:
+        if place.tb_frame.f_code in handlers:
+            return None
+        place = place.tb_next
+    if error.code is None:
+        return 0
+    return error.code & 0xFF if isinstance(error.code, int) else 1

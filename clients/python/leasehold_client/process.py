@@ -1,0 +1,105 @@
+"""The holds of this process. They are kept until they end, whether or not the program refers to
+them, and they are released when the program ends."""
+
+from __future__ import annotations
+
+import atexit
+import os
+import sys
+import threading
+import weakref
+from collections.abc import Callable
+from typing import Any, Protocol
+
+from .background import BACKGROUNDS, background
+from .steps import Steps
+from .way import Way
+
+FAREWELL = 3.0  # seconds: how long the end of the program waits for the releases
+
+
+class Kept(Protocol):
+    _way: Way
+
+    def _release(self) -> Steps[bool]: ...
+
+
+class Process:
+    """The state of the client that a forked child does not inherit."""
+
+    def __init__(self) -> None:
+        self.holds: set[Kept] = set()
+        self.ways: weakref.WeakSet[Way] = weakref.WeakSet()
+        self.last_words: list[Callable[[], object]] = []
+        #: The thread that ends the program, once it releases the holds.
+        self.ending_thread: int | None = None
+        self.has_finalizer = False
+
+    def keep(self, hold: Kept) -> None:
+        self.holds.add(hold)
+        if not self.has_finalizer and "multiprocessing.util" in sys.modules:
+            self.has_finalizer = True
+            # A child of multiprocessing calls no exit handler.
+            if sys.modules["multiprocessing"].parent_process() is not None:
+                finalize = sys.modules["multiprocessing.util"].Finalize
+                finalize(None, self._end_after_threads, exitpriority=-100)
+
+    def _end_after_threads(self) -> None:
+        """multiprocessing calls this before it waits for the threads, which may still work."""
+        own = (threading.current_thread(), threading.main_thread())
+        others = [it for it in threading.enumerate() if not it.daemon and it not in own]
+        if others and own[0] is own[1]:
+            threading.Thread(target=self._end_after_threads, daemon=False).start()
+        elif others:
+            others[0].join()
+            self._end_after_threads()
+        else:
+            self.end()
+
+    def is_left_behind(self) -> bool:
+        """Whether this is a daemon thread, and the program ends."""
+        return self.ending_thread is not None and self.ending_thread != threading.get_ident()
+
+    def stop_if_ending(self) -> None:
+        """Ends a daemon thread in silence. It must not begin to work while the program ends."""
+        if self.is_left_behind():
+            raise SystemExit
+
+    def end(self) -> None:
+        self.ending_thread = threading.get_ident()
+        finish_all([hold._release() for hold in list(self.holds)])
+        finish_all([way.close() for way in list(self.ways)])
+        finish_all([hold._release() for hold in list(self.holds)])  # grants that came meanwhile
+        for say in self.last_words:
+            say()
+
+
+def finish_all(many: list[Steps[Any]]) -> None:
+    for steps in many:
+        background().add(steps)
+    if os.getpid() in BACKGROUNDS:
+        background().finish(FAREWELL)
+
+
+PROCESSES: dict[int, Process] = {}
+
+
+def this_process() -> Process:
+    return PROCESSES.get(os.getpid()) or PROCESSES.setdefault(os.getpid(), Process())
+
+
+class LastExitHandler:
+    """Other exit handlers may need their locks, and may have been registered before this module
+    was imported. Python drops the handlers after it has called all of them."""
+
+    was_called = False
+
+    def __call__(self) -> None:
+        self.was_called = True
+
+    def __del__(self) -> None:
+        if self.was_called:
+            this_process().end()
+
+
+atexit.register(LastExitHandler())

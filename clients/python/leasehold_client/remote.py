@@ -1,0 +1,301 @@
+"""The way through gateways. It needs nothing but the standard library."""
+
+from __future__ import annotations
+
+import contextlib
+import os
+import socket
+import urllib.parse
+from typing import TYPE_CHECKING, Any
+
+from .errors import AWAY, Answer, Error, Invalid, Lost, Unavailable, holder_in, log, not_acquired
+from .feeds import GatewayFeed
+from .gateways import ANSWER, PROMPT, Gateways, Probe, quoted
+from .permits import Permits
+from .process import this_process
+from .queues import Queues
+from .renewals import Lease, Renewals
+from .steps import Pause, Steps, Wait, now
+from .way import Feed, Grip
+from .wishes import JobWish, LockWish, RateWish, Terms, end_of
+
+if TYPE_CHECKING:
+    import ssl
+
+POLL = 50.0  # seconds: the longest wait of one request at the gateway
+MOST_WAITING = 128  # requests that wait at a gateway. Further callers try again and again
+LOCK = ("locks/{}/acquire", "locks/{}/release")
+OFFICE = ("elections/{}/campaign", "elections/{}/resign")
+
+
+def checked_tls(
+    addresses: tuple[str, ...], token: str | None, tls: ssl.SSLContext | None
+) -> ssl.SSLContext | None:
+    """Checks the settings of a client, and returns the context for its addresses."""
+    if not all(map(is_web, addresses)):
+        said = "the address of a gateway is such as http://127.0.0.1:7600, without a password"
+        raise ValueError(f"{said}; the URL of a store stands alone")
+    if token is not None and not (token.isascii() and token.isprintable()):
+        raise ValueError("the token has a line break, or another character that it cannot have")
+    secure = [urllib.parse.urlsplit(address).scheme == "https" for address in addresses]
+    if tls is not None and not all(secure):
+        raise ValueError("`tls` has no effect on an address with http://: write https://")
+    if tls is None and any(secure):
+        import ssl  # some builds of Python lack it
+
+        return ssl.create_default_context()  # once, because it takes 50 ms
+    return tls
+
+
+def is_web(address: str) -> bool:
+    with contextlib.suppress(ValueError):  # the port is no number
+        url = urllib.parse.urlsplit(address)
+        # With `@` it has a password, but a gateway wants a token.
+        has_host = bool(url.hostname) and url.port != 0 and "@" not in address
+        return url.scheme in ("http", "https") and has_host
+    return False
+
+
+def millis(seconds: float | None) -> int | None:
+    return None if seconds is None else round(seconds * 1000)
+
+
+def terms_for_gateway(terms: Terms) -> Answer:
+    if terms.max_hold is not None and not terms.max_hold > terms.ttl / 20:
+        raise Invalid("`max_hold` must be longer than the grace, a twentieth of the TTL", 422)
+    owner = terms.owner or f"{socket.gethostname()}:{os.getpid()}"
+    return {"ttl_ms": millis(terms.ttl), "owner": owner}
+
+
+def until_lapsed(until: float, answer: Answer, body: Answer) -> float:
+    """The end of a wait after a lost answer. The holder may be this client. Nobody works then, and
+    the hold ends with its lease."""
+    holder = holder_in(answer)
+    known = [getattr(hold, "fence", None) for hold in list(this_process().holds)]
+    if holder.get("owner", body["owner"]) != body["owner"] or holder.get("fence", 0) in known:
+        return until
+    return max(until, now() + float(body["ttl_ms"]) / 1000 + PROMPT)
+
+
+class GatewayWay:
+    def __init__(
+        self, addresses: tuple[str, ...], token: str | None, tls: ssl.SSLContext | None
+    ) -> None:
+        self.gateways = Gateways(addresses, token, tls)
+        self._renewals, self._permits = Renewals(self.gateways), Permits(self.gateways)
+        self._queues = Queues()
+        self._waiting: set[int] = set()  # the requests that wait at a gateway
+        self._was_late = False  # a grant came after its deadline
+
+    def acquire(self, key: str, wish: LockWish, terms: Terms, wait: float | None) -> Steps[Grip]:
+        return self._queue(
+            LOCK, key, {**wish._asdict(), "shared": wish.shared or None}, terms, wait
+        )
+
+    def campaign(self, key: str, note: str, terms: Terms, wait: float | None) -> Steps[Grip]:
+        return self._queue(OFFICE, key, {"note": note}, terms, wait)
+
+    def acquire_all(
+        self, keys: list[str], wish: LockWish, terms: Terms, wait: float | None
+    ) -> Steps[list[Grip]]:
+        """All clients take the keys in the order of their bytes, so none waits in a circle."""
+        order, until = sorted(keys), end_of(wait, now())
+        held: list[Any] = []
+        try:
+            while len(held) < len(order):
+                left = None if wait is None else max(0.0, until - now())
+                uncapped = terms._replace(max_hold=None)
+                held.append((yield from self.acquire(order[len(held)], wish, uncapped, left)))
+                # A hold that was lost meanwhile is taken again, with those that come after it.
+                while any(lease.left() <= 0.0 for lease in held):
+                    yield from held.pop().release()
+        except GeneratorExit:
+            raise
+        except BaseException:
+            for lease in held:
+                yield from lease.release()
+            raise
+        for lease in held:  # the work begins only now
+            lease.cap = end_of(terms.max_hold, now())
+        return [held[order.index(key)] for key in keys]
+
+    def _queue(
+        self, paths: tuple[str, str], key: str, body: Answer, terms: Terms, wait: float | None
+    ) -> Steps[Grip]:
+        """A caller whose time ends in the queue tries once, and so learns who holds the key."""
+        until = end_of(wait, now())
+        return self._queues.in_turn(key, until, self._claim(paths, key, body, terms, wait, until))
+
+    def _claim(
+        self,
+        paths: tuple[str, str],
+        key: str,
+        body: Answer,
+        terms: Terms,
+        wait: float | None,
+        until: float,
+    ) -> Steps[Grip]:
+        """Asks until the claim holds."""
+        body.update(terms_for_gateway(terms), place=None)
+        pause = Pause(2.0)
+        doubtful = False  # an earlier request may have taken the lock, and its answer was lost
+        try:
+            while True:
+                try:
+                    sent, answer = yield from self._poll(paths[0].format(quoted(key)), body, until)
+                except Error as error:
+                    if error.status == 410:
+                        body["place"] = None  # it lapsed
+                    elif error.status not in (None, 409, 429, *AWAY) or error._is("disagrees"):
+                        raise
+                    doubtful = doubtful or error.answer["doubtful"]
+                    if error.status == 409 and doubtful:
+                        until = until_lapsed(until, error.answer, body)
+                    doubtful = doubtful and error.status not in (409, 410)
+                    if now() >= until:
+                        if error.status in (409, 410):
+                            raise not_acquired(key, wait, error.answer) from None
+                        raise
+                    self.gateways.outlast(error)
+                    yield pause.rest(until)
+                    continue
+                if "token" in answer:
+                    body["place"] = None
+                    lease = Lease(self._renewals, answer, sent, terms, paths[1])
+                    if (yield from self._keep(lease, until, pause)):
+                        return lease
+                    continue
+                body["place"] = answer.pop("place")
+                if doubtful or answer["doubtful"]:
+                    until = until_lapsed(until, answer, body)
+                doubtful = False
+                if not body["wait_ms"] and now() >= until:
+                    raise not_acquired(key, wait, answer)
+        except GeneratorExit:
+            raise
+        except BaseException:
+            if body["place"]:
+                with contextlib.suppress(Error):
+                    place = {"token": body["place"]}
+                    yield from self.gateways.ask(LOCK[1].format(quoted(key)), place, 2.0)
+            raise
+
+    def _poll(self, path: str, body: Answer, until: float) -> Steps[tuple[float, Answer]]:
+        left = min(POLL, max(0.0, until - now()))
+        if len(self._waiting) >= MOST_WAITING and not body["place"]:
+            left = 0.0
+        body["wait_ms"] = round(left * 1000)
+        patience = left + min(ANSWER, max(0.0, until - now() - left) + PROMPT)
+        if left:
+            self._waiting.add(id(body))
+        try:
+            return (yield from self.gateways.ask(path, body, patience))
+        finally:
+            self._waiting.discard(id(body))
+
+    def _keep(self, lease: Lease, until: float, pause: Pause) -> Steps[bool]:
+        """Begins to renew a hold. A grant that came after its deadline is given back."""
+        if lease.left() > 0.0:
+            try:
+                self._renewals.add(lease)
+            except RuntimeError:  # the system has no thread left
+                yield from lease.release()
+                raise
+            return True
+        yield from lease.release()
+        error = Unavailable("the answer took longer than the lease: use a longer `ttl`")
+        if now() >= until:
+            raise error
+        if not self._was_late:  # the next grants probably come late, too
+            self._was_late = True
+            log.warning("a lock was granted too late: %s", error)
+        yield pause.rest(until)
+        return False
+
+    def begin(
+        self, key: str, wish: JobWish, terms: Terms, wait: float | None
+    ) -> Steps[Grip | Answer]:
+        body = {"cron": wish.cron, "zone": wish.zone, "version": wish.version}
+        fields: Answer = {**body, "retries": wish.retries, **terms_for_gateway(terms)}
+        fields.update(every_ms=millis(wish.every), at_least_ms=millis(wish.at_least))
+        asked, until, pause = now(), end_of(wait, now()), Pause(2.0)
+        # The gateway waits for a job that is due soon, so only a probe tells trouble from this.
+        probe = None if wait is None else Probe("readyz")
+        doubtful = False  # an earlier request may have begun the job, and its answer was lost
+        while True:
+            # The time spent waiting for another run does not count as lateness.
+            if wish.no_later_than is not None:
+                fields["no_later_than_ms"] = millis(wish.no_later_than + now() - asked)
+            try:
+                path = f"jobs/{quoted(key)}/begin"
+                sent, answer = yield from self.gateways.ask(path, fields, POLL + ANSWER, probe)
+            except Error as error:
+                # After 410, the hold was lost before the run began.
+                if error.status not in (None, 410, 429, *AWAY) or now() >= until:
+                    raise
+                self.gateways.outlast(error)
+                doubtful = doubtful or error.answer["doubtful"]
+                yield pause.rest(until)
+                continue
+            if answer["outcome"] == "turn":
+                lease = Lease(self._renewals, answer["turn"], sent, terms, "jobs/{}/end")
+                if (yield from self._keep(lease, until, pause)):
+                    return lease
+                continue
+            if doubtful or answer["doubtful"]:
+                until = until_lapsed(until, answer, fields)
+            doubtful = False
+            if answer["outcome"] != "running" or now() >= until:
+                return answer
+            yield pause.rest(until)
+
+    def adopt(self, key: str, token: str) -> Steps[Grip]:
+        fence, _, secret = token.partition(":")
+        if not (fence.isascii() and fence.isdigit()):
+            raise Invalid("this is no token from `detach`; pass it as it is", 422)
+        path = f"locks/{quoted(key)}/renew"
+        sent, answer = yield from self.gateways.ask(path, {"token": secret}, ANSWER)
+        grant = {**answer, "key": key, "fence": int(fence), "token": secret, "waited_ms": 0}
+        # The token has the TTL. The time that is left is a little shorter, and serves as well.
+        terms = Terms(answer["left_ms"] / 1000, None, None, True)
+        lease = Lease(self._renewals, grant, sent, terms, LOCK[1])
+        if lease.left() <= 0.0:
+            raise Lost(f"the lock on {key!r} is lost: the answer took longer than the lease")
+        self._renewals.add(lease)
+        return lease
+
+    def take(self, key: str, wish: RateWish, wait: float | None) -> Steps[Answer]:
+        return self._permits.take(key, wish, wait)
+
+    def _read(self, path: str, field: str | None, body: Answer | None = None) -> Steps[Any]:
+        answer = (yield from self.gateways.ask(path, body, ANSWER))[1]
+        del answer["doubtful"]
+        return answer if field is None else answer[field]
+
+    def leader(self, key: str) -> Steps[Any]:
+        return self._read(f"elections/{quoted(key)}", "leader")
+
+    def jobs(self, prefix: str) -> Steps[Any]:
+        return self._read(f"jobs?prefix={quoted(prefix)}", "jobs")
+
+    def inspect(self, key: str) -> Steps[Any]:
+        return self._read(f"locks/{quoted(key)}", None)
+
+    def break_holds(self, key: str, fence: int | None) -> Steps[Any]:
+        return self._read(f"locks/{quoted(key)}/break", "holders", {"fence": fence})
+
+    def follow(self, key: str, is_office: bool) -> Feed:
+        kind = "elections" if is_office else "locks"
+        return GatewayFeed(self.gateways, f"v1/{kind}/{quoted(key)}/events")
+
+    def close(self) -> Steps[None]:
+        # Daemon threads may still wait. They end when their requests do, and keep their grants
+        # for the last releases.
+        while this_process().ending_thread is not None and (
+            claiming := [it for gateway in self.gateways.all for it in list(gateway.claiming)]
+        ):
+            for connection in claiming:
+                connection.hang_up()
+            yield Wait(now() + 0.05)
+        for gateway in self.gateways.all:
+            gateway.close()

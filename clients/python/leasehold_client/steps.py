@@ -1,0 +1,199 @@
+"""Each call is written once, as a generator that yields whatever it waits for. A thread, a task of
+asyncio and the background thread all drive the same steps (`drivers.py`, `background.py`)."""
+
+from __future__ import annotations
+
+import math
+import select
+import sys
+import threading
+import time
+from collections.abc import Callable, Generator
+from typing import TYPE_CHECKING, Any, Protocol, TypeVar
+
+from .errors import Cancelled
+
+if TYPE_CHECKING:
+    import socket
+
+PIECE = 0.05  # seconds between two looks at `cancel` and at signals
+LOOK = 1.0  # seconds between two looks at the clock: no timer counts the sleep of the machine
+# On macOS the second clock counts sleep too.
+CLOCK: int | None = getattr(time, "CLOCK_BOOTTIME", getattr(time, "CLOCK_MONOTONIC", None))
+
+Result = TypeVar("Result")
+Steps = Generator["Pending", Any, Result]
+
+
+def now() -> float:
+    """A clock that nobody sets and that, on Linux, also counts the time that the machine sleeps."""
+    return time.monotonic() if CLOCK is None else time.clock_gettime(CLOCK)
+
+
+class Cancel(Protocol):
+    """It is only asked, and never waited for: a signal handler that sets an event would otherwise
+    wait for the lock that its own thread has."""
+
+    def is_set(self) -> bool: ...
+
+
+class Abandoned(BaseException):
+    """The caller has gone. The steps that follow tidy up, in the background."""
+
+
+def raise_if(cancel: Cancel | None) -> None:
+    if cancel is not None and cancel.is_set():
+        raise Cancelled("the wait was cancelled")
+
+
+def running_task() -> Any:
+    """The task of asyncio that runs, or None. Most programs do not import asyncio."""
+    module = sys.modules.get("asyncio.tasks")
+    loop = module and module.events._get_running_loop()
+    return module.current_task(loop) if module and loop else None
+
+
+class Pending:
+    """Something that steps wait for. This class itself answers at once, with the event loop of the
+    caller or None. Callers queue only behind their own kind, because a loop may stand still."""
+
+    sock: socket.socket | None = None
+    writes = False
+
+    def block(self, cancel: Cancel | None) -> Any:
+        return None
+
+    async def wait(self) -> Any:
+        import asyncio
+
+        return asyncio.get_running_loop()
+
+    def look(self, wake: Callable[[], None]) -> Any:
+        """The result, or `...` if the wait goes on until `wake` is called, or until `due`."""
+        return None
+
+    def due(self) -> float:
+        return math.inf
+
+
+class Signal:
+    """Any thread may set it, once."""
+
+    def __init__(self) -> None:
+        self.is_set = False
+        self.listeners: set[Callable[[], object]] = set()
+
+    def set(self) -> None:
+        self.is_set = True
+        for listener in list(self.listeners):
+            listener()
+
+
+def poll_sockets(wanted: list[tuple[int, bool]], seconds: float) -> set[int]:
+    """Waits until some of the descriptors can be read, or written if their flag is set."""
+    if not hasattr(select, "poll"):  # Windows
+        reading, writing = ([fd for fd, flag in wanted if flag == side] for side in (False, True))
+        return {fd for some in select.select(reading, writing, writing, seconds) for fd in some}
+    poll = select.poll()
+    for fd, writes in wanted:
+        poll.register(fd, select.POLLOUT if writes else select.POLLIN)
+    return {fd for fd, _ in poll.poll(math.ceil(seconds * 1000))}
+
+
+class Wait(Pending):
+    """Waits until a moment, or until a socket is ready or a signal is set. Returns False if the
+    moment came first. So no time limit is an exception, and those of the program stay its own."""
+
+    def __init__(
+        self,
+        until: float,
+        sock: socket.socket | None = None,
+        writes: bool = False,
+        signal: Signal | None = None,
+    ) -> None:
+        self.until, self.sock, self.writes, self.signal = until, sock, writes, signal
+
+    def due(self) -> float:
+        return self.until
+
+    def _is_ready(self, seconds: float = 0.0) -> bool:
+        if self.sock is None:
+            return self.signal is not None and self.signal.is_set
+        fd = self.sock.fileno()
+        return fd < 0 or bool(poll_sockets([(fd, self.writes)], seconds))
+
+    def look(self, wake: Callable[[], None]) -> Any:
+        if self.signal is not None:
+            self.signal.listeners.add(wake)
+        return self._is_ready() or (False if now() >= self.until else ...)
+
+    def block(self, cancel: Cancel | None) -> bool:
+        asleep = threading.Lock()
+        asleep.acquire()
+        if self.signal is not None:
+            self.signal.listeners.add(asleep.release)
+        while True:
+            raise_if(cancel)
+            left = max(0.0, min(self.until - now(), LOOK if cancel is None else PIECE))
+            if self._is_ready(left):
+                return True
+            if left == 0.0:
+                return False
+            if self.sock is None:
+                asleep.acquire(timeout=left)
+
+    async def wait(self) -> bool:
+        import asyncio
+
+        loop = asyncio.get_running_loop()
+        woken = loop.create_future()
+
+        def wake() -> None:
+            if not woken.done():
+                woken.set_result(None)
+
+        if self.signal is not None:
+            self.signal.listeners.add(lambda: call_soon(loop, wake))
+            if self.signal.is_set:
+                return True
+        fd = -1 if self.sock is None else self.sock.fileno()
+        if fd >= 0:
+            try:
+                (loop.add_writer if self.writes else loop.add_reader)(fd, wake)
+            except NotImplementedError:  # the loop of Windows
+                while not self._is_ready() and now() < self.until:
+                    await asyncio.sleep(0.005)
+                return self._is_ready()
+        timer = None if self.until == math.inf else loop.call_later(self.until - now(), wake)
+        try:
+            await woken
+        finally:
+            if timer is not None:
+                timer.cancel()
+            if fd >= 0:
+                (loop.remove_writer if self.writes else loop.remove_reader)(fd)
+        return self._is_ready()
+
+
+def call_soon(loop: Any, call: Callable[[], object]) -> None:
+    """Calls from any thread, unless the loop was closed."""
+    try:
+        loop.call_soon_threadsafe(call)
+    except RuntimeError:
+        pass
+
+
+class Pause:
+    """Pauses that grow up to `longest` seconds, and differ from client to client."""
+
+    def __init__(self, longest: float) -> None:
+        self._next, self._longest = min(0.02, longest), longest
+
+    def next(self) -> float:
+        import random
+
+        pause, self._next = self._next, min(self._next * 2, self._longest)
+        return pause * random.uniform(0.5, 1.0)
+
+    def rest(self, until: float = math.inf) -> Wait:
+        return Wait(min(until, now() + self.next()))

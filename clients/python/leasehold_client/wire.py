@@ -1,0 +1,256 @@
+"""HTTP/1.1 on sockets that never block. `http.client` would need a thread for each task."""
+
+from __future__ import annotations
+
+import contextlib
+import errno
+import os
+import socket
+import sys
+import threading
+import weakref
+from collections.abc import Callable
+from typing import TYPE_CHECKING, Any
+
+from .steps import Signal, Steps, Wait, now
+
+if TYPE_CHECKING:
+    import ssl
+
+LONGEST = 64 << 20  # bytes of an answer
+FRESH = 30.0  # seconds: how long the addresses of a host are used without a new question
+GARBAGE = "this is not the answer of a gateway"
+
+
+class NoAnswer(Exception):
+    """The gateway may have got the request."""
+
+
+class Unreachable(NoAnswer):
+    """There is no connection, so the gateway has not got the request."""
+
+
+def from_system(error: OSError) -> str:
+    """The text of an error of the system. An error without a number comes from a signal handler of
+    the program, such as its own TimeoutError, and goes on."""
+    if error.errno is None:
+        raise error
+    return f"{type(error).__name__}: {error}"
+
+
+class Host:
+    """Finds the addresses of a host. A thread asks for a name, because the question blocks."""
+
+    def __init__(self, name: str, port: int) -> None:
+        self.name, self.port = name, port
+        self.found: list[Any] = []
+        self._trouble = "the name was not resolved in time"
+        self._asked: tuple[float, Signal] | None = None
+
+    def _ask(self, done: Signal, flags: int = 0) -> None:
+        try:
+            self.found = socket.getaddrinfo(self.name, self.port, 0, socket.SOCK_STREAM, 0, flags)
+        except (socket.gaierror, UnicodeError) as error:
+            self._trouble = f"{type(error).__name__}: {error}"
+        finally:
+            done.set()
+
+    def addresses(self, until: float) -> Steps[list[Any]]:
+        asked = self._asked
+        if asked is None or (asked[1].is_set and (not self.found or now() > asked[0] + FRESH)):
+            self._asked = asked = (now(), Signal())
+            if ":" in self.name or self.name.replace(".", "").isdigit():
+                self._ask(asked[1], socket.AI_NUMERICHOST)
+            else:
+                try:
+                    threading.Thread(target=self._ask, args=(asked[1],), daemon=True).start()
+                except RuntimeError:  # the program ends
+                    self._ask(asked[1])
+        if not asked[1].is_set:
+            # The old addresses serve if the name server is slow.
+            yield Wait(min(until, now() + 0.1) if self.found else until, signal=asked[1])
+        if not self.found:
+            raise Unreachable(self._trouble)
+        return self.found
+
+    def doubt(self) -> None:
+        """The host may have moved."""
+        if self._asked is not None and self._asked[1].is_set:
+            self._asked = None
+
+
+class Connection:
+    """A connection. Each read ends with NoAnswer at `until`."""
+
+    def __init__(self, sock: socket.socket) -> None:
+        self.sock, self.until, self.used = sock, 0.0, now()
+        self.is_reusable = self.has_hung_up = False
+        self._read = bytearray()
+        self._left: int | None = None  # the bytes of the body; None until the connection ends
+        self._is_chunked = False
+        CONNECTIONS.add(self)
+
+    def close(self) -> None:
+        self.sock.close()
+
+    __del__ = close
+
+    def _try(self, call: Callable[..., Any], *arguments: Any, writes: bool = False) -> Any:
+        """The result of a call of the socket, or the wait that has to come first."""
+        try:
+            return call(*arguments)
+        except BlockingIOError:
+            return Wait(self.until, self.sock, writes)
+        except OSError as error:
+            tls = sys.modules.get("ssl")
+            if tls and isinstance(error, (tls.SSLWantReadError, tls.SSLWantWriteError)):
+                return Wait(self.until, self.sock, isinstance(error, tls.SSLWantWriteError))
+            raise NoAnswer(from_system(error)) from None
+
+    def _do(self, call: Callable[..., Any], *arguments: Any, writes: bool = False) -> Steps[Any]:
+        while isinstance(result := self._try(call, *arguments, writes=writes), Wait):
+            if not (yield result):
+                raise NoAnswer("timed out")
+        return result
+
+    def shake_hands(self, tls: ssl.SSLContext, name: str) -> Steps[None]:
+        wrap = tls.wrap_socket
+        self.sock = self._try(
+            lambda: wrap(self.sock, server_hostname=name, do_handshake_on_connect=False)
+        )
+        yield from self._do(self.sock.do_handshake)
+
+    def is_idle(self) -> bool:
+        """Whether the other side has neither closed it nor said anything."""
+        try:
+            return isinstance(self._try(self.sock.recv, 1), Wait)
+        except NoAnswer:
+            return False
+
+    def hang_up(self) -> None:
+        """A gateway gives up when the sending side is closed. An answer can still arrive."""
+        self.has_hung_up = True
+        with contextlib.suppress(OSError):
+            socket.socket.shutdown(self.sock, socket.SHUT_WR)  # the method of TLS would end TLS
+
+    def send(self, data: bytes) -> Steps[None]:
+        while data:
+            data = data[(yield from self._do(self.sock.send, data, writes=True)) :]
+
+    def has_answer(self) -> bool:
+        """Whether the answer has begun. TLS also has messages of its own."""
+        got = self._try(self.sock.recv, 65536)
+        if not isinstance(got, Wait):
+            self._read += got
+        return not isinstance(got, Wait)
+
+    def _more(self, may_end: bool = False) -> Steps[bool]:
+        got = yield from self._do(self.sock.recv, 65536)
+        self._read += got
+        if len(self._read) > LONGEST:
+            raise NoAnswer("the answer has an impossible length")
+        if not got and not may_end:
+            raise NoAnswer("the connection was closed")
+        return bool(got)
+
+    def _take(self, count: int) -> bytes:
+        taken = bytes(self._read[:count])
+        del self._read[:count]
+        return taken
+
+    def _up_to(self, mark: bytes) -> Steps[bytes]:
+        while (at := self._read.find(mark)) < 0:
+            yield from self._more()
+        return self._take(at + len(mark))[:at]
+
+    def head(self) -> Steps[int]:
+        """Reads the head of an answer, and returns its status."""
+        status = 100
+        while 100 <= status < 200:
+            first, *lines = (yield from self._up_to(b"\r\n\r\n")).lower().split(b"\r\n")
+            if not first.startswith(b"http/1."):
+                raise NoAnswer(GARBAGE)
+            status = whole_number(first[9:12], 10)
+        fields = {name: rest.strip() for name, _, rest in (it.partition(b":") for it in lines)}
+        self._is_chunked = b"chunked" in fields.get(b"transfer-encoding", b"")
+        length = fields.get(b"content-length")
+        self._left = None if length is None else whole_number(length, 10)
+        stays = first.startswith(b"http/1.1") and b"close" not in fields.get(b"connection", b"")
+        self.is_reusable = stays and (self._is_chunked or length is not None)
+        return status
+
+    def piece(self) -> Steps[bytes]:
+        """The next piece of the body. It is empty at the end."""
+        if self._is_chunked:
+            # Nothing is taken until the chunk is whole, so a stream goes on after a cancellation.
+            while (at := self._read.find(b"\r\n")) < 0:
+                yield from self._more()
+            count = whole_number(bytes(self._read[:at]).partition(b";")[0], 16)
+            while len(self._read) < at + count + 4:
+                yield from self._more()
+            return self._take(at + count + 4)[at + 2 : -2]
+        if self._left == 0 or not (self._read or (yield from self._more(self._left is None))):
+            return b""
+        taken = self._take(len(self._read) if self._left is None else self._left)
+        self._left = None if self._left is None else self._left - len(taken)
+        return taken
+
+    def body(self) -> Steps[bytes]:
+        whole = bytearray()
+        while piece := (yield from self.piece()):
+            whole += piece
+            if len(whole) > LONGEST:
+                raise NoAnswer("the answer has an impossible length")
+        self.is_reusable &= not self._read and not self.has_hung_up
+        return bytes(whole)
+
+
+def whole_number(text: bytes, base: int) -> int:
+    with contextlib.suppress(ValueError):
+        if 0 <= (number := int(text[:32], base)) <= LONGEST:
+            return number
+    raise NoAnswer(GARBAGE)
+
+
+def connect(host: Host, tls: ssl.SSLContext | None, until: float) -> Steps[Connection]:
+    addresses, trouble = (yield from host.addresses(until)), ""
+    for place, (family, kind, protocol, _, address) in enumerate(addresses):
+        try:
+            connection = Connection(socket.socket(family, kind, protocol))
+            sock, connection.until = connection.sock, until
+            sock.setblocking(False)
+            sock.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+            code = sock.connect_ex(address)
+        except OSError as error:
+            trouble = from_system(error)
+            continue
+        if code in (errno.EINPROGRESS, errno.EWOULDBLOCK):
+            share = (until - now()) / (len(addresses) - place)
+            is_done = yield Wait(now() + share, sock, True)
+            code = (
+                sock.getsockopt(socket.SOL_SOCKET, socket.SO_ERROR) if is_done else errno.ETIMEDOUT
+            )
+        try:
+            if code != 0:
+                raise NoAnswer(os.strerror(code))
+            if tls is not None:
+                yield from connection.shake_hands(tls, host.name)
+            return connection
+        except NoAnswer as error:
+            connection.close()
+            trouble = str(error)
+    host.doubt()
+    raise Unreachable(trouble)
+
+
+CONNECTIONS: weakref.WeakSet[Connection] = weakref.WeakSet()
+
+
+def close_inherited() -> None:
+    """A gateway would not notice the death of a waiter whose child has its socket."""
+    for connection in list(CONNECTIONS):
+        connection.close()
+
+
+if hasattr(os, "register_at_fork"):
+    os.register_at_fork(after_in_child=close_inherited)

@@ -1,0 +1,109 @@
+"""The options of the calls, and their checked form, which both ways get."""
+
+from __future__ import annotations
+
+import math
+import threading
+from typing import Literal, NamedTuple, TypedDict
+
+
+class HoldOptions(TypedDict, total=False):
+    """The options of `campaign`."""
+
+    ttl: float
+    wait: float | None
+    owner: str | None
+    cancel: threading.Event | None
+    max_hold: float | None
+
+
+class LockOptions(HoldOptions, total=False):
+    """The options of `acquire`."""
+
+    note: str | None
+    shared: bool
+    slots: int | None
+    units: int | None
+    detached: bool
+
+
+class JobOptions(HoldOptions, total=False):
+    """The options of `begin`."""
+
+    every: float | None
+    cron: str | None
+    zone: str | None
+    version: str | None
+    at_least: float
+    retries: int
+    no_later_than: float | None
+
+
+class RateOptions(TypedDict, total=False):
+    """The options of `take`."""
+
+    burst: int | None
+    wait: float | None
+    cancel: threading.Event | None
+    away: Literal["open", "closed"]
+
+
+class Terms(NamedTuple):
+    ttl: float
+    owner: str | None
+    max_hold: float | None
+    detached: bool
+
+
+class LockWish(NamedTuple):
+    note: str = ""
+    shared: bool = False
+    slots: int | None = None
+    units: int | None = None
+
+
+class JobWish(NamedTuple):
+    every: float | None
+    cron: str | None
+    zone: str | None
+    version: str | None
+    at_least: float
+    retries: int
+    no_later_than: float | None
+
+
+class RateWish(NamedTuple):
+    rate: str
+    burst: int | None
+    permits: int
+    is_open: bool
+
+
+class Decision(NamedTuple):
+    """The answer of a rate. It is true if the permits were taken."""
+
+    allowed: bool
+    #: Seconds until the permits can be there; 0 if they were taken.
+    retry_after: float
+    #: How many permits could be taken now.
+    remaining: int
+    #: The burst.
+    limit: int
+    #: Seconds until the whole burst is there.
+    reset_after: float
+    #: Whether the store was away, so that this process decided alone.
+    alone: bool
+
+    def __bool__(self) -> bool:
+        return self.allowed
+
+
+def check_call(key: str, wait: float | None = None) -> None:
+    if not isinstance(key, str):
+        raise TypeError(f"a key is a string, and not {type(key).__name__}")
+    if wait is not None and math.isnan(wait):  # the wait would never end
+        raise ValueError("`wait` is a number of seconds or None, and not NaN")
+
+
+def end_of(wait: float | None, start: float) -> float:
+    return math.inf if wait is None else start + wait

@@ -1,0 +1,115 @@
+"""The native engine of `leasehold_client`, which is its only user.
+
+A forked child has none of the threads of the engine. It has their mutexes, perhaps locked, and
+SQLite believes there that it has the file locks of the parent. Nothing can repair this state. So
+the child leaves it alone, and loads a copy of the extension module, whose state is new.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import importlib.machinery
+import os
+import sys
+import threading
+from typing import Any
+
+from . import _native
+
+#: The copies that this process has loaded or inherited. Only the last one may be in use.
+_modules: list[Any] = [_native]
+_loading = threading.RLock()
+#: A file in memory for the next copy, and its inode. All children share its pages.
+_spare: tuple[int, int] | None = None
+
+
+def module() -> Any:
+    """The extension module of this process."""
+    if _modules[-1].works_in() not in (0, os.getpid()):
+        with _loading:
+            if _modules[-1].works_in() not in (0, os.getpid()):
+                _close_file_locks()  # a fork by C code, as in uWSGI, calls no hook
+                _modules.append(_load_copy())
+    return _modules[-1]
+
+
+def _write_copy(fd: int) -> None:
+    with open(_native.__file__, "rb") as source, open(fd, "wb", closefd=False) as target:
+        while piece := source.read(1 << 20):
+            target.write(piece)
+
+
+def _spare_file() -> int:
+    global _spare
+    with contextlib.suppress(OSError):  # a daemon closes all descriptors
+        if _spare is not None and os.fstat(_spare[0]).st_ino == _spare[1]:
+            return _spare[0]
+    fd = os.memfd_create("leasehold-native")
+    try:
+        _write_copy(fd)
+    except BaseException:
+        os.close(fd)
+        raise
+    _spare = (fd, os.fstat(fd).st_ino)
+    return fd
+
+
+def _load(path: str) -> Any:
+    loader = importlib.machinery.ExtensionFileLoader(_native.__name__, path)
+    copy = loader.create_module(importlib.machinery.ModuleSpec(loader.name, loader, origin=path))
+    loader.exec_module(copy)
+    return copy
+
+
+def _load_copy() -> Any:
+    global _spare
+    if hasattr(os, "memfd_create"):
+        with contextlib.suppress(OSError, ImportError):  # the system may forbid code in such a file
+            fd, _spare = _spare_file(), None
+            try:
+                # The dynamic linker knows a library by its path too, so each copy has another one.
+                return _load(f"/proc/self/fd/{'./' * len(_modules)}{fd}")
+            finally:
+                os.close(fd)
+    import tempfile
+
+    with tempfile.NamedTemporaryFile(prefix="leasehold-native-", suffix=".so") as file:
+        _write_copy(file.fileno())
+        return _load(file.name)
+
+
+def _path_of(fd: int) -> str:
+    if sys.platform == "darwin":
+        import fcntl
+
+        return os.fsdecode(fcntl.fcntl(fd, fcntl.F_GETPATH, bytes(1024)).rstrip(b"\0"))
+    return os.readlink(f"/proc/self/fd/{fd}")
+
+
+def _close_file_locks() -> None:
+    """A lock of flock(2) lasts until the last copy of its descriptor is closed. So a child would
+    keep the holds of its dead parent alive, and the lock of a fenced file."""
+    with contextlib.suppress(OSError), open(os.devnull, "rb") as nothing:
+        for fd in map(int, os.listdir("/dev/fd")):
+            with contextlib.suppress(OSError):
+                folder, name = os.path.split(_path_of(fd).removesuffix(" (deleted)"))
+                is_peer = folder.endswith("-peers") and name.endswith(".lock")
+                if is_peer or name.endswith(".fence.lock"):
+                    # The number stays taken, because the old copy still knows it.
+                    os.dup2(nothing.fileno(), fd, inheritable=False)
+
+
+def _before_fork() -> None:
+    if _modules[-1].works_in() and hasattr(os, "memfd_create"):
+        with contextlib.suppress(OSError), _loading:  # the child tries again
+            _spare_file()
+
+
+def _in_child() -> None:
+    global _loading
+    _loading = threading.RLock()
+    if _modules[-1].works_in():
+        _close_file_locks()
+
+
+os.register_at_fork(before=_before_fork, after_in_child=_in_child)
