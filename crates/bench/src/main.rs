@@ -27,6 +27,7 @@ mod others;
 mod partner;
 mod peers;
 mod plot;
+mod python;
 mod ratio;
 mod raw;
 mod raw_etcd;
@@ -122,6 +123,7 @@ fn main() {
         report.add(&mut subjects, effort, killed::measure).await;
         report.add(&mut subjects, effort, http::measure).await;
         report.add(&mut subjects, effort, run::measure).await;
+        report.add(&mut subjects, effort, python::measure).await;
         report.add(&mut subjects, effort, others::measure).await;
         report.add(&mut subjects, effort, waiters::measure).await;
         report.add(&mut subjects, effort, waiters::measure_more).await;
