@@ -1,0 +1,27 @@
+#!/usr/bin/env bash
+# Builds the wheels without optimisation, installs them outside of the checkout, and runs the tests
+# of the native engine and the recipes there. Arguments choose files by a part of their names.
+set -euo pipefail
+cd "$(dirname "$0")/../.."
+root=$PWD
+
+peers=${LEASEHOLD_PEERS_DIR:-$root/target/peers}/python
+if ! cmp -s clients/python/tests/requirements.txt "$peers/requirements.txt"; then
+    python3 -m venv --clear "$peers"
+    "$peers/bin/pip" install --quiet -r clients/python/tests/requirements.txt
+    cp clients/python/tests/requirements.txt "$peers/requirements.txt"
+fi
+
+place=$(mktemp -d)
+trap 'rm -rf "$place"' EXIT
+tools/wheels.sh "$place/wheels" --dev
+"$peers/bin/pip" install --quiet --no-index --find-links "$place/wheels" --target "$place/site" \
+    'leasehold-client[native]' leasehold-cli
+
+mkdir -p "$place/clients/python"
+cp -R clients/python/{tests,test_leasehold_client.py,README.md} "$place/clients/python"
+cp -R clients/cases "$place/clients"
+cd "$place/clients/python"
+BUILT=${CARGO_TARGET_DIR:-$root/target}/debug \
+    LEASEHOLD=$place/site/bin/leasehold CHECKOUT=$root WHEELS=$place/wheels PYTHONPATH=$place/site \
+    BUILDER=$peers/../wheels/bin/python "$peers/bin/python" -m tests.native "$@"

@@ -1,0 +1,42 @@
+"""Runs the cases and the tests with the native engine, over a Redis server. See check.sh."""
+
+import os
+import socket
+import subprocess
+import sys
+import tempfile
+import time
+from concurrent.futures import ThreadPoolExecutor
+
+from test_leasehold_client import FILES, HERE, run
+
+ABOUT_HTTP = ("answers.py", "garbage.py", "gateways.py")
+
+
+def main():
+    files = sorted(HERE.glob("tests/native/[!_]*.py"))
+    files += [file for file in FILES if file.name not in ABOUT_HTTP]
+    files = [file for file in files if any(part in file.name for part in sys.argv[1:] or [""])]
+    with socket.create_server(("127.0.0.1", 0)) as free:
+        port = free.getsockname()[1]
+    with tempfile.TemporaryDirectory() as folder:
+        command = ["setpriv", "--pdeathsig", "KILL", "redis-server", "--bind", "127.0.0.1"]
+        command += ["--port", str(port), "--save", "", "--dir", folder]
+        server = subprocess.Popen(command, stdout=subprocess.PIPE, text=True)
+        assert any("Ready to accept" in line for line in server.stdout), "Redis did not start"
+        store = f"redis://127.0.0.1:{port}/NUMBER?timeout=20s"
+        os.environ.update(WAY="native", STORE=store, XDG_CONFIG_HOME=folder)
+
+        def passes(number, file):
+            begun, done = time.monotonic(), run(number, file)
+            outcome = "ok" if done.returncode == 0 else f"FAILED\n{done.stderr}"
+            print(f"{file.name} ({time.monotonic() - begun:.0f} s): {outcome}", flush=True)
+            return done.returncode == 0
+
+        with ThreadPoolExecutor(12) as pool:
+            passed = list(pool.map(passes, range(len(files)), files))
+        server.kill()
+    sys.exit(0 if passed and all(passed) else 1)
+
+
+main()

@@ -1,0 +1,152 @@
+"""The promises that only the native engine makes, and its programs over SQLite."""
+
+import ctypes
+import os
+import pathlib
+import sqlite3
+import subprocess
+import tempfile
+import textwrap
+import unittest
+from unittest import mock
+
+from leasehold_client import Client, Lost, Stale, Unsupported, fence_sql, write_fenced
+
+from tests import programs
+from tests.site import PATIENCE, program, until
+
+
+class InFolder(unittest.TestCase):
+    def setUp(self):
+        folder = tempfile.TemporaryDirectory()
+        self.addCleanup(folder.cleanup)
+        self.folder = pathlib.Path(folder.name)
+        self.addresses = [f"sqlite:{self.folder}/locks.db"]
+
+
+class ProgramsOverSqliteTest(InFolder, programs.ProgramsTest):
+    def test_a_fork_by_c_code_works_without_the_hooks_of_python(self):
+        self.play("""
+            import ctypes
+            client.acquire("k").release()
+            if ctypes.PyDLL(None).fork() == 0:
+                os._exit(0 if client.acquire("k").release() else 1)
+            assert os.wait()[1] == 0
+        """)
+
+    def test_a_child_needs_no_file_in_memory(self):
+        self.play("""
+            del os.memfd_create
+            client.acquire("k").release()
+            if os.fork() == 0:
+                os._exit(0 if client.acquire("k").release() else 1)
+            assert os.wait()[1] == 0
+        """)
+
+    def test_many_holds_need_no_threads(self):
+        threads = self.play("""
+            holds = [client.acquire(f"k/{number}") for number in range(1000)]
+            time.sleep(0.3)
+            print(len(os.listdir("/proc/self/task")))
+        """)
+        self.assertLessEqual(int(threads), 4)
+
+
+class EngineTest(InFolder):
+    def test_a_held_gil_loses_no_lock(self):
+        with Client(os.environ["STORE"]).lock("gil", ttl=3.0) as held:
+            ctypes.PyDLL(None).sleep(5)  # this keeps the GIL
+            held.check()
+
+    def test_greenlets_run_while_others_wait(self):
+        code = """
+            from gevent import monkey; monkey.patch_all()
+            import gevent, sys, leasehold_client
+            client, inside = leasehold_client.Client(sys.argv[1]), []
+
+            def work():
+                with client.lock("green"):
+                    inside.append(1)
+                    gevent.sleep(0.01)
+                    assert inside.pop() and not inside
+
+            gevent.joinall([gevent.spawn(work) for _ in range(20)], raise_error=True)
+            held = client.acquire("green", ttl=3.0)
+            gevent.spawn_later(0.1, client.break_lock, "green")
+            print(held.lost.wait(30))
+        """
+        for store in (os.environ["STORE"], *self.addresses):
+            done = program(textwrap.dedent(code), store)
+            self.assertEqual((done.returncode, done.stdout), (0, "True\n"), done.stderr)
+            self.assertNotIn("Traceback", done.stderr)
+
+    def test_lines_of_the_library_go_to_logging(self):
+        with self.assertLogs("leasehold", "WARNING") as logged:
+            Client(f"sqlite:{self.folder}/new/locks.db").acquire("k").release()
+            until(lambda: logged.output)
+        self.assertIn("made a new directory", logged.output[0])
+
+    def test_the_default_store_is_that_of_the_program(self):
+        config = self.folder / "named.toml"
+        config.write_text(f'store = "sqlite:{self.folder}/named.db"')
+        home = {"HOME": str(self.folder), "PATH": os.environ["PATH"]}
+        command = [os.environ["LEASEHOLD"], "run", "--wait", "0s", "k", "--", "true"]
+        for named in (
+            {},
+            {"LEASEHOLD_STORE": self.addresses[0]},
+            {"LEASEHOLD_CONFIG": str(config)},
+        ):
+            with mock.patch.dict(os.environ, {**home, **named}, clear=True):
+                with Client.default().lock("k"):
+                    self.assertNotEqual(subprocess.run(command, capture_output=True).returncode, 0)
+                subprocess.run(command, check=True, capture_output=True)
+
+    def test_each_kind_of_store_is_there_and_a_demand_counts(self):
+        one = "127.0.0.1:1"
+        for url in ("postgres://u@{}/d", "etcd://{}", "zookeeper://{}", "redis+cluster://{}"):
+            Client(url.format(one))
+        Client(f"redlock://{one},127.0.0.1:2,127.0.0.1:3")
+        with self.assertRaisesRegex(Unsupported, "survives-failover"):
+            Client(*self.addresses, demand=["line", "survives-failover"])
+        with self.assertRaises(ValueError) as caught:
+            Client("redis://u:s3/cret@127.0.0.1:1")
+        self.assertNotIn("cret", str(caught.exception))
+
+    def test_a_stale_writer_is_refused(self):
+        client, file = Client(*self.addresses), self.folder / "report"
+        old = client.acquire("k")
+        client.break_lock("k", fence=old.fence)
+        self.assertTrue(old.lost.wait(PATIENCE))
+        self.assertRaises(Lost, old.check)
+        database = sqlite3.connect(":memory:")
+        self.addCleanup(database.close)
+        database.executescript(fence_sql("sqlite"))
+        check = "INSERT INTO leasehold_fence (resource, token) VALUES ('k', ?)"
+        with client.lock("k") as new:
+            write_fenced(file, new.fence, "new")
+            database.execute(check, [new.fence])
+        self.assertRaises(Stale, write_fenced, file, old.fence, b"old")
+        self.assertRaises(sqlite3.IntegrityError, database.execute, check, [old.fence])
+        self.assertEqual(file.read_text(), "new")
+
+    def test_a_hold_in_sqlite_outlives_the_process_that_hands_it_over(self):
+        code = "import sys, leasehold_client as it\n"
+        code += "print(it.Client(sys.argv[1]).acquire('k', detached=True).detach())"
+        token = program(code, *self.addresses).stdout.strip()
+        self.assertTrue(Client(*self.addresses).adopt("k", token).release())
+
+    def test_pip_installs_the_client_from_a_git_url(self):
+        repository, git = self.folder / "repository", ["git", "-c", "user.name=t", "-c"]
+        git += ["user.email=t@example.org", "-C", repository]
+        (repository / "clients").mkdir(parents=True)
+        source = pathlib.Path(os.environ["CHECKOUT"], "clients/python")
+        subprocess.run(["cp", "-RL", source, repository / "clients"], check=True)
+        for words in (["init", "-q"], ["add", "."], ["commit", "-qm", "t"]):
+            subprocess.run([*git, *words], check=True)
+        pip = [os.environ["BUILDER"], "-m", "pip", "install", "-q", "--no-build-isolation"]
+        url = f"git+file://{repository}#subdirectory=clients/python"
+        subprocess.run([*pip, "--no-index", "--target", self.folder / "site", url], check=True)
+        code = "import leasehold_client as it\n"
+        code += "print(it.__file__, it.Client('memory:').take('k', '1/s'))"
+        said = program(code, cwd=self.folder / "site").stdout
+        self.assertEqual(said, f"{self.folder}/site/leasehold_client/__init__.py True\n")
