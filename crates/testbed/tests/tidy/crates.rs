@@ -5,8 +5,8 @@ use std::fs;
 use super::{assert_none, root, sources};
 
 /// The folders of the crates, from the bottom up. A crate may use the crates that come before it.
-const ORDER: &str = "core store stores leasehold json binding python gateway proxy contract cli \
-                     testbed scenes example-store bench";
+const ORDER: &str = "core store stores leasehold json binding python node gateway proxy contract \
+                     cli testbed scenes example-store bench";
 
 /// The folders of all crates below `crates`, as in `core` and `stores/redis`.
 pub(crate) fn all() -> Vec<String> {
@@ -79,7 +79,24 @@ fn forbidding_unsafe_code_reaches_every_crate() {
     assert!(root_manifest.contains("unsafe_code = \"forbid\""), "unsafe code must stay forbidden");
     let mut breaches = all();
     breaches.retain(|folder| !manifest(folder).contains("[lints]\nworkspace = true"));
+    breaches.retain(|folder| folder != "node");
     assert_none(&breaches, "Add `[lints]` with `workspace = true`.");
+}
+
+/// The macros of napi allow their own unsafe code, and `forbid` would refuse this.
+#[test]
+fn only_the_macros_of_napi_have_unsafe_code() {
+    let lints = |text: &str, table: &str| -> Vec<String> {
+        let lines = text.lines().skip_while(|line| !line.starts_with(table));
+        let lines = lines.take_while(|line| !line.starts_with('[') || line.starts_with(table));
+        let lints = lines.filter(|line| line.contains(" = ") && !line.starts_with('#'));
+        lints.map(|line| line.replace("\"forbid\"", "\"deny\"")).collect()
+    };
+    let root_manifest = fs::read_to_string(root().join("Cargo.toml")).expect("it can be read");
+    assert_eq!(lints(&manifest("node"), "[lints."), lints(&root_manifest, "[workspace.lints."));
+    let own = sources().into_iter().filter(|source| source.path.starts_with("crates/node/src/"));
+    let breaches = own.filter(|source| source.text.contains("unsafe")).map(|source| source.path);
+    assert_none(&breaches.collect::<Vec<_>>(), "Only the macros of napi may write unsafe code.");
 }
 
 /// crates.io shows the README of a crate, and each package must contain its licences.

@@ -1,0 +1,122 @@
+//! The native engine for Node. Its only caller is `clients/node/src/native.cjs`.
+//!
+//! Each thread of Node has a [`Bridge`]. Calls and answers are JSON, and JavaScript knows stores,
+//! holds and streams by numbers. So the garbage collector ends no hold. An answer is
+//! `{"value": …}` or `{"problem": …}`.
+
+mod call;
+mod desk;
+mod things;
+
+use std::path::PathBuf;
+use std::sync::Arc;
+
+use leasehold_binding::{Problem, default_store, fence};
+use napi::Env;
+use napi::bindgen_prelude::{Function, Uint8Array};
+use napi_derive::napi;
+use serde_json::{Value, json};
+
+use crate::call::Call;
+use crate::desk::{Desk, answer};
+
+/// The way from one thread of Node to the engine.
+#[napi]
+#[derive(Debug)]
+pub struct Bridge {
+    desk: Arc<Desk>,
+}
+
+#[napi]
+#[expect(clippy::needless_pass_by_value, reason = "napi gives the arguments by value")]
+impl Bridge {
+    /// `hear` gets each answer that comes later, with the `id` of its call, and the lines of the
+    /// log. It does not keep the event loop alive.
+    #[napi(constructor, catch_unwind)]
+    pub fn new(env: Env, hear: Function<'_, String, ()>) -> napi::Result<Self> {
+        let hear = hear.build_threadsafe_function::<String>().weak::<true>().build()?;
+        let desk = Desk::open(hear).map_err(|problem| napi::Error::from_reason(problem.detail))?;
+        // A worker that is terminated runs no more JavaScript.
+        env.add_env_cleanup_hook(Arc::clone(&desk), |desk| desk.finish(&[]))?;
+        Ok(Self { desk })
+    }
+
+    /// The version of this library. The calls may differ between two versions.
+    #[napi]
+    #[must_use]
+    pub fn version() -> &'static str {
+        env!("CARGO_PKG_VERSION")
+    }
+
+    /// Answers with the URL of the store that `leasehold run` would use.
+    #[napi(catch_unwind)]
+    #[must_use]
+    pub fn default_store() -> String {
+        answer(default_store().map(Value::from)).to_string()
+    }
+
+    /// Answers with the SQL for fences.
+    #[napi(catch_unwind)]
+    #[must_use]
+    pub fn fence_sql(
+        dialect: String,
+        schema: String,
+        table: Option<String>,
+        key: Option<String>,
+        column: Option<String>,
+    ) -> String {
+        let sql =
+            fence::sql(&dialect, &schema, table.as_deref(), key.as_deref(), column.as_deref());
+        answer(sql.map(Value::from)).to_string()
+    }
+
+    /// Answers with the number of a store, and with its URL for other processes.
+    #[napi(catch_unwind)]
+    #[must_use]
+    pub fn open(&self, url: String, demand: Option<String>) -> String {
+        answer(self.desk.things.open(&url, demand.as_deref())).to_string()
+    }
+
+    /// Begins a call. Returns its answer if it is there at once or, with `lingers`, in a moment.
+    #[napi(catch_unwind)]
+    #[must_use]
+    pub fn call(&self, id: i64, call: String, lingers: bool) -> Option<String> {
+        match Call::read(&call).and_then(|call| call.begin(&self.desk.things)) {
+            Ok(work) => self.desk.run(id, work, lingers).map(|answer| answer.to_string()),
+            Err(problem) => Some(answer(Err(problem)).to_string()),
+        }
+    }
+
+    /// Like [`Bridge::call`], for a write under a fence.
+    #[napi(catch_unwind)]
+    #[must_use]
+    pub fn write(&self, id: i64, path: String, token: i64, contents: Uint8Array) -> Option<String> {
+        let (path, contents) = (PathBuf::from(path), contents.to_vec());
+        let write = move || fence::write(&path, token.unsigned_abs(), &contents);
+        let work = call::Work::lasting(async move {
+            let written = tokio::task::spawn_blocking(write).await;
+            written.map_err(|error| Problem::invalid(error.to_string()))?.map(|()| json!(null))
+        });
+        self.desk.run(id, work, false).map(|answer| answer.to_string())
+    }
+
+    /// Gives up a wait. Its answer may be on its way already.
+    #[napi(catch_unwind)]
+    pub fn cancel(&self, id: i64) {
+        self.desk.cancel(id);
+    }
+
+    /// The milliseconds until the loss of a hold; 0 after its end.
+    #[napi(catch_unwind)]
+    #[must_use]
+    pub fn remaining(&self, hold: i64) -> f64 {
+        self.desk.things.hold(hold).map_or(0.0, |hold| hold.remaining().as_secs_f64() * 1000.0)
+    }
+
+    /// Ends all holds and waits of this thread, and blocks meanwhile. The runs of jobs in `ended`
+    /// end with the exit code, and other runs are given back.
+    #[napi(catch_unwind)]
+    pub fn finish(&self, ended: Vec<i64>, code: i32) {
+        self.desk.finish(&ended.into_iter().map(|hold| (hold, code)).collect::<Vec<_>>());
+    }
+}
