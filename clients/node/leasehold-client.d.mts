@@ -11,8 +11,31 @@ export class LeaseholdError extends Error {
 /** The lock was not free, or was not granted in time. Nothing is held. */
 export class NotAcquired extends LeaseholdError {}
 
+/** The lock was asked for inside a block that holds the same key. It would wait for ever. */
+export class Nested extends NotAcquired {}
+
 /** The lock was lost: somebody else may hold it now, or soon. */
 export class Lost extends LeaseholdError {}
+
+/** A later holder has written already, so the write was refused. */
+export class Stale extends Lost {}
+
+// The `name` of the next five errors is "LeaseholdError". Use `instanceof`.
+
+/** A key, an option or a URL is wrong. */
+export class Invalid extends LeaseholdError {}
+
+/** The store or its gateways did not answer in time. A later call may succeed. */
+export class Unavailable extends LeaseholdError {}
+
+/** The token or the login was refused, or the data of the store are damaged. */
+export class Denied extends LeaseholdError {}
+
+/** This store cannot do it, or lacks a property that was demanded. */
+export class Unsupported extends LeaseholdError {}
+
+/** Others use the key with another number of slots. */
+export class Disagrees extends LeaseholdError {}
 
 /** The job failed, and is not repeated in this period or for this version. */
 export class JobFailed extends LeaseholdError {}
@@ -23,6 +46,24 @@ export class JobMissed extends LeaseholdError {}
 /** A clock that nobody sets and that also counts the time that the machine sleeps. */
 export function now(): number;
 
+/** The hold of the innermost block or decorated function around this code. */
+export function current(): Held | HeldAll | undefined;
+
+/**
+ * Replaces a file as a whole. Throws Stale if the file has seen a greater fence. Needs the native
+ * engine.
+ */
+export function writeFenced(path: string, fence: number, data: string | Uint8Array): Promise<void>;
+
+/**
+ * The SQL that lets a database refuse stale writers, as from `leasehold fence sql`. With `table` it
+ * has a trigger: `key` names a row, and `column` has the fence. Needs the native engine.
+ */
+export function fenceSql(
+  dialect: "postgres" | "sqlite",
+  options?: { schema?: string; table?: string; key?: string; column?: string },
+): string;
+
 export interface HoldOptions {
   /** How long the lock lasts after its last renewal, or a crash blocks others. Default: 30000. */
   ttl?: number;
@@ -32,6 +73,8 @@ export interface HoldOptions {
   owner?: string;
   /** Ends the wait. It does not end a hold. */
   signal?: AbortSignal;
+  /** After this time the hold is lost, so a program that hangs does not keep it. */
+  maxHold?: number;
 }
 
 export interface LockOptions extends HoldOptions {
@@ -43,6 +86,8 @@ export interface LockOptions extends HoldOptions {
   slots?: number;
   /** How many of the slots to take. Default: 1. */
   units?: number;
+  /** Allows `detach`. Over SQLite, such a hold lasts for its TTL after a crash. */
+  detached?: boolean;
 }
 
 export interface RateOptions {
@@ -54,6 +99,26 @@ export interface RateOptions {
   wait?: number;
   /** Ends the wait. */
   signal?: AbortSignal;
+  /**
+   * While the store is away, `"open"` lets each process keep to the rate alone. Default:
+   * `"closed"`, which throws Unavailable.
+   */
+  away?: "open" | "closed";
+}
+
+export interface Decision {
+  /** Whether the caller got the permits. */
+  allowed: boolean;
+  /** The burst. */
+  limit: number;
+  /** How many permits could be taken now. */
+  remaining: number;
+  /** How long until the permits can be there. 0 if the caller got them. */
+  retryAfter: number;
+  /** How long until the whole burst is there. */
+  resetAfter: number;
+  /** Whether this process decided alone, because the store is away. */
+  alone: boolean;
 }
 
 /**
@@ -89,8 +154,7 @@ export interface JobOptions extends HoldOptions {
  * A lock that is held, and renewed in the background until it is released or lost. A held lock does
  * not keep Node running. Inside `withLock`, `lead` and `withJob`, Node runs until the work ends.
  *
- * Keep a `Held` until you release it. If no variable has it any more, its signal aborts, and the
- * lock ends with its lease.
+ * The lock is held whether or not a variable has the `Held`. The end of the program releases it.
  */
 export class Held implements AsyncDisposable {
   protected constructor();
@@ -115,9 +179,26 @@ export class Held implements AsyncDisposable {
    */
   release(): Promise<boolean>;
   /**
+   * Ends the renewals of a hold that was taken with `detached`, and returns a secret token. Another
+   * worker has one TTL to `adopt` the hold.
+   */
+  detach(): string;
+  /**
    * Releases the lock at the end of an `await using` block. Throws Lost if it was lost, unless
    * `check` has thrown it.
    */
+  [Symbol.asyncDispose](): Promise<void>;
+}
+
+/** Several locks that are held together. If one is lost, all count as lost. See `Held`. */
+export class HeldAll implements AsyncDisposable {
+  protected constructor();
+  /** The fencing token of each key. */
+  readonly fences: Record<string, number>;
+  readonly signal: AbortSignal;
+  remaining(): number;
+  check(): void;
+  release(): Promise<boolean>;
   [Symbol.asyncDispose](): Promise<void>;
 }
 
@@ -185,6 +266,27 @@ export interface Job {
   next_unix_ms: number | null;
 }
 
+export interface Line {
+  key: string;
+  holders: Party[];
+  /** The next one comes first. */
+  waiters: Party[];
+  /** The state of an election, a job or a rate. */
+  record: Record<string, unknown> | null;
+}
+
+/** A key, or a function that makes it from the arguments of a call. */
+export type KeyOf = string | ((...values: any[]) => string);
+
+/** Wraps a function, or decorates an async method. `Skipped` is the result if it did not run. */
+export interface Decorator<Skipped = never> {
+  <This, Values extends any[], T>(
+    work: (this: This, ...values: Values) => T,
+    context?: { kind: "method" },
+  ): (this: This, ...values: Values) => Promise<Awaited<T> | Skipped>;
+  (target: object, name: string | symbol, method: PropertyDescriptor): PropertyDescriptor;
+}
+
 export interface ClientOptions {
   /** For a gateway that wants a token. */
   token?: string | null;
@@ -193,11 +295,26 @@ export interface ClientOptions {
    * of the client with its key. All are texts in the format PEM.
    */
   tls?: { ca?: string; cert?: string; key?: string };
+  /** For a store: the properties that it must have, such as "survives-failover". */
+  demand?: string | string[];
 }
 
-/** Access to the locks of one store, through one or several gateways. */
+/** Access to the locks of one store: directly, or through one or several gateways. */
 export class Client {
+  /** The URL of a store needs the package `leasehold-client-native`. Gateways have `http(s)://`. */
   constructor(gateways: string | string[], options?: ClientOptions);
+  /**
+   * The store of `leasehold run`: that of `LEASEHOLD_STORE`, or else of the configuration file, or
+   * else the embedded file of this user.
+   */
+  static default(options?: Pick<ClientOptions, "demand">): Client;
+  /**
+   * Plain data for another thread or process, which calls `new Client(...settings)`. They contain
+   * the token or the password.
+   */
+  settings(): [string[], ClientOptions];
+  /** Releases all holds of this client. It can be used again. */
+  close(): Promise<void>;
   /**
    * Takes the lock. It must be released. To limit the wait, give `wait` or `signal`: a promise that
    * lost a race against a timer still takes the lock.
@@ -205,6 +322,27 @@ export class Client {
   acquire(key: string, options?: LockOptions): Promise<Held>;
   /** Holds the lock while `work` runs. Throws Lost at its end if the lock was lost meanwhile. */
   withLock<T>(key: string, work: (held: Held) => Promise<T> | T, options?: LockOptions): Promise<T>;
+  /** Takes several locks, all or none. Two such calls never wait for each other. */
+  acquireAll(keys: string[], options?: Omit<LockOptions, "detached">): Promise<HeldAll>;
+  /** Like `withLock`, for several keys. */
+  withLocks<T>(
+    keys: string[],
+    work: (held: HeldAll) => Promise<T> | T,
+    options?: Omit<LockOptions, "detached">,
+  ): Promise<T>;
+  /** Goes on with the hold of a token from `detach`. Throws Lost if the hold has ended. */
+  adopt(key: string, token: string): Promise<Held>;
+  /** Each call of the function is a `withLock`. `current()` is its hold. */
+  locked(key: KeyOf, options?: LockOptions): Decorator;
+  /** Each call of the function is a `withJob`. Its result is undefined if it did not run here. */
+  once(key: KeyOf, options: JobOptions): Decorator<undefined>;
+  /** The holders and the waiters of a key. */
+  inspect(key: string): Promise<Line>;
+  /**
+   * Ends the hold with this fence, or all holds of the key, and returns their holders. They learn
+   * of it at their next renewal, and may act until then.
+   */
+  breakLock(key: string, options?: { fence?: number }): Promise<Party[]>;
   /** Becomes the leader. `note` is its address. */
   campaign(key: string, note?: string, options?: HoldOptions): Promise<Leader>;
   /** Leads while `work` runs. Throws Lost at its end if another may lead already. */
@@ -219,6 +357,8 @@ export class Client {
    * `rate` is such as "100/s", "5/min" or "10/500ms". All users of the key give the same.
    */
   take(key: string, rate: string, options?: RateOptions): Promise<boolean>;
+  /** Like `take`, and says when to ask again. */
+  decide(key: string, rate: string, options?: RateOptions): Promise<Decision>;
   /** The present leader, or null. `fence` is its term. */
   leader(key: string): Promise<Party | null>;
   /** Yields the present leader and then every change, for ever. */

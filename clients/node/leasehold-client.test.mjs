@@ -1,8 +1,8 @@
 // Tests of the client against real gateways. The test `outside` of the program runs them, and sets
 // LEASEHOLD (the program), STORE (a URL) and CERTIFICATES (a folder). Most cases wait for leases.
-// So all files in `tests` and `../cases` run at the same time, each in a process of its own and
+// So the files in `tests` and `../cases` run at the same time, each in a process of its own and
 // over a store of its own. A file also runs alone: `node tests/jobs.mjs`, or
-// `CASES=../cases/jobs.txt node tests/steps.mjs`.
+// `CASES=../cases/jobs.txt node tests/steps.mjs`. `check.sh` sets WAY=native.
 
 import { spawn } from "node:child_process";
 import { once } from "node:events";
@@ -10,11 +10,15 @@ import fs from "node:fs";
 import { text } from "node:stream/consumers";
 import { fileURLToPath } from "node:url";
 
-const { STORE } = process.env;
+const { STORE, WAY } = process.env;
 const here = fileURLToPath(new URL(".", import.meta.url));
 
-async function run(file, index) {
-  const env = { ...process.env, STORE: STORE.replace("NUMBER", index + 1), CASES: file };
+let numbers = 0;
+
+async function run(file) {
+  // Redis has 16 databases, and the cases have keys of their own.
+  const number = file.endsWith(".txt") && STORE.startsWith("redis:") ? 0 : (numbers += 1);
+  const env = { ...process.env, STORE: STORE.replace("NUMBER", number), CASES: file };
   delete env.NODE_TEST_CONTEXT; // `node --test` sets it, and its children do not speak TAP
   const command = ["--test-reporter=tap", file.endsWith(".txt") ? "tests/steps.mjs" : file];
   const options = { cwd: here, env, stdio: ["ignore", "pipe", "inherit"] };
@@ -26,5 +30,12 @@ async function run(file, index) {
 }
 
 const list = (folder) => fs.readdirSync(here + folder).map((file) => folder + file);
-const files = ["tests/", "../cases/"].flatMap(list);
-await Promise.all(files.filter((file) => !/site|steps|README/.test(file)).map(run));
+const own = WAY === "native"
+  ? [...list("tests/native/"), "tests/ends.mjs", "tests/runs.mjs", "tests/shapes.mjs"]
+  : list("tests/").filter((file) => !/site|steps|relay|scenes|programs/.test(file));
+const files = [...list("../cases/"), ...own].filter((file) => /\.(mjs|txt)$/.test(file));
+// The start of all gateways at once would stall a small machine for longer than a lease.
+const waiting = files.values();
+await Promise.all(Array.from({ length: 7 }, async () => {
+  for (const file of waiting) await run(file);
+}));

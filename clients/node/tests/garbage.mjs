@@ -37,7 +37,7 @@ function answer() {
   const others = ["X: y", "Content-Length: 999", "Transfer-Encoding: chunked"];
   const length = usually(`Content-Length: ${Buffer.byteLength(body)}`, others);
   const status = oneOf([200, 200, 200, 202, 404, 409, 410, 429, 503]);
-  return `HTTP/1.1 ${status} x\r\n${length}\r\n\r\n${body}`;
+  return `HTTP/1.1 ${status} x\r\nConnection: close\r\n${length}\r\n\r\n${body}`;
 }
 
 test("any answer of a gateway can be read", async (context) => {

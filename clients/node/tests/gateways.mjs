@@ -82,7 +82,8 @@ test("the next gateway gets the rest of the wait", async (context) => {
   // The answer of each gateway takes 20 s.
   context.mock.method(performance, "now", () => clock() + 20_000 * waits.length);
   const slow = http.createServer(async (request, response) => {
-    if (waits.push((await json(request)).wait_ms) === 1) response.destroy();
+    if (request.method === "GET") response.end(); // a probe
+    else if (waits.push((await json(request)).wait_ms) === 1) response.destroy();
     else response.writeHead(422).end("{}");
   });
   await once(slow.listen(0, "127.0.0.1"), "listening");
@@ -108,7 +109,7 @@ test("a lock is released after a refusal", async () => {
 test("a refused renewal is told once", async () => {
   class Refused extends Client {
     _ask(path, ...others) {
-      if (path.endsWith("/renew")) throw new LeaseholdError("no such token", 401);
+      if (path === "renew") throw new LeaseholdError("no such token", 401);
       return super._ask(path, ...others);
     }
   }

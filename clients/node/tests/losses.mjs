@@ -6,11 +6,9 @@ import { performance } from "node:perf_hooks";
 import readline from "node:readline";
 import { test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
-import v8 from "node:v8";
-import vm from "node:vm";
 
 import { Client, Lost } from "../leasehold-client.mjs";
-import { breakLock, first, gateways, second, warnings } from "./site.mjs";
+import { breakLock, first, gateways } from "./site.mjs";
 
 test("a block may wait only for the loss of its lock", async () => {
   const outcome = async (call, key) => {
@@ -47,7 +45,7 @@ test("a lock is renewed as soon as the machine has slept", async (context) => {
   });
   class Watched extends Client {
     _ask(path, ...others) {
-      if (path.endsWith("/renew")) renewed(true);
+      if (path === "renew") renewed(true);
       return super._ask(path, ...others);
     }
   }
@@ -91,23 +89,4 @@ test("a loss that `check` told is not told again", async (context) => {
   assert.throws(() => told.check(), Lost);
   await told[Symbol.asyncDispose]();
   await assert.rejects(untold[Symbol.asyncDispose](), Lost);
-});
-
-test("a lock that nobody has ends with its lease", async () => {
-  v8.setFlagsFromString("--expose-gc");
-  const collect = vm.runInNewContext("gc");
-  const told = await warnings(async () => {
-    let signal;
-    const forget = async () => {
-      ({ signal } = await first.acquire("k", { ttl: 3_000 }));
-    };
-    await forget();
-    while (!signal.aborted) {
-      await sleep(10);
-      collect();
-    }
-    assert.ok(signal.reason instanceof Lost);
-    await (await second.acquire("k")).release();
-  });
-  assert.deepEqual(told, ["nobody kept the lock on k to release it: it ends with its TTL"]);
 });

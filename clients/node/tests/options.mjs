@@ -104,7 +104,7 @@ test("the types name everything that there is", async () => {
 });
 
 test("an address is a URL of the web", () => {
-  for (const address of ["127.0.0.1:7600", "redis://127.0.0.1", []]) {
+  for (const address of ["127.0.0.1:7600", "localhost:7600", ["redis://a", "redis://b"], []]) {
     assert.throws(() => new Client(address), TypeError);
   }
 });

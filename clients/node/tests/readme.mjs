@@ -14,7 +14,7 @@ test("each example of the README runs", async () => {
   for (const [index, { address }] of gateways.entries()) {
     text = text.replaceAll(`http://locks-${index + 1}:7600`, address);
   }
-  text = text.replaceAll("http://127.0.0.1:7600", gateways[0].address);
+  text = text.replaceAll("redis://localhost:6379", gateways[0].address);
   text = text.replace(/^import (.*) from "leasehold-client";$/m, "const $1 = leasehold;");
   const examples = [...text.matchAll(/^```js\n(.*?)^```/gms)].map(([, example]) => example);
   assert.ok(examples.length >= 8);
@@ -29,6 +29,7 @@ test("each example of the README runs", async () => {
     leasehold,
     pages: [1, 2],
     token: "secret",
+    queue: [],
     hasWork: () => !called.has("schedule"),
     db: { begin: (work) => work(sql) },
   });

@@ -5,7 +5,7 @@ import { test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 
 import { Lost } from "../leasehold-client.mjs";
-import { first, gateways, loss, second } from "./site.mjs";
+import { first, gateways, isNative, loss, second } from "./site.mjs";
 
 test("work is done once and repeated after a failure", async () => {
   const options = { version: "v1", retries: 2 };
@@ -26,7 +26,8 @@ test("work is given back without a wait for the whole lease", async () => {
   const turn = await first.begin("long", { version: "1", ttl: 600_000 });
   await gateways[0].kill();
   const late = sleep(60_000, "the program cannot end", { ref: false });
-  assert.equal(await Promise.race([turn.release(), late]), false);
+  // Without an answer, the native engine goes by the deadline.
+  assert.equal(await Promise.race([turn.release(), late]), isNative);
 });
 
 test("work that lost its lock has not failed", async () => {

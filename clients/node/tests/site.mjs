@@ -9,8 +9,10 @@ import { afterEach, beforeEach } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 
 import { Client, now } from "../leasehold-client.mjs";
+import { Relay } from "./relay.mjs";
 
-const { LEASEHOLD, STORE } = process.env;
+const { LEASEHOLD, STORE, WAY } = process.env;
+export const isNative = WAY === "native";
 
 /** A gateway on a free port. It ends with its lifeline, the test. */
 export class Gateway {
@@ -65,14 +67,21 @@ export class Gateway {
   }
 }
 
-export let gateways, both, detour, astray, first, second;
+export let gateways, addresses, both, detour, astray, first, second;
 
 beforeEach(async () => {
-  gateways = [new Gateway(), new Gateway()];
-  await Promise.all(gateways.map((gateway) => gateway.start()));
-  both = new Client(gateways.map(({ address }) => address));
-  detour = new Client(["http://127.0.0.1:1", gateways[1].address]);
-  astray = new Client([`${gateways[0].address}/none`, gateways[1].address]);
+  if (isNative) {
+    gateways = await Promise.all([new Relay().start(STORE), new Relay().start(STORE)]);
+    addresses = [STORE];
+    [both, detour, astray] = [STORE, STORE, STORE].map((store) => new Client(store));
+  } else {
+    gateways = [new Gateway(), new Gateway()];
+    await Promise.all(gateways.map((gateway) => gateway.start()));
+    addresses = gateways.map(({ address }) => address);
+    both = new Client(addresses);
+    detour = new Client(["http://127.0.0.1:1", addresses[1]]);
+    astray = new Client([`${addresses[0]}/none`, addresses[1]]);
+  }
   [first, second] = gateways.map(({ address }) => new Client(address));
 });
 

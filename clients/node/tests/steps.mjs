@@ -1,23 +1,34 @@
 // Carries out a file of ../../cases, whose README.md says what the steps mean.
 
 import assert from "node:assert/strict";
+import { spawn } from "node:child_process";
+import { once } from "node:events";
 import fs from "node:fs";
 import path from "node:path";
 import { test } from "node:test";
-import { setTimeout as sleep } from "node:timers/promises";
+import { setImmediate as turn, setTimeout as sleep } from "node:timers/promises";
+import { fileURLToPath } from "node:url";
 import { inspect } from "node:util";
+import v8 from "node:v8";
+import vm from "node:vm";
 
-import { Held } from "../leasehold-client.mjs";
-import { astray, both, detour, first, gateways, loss, second } from "./site.mjs";
+import { Client, Held } from "../leasehold-client.mjs";
+import { Relay } from "./relay.mjs";
+import * as site from "./site.mjs";
 
-const { CASES } = process.env;
-const STEP = /^\S+ (?:(\w+) = )?(later )?(\w+)\.(\w+)\((.*?)\)(?: -> (.+))?$/;
+const { CASES, STORE } = process.env;
+const STEP = /^\S+ (?:(\w+) = )?(?:(\d+) )?(later )?(\w+)\.(\w+)\((.*?)\)(?: -> (.+))?$/;
+
+function within(limit, result) {
+  const late = sleep(limit, null, { ref: false }).then(() => assert.fail("it goes on"));
+  return Promise.race([result, late]);
+}
 
 const VERBS = {
-  loss,
-  async next(events) {
-    const { value } = await events.next();
-    return value.event === "trouble" ? VERBS.next(events) : value;
+  loss: site.loss,
+  async next(events, limit = 60_000) {
+    const { value } = await within(limit, events.next());
+    return value.event === "trouble" ? VERBS.next(events, limit) : value;
   },
   async renewal(held) {
     let [before, left] = [Infinity, held.remaining()];
@@ -26,10 +37,56 @@ const VERBS = {
       [before, left] = [left, held.remaining()];
     }
   },
-  end({ result }, limit = 60_000) {
-    const late = sleep(limit, null, { ref: false }).then(() => assert.fail("it goes on"));
-    return Promise.race([result, late]);
+  async end({ results }, limit = 60_000) {
+    await within(limit, Promise.allSettled(results));
+    return (await Promise.all(results))[0];
   },
+  forever: (client, kind, key, options) => new Promise((begun, failed) => {
+    const block = async () => {
+      begun();
+      await new Promise(() => {});
+    };
+    const going = kind === "lead"
+      ? client.lead(key, "", block, options)
+      : client.withLock(key, block, options);
+    going.catch(failed);
+  }),
+  nest: (client, outer, inner) =>
+    within(20_000, client.withLock(outer, () => client.withLock(inner, () => true))),
+  async decorated(client, kind, key, options) {
+    let wasHeld = false;
+    await client[kind](key, options)(async (holders) => {
+      wasHeld = (await site.second.inspect(key)).holders.length === holders;
+    })(1);
+    return wasHeld;
+  },
+  break: (client, key) => client.breakLock(key),
+  retry_after: async (client, key, rate) => (await client.decide(key, rate)).retryAfter,
+  async child(_, ...words) {
+    const scenes = fileURLToPath(new URL("scenes.mjs", import.meta.url));
+    const command = [scenes, JSON.stringify(site.addresses), ...words];
+    const child = spawn(process.execPath, command, { stdio: ["ignore", "ignore", "inherit"] });
+    return (await within(30_000, once(child, "exit")))[0];
+  },
+};
+
+const program = {
+  sleep: (ms) => sleep(ms),
+  async busy(pieces, ms) {
+    for (let piece = 0; piece < pieces; piece += 1) {
+      Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ms);
+      await turn();
+    }
+  },
+  collect() {
+    v8.setFlagsFromString("--expose-gc");
+    vm.runInNewContext("gc")();
+  },
+  alarm(ms) {
+    program.limit = AbortSignal.timeout(ms);
+  },
+  client: (address, { tls }) => new Client(address, tls ? { tls: { ca: "any" } } : {}),
+  copy: (client) => new Client(...structuredClone(client.settings())),
 };
 
 /** An option of the gateway, as the client names it. */
@@ -44,49 +101,84 @@ function isLike(value, expected) {
   return Object.entries(expected).every(([name, part]) => isLike(value[name], part));
 }
 
-function call(thing, later, verb, list) {
-  const values = JSON.parse(`[${list}]`);
-  const given = typeof values.at(-1) === "object" ? Object.entries(values.pop()) : null;
-  const options = given ? Object.fromEntries(given.map(option)) : undefined;
-  if (verb in VERBS) return VERBS[verb](thing, ...values);
-  if (!later) return thing[verb](...values, options);
-  const abort = new AbortController();
-  const result = thing[verb](...values, { ...options, signal: abort.signal });
-  result.catch(() => {}); // it is awaited later
-  return { result, cancel: () => abort.abort(Object.assign(new Error(), { name: "Cancelled" })) };
+function fits(result, expected) {
+  const [, bound, number] = /^at (most|least) (\d+)$/.exec(expected) ?? [];
+  if (bound) return bound === "most" ? result <= Number(number) : result >= Number(number);
+  return !expected || (!/^[A-Z]/.test(expected) && isLike(result, JSON.parse(expected)));
 }
 
-async function play(steps) {
-  const [gateway1, gateway2] = gateways;
-  const things = { first, second, both, detour, astray, gateway1, gateway2 };
+function isExpected(error, expected) {
+  const [kind, text = ""] = expected.split(": ");
+  const name = { LeaseholdError: "Error", TypeError: "Mistake" }[error.name] ?? error.name;
+  return name === kind && (error.message.includes(text) || (site.isNative && text === "no answer"));
+}
+
+/** Begins calls that go on. `stop` ends them with their case. */
+function begin(times, call, stop) {
+  const abort = new AbortController();
+  const cancel = () => abort.abort(Object.assign(new Error(), { name: "Cancelled" }));
+  const results = Array.from({ length: times }, () => call(abort.signal));
+  let ended = 0;
+  for (const result of results) result.catch(() => {}).then(() => (ended += 1));
+  stop(cancel);
+  return { results, cancel, ended: () => ended };
+}
+
+function call(things, [times = 1, later, name, verb, list], stop) {
+  const [thing, values] = [things[name], JSON.parse(`[${list}]`)];
+  const given = typeof values.at(-1) === "object" ? Object.entries(values.pop()) : null;
+  let options = given ? Object.fromEntries(given.map(option)) : undefined;
+  if (program.limit) [options, program.limit] = [{ ...options, signal: program.limit }, null];
+  const all = values.map((value) => (/^\$/.test(value) ? things[value.slice(1)] : value));
+  if (verb in VERBS) return VERBS[verb](thing, ...all, options);
+  if (!later) return thing[verb](...all, options);
+  return begin(Number(times), (signal) => thing[verb](...all, { ...options, signal }), stop);
+}
+
+async function play(steps, context) {
+  const { first, second, both, detour, astray, gateways: [gateway1, gateway2] } = site;
+  const things = { first, second, both, detour, astray, gateway1, gateway2, program };
+  const stop = (step) => context.after(step);
+  if (steps.some((step) => step.includes(" meter"))) {
+    things.meter = await new Relay().start(site.isNative ? STORE : gateway1.address, "::1");
+    things.metered = new Client(things.meter.address);
+    stop(() => things.meter.kill());
+  }
   const fences = {};
   for (const step of steps) {
-    const [, name, later, thing, verb, list, expected = ""] = STEP.exec(step);
+    const [, name, ...parts] = STEP.exec(step);
+    const expected = parts.pop() ?? "";
     let result;
     try {
-      result = await call(things[thing], later, verb, list);
+      result = await call(things, parts, stop);
     } catch (error) {
-      const [kind, text = ""] = expected.split(": ");
-      const isIt = error.name.replace("Leasehold", "") === kind && error.message.includes(text);
-      assert.ok(isIt, `${step}\n${error.stack}`);
+      assert.ok(isExpected(error, expected), `${step}\n${error.stack}`);
       continue;
     }
-    const fits = !expected || (!/^[A-Z]/.test(expected) && isLike(result, JSON.parse(expected)));
-    assert.ok(fits, `${step}\n${inspect(result)}`);
+    assert.ok(fits(result, expected), `${step}\n${inspect(result)}`);
     if (result instanceof Held) {
-      assert.ok(result.fence > (fences[result.key] ?? 0), `${step}\n${inspect(result)}`);
+      const least = (fences[result.key] ?? 0) + (step.includes(".adopt(") ? 0 : 1);
+      assert.ok(result.fence >= least, `${step}\n${inspect(result)}`);
       fences[result.key] = result.fence;
     }
-    things[name] = result;
+    if (name) things[name] = result;
   }
 }
 
-let steps;
+let [steps, running] = [[], 0];
 for (const [index, line] of fs.readFileSync(CASES, "utf8").split("\n").entries()) {
   if (line.startsWith(" ")) {
     steps.push(`${path.basename(CASES)}:${index + 1}: ${line.trim()}`);
   } else if (line !== "" && !line.startsWith("#")) {
     const own = (steps = []);
-    test(line, () => play(own));
+    if (site.isNative && line.endsWith("(gateway)")) continue;
+    running += 1;
+    test(line, (context) => play(own, context).finally(() => {
+      // The blocks of `forever` keep the program alive. The runner needs a moment for its report.
+      if (--running === 0) setTimeout(() => process.exit(), 2_000).unref();
+    }).catch((error) => {
+      process.exitCode = 1;
+      throw error;
+    }));
   }
 }

@@ -269,9 +269,7 @@ fn files_fit_a_sitting() {
     for source in sources() {
         let lines = source.text.lines().count();
         let code = source.has_extension(&["rs", "lua", "sql", "py", "js", "mjs", "css", "sh"]);
-        // A client for another language is one file, which people copy into their project.
-        let is_client = source.path.starts_with("clients/");
-        if code && lines > LONGEST_FILE && !is_client {
+        if code && lines > LONGEST_FILE {
             breaches.push(format!("{}: {lines} lines", source.path));
         }
     }

@@ -1,0 +1,41 @@
+#!/usr/bin/env bash
+# Packs the client and its native engine, installs them outside the checkout, and tests them there.
+# It uses the files of `cargo build --workspace --all-features`, and needs redis-server and Node 20.
+# OLDEST_NODE may name the program of Node 18: `import` and `require` are then tried with it, too.
+set -euo pipefail
+cd "$(dirname "$0")/../.."
+source tools/install.sh
+
+built=$(realpath "${CARGO_TARGET_DIR:-target}/debug")
+export LEASEHOLD=${LEASEHOLD:-$built/leasehold}
+library=$built/libleasehold_node.so
+[[ -e $library && -e $LEASEHOLD ]] || cargo build --locked --workspace --all-features
+peers=${LEASEHOLD_PEERS_DIR:-$PWD/target/peers}/node-recipes
+provide_node_modules clients/node/tests/peers "$peers"
+
+work=$(mktemp -d)
+server=
+trap '[[ -z $server ]] || kill "$server"; rm -rf "$work"' EXIT
+# Without its symbols, the library is packed in a third of the time.
+strip -o "$work/library" "$library"
+tools/npm.sh "$work/out" "$work/library"
+
+mkdir "$work/node"
+cp -R clients/cases "$work/"
+cp -R clients/node/{tests,leasehold-client.test.mjs,README.md} docs/recipes/node.md "$work/node/"
+ln -s "$peers/node_modules" "$work/node_modules"
+cd "$work/node"
+echo '{ "private": true }' >package.json
+npm install --offline --no-audit --no-fund --loglevel=error ../out/*.tgz
+# The tests import this file.
+echo 'export * from "leasehold-client";' >leasehold-client.mjs
+
+port=$(node -e 'const server = net.createServer().listen(0, "127.0.0.1", () => {
+    console.log(String(server.address().port));
+    server.close();
+})')
+redis-server --bind 127.0.0.1 --port "$port" --save '' --dir "$work" >"$work/redis.log" &
+server=$!
+until redis-cli -p "$port" ping &>/dev/null; do kill -0 "$server" && sleep 0.1; done
+
+XDG_CONFIG_HOME=$work WAY=native STORE="redis://127.0.0.1:$port/NUMBER" node leasehold-client.test.mjs

@@ -1,0 +1,177 @@
+// The package with the native engine, and the calls of this thread to it (`crates/node`).
+"use strict";
+
+const { performance } = require("node:perf_hooks");
+const { debuglog } = require("node:util");
+const { version } = require("../package.json");
+const { errorOf, warn } = require("./errors.cjs");
+const { keepAlive } = require("./time.cjs");
+
+/** @typedef {import("./way.js").Answer} Answer */
+
+const PACKAGE = "leasehold-client-native";
+/** A store that answers within this time is on this machine, and a call waits for it in place. */
+const NEAR = 0.5;
+/** After so much time in calls, the event loop gets a turn. */
+const TURN = 1;
+
+const debug = debuglog("leasehold");
+
+/** @type {any} */
+let Bridge;
+
+/** The class of the addon. @param {string} need Who needs it. */
+function load(need) {
+  if (Bridge) return Bridge;
+  let found;
+  try {
+    found = require("leasehold-client-native").Bridge;
+  } catch (error) {
+    const [why] = String(/** @type {Error} */ (error).message).split("\n");
+    throw new TypeError(`${need} needs the native engine: \`npm install ${PACKAGE}\` beside the ` +
+      `package leasehold-client. A gateway (http://…) needs no engine. (${why})`,
+    { cause: error });
+  }
+  if (found.version() !== version) {
+    throw new TypeError(`${PACKAGE} has the version ${found.version()}: install ${version}`);
+  }
+  return (Bridge = found);
+}
+
+/** The value of an answer. @param {Answer} answer */
+function valueOf({ value, problem, reason }) {
+  if (reason !== undefined) throw reason;
+  if (problem) throw errorOf(problem.status, problem);
+  return value;
+}
+
+/**
+ * A call that goes on. There may be thousands, so it is a small record.
+ * @typedef {object} Listener
+ * @property {(answer: Answer) => void} hear
+ * @property {boolean} [isAwaited] Whether it keeps the program alive.
+ * @property {boolean} [isBrief]
+ * @property {() => void} [unlisten]
+ */
+
+class Calls {
+  /** @type {Map<number, Listener>} */
+  #listeners = new Map();
+  #last = 0;
+  /** How many callers wait for an answer. */
+  #waiting = 0;
+  /** The time in calls since the last turn of the event loop. */
+  #spent = 0;
+  /** So many of the next calls do not wait in place, because answers took too long. */
+  #rest = 0;
+  #nextRest = 0;
+
+  /** @param {string} need */
+  constructor(need) {
+    this.bridge = new (load(need))((/** @type {string} */ text) => this.#hear(JSON.parse(text)));
+  }
+
+  /** @param {Answer} answer */
+  #hear(answer) {
+    if (answer.log !== undefined) return answer.warns ? warn(answer.log) : debug("%s", answer.log);
+    const listener = this.#end(answer.id);
+    if (listener) return listener.hear(answer);
+    // The caller gave up while this answer was on its way.
+    for (const [of] of answer.value?.holds ?? []) this.now({ verb: { hold: "release" }, of });
+  }
+
+  /** A call whose answer is there at once, or does not matter. @param {Answer} call */
+  now(call) {
+    const text = this.bridge.call((this.#last += 1), JSON.stringify(call), false);
+    return text === null ? null : valueOf(JSON.parse(text));
+  }
+
+  /**
+   * A call that does not keep the program alive. Returns a function that calls it off.
+   * @param {Answer} call @param {(answer: Answer) => void} listener
+   */
+  listen(call, listener) {
+    const id = (this.#last += 1);
+    const text = this.bridge.call(id, JSON.stringify(call), false);
+    if (text === null) this.#listeners.set(id, { hear: listener });
+    else listener(JSON.parse(text));
+    return () => this.#cancel(id);
+  }
+
+  /**
+   * Returns the answer, or a promise of it. It has a `value`, a `problem`, or the signal's `reason`.
+   * @param {Answer} call @param {AbortSignal} [signal] @param {boolean} isBrief
+   * @returns {Answer | Promise<Answer>}
+   */
+  ask(call, signal, isBrief = true) {
+    signal?.throwIfAborted();
+    const id = (this.#last += 1);
+    // Only a lone caller waits in place. The requests of several callers travel together.
+    const lingers = isBrief && this.#waiting === 0 && this.#rest-- <= 0;
+    const began = performance.now();
+    const text = this.bridge.call(id, JSON.stringify(call), lingers);
+    const took = performance.now() - began;
+    if (lingers) {
+      this.#rest = took > NEAR ? this.#nextRest : 0;
+      this.#nextRest = took > NEAR ? Math.min(2 * this.#nextRest + 1, 1_000) : 0;
+    }
+    if (text === null) return this.#later(id, signal, isBrief);
+    this.#spent += took;
+    return this.#spent < TURN ? JSON.parse(text) : this.#afterTurn(JSON.parse(text));
+  }
+
+  /** @param {string} path @param {number} fence @param {Uint8Array} contents */
+  async write(path, fence, contents) {
+    const id = (this.#last += 1);
+    const text = this.bridge.write(id, path, fence, contents);
+    valueOf(text === null ? await this.#later(id, undefined, false) : JSON.parse(text));
+  }
+
+  /** A loop of calls that are answered at once would let no timer and no signal handler run. */
+  async #afterTurn(/** @type {Answer} */ answer) {
+    this.#waiting += 1;
+    await new Promise(setImmediate);
+    this.#waiting -= 1;
+    this.#spent = 0;
+    return answer;
+  }
+
+  /**
+   * @param {number} id @param {AbortSignal | undefined} signal @param {boolean} isBrief
+   * @returns {Promise<Answer>}
+   */
+  #later(id, signal, isBrief) {
+    this.#waiting += Number(isBrief);
+    keepAlive(1);
+    const unlisten = signal && this.#abortBy(signal, id);
+    return new Promise((hear) => {
+      this.#listeners.set(id, { hear, isAwaited: true, isBrief, unlisten });
+    });
+  }
+
+  /** @param {AbortSignal} signal @param {number} id */
+  #abortBy(signal, id) {
+    const abort = () => this.#cancel(id)?.hear({ reason: signal.reason });
+    signal.addEventListener("abort", abort);
+    return () => signal.removeEventListener("abort", abort);
+  }
+
+  /** @param {number} id */
+  #cancel(id) {
+    const listener = this.#end(id);
+    if (listener) this.bridge.cancel(id);
+    return listener;
+  }
+
+  /** @param {number} id */
+  #end(id) {
+    const listener = this.#listeners.get(id);
+    this.#listeners.delete(id);
+    if (listener?.isAwaited) keepAlive(-1);
+    if (listener?.isBrief) this.#waiting -= 1;
+    listener?.unlisten?.();
+    return listener;
+  }
+}
+
+module.exports = { Calls, load, valueOf };

@@ -1,0 +1,73 @@
+// Reads the answers of a gateway. Another program may have its address.
+"use strict";
+
+const { isCount } = require("./errors.cjs");
+
+/** @typedef {import("./way.js").Answer} Answer */
+
+const LONGEST_ANSWER = 64 * 1024 * 1024; // bytes
+
+/** @param {Answer | undefined} it */
+function isGrant(it) {
+  const isComplete = [it?.key, it?.token].every((text) => typeof text === "string");
+  return isComplete && [it?.fence, it?.waited_ms, it?.left_ms].every(isCount);
+}
+
+/** @param {Answer | undefined} it */
+const isRenewed = (it) => isCount(it?.left_ms) || isCount(it?.problem?.status);
+
+/** Whether an answer has the fields that the callers of this path read. */
+function isAnswer(/** @type {string} */ path, /** @type {Answer} */ answer) {
+  const [kind, key, verb = kind] = path.split("?")[0].split("/");
+  switch (verb) {
+    case "acquire":
+    case "campaign":
+      return "token" in answer ? isGrant(answer) : typeof answer.place === "string";
+    case "begin":
+      return answer.outcome === "turn" ? isGrant(answer.turn) : typeof answer.outcome === "string";
+    case "release":
+    case "resign":
+      return typeof answer.held === "boolean";
+    case "renew":
+      if (key !== undefined) return isCount(answer.left_ms);
+      return Array.isArray(answer.holds) && answer.holds.every(isRenewed);
+    case "elections":
+      return "leader" in answer;
+    case "jobs":
+      return Array.isArray(answer.jobs);
+    case "locks":
+    case "break":
+      return Array.isArray(answer.holders);
+    default:
+      return "key" in answer || "allowed" in answer;
+  }
+}
+
+/**
+ * @param {import("node:http").IncomingMessage} response
+ * @param {string | null} path `null` takes any answer.
+ * @returns {Promise<{ status: number, answer: Answer }>}
+ */
+async function read(response, path) {
+  const parts = [];
+  let length = 0;
+  for await (const part of response) {
+    parts.push(part);
+    length += part.length;
+    if (length > LONGEST_ANSWER) throw new Error("the answer is too long");
+  }
+  let answer = null;
+  try {
+    answer = JSON.parse(Buffer.concat(parts).toString());
+  } catch {
+    // A proxy answered.
+  }
+  if (answer === null || typeof answer !== "object") answer = {};
+  const status = response.statusCode ?? 0;
+  if ([200, 202].includes(status) && path !== null && !isAnswer(path, answer)) {
+    throw new Error("this is no answer of a gateway");
+  }
+  return { status, answer };
+}
+
+module.exports = { read };

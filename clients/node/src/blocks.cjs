@@ -1,0 +1,88 @@
+// The blocks that the present code runs in, and the end of the program inside or outside of them.
+"use strict";
+
+const { AsyncLocalStorage } = require("node:async_hooks");
+const { keepAlive } = require("./time.cjs");
+
+/**
+ * @typedef {object} Block
+ * @property {string} store The name of the way.
+ * @property {import("./way.js").Lease[]} leases
+ * @property {import("./way.js").LockOptions} options
+ * @property {unknown} held The value that the work got.
+ * @property {boolean} isJob
+ * @property {boolean} [hasEnded]
+ */
+
+/** @type {AsyncLocalStorage<Block[]>} */
+const around = new AsyncLocalStorage();
+
+/** The outermost block comes first. Code that a block has started may go on after its end. */
+const blocks = () => around.getStore()?.filter((block) => !block.hasEnded) ?? [];
+
+/**
+ * Calls `work`, and keeps the program alive until its end. The work may wait only for the signal of
+ * its lock.
+ * @template T
+ * @param {Block} block
+ * @param {(held: any) => T} work
+ * @returns {Promise<Awaited<T>>}
+ */
+async function inside(block, work) {
+  keepAlive(1);
+  try {
+    return await around.run([...blocks(), block], work, block.held);
+  } finally {
+    block.hasEnded = true;
+    keepAlive(-1);
+  }
+}
+
+/** Calls code that is no part of the block whose timer happens to run. @param {() => void} code */
+const outside = (code) => (around.getStore() ? around.run([], code) : code());
+
+/** The hold of the innermost block. */
+const current = () => blocks().at(-1)?.held;
+
+/**
+ * Whether the blocks around this code leave no room for this share of a key.
+ * @param {string} store @param {string} key @param {import("./way.js").LockOptions} options
+ */
+function isBlocked(store, key, options) {
+  const holds = (/** @type {Block} */ block) => block.store === store &&
+    block.leases.some((lease) => lease.key === key && lease.remaining() > 0);
+  const shares = blocks().filter(holds).map((block) => block.options);
+  if (shares.push(options) === 1 || shares.every(({ shared }) => shared)) return false;
+  // With another number of slots, the store gives a better error.
+  if (shares.some(({ slots }) => slots !== options.slots)) return false;
+  return shares.reduce((sum, { units = 1 }) => sum + units, 0) > (options.slots ?? 1);
+}
+
+/** @type {Set<(code: number, ended: import("./way.js").Lease[]) => void>} */
+const farewells = new Set();
+
+/** @param {number} code */
+function exit(code) {
+  // Only an exit inside of a job says how its work went. Any other exit interrupts the work.
+  const jobs = blocks().filter(({ isJob, options }) => isJob && !options.signal?.aborted);
+  const ended = jobs.flatMap(({ leases }) => leases).filter((lease) => lease.remaining() > 0);
+  for (const farewell of farewells) farewell(Number(process.exitCode ?? code), ended);
+}
+
+/**
+ * Calls `farewell` at the end of this thread, with the runs of jobs that end by the exit code.
+ * @param {(code: number, ended: import("./way.js").Lease[]) => void} farewell
+ */
+function atExit(farewell) {
+  if (farewells.size === 0) {
+    process.on("exit", exit);
+    // The handlers of the program may still need their locks, so this one stays the last.
+    process.on("newListener", (name, listener) => {
+      if (name !== "exit" || listener === exit) return;
+      queueMicrotask(() => process.off("exit", exit).on("exit", exit));
+    });
+  }
+  farewells.add(farewell);
+}
+
+module.exports = { atExit, current, inside, isBlocked, outside };

@@ -1,0 +1,197 @@
+// Asks the gateways until a lock, an office or the run of a job is granted.
+"use strict";
+
+const os = require("node:os");
+const errors = require("./errors.cjs");
+const { endAtExit } = require("./farewell.cjs");
+const { ANSWER, PROMPT, pathOf } = require("./gateways.cjs");
+const { whole } = require("./input.cjs");
+const { GatewayLease, ending } = require("./leases.cjs");
+const { Queues } = require("./queues.cjs");
+const { Pause, now, sleep } = require("./time.cjs");
+
+const { AWAY, LeaseholdError, NotAcquired, Unavailable, notAcquired, ours, problemOf } = errors;
+
+/** @typedef {import("./way.js").Answer} Answer */
+/** @typedef {import("./way.js").LockOptions} LockOptions */
+
+/** The longest wait of one request at the gateway. */
+const POLL = 50_000;
+const TTL = 30_000;
+
+const myself = () => `${os.hostname()}:${process.pid}`;
+
+class Claims {
+  #link;
+  /** @type {InstanceType<typeof Queues<Promise<unknown>>>} They share the last try of a wait. */
+  #queues = new Queues();
+  #wasLate = false; // a grant came after its deadline
+
+  /** @param {import("./leases.cjs").Link} link */
+  constructor(link) {
+    this.#link = link;
+  }
+
+  /**
+   * One waiter of a key stands in the line of the store. When it holds, the next one follows it.
+   * @param {"locks" | "elections"} kind @param {string} key @param {Answer} fields
+   * @param {LockOptions} options
+   */
+  async claim(kind, key, fields, options) {
+    const { wait = Infinity, signal } = options;
+    const until = now() + wait;
+    const ask = () => this.#ask(kind, key, fields, until, options);
+    if (wait <= 0) return ask();
+    const { shared, slots, units } = fields;
+    const place = this.#queues.join(JSON.stringify([key, shared, slots, units]));
+    const { queue } = place;
+    try {
+      await place.turn(until, signal);
+      if (now() < until) return await ask();
+      // The time has ended in the queue. The key may be free all the same, and an error names the
+      // holder. A crowd whose time ends together needs only one refusal.
+      while (queue.news) {
+        const error = await queue.news;
+        signal?.throwIfAborted();
+        if (error instanceof NotAcquired) throw notAcquired(key, wait, error.answer);
+        if (error instanceof Unavailable) throw error;
+      }
+      const trying = ask();
+      queue.news = trying.then(() => null, (error) => error)
+        .finally(() => (queue.news = undefined));
+      return await trying;
+    } finally {
+      place.leave();
+    }
+  }
+
+  /**
+   * @param {"locks" | "elections"} kind @param {string} key @param {Answer} fields
+   * @param {number} until @param {LockOptions} options
+   */
+  async #ask(kind, key, fields, until, options) {
+    const { ttl = TTL, wait = Infinity, owner = myself(), signal, maxHold } = options;
+    const { ask, gateways } = this.#link;
+    const path = pathOf(kind, key, kind === "locks" ? "acquire" : "campaign");
+    /** @type {Answer} */
+    const body = { ...fields, ttl_ms: whole(ttl), owner, place: null };
+    const late = (/** @type {Answer} */ answer) => this.#giveBack(kind, key, answer);
+    const forget = endAtExit({ gateways, lastWords: () => body.place && ending(kind, key, body) });
+    const pause = new Pause(2_000);
+    let isDoubtful = false; // an earlier request may have taken the lock, and its answer was lost
+    try {
+      for (;;) {
+        signal?.throwIfAborted();
+        const left = Math.min(POLL, Math.max(0, until - now()));
+        body.wait_ms = Math.round(left);
+        const patience = left + (wait === Infinity ? ANSWER : PROMPT);
+        const reply = await ask(path, body, patience, signal, { until, late })
+          .catch((error) => ours(error, signal));
+        const { answer } = reply;
+        if (reply instanceof LeaseholdError) {
+          const { status } = reply;
+          const passes = [409, 410, 429, ...AWAY].includes(status);
+          if (!passes || problemOf(answer) === "disagrees") throw reply;
+          if (status === 410) body.place = null; // it lapsed
+          isDoubtful ||= answer.isDoubtful;
+          if (status === 409 && isDoubtful) until = this.#untilLapsed(key, until, answer, body);
+          isDoubtful &&= status !== 409 && status !== 410;
+          if (now() >= until) throw status === 409 ? notAcquired(key, wait, answer) : lapsed(reply);
+          gateways.outlasts(reply);
+        } else if (answer.token !== undefined) {
+          body.place = answer.token; // released if the fence is too great
+          const lease = new GatewayLease(this.#link, kind, answer, reply.sent, ttl);
+          body.place = null;
+          if (await this.#isUsable(lease, until, signal)) return lease.limit(maxHold);
+        } else {
+          body.place = answer.place;
+          if (isDoubtful || answer.isDoubtful) until = this.#untilLapsed(key, until, answer, body);
+          isDoubtful = false;
+          if (left <= 0 && now() >= until) throw notAcquired(key, wait, answer);
+          continue;
+        }
+        await sleep(Math.min(pause.next(), until - now()), signal);
+      }
+    } catch (error) {
+      if (body.place) await this.#giveBack(kind, key, body);
+      throw error;
+    } finally {
+      forget();
+    }
+  }
+
+  /** @param {string} key @param {import("./way.js").JobOptions} options */
+  async begin(key, options) {
+    const { every, cron, zone, version, atLeast, retries, noLaterThan, maxHold } = options;
+    const { ttl = TTL, wait = 0, owner = myself(), signal } = options;
+    const times = { every_ms: whole(every), at_least_ms: whole(atLeast), ttl_ms: whole(ttl) };
+    /** @type {Answer} */
+    const body = { ...times, cron, zone, version, retries, owner };
+    const late = (/** @type {Answer} */ { turn }) => turn && this.#giveBack("jobs", key, turn);
+    const [asked, path, pause] = [now(), pathOf("jobs", key, "begin"), new Pause(2_000)];
+    let until = asked + wait;
+    let isDoubtful = false; // an earlier request may have begun the job, and its answer was lost
+    for (; ; await sleep(Math.min(pause.next(), until - now()), signal)) {
+      // The time spent waiting for another run does not count as lateness.
+      if (noLaterThan !== undefined) body.no_later_than_ms = whole(noLaterThan + now() - asked);
+      // The gateway waits for a job that is due soon.
+      const reply = await this.#link.ask(path, body, POLL + ANSWER, signal, { until, late })
+        .catch((error) => ours(error, signal));
+      const { answer } = reply;
+      if (reply instanceof LeaseholdError) {
+        // After 410, the hold was lost before the run began.
+        if (![410, 429, ...AWAY].includes(reply.status) || now() >= until) throw lapsed(reply);
+        this.#link.gateways.outlasts(reply);
+        isDoubtful ||= answer.isDoubtful;
+      } else if (answer.outcome === "turn") {
+        const lease = new GatewayLease(this.#link, "jobs", answer.turn, reply.sent, ttl);
+        if (await this.#isUsable(lease, until, signal)) return lease.limit(maxHold);
+      } else {
+        errors.checkOutcome(key, answer);
+        if (isDoubtful || answer.isDoubtful) until = this.#untilLapsed(key, until, answer, body);
+        isDoubtful = false;
+        if (answer.outcome !== "running" || now() >= until) return null;
+      }
+    }
+  }
+
+  /** @param {import("./leases.cjs").Kind} kind @param {string} key @param {Answer} grant */
+  async #giveBack(kind, key, grant) {
+    // Otherwise its TTL ends it.
+    await this.#link.ask(...ending(kind, key, grant), 2_000).catch(() => {});
+  }
+
+  /**
+   * Releases a grant that came after its deadline, or after an abort. Throws unless the request
+   * should be repeated.
+   * @param {import("./way.js").Lease} lease @param {number} until @param {AbortSignal} [signal]
+   */
+  async #isUsable(lease, until, signal) {
+    if (lease.remaining() > 0 && !signal?.aborted) return true;
+    await lease.release().catch(() => {});
+    signal?.throwIfAborted();
+    const error = new Unavailable("the answer took longer than the lease: use a longer `ttl`");
+    if (now() >= until) throw error;
+    // The next grants probably come late, too.
+    if (!this.#wasLate) errors.warn(`a lock was granted too late: ${error.message}`);
+    this.#wasLate = true;
+    return false;
+  }
+
+  /**
+   * The end of a wait after a lost answer. The holder may be the lost request. Nobody works then,
+   * and the hold ends with its lease.
+   * @param {string} key @param {number} until @param {Answer} answer @param {Answer} body
+   */
+  #untilLapsed(key, until, { holder }, { owner, ttl_ms: ttl }) {
+    const mayBeLost = (holder?.owner ?? owner) === owner && !this.#link.renewals.has(key);
+    return mayBeLost ? Math.max(until, now() + ttl + PROMPT) : until;
+  }
+}
+
+/** A claim that lapsed is no `Lost` for a caller that never held. */
+function lapsed(/** @type {import("./way.js").LeaseholdError} */ error) {
+  return error.status === 410 ? new Unavailable(error.message, 410, error.answer) : error;
+}
+
+module.exports = { Claims };

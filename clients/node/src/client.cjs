@@ -1,0 +1,295 @@
+// The one API over both ways. `leasehold-client.d.mts` describes its methods.
+"use strict";
+
+const { inside, isBlocked } = require("./blocks.cjs");
+const { JobFailed, JobMissed, Nested, Unsupported, lost } = require("./errors.cjs");
+const { Gateways } = require("./gateways.cjs");
+const { Held, HeldAll, Leader, Turn } = require("./held.cjs");
+const { HttpWay } = require("./http.cjs");
+const { OPTIONS, checkKey, checkKeys, checkOptions, share } = require("./input.cjs");
+const { NativeWay, defaultStore } = require("./native.cjs");
+const { sleep } = require("./time.cjs");
+
+/** @typedef {import("./way.js").LockOptions} LockOptions */
+/** @typedef {import("./way.js").JobOptions} JobOptions */
+/** @typedef {import("./way.js").Holding} Holding */
+/** @typedef {(held: any) => unknown} Work */
+/** @typedef {string | ((...values: any[]) => string)} KeyOf */
+
+/** A block may start a lock of its own key and not wait for it. It has this time to end. */
+const NESTED = 1_000;
+
+/** `localhost:7600` is a gateway without its scheme. @param {unknown} address */
+const isStore = (address) =>
+  typeof address === "string" && /^\s*(?!https?:)[a-z][a-z\d+-]*:(?!\d+\/?$)/i.test(address);
+
+class Client {
+  /** @type {import("./way.js").Way} */
+  #way;
+  /** @type {import("./way.js").Gateways | undefined} */
+  #gateways;
+  #settings;
+  /** @type {Set<Holding>} */
+  #open = new Set();
+
+  /**
+   * @param {string | string[]} given
+   * @param {import("../leasehold-client.mjs").ClientOptions} options
+   */
+  constructor(given, options = {}) {
+    checkOptions(options, ["token", "tls", "demand"]);
+    const { token = null, tls = {} } = options;
+    checkOptions(tls, ["ca", "cert", "key"]);
+    const demand = [options.demand ?? []].flat().join(",") || undefined;
+    let addresses = [given].flat();
+    if (addresses.length === 1 && isStore(addresses[0])) {
+      if (token !== null || Object.values(tls).some(Boolean)) {
+        throw new TypeError("`token` and `tls` are for gateways: a store has its login and its " +
+          "certificates in its URL");
+      }
+      const way = (this.#way = new NativeWay(addresses[0], demand));
+      addresses = [way.url];
+    } else {
+      this.#gateways = new Gateways(addresses, token, { ...tls });
+      if (demand) {
+        const said = "a gateway chooses its store: give `leasehold serve --demand` there";
+        throw new Unsupported(said, 501);
+      }
+      this.#way = new HttpWay(this.#gateways, (...request) => this._ask(...request));
+    }
+    const own = { token, tls: { ...tls }, demand };
+    this.#settings = { addresses: addresses.map(String), options: own };
+  }
+
+  /** @param {{ demand?: string | string[] }} options */
+  static default(options = {}) {
+    checkOptions(options, ["demand"]);
+    return new this(defaultStore(), options);
+  }
+
+  settings() {
+    const { addresses, options } = this.#settings;
+    return [[...addresses], { ...options, tls: { ...options.tls } }];
+  }
+
+  async close() {
+    await Promise.all([...this.#open].map((held) => held.release()));
+  }
+
+  /** @param {string} key @param {LockOptions} options */
+  async acquire(key, options = {}) {
+    checkOptions(options, OPTIONS.lock);
+    checkKey(key);
+    if (this.#isNested(key, options)) await this.#refuseNested(key, options);
+    return new Held(await this.#way.acquire(key, options), this.#open, options.detached);
+  }
+
+  /** @param {string} key @param {Work} work @param {LockOptions} options */
+  async withLock(key, work, options = {}) {
+    return this.#holding(await this.acquire(key, options), work, options);
+  }
+
+  /** @param {string[]} keys @param {LockOptions} options */
+  async acquireAll(keys, options = {}) {
+    checkOptions(options, OPTIONS.locks);
+    checkKeys(keys);
+    const own = [...keys];
+    for (const key of own) if (this.#isNested(key, options)) await this.#refuseNested(key, options);
+    return new HeldAll(await this.#way.acquireAll(own, options), this.#open);
+  }
+
+  /** @param {string[]} keys @param {Work} work @param {LockOptions} options */
+  async withLocks(keys, work, options = {}) {
+    return this.#holding(await this.acquireAll(keys, options), work, options);
+  }
+
+  /** @param {string} key @param {string} token */
+  async adopt(key, token) {
+    checkKey(key);
+    if (typeof token !== "string") throw new TypeError("give the token that `detach` returned");
+    return new Held(await this.#way.adopt(key, token), this.#open, true);
+  }
+
+  /** @param {string} key @param {string} note @param {LockOptions} options */
+  async campaign(key, note = "", options = {}) {
+    checkOptions(options, OPTIONS.office);
+    checkKey(key);
+    if (this.#isNested(key, options)) await this.#refuseNested(key, options);
+    return new Leader(await this.#way.campaign(key, note, options), this.#open);
+  }
+
+  /**
+   * @param {string} key @param {string} note @param {Work} work
+   * @param {LockOptions} options
+   */
+  async lead(key, note, work, options = {}) {
+    return this.#holding(await this.campaign(key, note, options), work, options);
+  }
+
+  /** @param {string} key @param {string} rate @param {import("./way.js").RateOptions} options */
+  async take(key, rate, options = {}) {
+    return (await this.decide(key, rate, options)).allowed;
+  }
+
+  /** @param {string} key @param {string} rate @param {import("./way.js").RateOptions} options */
+  async decide(key, rate, options = {}) {
+    checkOptions(options, OPTIONS.rate);
+    checkKey(key);
+    const answer = await this.#way.take(key, rate, options);
+    const { allowed, limit, remaining } = answer;
+    const { retry_after_ms: retryAfter, reset_after_ms: resetAfter } = answer;
+    return { allowed, limit, remaining, retryAfter, resetAfter, alone: answer.alone === true };
+  }
+
+  /** @param {string} key */
+  async leader(key) {
+    checkKey(key);
+    return this.#way.leader(key);
+  }
+
+  /** @param {string} key @param {{ signal?: AbortSignal }} options */
+  observe(key, { signal } = {}) {
+    checkKey(key);
+    share(signal);
+    return this.#way.follow("elections", key, signal);
+  }
+
+  /** @param {string} key @param {{ signal?: AbortSignal }} options */
+  events(key, { signal } = {}) {
+    checkKey(key);
+    share(signal);
+    return this.#way.follow("locks", key, signal);
+  }
+
+  /** @param {string} key */
+  async inspect(key) {
+    checkKey(key);
+    const { holders, waiters, record } = await this.#way.inspect(key);
+    return { key, holders, waiters, record };
+  }
+
+  /** @param {string} key @param {{ fence?: number }} options */
+  async breakLock(key, options = {}) {
+    checkOptions(options, ["fence"]);
+    checkKey(key);
+    return this.#way.breakLock(key, options.fence);
+  }
+
+  async jobs(prefix = "") {
+    return this.#way.jobs(prefix);
+  }
+
+  /** @param {string} key @param {JobOptions} options */
+  async begin(key, options) {
+    checkOptions(options, OPTIONS.job);
+    checkKey(key);
+    const lease = await this.#way.begin(key, options);
+    return lease && new Turn(lease, this.#open);
+  }
+
+  /** @param {string} key @param {Work} work @param {JobOptions} options */
+  async withJob(key, work, options) {
+    /** @type {unknown} */
+    let failure;
+    // Each period begins with no failures, and the work may fail in one period after the other.
+    for (let left = options?.retries ?? 0; ; left -= 1) {
+      const turn = await this.begin(key, options).catch((error) => {
+        const isSettled = error instanceof JobFailed || error instanceof JobMissed;
+        throw isSettled ? (failure ?? error) : error;
+      });
+      if (turn === null) return false;
+      try {
+        await this.#inside(turn, work, options, true);
+      } catch (error) {
+        if (!(await turn._endAfterError(options.signal)) || left === 0) throw error;
+        failure = error;
+        continue;
+      }
+      if (!turn._isOver) await turn.succeed();
+      return true;
+    }
+  }
+
+  /** @param {KeyOf} key @param {LockOptions} options */
+  locked(key, options = {}) {
+    checkOptions(options, OPTIONS.lock);
+    return decorator(key, (name, work) => this.withLock(name, work, options));
+  }
+
+  /** @param {KeyOf} key @param {JobOptions} options */
+  once(key, options) {
+    checkOptions(options, OPTIONS.job);
+    return decorator(key, async (name, work) => {
+      let result;
+      await this.withJob(name, async () => (result = await work()), options);
+      return result;
+    });
+  }
+
+  /**
+   * Each request to the gateways passes here, so that tests can lose its answer.
+   * @type {import("./way.js").Ask}
+   */
+  _ask(...request) {
+    return /** @type {import("./way.js").Gateways} */ (this.#gateways).ask(...request);
+  }
+
+  /** @param {Holding} held @param {Work} work @param {LockOptions} options */
+  #inside(held, work, options, isJob = false) {
+    return inside({ store: this.#way.name, leases: held._leases, options, held, isJob }, work);
+  }
+
+  /** @param {Holding} held @param {Work} work @param {LockOptions} options */
+  async #holding(held, work, options) {
+    let result;
+    try {
+      result = await this.#inside(held, work, options);
+    } catch (error) {
+      await held.release();
+      throw error;
+    }
+    if (!held._isOver && !(await held.release())) throw lost(held._keys);
+    return result;
+  }
+
+  /** A caller that gives a `wait` knows how long it wants to wait. */
+  #isNested(/** @type {string} */ key, /** @type {LockOptions} */ options) {
+    return options.wait === undefined && isBlocked(this.#way.name, key, options);
+  }
+
+  /** @param {string} key @param {LockOptions} options */
+  async #refuseNested(key, options) {
+    for (let waited = 0; waited < NESTED; waited += NESTED / 50) {
+      await sleep(NESTED / 50, options.signal);
+      if (!this.#isNested(key, options)) return;
+    }
+    throw new Nested(`the lock on ${key} is nested in a block that holds it, and would wait for ` +
+      "ever: pass the hold on. If the block does not wait for this call, give `wait: Infinity`");
+  }
+}
+
+/**
+ * A function that wraps a function, and is a decorator of methods in both of TypeScript's styles.
+ * @param {KeyOf} key
+ * @param {(key: string, work: () => unknown) => Promise<unknown>} around
+ */
+function decorator(key, around) {
+  if (typeof key !== "function") checkKey(key);
+  /** @param {Function} work */
+  const wrap = (work) => {
+    if (typeof work !== "function") throw new TypeError("only a function can be decorated");
+    /** @this {unknown} @param {unknown[]} values */
+    async function wrapped(...values) {
+      const name = typeof key === "function" ? key.apply(this, values) : key;
+      return around(name, () => work.apply(this, values));
+    }
+    // Frameworks look at the number of parameters.
+    const looks = { name: { value: work.name }, length: { value: work.length } };
+    return Object.defineProperties(wrapped, looks);
+  };
+  /** @param {Function} work @param {unknown} [_] @param {PropertyDescriptor} [method] */
+  return (work, _, method) =>
+    (method?.value ? { ...method, value: wrap(method.value) } : wrap(work));
+}
+
+module.exports = { Client };

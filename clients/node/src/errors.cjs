@@ -1,0 +1,121 @@
+// The errors of both ways, and their texts.
+"use strict";
+
+/** @typedef {Record<string, any>} Answer The JSON of a gateway, or of the native engine. */
+
+/** The statuses of a gateway, a store or a proxy that is in trouble. `null` is no answer. */
+const AWAY = [null, 500, 502, 503, 504];
+const AGAIN = "to run it again, use `leasehold forget KEY`, more `retries` or a new version";
+
+class LeaseholdError extends Error {
+  /** The `name` of the errors of this class, if it is not that of the class. */
+  static told = "";
+
+  /**
+   * @param {string} message
+   * @param {number | null} status
+   * @param {Answer} answer
+   */
+  constructor(message, status = null, answer = {}) {
+    super(message);
+    this.name = new.target.told || new.target.name;
+    this.status = status;
+    this.answer = answer;
+  }
+}
+
+class NotAcquired extends LeaseholdError {}
+class Nested extends NotAcquired {}
+class Lost extends LeaseholdError {}
+class Stale extends Lost {}
+class JobFailed extends LeaseholdError {}
+class JobMissed extends LeaseholdError {}
+
+// Released programs know these failures by the name "LeaseholdError".
+class Invalid extends LeaseholdError { static told = "LeaseholdError"; }
+class Unavailable extends LeaseholdError { static told = "LeaseholdError"; }
+class Denied extends LeaseholdError { static told = "LeaseholdError"; }
+class Unsupported extends LeaseholdError { static told = "LeaseholdError"; }
+class Disagrees extends LeaseholdError { static told = "LeaseholdError"; }
+
+/** @type {Record<string, typeof LeaseholdError>} */
+const KINDS = {
+  invalid: Invalid,
+  unauthenticated: Denied,
+  forbidden: Denied,
+  "store-failed": Denied,
+  unsupported: Unsupported,
+  disagrees: Disagrees,
+  lost: Lost,
+  stale: Stale,
+};
+
+/** The name of a problem, such as `held`. @param {Answer} answer */
+const problemOf = (answer) => String(answer.type).split("#").at(-1) ?? "";
+
+/** The error for a problem. @param {number} status @param {Answer} answer */
+function errorOf(status, answer) {
+  const usual = AWAY.includes(status) ? Unavailable : LeaseholdError;
+  const Kind = Object.hasOwn(KINDS, problemOf(answer)) ? KINDS[problemOf(answer)] : usual;
+  return new Kind(String(answer.detail ?? `the gateway answered with ${status}`), status, answer);
+}
+
+/**
+ * Returns an error of a request, and throws any other. The reason of the caller's signal may be a
+ * `Lost` of another hold, and is no trouble of this request.
+ * @param {unknown} error
+ * @param {AbortSignal} [signal]
+ */
+function ours(error, signal) {
+  if (!(error instanceof LeaseholdError) || error === signal?.reason) throw error;
+  return error;
+}
+
+/** @param {string} key */
+const lost = (key) => new Lost(`the lock on ${key} is lost: stop what you do under it`);
+
+/**
+ * Says that a lock was not granted, and names its holder if the answer has it.
+ * @param {string} key @param {number} wait @param {Answer} answer
+ */
+function notAcquired(key, wait, answer) {
+  const { holder } = answer;
+  const note = holder?.note ? ` (${holder.note})` : "";
+  const by = holder?.owner ? `: ${holder.owner} holds it${note}` : "";
+  const within = wait > 0 ? `was not granted within ${wait} ms` : "is not free";
+  const said = `the lock on ${key} ${within}${by}`;
+  // The answer of a claim that waits has its place, which is a secret.
+  return "place" in answer ? new NotAcquired(said) : new NotAcquired(said, 409, answer);
+}
+
+/** @param {any} value @returns {boolean} */
+const isCount = (value) => Number.isInteger(value) && value >= 0;
+
+/** Names the previous and the next time of a job. An older gateway does not send them. */
+function whyMissed(/** @type {Answer | undefined} */ times) {
+  if (typeof times?.zone !== "string") return "its period began too long ago";
+  const [previous, next] = [times.previous_unix_ms, times.next_unix_ms].map((ms) =>
+    isCount(ms) && ms < 1e14 ? `${new Date(ms).toISOString().slice(0, 19)}Z` : "none");
+  const note = typeof times.note === "string" ? `. Note: ${times.note}` : "";
+  return `this is not its time. Previous time: ${previous}; next time: ${next} ` +
+    `(its time zone is ${times.zone})${note}`;
+}
+
+/** Throws if a job failed or was missed. @param {string} key @param {Answer} answer */
+function checkOutcome(key, answer) {
+  if (answer.outcome === "failed") {
+    throw new JobFailed(`the job ${key} failed, and is not repeated: ${AGAIN}`, null, answer);
+  }
+  if (answer.outcome === "missed") {
+    throw new JobMissed(`the job ${key} was missed: ${whyMissed(answer.times)}`, null, answer);
+  }
+}
+
+/** Tells of trouble that callers outlast. @param {string} text */
+const warn = (text) => process.emitWarning(text, "LeaseholdWarning");
+
+module.exports = {
+  AWAY, Denied, Disagrees, Invalid, JobFailed, JobMissed, LeaseholdError, Lost, Nested, NotAcquired,
+  Stale, Unavailable, Unsupported,
+  checkOutcome, errorOf, isCount, lost, notAcquired, ours, problemOf, warn,
+};

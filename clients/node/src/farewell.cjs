@@ -1,0 +1,73 @@
+// Ends the claims at gateways when the program ends. Its event loop does not run any more then, so
+// another thread sends the requests.
+"use strict";
+
+const { Worker } = require("node:worker_threads");
+const { atExit } = require("./blocks.cjs");
+
+/** How long the end of the program waits. The TTL ends the claims that are left. */
+const FINISH = 3_000;
+/** How long the thread may take to start, on a busy machine. */
+const START = 10_000;
+
+/** The program of the thread. It is a text, so that no bundler changes it. */
+const SENDER = `
+const { requests, done } = require("node:worker_threads").workerData;
+const reach = (state) => Atomics.store(done, 0, state) && Atomics.notify(done, 0);
+const send = ({ origin, body, ...options }, timeout) => new Promise((resolve) => {
+  const module = require(origin.startsWith("https:") ? "node:https" : "node:http");
+  const all = { ...options, method: "POST", timeout };
+  const request = module.request(origin, all, (answer) => {
+    answer.resume().on("close", () => resolve([200, 410].includes(answer.statusCode)));
+  });
+  request.on("error", () => resolve(false)).on("timeout", () => resolve(false)).end(body);
+});
+const work = async () => {
+  for (let ways; (ways = requests.pop()); ) {
+    for (const way of ways) if (await send(way, ${FINISH} / ways.length)) break;
+  }
+};
+Promise.allSettled(Array.from({ length: 32 }, work)).then(() => reach(2));
+reach(1);`;
+
+/**
+ * @typedef {object} Claim
+ * @property {import("./way.js").Gateways} gateways
+ * @property {(code: number | null) => [string, import("./way.js").Answer] | null} lastWords The
+ * path and the body of the request that ends it. The run of a job may get an exit code.
+ */
+
+/** @type {Set<Claim>} */
+const claims = new Set();
+
+/** @param {number} code @param {unknown[]} ended */
+function sayFarewell(code, ended) {
+  const requests = [...claims].flatMap((claim) => {
+    const words = claim.lastWords(ended.includes(claim) ? code : null);
+    if (words === null) return [];
+    return [claim.gateways.inTurn().map((gateway) => {
+      const message = gateway.message(`v1/${words[0]}`, words[1]);
+      return { ...claim.gateways.tls, ...message, origin: gateway.url.origin };
+    })];
+  });
+  if (requests.length === 0) return;
+  const done = new Int32Array(new SharedArrayBuffer(4));
+  try {
+    const env = { ...process.env, NODE_OPTIONS: "" };
+    new Worker(SENDER, { eval: true, workerData: { requests, done }, execArgv: [], env }).unref();
+    Atomics.wait(done, 0, 0, START);
+    Atomics.wait(done, 0, 1, FINISH);
+  } catch (error) {
+    // A warning would not be written any more.
+    process.stderr.write(`leasehold: the locks end with their TTL: ${error}\n`);
+  }
+}
+
+/** Ends a claim at the end of the program, unless the returned function was called. */
+function endAtExit(/** @type {Claim} */ claim) {
+  atExit(sayFarewell);
+  claims.add(claim);
+  return () => void claims.delete(claim);
+}
+
+module.exports = { endAtExit };

@@ -1,0 +1,137 @@
+// The gateways of a client, which take each other's place.
+"use strict";
+
+const { AWAY, Unavailable, errorOf, problemOf, warn } = require("./errors.cjs");
+const { Gateway, Silence } = require("./gateway.cjs");
+const { now } = require("./time.cjs");
+
+/** @typedef {import("./way.js").LeaseholdError} LeaseholdError */
+
+/** How long an answer may take besides the wait. */
+const ANSWER = 15_000;
+/** The same, for a caller that does not want to wait for ever. */
+const PROMPT = 5_000;
+/** @type {(number | null)[]} Answers of the store, and mistakes of the caller. */
+const SETTLED = [409, 410, 422, 429, 501];
+/** Problems without an effect, except for a place. */
+const NOTHING_DONE = ["closing", "overloaded"];
+
+/** @param {string} kind @param {string} key @param {string} [verb] */
+const pathOf = (kind, key, verb) => `${kind}/${encodeURIComponent(key)}${verb ? `/${verb}` : ""}`;
+
+/**
+ * The URL of a gateway. A password in it is refused, because a gateway wants a token. The error of
+ * `URL` would repeat the password.
+ * @param {string} address
+ */
+function webAddress(address) {
+  try {
+    const url = new URL(address);
+    if (["http:", "https:"].includes(url.protocol) && !url.href.includes("@")) return url;
+  } catch {
+    // The error below says what is wrong.
+  }
+  throw new TypeError("give addresses such as http://127.0.0.1:7600, without a password, " +
+    "or the URL of one store");
+}
+
+/** A renewal of many holds has the status 200 even if the gateway could renew none of them. */
+function asOne(/** @type {{ status: number, answer: import("./way.js").Answer }} */ reply) {
+  const { holds = [] } = reply.answer;
+  const hasFailed = (/** @type {any} */ { problem }) =>
+    problem && !SETTLED.includes(problem.status);
+  if (reply.status !== 200 || holds.length === 0 || !holds.every(hasFailed)) return reply;
+  return { status: Math.max(holds[0].problem.status, 400), answer: holds[0].problem };
+}
+
+class Gateways {
+  #all;
+  #best = 0; // the gateway that last carried out a request
+  #isInTrouble = false;
+
+  /** @param {string[]} addresses @param {string | null} token @param {Record<string, any>} tls */
+  constructor(addresses, token, tls) {
+    const urls = addresses.map(webAddress);
+    if (urls.length === 0) throw new TypeError("give the address of a gateway");
+    if (token !== null && !/^[ -~]*$/.test(token)) {
+      throw new TypeError("the token has a line break, or another character that it cannot have");
+    }
+    const plain = urls.find(({ protocol }) => protocol === "http:");
+    if (plain && Object.values(tls).some(Boolean)) {
+      throw new TypeError(`\`tls\` is given, but ${plain.origin} would get the token in clear: ` +
+        "write https://, or leave `tls` out");
+    }
+    this.tls = tls;
+    this.#all = urls.map((url) => new Gateway(url, token, tls));
+  }
+
+  /** The best one comes first. */
+  inTurn(skip = 0) {
+    const first = (this.#best + skip) % this.#all.length;
+    return [...this.#all.slice(first), ...this.#all.slice(0, first)];
+  }
+
+  /**
+   * Asks the gateways in turn. Returns when the request was sent, and the answer. `isDoubtful` in
+   * the answer says that a gateway may have carried out the request, and its answer was lost.
+   * @type {import("./way.js").Ask}
+   */
+  ask = async (path, body, patience, signal, manner = {}) => {
+    const [begun, wait] = [now(), body?.wait_ms ?? 0];
+    const turns = this.inTurn(manner.skip).map((gateway) => ({ gateway, isFresh: false }));
+    let [trouble, refusal] = /** @type {LeaseholdError[]} */ ([]);
+    let isDoubtful = false;
+    for (const [index, { gateway, isFresh }] of turns.entries()) {
+      signal?.throwIfAborted();
+      const sent = now();
+      const waited = Math.min(wait, sent - begun);
+      if (body && wait > 0) body.wait_ms = Math.round(wait - waited); // the rest of the wait
+      // A request with a place has the same grant at each gateway, which the caller may get.
+      const late = body?.place ? undefined : manner.late;
+      const how = { ...manner, late, isFresh, hasOthers: this.#all.length > 1 };
+      let reply;
+      try {
+        reply = await gateway.ask(path, body, patience - waited, signal, how);
+      } catch (error) {
+        signal?.throwIfAborted();
+        if (!(error instanceof Silence)) throw error;
+        isDoubtful ||= error.isSent;
+        const said = `no answer from ${gateway.url.host}: ${error.message}`;
+        trouble = new Unavailable(said, null, { isDoubtful });
+        if (error.isStale) turns.splice(index + 1, 0, { gateway, isFresh: true });
+        continue;
+      }
+      const { status, answer } = path === "renew" ? asOne(reply) : reply;
+      isDoubtful ||= AWAY.includes(status) && !NOTHING_DONE.includes(problemOf(answer));
+      answer.isDoubtful = isDoubtful;
+      if ([200, 202, 409, 429].includes(status) && problemOf(answer) !== "too-many-waiting") {
+        this.#best = this.#all.indexOf(gateway);
+      }
+      if (status === 200 || status === 202) {
+        this.#isInTrouble = false;
+        return { sent, answer };
+      }
+      trouble = errorOf(status, answer);
+      if (SETTLED.includes(status)) throw trouble;
+      // The gateway may lack a token or a path that the others have.
+      if (!AWAY.includes(status)) refusal = trouble;
+      // The claim goes on at the next gateway.
+      if (answer.place && body && "place" in body) body.place = answer.place;
+      delete answer.place; // it is a secret, and callers log the error
+    }
+    throw refusal ?? trouble;
+  };
+
+  /**
+   * Tells once of trouble, before the next attempt. Otherwise callers would wait for a mistyped
+   * address.
+   * @param {LeaseholdError} error
+   */
+  outlasts({ status, message }) {
+    if (this.#isInTrouble || [409, 410, 429].includes(status ?? 0)) return;
+    this.#isInTrouble = true;
+    warn(`the locks cannot be reached: ${message}`);
+  }
+}
+
+module.exports = { ANSWER, Gateways, PROMPT, SETTLED, pathOf };

@@ -1,0 +1,174 @@
+// The holds that a program has. `leasehold-client.d.mts` describes their methods.
+"use strict";
+
+const { outside } = require("./blocks.cjs");
+const { Invalid, Lost, lost } = require("./errors.cjs");
+const { share } = require("./input.cjs");
+
+/** @typedef {import("./way.js").Lease} Lease */
+
+const DISPOSE = Symbol.asyncDispose ?? Symbol.for("nodejs.asyncDispose");
+
+/** One lease, or several that stand and fall together. */
+class Holding {
+  #leases;
+  #open;
+  /** @type {AbortController | undefined} Most holds end before anybody asks for their signal. */
+  #loss;
+  /** @type {Error | undefined} */
+  #reason;
+  #isOver = false;
+  #isTold = false; // `check` told the caller of the loss
+
+  /** @param {Lease[]} leases @param {Set<Holding>} open The holds of the client. */
+  constructor(leases, open) {
+    this.#leases = leases;
+    this.#open = open.add(this);
+  }
+
+  get signal() {
+    if (this.#loss === undefined) {
+      this.#loss = new AbortController();
+      share(this.#loss.signal);
+      if (!this.#isOver) for (const lease of this.#leases) lease.watch(() => this.#lose(lease));
+    }
+    this.remaining(); // no timer has run if the event loop stood still
+    this.#tell();
+    return this.#loss.signal;
+  }
+
+  remaining() {
+    if (this.#isOver || this.#reason) return 0;
+    let least = Infinity;
+    for (const lease of this.#leases) {
+      least = Math.min(least, lease.remaining());
+      if (least <= 0) return this.#lose(lease);
+    }
+    return least;
+  }
+
+  check() {
+    if (this.#isOver) {
+      throw new Lost(`the lock on ${this._keys} was released: do nothing more under it`);
+    }
+    if (this.remaining() > 0) return;
+    this.#isTold = true;
+    throw this.#reason;
+  }
+
+  async release() {
+    if (this.#isOver) return false;
+    const isOurs = this._stop();
+    const leases = this.#leases;
+    if (leases.length === 1) return (await leases[0].release()) && isOurs;
+    return (await Promise.all(leases.map((lease) => lease.release()))).every(Boolean) && isOurs;
+  }
+
+  /** For `await using`, which hides an error of the block in a `SuppressedError` if this throws. */
+  async [DISPOSE]() {
+    if (!this.#isOver && !(await this.release()) && !this.#isTold) throw lost(this._keys);
+  }
+
+  get _leases() {
+    return this.#leases;
+  }
+
+  get _keys() {
+    return this.#leases.map(({ key }) => key).join(", ");
+  }
+
+  /** Whether it was released. */
+  get _isOver() {
+    return this.#isOver;
+  }
+
+  /** Ends the right to act. Returns whether there still was one. */
+  _stop() {
+    const isOurs = this.remaining() > 0;
+    this.#isOver = true;
+    this.#open.delete(this);
+    return isOurs;
+  }
+
+  /** @param {Lease} lease */
+  #lose(lease) {
+    if (!this.#isOver) this.#reason ??= lost(lease.key);
+    this.#tell();
+    return 0;
+  }
+
+  #tell() {
+    if (this.#reason) outside(() => this.#loss?.abort(this.#reason));
+  }
+}
+
+class Held extends Holding {
+  #isDetached;
+
+  /** @param {Lease} lease @param {Set<Holding>} open @param {boolean} isDetached */
+  constructor(lease, open, isDetached = false) {
+    super([lease], open);
+    this.key = lease.key;
+    this.fence = lease.fence;
+    this.#isDetached = isDetached;
+  }
+
+  detach() {
+    if (!this.#isDetached) {
+      const why = "ends with this process: take it with the option `detached`";
+      throw new Invalid(`the hold on ${this.key} ${why}`, 422);
+    }
+    this.check();
+    this._stop();
+    return this._leases[0].detach();
+  }
+}
+
+class HeldAll extends Holding {
+  /** @param {Lease[]} leases @param {Set<Holding>} open */
+  constructor(leases, open) {
+    super(leases, open);
+    this.fences = Object.fromEntries(leases.map(({ key, fence }) => [key, fence]));
+  }
+}
+
+class Leader extends Held {
+  /** @param {string} note */
+  async proclaim(note) {
+    this.check();
+    await this._leases[0].proclaim(note);
+  }
+}
+
+class Turn extends Held {
+  async succeed() {
+    await this.#end({ ok: true });
+  }
+
+  /** @param {number | null} code */
+  async fail(code = null) {
+    if (code !== null && (code | 0) !== code) throw new Invalid("an exit code is an integer", 422);
+    await this.#end({ ok: false, code });
+  }
+
+  /** @param {import("./way.js").Outcome} outcome */
+  #end(outcome) {
+    this._stop();
+    return this._leases[0].end(outcome);
+  }
+
+  /**
+   * Ends the run after an error of its work. Returns whether it was recorded as failed.
+   * @param {AbortSignal} [signal]
+   */
+  async _endAfterError(signal) {
+    if (this._isOver) return false;
+    // A program that is asked to end has not failed, and neither has work that lost its lock: the
+    // next client runs the job.
+    const hasFailed = this.remaining() > 0 && !signal?.aborted;
+    const ending = hasFailed ? this.fail() : this.release();
+    return ending.then(() => hasFailed, () => false);
+  }
+}
+
+module.exports = { Held, HeldAll, Holding, Leader, Turn };

@@ -1,0 +1,124 @@
+// The way to a store through its gateways.
+"use strict";
+
+const { Claims } = require("./claims.cjs");
+const { Invalid, NotAcquired, lost, notAcquired } = require("./errors.cjs");
+const { ANSWER, pathOf } = require("./gateways.cjs");
+const { GatewayLease } = require("./leases.cjs");
+const { Rates } = require("./rates.cjs");
+const { Renewals } = require("./renewals.cjs");
+const { follow } = require("./streams.cjs");
+const { now } = require("./time.cjs");
+
+/** @typedef {import("./way.js").Way} Way */
+/** @typedef {import("./way.js").LockOptions} LockOptions */
+
+/** @implements {Way} */
+class HttpWay {
+  #link;
+  #claims;
+  #rates;
+
+  /** @param {import("./way.js").Gateways} gateways @param {import("./way.js").Ask} ask */
+  constructor(gateways, ask) {
+    this.name = gateways.inTurn().map(({ url }) => url.href).sort().join(" ");
+    this.#link = { gateways, ask, renewals: new Renewals(gateways, ask) };
+    this.#claims = new Claims(this.#link);
+    this.#rates = new Rates(this.#link);
+  }
+
+  /** @param {string} key @param {LockOptions} options */
+  acquire(key, options) {
+    const { note, shared, slots, units } = options;
+    const fields = { note, shared: shared || null, slots, units };
+    return this.#claims.claim("locks", key, fields, options);
+  }
+
+  /**
+   * All clients take keys in the order of their bytes, so no two wait for each other.
+   * @param {string[]} keys @param {LockOptions} options
+   */
+  async acquireAll(keys, { wait = Infinity, maxHold, ...options }) {
+    const until = now() + wait;
+    const ordered = [...keys].sort((one, other) => Buffer.from(one).compare(Buffer.from(other)));
+    for (;;) {
+      /** @type {Map<string, InstanceType<typeof GatewayLease>>} */
+      const taken = new Map();
+      const giveBack = () => Promise.all([...taken.values()].map((lease) => lease.release()));
+      for (const key of ordered) {
+        try {
+          taken.set(key, await this.acquire(key, { ...options, wait: Math.max(0, until - now()) }));
+        } catch (error) {
+          await giveBack();
+          const isRefusal = error instanceof NotAcquired && error !== options.signal?.reason;
+          throw isRefusal ? notAcquired(key, wait, error.answer) : error;
+        }
+      }
+      const leases = keys.flatMap((key) => taken.get(key) ?? []);
+      // A hold may be lost during the wait for a later key.
+      const gone = leases.find((lease) => lease.remaining() <= 0);
+      if (!gone) return leases.map((lease) => lease.limit(maxHold));
+      await giveBack();
+      if (now() >= until) throw notAcquired(gone.key, wait, {});
+    }
+  }
+
+  /** @param {string} key @param {string} note @param {LockOptions} options */
+  campaign(key, note, options) {
+    return this.#claims.claim("elections", key, { note }, options);
+  }
+
+  /** @param {string} key @param {string} handed */
+  async adopt(key, handed) {
+    const [, fence, token] = /^(\d+):(.+)$/.exec(handed) ?? [];
+    if (!token) throw new Invalid("this is no token from `detach`; pass it as it is", 422);
+    const { sent, answer } = await this.#link.ask(pathOf("locks", key, "renew"), { token }, ANSWER);
+    const grant = { key, token, fence: Number(fence), waited_ms: 0, left_ms: answer.left_ms };
+    const lease = new GatewayLease(this.#link, "locks", grant, sent, answer.left_ms);
+    if (lease.remaining() > 0) return lease;
+    lease.detach();
+    throw lost(key);
+  }
+
+  /** @type {Way["begin"]} */
+  begin(key, options) {
+    return this.#claims.begin(key, options);
+  }
+
+  /** @type {Way["take"]} */
+  take(key, rate, options) {
+    return this.#rates.take(key, rate, options);
+  }
+
+  /** @param {string} key */
+  async leader(key) {
+    return (await this.#get(pathOf("elections", key))).leader;
+  }
+
+  /** @param {string} prefix */
+  async jobs(prefix) {
+    return (await this.#get(`jobs?prefix=${encodeURIComponent(prefix)}`)).jobs;
+  }
+
+  /** @param {string} key */
+  inspect(key) {
+    return this.#get(pathOf("locks", key));
+  }
+
+  /** @type {Way["breakLock"]} */
+  async breakLock(key, fence) {
+    return (await this.#link.ask(pathOf("locks", key, "break"), { fence }, ANSWER)).answer.holders;
+  }
+
+  /** @type {Way["follow"]} */
+  follow(kind, key, signal) {
+    return follow(this.#link.gateways, pathOf(kind, key, "events"), signal);
+  }
+
+  /** @param {string} path */
+  async #get(path) {
+    return (await this.#link.ask(path, null, ANSWER)).answer;
+  }
+}
+
+module.exports = { HttpWay };

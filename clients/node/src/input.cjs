@@ -1,0 +1,73 @@
+// Refuses the mistakes of a caller before anything is locked.
+"use strict";
+
+const { setMaxListeners } = require("node:events");
+const { inspect } = require("node:util");
+
+const TERMS = ["ttl", "wait", "owner", "signal", "maxHold"];
+const SHARE = ["note", "shared", "slots", "units"];
+const SCHEDULE = ["every", "cron", "zone", "version", "atLeast", "retries", "noLaterThan"];
+
+/** The names of the options of each kind of call. */
+const OPTIONS = {
+  lock: [...TERMS, ...SHARE, "detached"],
+  locks: [...TERMS, ...SHARE],
+  office: TERMS,
+  job: [...TERMS, ...SCHEDULE],
+  rate: ["permits", "burst", "wait", "signal", "away"],
+};
+
+const NUMBERS = new Set([
+  "ttl", "wait", "maxHold", "slots", "units", "every", "atLeast", "retries", "noLaterThan",
+  "permits", "burst", "fence",
+]);
+
+/**
+ * With `timeout` in place of `wait`, a caller would wait for ever. With "3000" or NaN, a wait would
+ * end at once, or never.
+ * @param {any} options
+ * @param {string[]} names
+ */
+function checkOptions(options, names) {
+  if (options === null || typeof options !== "object") {
+    throw new TypeError(`the options are an object, and not ${options && typeof options}`);
+  }
+  for (const name of Object.keys(options)) {
+    const value = options[name];
+    if (!names.includes(name)) {
+      throw new TypeError(`there is no option \`${name}\`: the options are ${names.join(", ")}`);
+    }
+    if (value === undefined) continue;
+    if (NUMBERS.has(name) && !Number.isFinite(value) && !(name === "wait" && value === Infinity)) {
+      throw new TypeError(`\`${name}\` is a number, and not ${inspect(value)}`);
+    }
+    if (name === "maxHold" && value <= 0) throw new TypeError("`maxHold` is more than 0");
+    if (name === "away" && value !== "open" && value !== "closed") {
+      throw new TypeError(`\`away\` is "open" or "closed", and not ${inspect(value)}`);
+    }
+  }
+  share(options.signal);
+}
+
+/** Otherwise all callers with a missing key would share the key "undefined". @param {any} key */
+function checkKey(key) {
+  if (typeof key !== "string") throw new TypeError(`a key is a string, and not ${typeof key}`);
+}
+
+/** @param {any} keys */
+function checkKeys(keys) {
+  if (!Array.isArray(keys) || keys.length === 0 || new Set(keys).size < keys.length) {
+    throw new TypeError("the keys are an array with at least one key, and with each key once");
+  }
+  keys.forEach(checkKey);
+}
+
+/** Lets many calls use a signal. Node would warn of a leak. @param {AbortSignal} [signal] */
+function share(signal) {
+  if (signal) setMaxListeners(0, signal);
+}
+
+/** Stores take whole milliseconds. @param {number | undefined} ms */
+const whole = (ms) => ms && Math.round(ms);
+
+module.exports = { OPTIONS, checkKey, checkKeys, checkOptions, share, whole };

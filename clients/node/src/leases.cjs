@@ -1,0 +1,169 @@
+// A hold at the gateways, and its end.
+"use strict";
+
+const { Lost, lost, ours } = require("./errors.cjs");
+const { endAtExit } = require("./farewell.cjs");
+const { ANSWER, PROMPT, SETTLED, pathOf } = require("./gateways.cjs");
+const { Term } = require("./renewals.cjs");
+const { Pause, now, sleep } = require("./time.cjs");
+
+/** @typedef {import("./way.js").Answer} Answer */
+/** @typedef {import("./way.js").Lease} Lease */
+/** @typedef {"locks" | "elections" | "jobs"} Kind */
+/**
+ * @typedef {object} Link The parts of the HTTP way that its calls share.
+ * @property {import("./way.js").Gateways} gateways
+ * @property {import("./way.js").Renewals} renewals
+ * @property {import("./way.js").Ask} ask
+ */
+
+const ENDS_BY = { locks: "release", elections: "resign", jobs: "end" };
+
+/**
+ * The path and the body of the request that ends a grant or a place.
+ * @param {Kind} kind @param {string} key @param {Answer} grant
+ * @param {import("./way.js").Outcome} outcome
+ * @returns {[string, Answer]}
+ */
+function ending(kind, key, { token, place, fence }, outcome = {}) {
+  if (token === undefined) return [pathOf("locks", key, "release"), { token: place }];
+  const body = kind === "jobs" ? { token, fence, ...outcome } : { token };
+  return [pathOf(kind, key, ENDS_BY[kind]), body];
+}
+
+/** @implements {Lease} */
+class GatewayLease {
+  #link;
+  #kind;
+  #term;
+  #forget;
+  /** @type {import("./way.js").Outcome | undefined} */
+  #outcome;
+
+  /**
+   * @param {Link} link @param {Kind} kind @param {Answer} grant @param {number} sent
+   * @param {number} ttl
+   */
+  constructor(link, kind, grant, sent, ttl) {
+    const { key, fence, token } = grant;
+    // JSON.parse rounds greater numbers, and a rounded fence protects nothing.
+    if (!Number.isSafeInteger(fence)) throw new RangeError("the fence is above 2^53");
+    /** @type {string} */
+    this.key = key;
+    /** @type {number} */
+    this.fence = fence;
+    this.#link = link;
+    this.#kind = kind;
+    // The gateway counts from a later moment, so this client gives up first.
+    this.#term = new Term({ key, token }, ttl, sent + grant.waited_ms + grant.left_ms);
+    this.#forget = endAtExit(this);
+    link.renewals.add(this.#term);
+  }
+
+  /** Signals the loss after this time, and ends the renewals then. */
+  limit(maxHold = Infinity) {
+    if (maxHold === Infinity) return this;
+    this.#term.longest = now() + maxHold;
+    this.#link.renewals.add(this.#term);
+    return this;
+  }
+
+  get gateways() {
+    return this.#link.gateways;
+  }
+
+  remaining() {
+    return this.#term.remaining();
+  }
+
+  /** @param {() => void} tell */
+  watch(tell) {
+    this.#term.onLoss = tell;
+  }
+
+  async release() {
+    const isOurs = this.remaining() > 0;
+    if (this.#kind === "jobs") {
+      return this.end({}).then(() => isOurs, (error) => {
+        if (error instanceof Lost) return false;
+        throw error;
+      });
+    }
+    this.#stop();
+    const until = Math.min(this.#term.deadline, now() + PROMPT);
+    const pause = new Pause(500);
+    try {
+      for (let isDoubtful = false; ; await sleep(pause.next())) {
+        try {
+          const { answer } = await this.#link.ask(...this.#ending(), 2_000);
+          return isOurs && (answer.held || isDoubtful || answer.isDoubtful);
+        } catch (thrown) {
+          const error = ours(thrown);
+          // The lease ends by itself.
+          if (SETTLED.includes(error.status) || now() >= until) return isOurs;
+          this.gateways.outlasts(error);
+          isDoubtful ||= error.answer.isDoubtful;
+        }
+      }
+    } finally {
+      this.#forget();
+    }
+  }
+
+  /** The renewals go on until the end is recorded. @param {import("./way.js").Outcome} outcome */
+  async end(outcome) {
+    this.#outcome = outcome;
+    const pause = new Pause(500);
+    // A program that gives its work back wants to end, and the lease may be long.
+    const until = now() + Math.min(this.remaining(), "ok" in outcome ? Infinity : PROMPT);
+    try {
+      for (; ; await sleep(pause.next())) {
+        const asking = this.#link.ask(...this.#ending(), ANSWER, undefined, { until });
+        const error = await asking.then(() => null, ours);
+        if (error === null) return;
+        const { message, status, answer } = error;
+        if (status === 410 || now() >= until) throw new Lost(message, status, answer);
+        if (SETTLED.includes(status)) throw error;
+      }
+    } finally {
+      this.#stop();
+      this.#forget();
+    }
+  }
+
+  /** @param {string} note */
+  async proclaim(note) {
+    const body = { token: this.#term.hold.token, note };
+    try {
+      await this.#link.ask(pathOf("elections", this.key, "proclaim"), body, ANSWER);
+    } catch (error) {
+      if (ours(error).status !== 410) throw error;
+      this.#link.renewals.lose(this.#term);
+      throw lost(this.key);
+    }
+  }
+
+  detach() {
+    this.#stop();
+    this.#forget();
+    return `${this.fence}:${this.#term.hold.token}`;
+  }
+
+  /** @param {number | null} code */
+  lastWords(code) {
+    if (code !== null) this.#outcome ??= { ok: code === 0, code };
+    this.#stop();
+    return now() < this.#term.deadline ? this.#ending() : null;
+  }
+
+  #ending() {
+    return ending(this.#kind, this.key, { ...this.#term.hold, fence: this.fence }, this.#outcome);
+  }
+
+  #stop() {
+    this.#term.isLost = true;
+    this.#link.renewals.delete(this.#term);
+  }
+}
+
+module.exports = { GatewayLease, ending };

@@ -1,0 +1,219 @@
+// The way to a store through the native engine, which has the rules and renews the holds.
+"use strict";
+
+const path = require("node:path");
+const { Calls, load, valueOf } = require("./addon.cjs");
+const { atExit } = require("./blocks.cjs");
+const { checkOutcome, lost, notAcquired, ours, problemOf } = require("./errors.cjs");
+const { checkOptions, whole } = require("./input.cjs");
+
+/** @typedef {import("./way.js").Answer} Answer */
+/** @typedef {import("./way.js").Lease} Lease */
+/** @typedef {import("./way.js").Way} Way */
+
+const TIMES = ["ttl", "maxHold", "every", "atLeast", "noLaterThan"];
+
+/** @type {InstanceType<typeof Calls>} */
+let calls;
+/** @type {Map<string, { engine: number, url: string }>} Clients of a URL share its connections. */
+const engines = new Map();
+
+/** @param {string} need */
+function connect(need) {
+  if (calls) return calls;
+  calls = new Calls(need);
+  atExit((code, ended) => {
+    const runs = ended.flatMap((lease) => (lease instanceof NativeLease ? lease.number : []));
+    calls.bridge.finish(runs, code);
+  });
+  return calls;
+}
+
+/** @implements {Lease} */
+class NativeLease {
+  #unwatch = () => {};
+  #hasEnded = false;
+
+  /** @param {string} key @param {number[]} hold */
+  constructor(key, [number, fence]) {
+    this.key = key;
+    this.number = number;
+    this.fence = fence;
+  }
+
+  /** @returns {number} */
+  remaining() {
+    return calls.bridge.remaining(this.number);
+  }
+
+  /** @param {() => void} tell */
+  watch(tell) {
+    this.#unwatch = calls.listen({ verb: { hold: "lost" }, of: this.number }, tell);
+  }
+
+  async release() {
+    return valueOf(await calls.ask(this.#last("release")));
+  }
+
+  /** @param {import("./way.js").Outcome} outcome */
+  async end(outcome) {
+    if (this.#hasEnded) throw lost(this.key);
+    try {
+      valueOf(await calls.ask({ ...this.#last("end"), ...outcome }));
+    } catch (error) {
+      // Without the record, another client may do the work too.
+      const { message, status, answer } = ours(error);
+      throw Object.assign(lost(this.key), { message, status, answer });
+    }
+  }
+
+  /** @param {string} note */
+  async proclaim(note) {
+    valueOf(await calls.ask({ verb: { hold: "proclaim" }, of: this.number, note }));
+  }
+
+  /** @returns {string} */
+  detach() {
+    return calls.now(this.#last("detach"));
+  }
+
+  /** The call that ends the hold. @param {string} hold */
+  #last(hold) {
+    this.#hasEnded = true;
+    this.#unwatch();
+    return { verb: { hold }, of: this.number };
+  }
+}
+
+/** @implements {Way} */
+class NativeWay {
+  #engine;
+
+  /** @param {string} url @param {string | undefined} demand */
+  constructor(url, demand) {
+    const { bridge } = connect("the URL of a store");
+    // A path may be relative, and each `memory:` is another store.
+    const name = JSON.stringify([url, demand, url.startsWith("sqlite:") && process.cwd()]);
+    const isShared = !url.startsWith("memory:");
+    const opened = engines.get(name) ?? valueOf(JSON.parse(bridge.open(url, demand)));
+    if (isShared) engines.set(name, opened);
+    this.#engine = opened.engine;
+    /** @type {string} The URL for other processes. */
+    this.url = opened.url;
+    this.name = isShared ? this.url : String(opened.engine);
+  }
+
+  /** @param {string} store The verb. @param {Answer} fields @param {Answer} options */
+  #ask(store, fields, options = {}, usualWait = Infinity) {
+    const { wait = usualWait, signal } = options;
+    /** @type {Answer} */
+    const call = { verb: { store }, of: this.#engine, ...fields };
+    for (const name of Object.keys(options)) {
+      if (name === "signal") continue;
+      call[name] = TIMES.includes(name) ? whole(options[name]) : options[name];
+    }
+    call.wait = wait > Number.MAX_SAFE_INTEGER ? undefined : Math.max(0, Math.ceil(wait));
+    return calls.ask(call, signal);
+  }
+
+  /** @type {Way["acquire"]} */
+  acquire(key, options) {
+    // An async function would take more memory in each of thousands of waiters.
+    const answering = Promise.resolve(this.#ask("acquire", { key }, options));
+    return answering.then((answer) => leases([key], answer, options)[0]);
+  }
+
+  /** @type {Way["acquireAll"]} */
+  async acquireAll(keys, options) {
+    return leases(keys, await this.#ask("acquireAll", { keys }, options), options);
+  }
+
+  /** @type {Way["campaign"]} */
+  async campaign(key, note, options) {
+    return leases([key], await this.#ask("campaign", { key, note }, options), options)[0];
+  }
+
+  /** @type {Way["adopt"]} */
+  async adopt(key, token) {
+    return leases([key], await this.#ask("adopt", { key, token }), {})[0];
+  }
+
+  /** @type {Way["begin"]} */
+  async begin(key, options) {
+    const answer = await this.#ask("begin", { key }, options, 0);
+    if (valueOf(answer).holds) return leases([key], answer, options)[0];
+    checkOutcome(key, answer.value);
+    return null;
+  }
+
+  /** @type {Way["take"]} */
+  async take(key, rate, options) {
+    return valueOf(await this.#ask("take", { key, rate }, options, 0));
+  }
+
+  /** @type {Way["leader"]} */
+  async leader(key) {
+    return valueOf(await this.#ask("leader", { key }));
+  }
+
+  /** @type {Way["jobs"]} */
+  async jobs(prefix) {
+    return valueOf(await this.#ask("jobs", { key: prefix }));
+  }
+
+  /** @type {Way["inspect"]} */
+  async inspect(key) {
+    return valueOf(await this.#ask("inspect", { key }));
+  }
+
+  /** @type {Way["breakLock"]} */
+  async breakLock(key, fence) {
+    return valueOf(await this.#ask("break", { key, fence }));
+  }
+
+  /** @param {"locks" | "elections"} kind @param {string} key @param {AbortSignal} [signal] */
+  async *follow(kind, key, signal) {
+    const of = valueOf(await this.#ask(kind === "locks" ? "events" : "observe", { key }));
+    try {
+      for (;;) yield valueOf(await calls.ask({ verb: "next", of }, signal, false));
+    } finally {
+      calls.now({ verb: "unfollow", of });
+    }
+  }
+}
+
+/**
+ * The holds of an answer.
+ * @param {string[]} keys @param {Answer} answer @param {import("./way.js").LockOptions} options
+ */
+function leases(keys, answer, { wait = Infinity, signal }) {
+  const { problem } = answer;
+  if (problem && problemOf(problem) === "held") throw notAcquired(keys.join(", "), wait, problem);
+  const { holds } = valueOf(answer);
+  const all = keys.map((key, index) => new NativeLease(key, holds[index]));
+  // JSON.parse rounds greater numbers, and a rounded fence protects nothing.
+  const isExact = all.every(({ fence }) => Number.isSafeInteger(fence));
+  if (isExact && !signal?.aborted) return all;
+  for (const lease of all) void lease.release();
+  throw isExact ? signal?.reason : new RangeError("the fence is above 2^53");
+}
+
+/** @returns {string} */
+const defaultStore = () => valueOf(JSON.parse(load("`Client.default()`").defaultStore()));
+
+/** @param {string} file @param {number} fence @param {string | Uint8Array} contents */
+async function writeFenced(file, fence, contents) {
+  if (!Number.isSafeInteger(fence) || fence < 1) throw new TypeError("give the `fence` of a hold");
+  const bytes = typeof contents === "string" ? Buffer.from(contents) : contents;
+  if (!(bytes instanceof Uint8Array)) throw new TypeError("the contents are a string or bytes");
+  await connect("`writeFenced`").write(path.resolve(file), fence, bytes);
+}
+
+/** @param {string} dialect @param {Record<string, string>} options @returns {string} */
+function fenceSql(dialect, options = {}) {
+  checkOptions(options, ["schema", "table", "key", "column"]);
+  const { schema = "public", table, key, column } = options;
+  return valueOf(JSON.parse(load("`fenceSql`").fenceSql(dialect, schema, table, key, column)));
+}
+
+module.exports = { NativeWay, defaultStore, fenceSql, writeFenced };

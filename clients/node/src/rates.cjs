@@ -1,0 +1,153 @@
+// Permits of a rate, from the gateways.
+"use strict";
+
+const { AWAY, Invalid, isCount, ours, problemOf } = require("./errors.cjs");
+const { ANSWER, PROMPT, pathOf } = require("./gateways.cjs");
+const { Queues, ticket } = require("./queues.cjs");
+const { Pause, now, sleep } = require("./time.cjs");
+
+/** @typedef {import("./way.js").Answer} Answer */
+
+/** With `away: "open"`: how long a gateway may take, and how long it is not asked after that. */
+const [ALONE_AFTER, ALONE_FOR] = [2_000, 1_000];
+
+/** @type {[RegExp, number][]} */
+const UNITS = [
+  [/^(w|weeks?)$/, 604_800_000],
+  [/^(d|days?)$/, 86_400_000],
+  [/^(h|hrs?|hours?)$/, 3_600_000],
+  [/^(m|mins?|minutes?)$/, 60_000],
+  [/^(s|secs?|seconds?)$/, 1_000],
+  [/^(ms|msecs?|millis?|milliseconds?)$/, 1],
+];
+
+/** The rate that this process keeps to while the store is away (GCRA). */
+class Meter {
+  #each;
+  #limit;
+  /** When the whole burst is back. */
+  fullAt = -Infinity;
+
+  /** @param {string} rate @param {number} [burst] */
+  constructor(rate, burst) {
+    const [, permits, count, name] = /^\s*(\d+)\s*\/\s*([\d.]*)\s*([a-z]+)\s*$/.exec(rate) ?? [];
+    const unit = UNITS.find(([names]) => names.test(name))?.[1] ?? NaN;
+    this.#each = (Number(count || 1) * unit) / Number(permits);
+    this.#limit = burst ?? Number(permits);
+    if (this.#each > 0 && this.#each < Infinity) return;
+    throw new Invalid('with `away: "open"`, write the rate as in 100/s, 5/min or 10/500ms', 422);
+  }
+
+  /** @param {number} permits */
+  take(permits) {
+    if (!(permits >= 1 && permits <= this.#limit)) {
+      throw new Invalid(`\`permits\` is from 1 to the burst, which is ${this.#limit}`, 422);
+    }
+    const [time, each, limit] = [now(), this.#each, this.#limit];
+    let debt = Math.max(0, this.fullAt - time);
+    const after = Math.max(0, Math.ceil(debt - (limit - permits) * each));
+    if (after === 0) this.fullAt = time + (debt += permits * each);
+    const remaining = Math.max(0, Math.floor(limit - debt / each));
+    const times = { retry_after_ms: after, reset_after_ms: Math.ceil(debt) };
+    return { allowed: after === 0, limit, remaining, ...times, alone: true };
+  }
+}
+
+class Rates {
+  #link;
+  /** @type {InstanceType<typeof Queues<{ refusal: Answer, due: number }>>} */
+  #queues = new Queues();
+  /** @type {Map<string, Meter>} */
+  #meters = new Map();
+  #mostMeters = 1_000;
+  #aloneUntil = -Infinity;
+
+  /** @param {import("./leases.cjs").Link} link */
+  constructor(link) {
+    this.#link = link;
+  }
+
+  /**
+   * Callers ask at the same time until one is refused. From then on they queue, or small requests
+   * would take each permit before a greater one is complete.
+   * @param {string} key @param {string} rate @param {import("./way.js").RateOptions} options
+   * @returns {Promise<Answer>}
+   */
+  async take(key, rate, { permits = 1, burst, wait = 0, signal, away }) {
+    const [until, number, pause] = [now() + wait, ticket(), new Pause(2_000)];
+    const name = JSON.stringify([key, rate, burst]);
+    const meter = away === "open" ? this.#meter(name, rate, burst) : null;
+    const join = () => this.#queues.join(name, number, permits);
+    let place = wait > 0 && this.#queues.has(name) ? join() : null;
+    let [due, room] = [0, 0];
+    try {
+      for (;;) {
+        if (place && !(await place.turn(until, signal)) && place.queue.news) {
+          const { refusal, due } = place.queue.news;
+          return { ...refusal, retry_after_ms: Math.max(1, Math.ceil(due - now())) };
+        }
+        while (now() < due) await sleep(due - now(), signal);
+        let decision;
+        try {
+          decision = await this.#ask(key, { rate, permits, burst }, until, signal, meter);
+        } catch (thrown) {
+          const error = ours(thrown, signal);
+          if (!AWAY.includes(error.status) || now() >= until) throw error;
+          this.#link.gateways.outlasts(error);
+          due = Math.min(now() + pause.next(), until);
+          place ??= join();
+          continue;
+        }
+        if (decision.allowed) room = Number(decision.remaining) || 0;
+        due = now() + decision.retry_after_ms;
+        if (decision.allowed || due > until) return decision;
+        place ??= join();
+        place.queue.news = { refusal: decision, due };
+      }
+    } finally {
+      place?.leave(room);
+    }
+  }
+
+  /**
+   * @param {string} key @param {Answer} body @param {number} until
+   * @param {AbortSignal | undefined} signal @param {Meter | null} meter
+   * @returns {Promise<Answer>}
+   */
+  async #ask(key, body, until, signal, meter) {
+    signal?.throwIfAborted();
+    if (meter && now() < this.#aloneUntil) return meter.take(body.permits);
+    const patience = meter ? ALONE_AFTER : Math.min(ANSWER, Math.max(0, until - now()) + PROMPT);
+    try {
+      const path = pathOf("limits", key, "take");
+      const { answer } = await this.#link.ask(path, body, patience, signal, { until });
+      return { ...answer, allowed: true };
+    } catch (thrown) {
+      const error = ours(thrown, signal);
+      const { decision } = error.answer;
+      if (problemOf(error.answer) === "exceeded" && isCount(decision?.retry_after_ms)) {
+        return { ...decision, allowed: false };
+      }
+      // A gateway that refuses its store's login will not be back by itself.
+      const isAway = AWAY.includes(error.status) && problemOf(error.answer) !== "store-failed";
+      if (!meter || !isAway) throw error;
+      this.#link.gateways.outlasts(error);
+      this.#aloneUntil = now() + ALONE_FOR;
+      return meter.take(body.permits);
+    }
+  }
+
+  /** @param {string} name @param {string} rate @param {number} [burst] */
+  #meter(name, rate, burst) {
+    if (this.#meters.size > this.#mostMeters) {
+      const time = now();
+      for (const [known, { fullAt }] of this.#meters) if (fullAt < time) this.#meters.delete(known);
+      this.#mostMeters = Math.max(1_000, 2 * this.#meters.size);
+    }
+    const meter = this.#meters.get(name) ?? new Meter(rate, burst);
+    this.#meters.set(name, meter);
+    return meter;
+  }
+}
+
+module.exports = { Rates };

@@ -1,0 +1,172 @@
+// One timer renews all holds of a client at its gateways, and signals their loss.
+"use strict";
+
+const { errorOf, ours } = require("./errors.cjs");
+const { ANSWER } = require("./gateways.cjs");
+const { Pause, now } = require("./time.cjs");
+
+/** Timers do not count the time that the machine sleeps, so the clock is read so often. */
+const LOOK = 1_000;
+/** A gateway takes 256 KiB, and answers when it has renewed all holds of a request. */
+const [MOST_BYTES, MOST_HOLDS] = [200_000, 500];
+
+/** The time of a hold. */
+class Term {
+  /** How many of its renewals have no answer yet. */
+  asking = 0;
+  isLost = false;
+  onLoss = () => {};
+  /** The end of `maxHold`. */
+  longest = Infinity;
+
+  /**
+   * @param {{ key: string, token: string }} grant
+   * @param {number} ttl
+   * @param {number} deadline
+   */
+  constructor({ key, token }, ttl, deadline) {
+    this.hold = { key, token };
+    this.ttl = ttl;
+    this.deadline = deadline;
+    this.pause = new Pause(ttl / 20);
+    this.due = now() + Math.min(ttl / 3, this.remaining() / 2);
+  }
+
+  /** The signal comes a little before the deadline, so that there is time to stop. */
+  get lostAt() {
+    return Math.min(this.deadline - this.ttl / 20, this.longest);
+  }
+
+  remaining() {
+    return this.isLost ? 0 : Math.max(0, this.lostAt - now());
+  }
+}
+
+/**
+ * A gateway waits for each hold up to a third of its TTL, so a request has holds of one TTL.
+ * @param {Term[]} terms
+ */
+function* batches(terms) {
+  /** @type {Term[]} */
+  let batch = [];
+  let bytes = 0;
+  for (const term of terms.sort((one, other) => one.ttl - other.ttl)) {
+    const isFull = bytes > MOST_BYTES || batch.length >= MOST_HOLDS;
+    if (isFull || (batch.length > 0 && batch[0].ttl !== term.ttl)) {
+      yield batch;
+      [batch, bytes] = [[], 0];
+    }
+    batch.push(term);
+    bytes += Buffer.byteLength(JSON.stringify(term.hold));
+  }
+  if (batch.length > 0) yield batch;
+}
+
+class Renewals {
+  /** @type {Set<Term>} It keeps them from the garbage collector. */
+  #terms = new Set();
+  /** @type {NodeJS.Timeout | undefined} */
+  #timer;
+  #wakes = Infinity;
+  #gateways;
+  #ask;
+
+  /** @param {import("./way.js").Gateways} gateways @param {import("./way.js").Ask} ask */
+  constructor(gateways, ask) {
+    this.#gateways = gateways;
+    this.#ask = ask;
+  }
+
+  /** @param {Term} term */
+  add(term) {
+    this.#terms.add(term);
+    this.#gateways.inTurn()[0].keepConnection();
+    this.#plan(Math.min(term.due, term.lostAt));
+  }
+
+  /** @param {Term} term */
+  delete(term) {
+    this.#terms.delete(term);
+  }
+
+  /** @param {Term} term */
+  lose(term) {
+    term.isLost = true;
+    if (this.#terms.delete(term)) term.onLoss();
+  }
+
+  /** @param {string} key */
+  has(key) {
+    return [...this.#terms].some(({ hold }) => hold.key === key);
+  }
+
+  /** @param {number} moment */
+  #plan(moment) {
+    const time = now();
+    const wakes = Math.min(moment, time + LOOK);
+    if (wakes >= this.#wakes) return;
+    clearTimeout(this.#timer);
+    this.#wakes = wakes;
+    this.#timer = setTimeout(() => this.#look(), Math.max(1, wakes - time)).unref();
+  }
+
+  /** It waits for no gateway, because a gateway may never answer. */
+  #look() {
+    this.#wakes = Infinity;
+    const time = now();
+    for (const term of this.#terms) if (term.lostAt <= time) this.lose(term);
+    const terms = [...this.#terms];
+    if (terms.some(({ due }) => due <= time)) {
+      // Holds that are due soon join the request.
+      for (const batch of batches(terms.filter(({ due, ttl }) => due - ttl / 12 <= time))) {
+        void this.#renew(batch);
+      }
+    }
+    const next = terms.reduce((first, { due, lostAt }) => Math.min(first, due, lostAt), Infinity);
+    if (terms.length > 0) this.#plan(next);
+  }
+
+  /** @param {Term[]} batch */
+  async #renew(batch) {
+    const { ttl } = batch[0];
+    // Without an answer, the next gateway is asked too. The first answer counts if it still comes.
+    const manner = { isRenewal: true, skip: Math.max(...batch.map(({ asking }) => asking)) };
+    for (const term of batch) [term.asking, term.due] = [term.asking + 1, now() + ttl / 6];
+    const body = { holds: batch.map(({ hold }) => hold) };
+    try {
+      const patience = Math.min(ANSWER, ttl / 2);
+      const { sent, answer } = await this.#ask("renew", body, patience, undefined, manner);
+      batch.forEach((term, index) => this.#hear(term, sent, answer.holds[index]));
+    } catch (error) {
+      this.#gateways.outlasts(ours(error));
+      for (const term of batch) this.#askAgain(term);
+    } finally {
+      for (const term of batch) term.asking -= 1;
+    }
+  }
+
+  /** @param {Term} term @param {number} sent @param {import("./way.js").Answer} [result] */
+  #hear(term, sent, result) {
+    if (result === undefined) return;
+    const { problem } = result;
+    if (problem?.status === 410) return this.lose(term);
+    if (problem) {
+      this.#gateways.outlasts(errorOf(problem.status, problem));
+      return this.#askAgain(term);
+    }
+    // A renewal that ends after the loss changes nothing.
+    if (result.key !== term.hold.key || term.remaining() <= 0) return;
+    term.deadline = Math.max(term.deadline, sent + result.left_ms);
+    term.due = Math.max(term.due, sent + term.ttl / 3);
+  }
+
+  /** @param {Term} term */
+  #askAgain(term) {
+    // Another request may have renewed it meanwhile.
+    if (term.remaining() > term.ttl * 0.7) return;
+    term.due = now() + term.pause.next();
+    this.#plan(term.due);
+  }
+}
+
+module.exports = { Renewals, Term };

@@ -1,0 +1,86 @@
+// The events of a key, from one gateway after the other.
+"use strict";
+
+const { read } = require("./answers.cjs");
+const { AWAY, LeaseholdError, errorOf, warn } = require("./errors.cjs");
+const { Pause, afterTurns, sleep } = require("./time.cjs");
+
+/** The gateway says something every 15 s. */
+const SILENT = 30_000;
+/** The head of the response does not wait for the store. */
+const HEAD = 5_000;
+
+/**
+ * Yields the data of each event, as text, until the stream ends.
+ * @param {import("./way.js").Exchange} exchange
+ */
+async function* lines(exchange) {
+  let isSilent = false;
+  const silent = () => {
+    isSilent = true;
+    exchange.finish(false);
+  };
+  let heard = afterTurns(HEAD, silent);
+  try {
+    const response = await exchange.response;
+    if (response.statusCode !== 200) {
+      const { status, answer } = await read(response, null);
+      if ([...AWAY, 429].includes(status)) return;
+      throw errorOf(status, answer);
+    }
+    const listen = () => (heard = afterTurns(SILENT, silent));
+    heard();
+    listen();
+    let text = "";
+    for await (const part of response.setEncoding("utf8")) {
+      heard(); // the caller may take its time with an event
+      const all = (text + part).split("\n");
+      text = all.pop() ?? "";
+      for (const line of all) if (line.startsWith("data: ")) yield line.slice("data: ".length);
+      listen();
+    }
+  } catch (error) {
+    throw isSilent ? new Error("the stream is silent") : error;
+  } finally {
+    heard();
+  }
+}
+
+/**
+ * @param {import("./way.js").Gateways} gateways
+ * @param {string} path
+ * @param {AbortSignal} [signal]
+ */
+async function* follow(gateways, path, signal) {
+  const all = gateways.inTurn();
+  let [last, pause, failures] = ["", new Pause(2_000), 0];
+  for (let index = 0; ; index += 1) {
+    signal?.throwIfAborted();
+    const gateway = all[index % all.length];
+    const exchange = gateway.stream(path);
+    const stop = () => exchange.finish(false);
+    signal?.addEventListener("abort", stop);
+    let [works, trouble] = [false, "the stream has no events"];
+    try {
+      for await (const event of lines(exchange)) {
+        const isKnown = !works && event === last; // the first event of a new stream is often known
+        works = true;
+        if (isKnown) continue;
+        [last, pause] = [event, new Pause(2_000)];
+        yield JSON.parse(event);
+      }
+    } catch (error) {
+      signal?.throwIfAborted();
+      if (error instanceof LeaseholdError && failures + 1 >= all.length) throw error;
+      trouble = /** @type {Error} */ (error).message; // another gateway goes on
+    } finally {
+      signal?.removeEventListener("abort", stop);
+      stop();
+    }
+    failures = works ? 0 : failures + 1;
+    if (failures === all.length) warn(`no events from ${gateway.url.host}: ${trouble}`);
+    await sleep(pause.next(), signal);
+  }
+}
+
+module.exports = { follow };

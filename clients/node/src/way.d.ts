@@ -1,0 +1,72 @@
+// The two ways to a store, as the client sees them: `http.cjs` and `native.cjs`.
+
+import type { JobOptions, LockOptions, RateOptions } from "../leasehold-client.mjs";
+
+export type { JobOptions, LockOptions, RateOptions };
+
+/** The JSON of a gateway, or of the native engine. */
+export type Answer = Record<string, any>;
+
+/** The end of a job's run. Without `ok`, the run is given back. */
+export interface Outcome {
+  ok?: boolean;
+  code?: number | null;
+}
+
+/** A hold. Its way renews it until one of `release`, `end` and `detach` is called. */
+export interface Lease {
+  readonly key: string;
+  readonly fence: number;
+  /** 0 after the loss, and after the end. */
+  remaining(): number;
+  /** Calls `tell` at the loss. There is one listener at most. */
+  watch(tell: () => void): void;
+  /** Returns whether the hold was still ours. */
+  release(): Promise<boolean>;
+  end(outcome: Outcome): Promise<void>;
+  proclaim(note: string): Promise<void>;
+  detach(): string;
+}
+
+export interface Way {
+  /** Clients with the same name have the same locks. It may contain a password. */
+  readonly name: string;
+  acquire(key: string, options: LockOptions): Promise<Lease>;
+  acquireAll(keys: string[], options: LockOptions): Promise<Lease[]>;
+  campaign(key: string, note: string, options: LockOptions): Promise<Lease>;
+  adopt(key: string, token: string): Promise<Lease>;
+  begin(key: string, options: JobOptions): Promise<Lease | null>;
+  take(key: string, rate: string, options: RateOptions): Promise<Answer>;
+  leader(key: string): Promise<any>;
+  jobs(prefix: string): Promise<any[]>;
+  inspect(key: string): Promise<Answer>;
+  breakLock(key: string, fence?: number): Promise<any[]>;
+  follow(kind: "locks" | "elections", key: string, signal?: AbortSignal): AsyncGenerator<any>;
+}
+
+/** `Client._ask`: sends a request to the gateways in turn. */
+export type Ask = (
+  path: string,
+  body: Answer | null,
+  patience: number,
+  signal?: AbortSignal,
+  manner?: Manner,
+) => Promise<{ sent: number; answer: Answer }>;
+
+export interface Manner {
+  /** The end of the caller's wait. After it, a gateway has to show that it is at work. */
+  until?: number;
+  /** Gets a successful answer that comes after the request was given up. */
+  late?: (answer: Answer) => void;
+  /** Uses the connection that is kept for renewals. */
+  isRenewal?: boolean;
+  /** Begins so many gateways after the best one. */
+  skip?: number;
+}
+
+// A module of CommonJS exports its classes as values only.
+export type Exchange = InstanceType<typeof import("./connections.cjs").Exchange>;
+export type Gateways = InstanceType<typeof import("./gateways.cjs").Gateways>;
+export type Holding = InstanceType<typeof import("./held.cjs").Holding>;
+export type LeaseholdError = InstanceType<typeof import("./errors.cjs").LeaseholdError>;
+export type Renewals = InstanceType<typeof import("./renewals.cjs").Renewals>;

@@ -1,0 +1,97 @@
+// The things that only the native engine does.
+
+import assert from "node:assert/strict";
+import { execFileSync, spawnSync } from "node:child_process";
+import fs from "node:fs";
+import os from "node:os";
+import path from "node:path";
+import { after, test } from "node:test";
+import { inspect } from "node:util";
+
+import * as leasehold from "../../leasehold-client.mjs";
+import { MODULE, start } from "../programs.mjs";
+
+const { Client, Invalid, Stale, Unsupported, fenceSql, writeFenced } = leasehold;
+const { LEASEHOLD, OLDEST_NODE, STORE } = process.env;
+const folder = fs.mkdtempSync(path.join(os.tmpdir(), "leasehold-"));
+const stores = [STORE, `sqlite:${folder}/locks.db`];
+after(() => fs.rmSync(folder, { recursive: true }));
+
+test("an event loop that stands still loses no lock", async () => {
+  const holds = await Promise.all(stores.map((store) => new Client(store).acquire("busy", { ttl: 4_000 })));
+  Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 6_000);
+  for (const held of holds) assert.equal(await held.release(), true);
+});
+
+test("a loop of locks lets timers run", async () => {
+  for (const store of [...stores, "memory:"]) {
+    const [client, signal] = [new Client(store), AbortSignal.timeout(100)];
+    for (let left = 100_000; !signal.aborted; left -= 1) {
+      assert.ok(left > 0, "no timer ran");
+      await client.withLock("loop", () => {});
+    }
+  }
+});
+
+test("many tasks exclude each other, and fences grow", async () => {
+  for (const store of stores) {
+    const client = new Client(store);
+    let last = 0;
+    await Promise.all(Array.from({ length: 300 }, () => client.withLock("hot", async ({ fence }) => {
+      assert.ok(fence > last);
+      last = fence;
+      await new Promise(setImmediate);
+      assert.equal(last, fence);
+    })));
+  }
+});
+
+test("an abort at any moment leaves no hold", async () => {
+  const client = new Client(STORE);
+  await Promise.all(Array.from({ length: 200 }, async (_, number) => {
+    const options = { ttl: 3_600_000, signal: AbortSignal.timeout(number % 20) };
+    await client.withLock(`raced/${number}`, () => {}, options).catch((error) => {
+      assert.equal(error.name, "TimeoutError");
+    });
+    await client.withLock(`raced/${number}`, () => {}, { wait: 30_000 });
+  }));
+});
+
+test("the default store is that of the program, for `import` and `require`", async () => {
+  const env = { HOME: folder, XDG_STATE_HOME: `${folder}/.local/state`, LEASEHOLD_STORE: undefined };
+  for (const node of new Set([process.execPath, OLDEST_NODE || process.execPath])) {
+    const child = start(`
+      import { createRequire } from "node:module";
+      import { Client } from "leasehold-client";
+      const required = createRequire(${MODULE})("leasehold-client");
+      await required.Client.default().withLock("mine", () => new Promise((resolve) => {
+        console.log(String(required.Client === Client));
+        process.stdin.on("end", resolve).resume();
+      }));`, env, node);
+    const run = () => spawnSync(LEASEHOLD, ["run", "mine", "--try", "-q", "--", "true"], {
+      env: { ...process.env, ...env },
+    }).status;
+    assert.deepEqual([await child.line(), run()], ["true", 75]);
+    child.stdin.end();
+    assert.deepEqual([await child.ended, run()], [0, 0]);
+  }
+});
+
+test("a file and a database refuse a stale writer", async () => {
+  const file = path.join(folder, "report");
+  await writeFenced(file, 8, Buffer.from("new"));
+  await assert.rejects(writeFenced(file, 7, "old"), Stale);
+  assert.equal(fs.readFileSync(file, "utf8"), "new");
+  const printed = execFileSync(LEASEHOLD, ["fence", "sql"], { encoding: "utf8" });
+  assert.ok(printed.includes(fenceSql("postgres").trim()));
+  assert.match(fenceSql("sqlite", { table: "invoices", column: "fence" }), /TRIGGER[^]*invoices/);
+});
+
+test("a store that cannot be used is refused, without its password", () => {
+  assert.throws(() => new Client(stores[1], { demand: "machines" }), Unsupported);
+  assert.throws(() => new Client(STORE, { token: "t" }), TypeError);
+  const isSilent = (error) => error instanceof Invalid && !inspect(error).includes("s3cret");
+  assert.throws(() => new Client("redis://u:s3cret@127.0.0.1:1?nonsense=1"), isSilent);
+  const client = new Client("redis://u:s3cret@127.0.0.1:1");
+  assert.ok(!inspect(client, { showHidden: true, depth: 9 }).includes("s3cret"));
+});

@@ -1,0 +1,71 @@
+// A relay for TCP that counts, freezes and refuses.
+
+import { once } from "node:events";
+import net from "node:net";
+
+export class Relay {
+  #sockets = new Set();
+  #said = "";
+  #connections = 0;
+  #refuses = false;
+  #held = null; // while it is frozen: the writes that wait
+
+  /** `target` is a URL. `address` becomes this URL with the host and the port of the relay. */
+  async start(target, host = "127.0.0.1", port = 0) {
+    const url = new URL(target);
+    const to = { host: url.hostname, port: url.port, allowHalfOpen: true, noDelay: true };
+    this.server = net.createServer({ allowHalfOpen: true, noDelay: true }, (caller) => {
+      if (this.#refuses) return caller.destroy();
+      this.#connections += 1;
+      const called = net.connect(to);
+      caller.on("data", (data) => (this.#said += data.toString("latin1")));
+      this.#pass(caller, called);
+      this.#pass(called, caller);
+    });
+    await once(this.server.listen(port, host), "listening");
+    const given = this.server.address().port;
+    this.restart = () => this.start(target, host, given);
+    url.host = `${host.includes(":") ? `[${host}]` : host}:${given}`;
+    this.address = url.href;
+    return this;
+  }
+
+  #pass(from, to) {
+    const soon = (step) => (this.#held ? this.#held.push(step) : step());
+    this.#sockets.add(from);
+    from.on("data", (data) => soon(() => to.write(data)));
+    from.on("end", () => soon(() => to.end()));
+    from.on("error", () => to.destroy());
+  }
+
+  freeze() {
+    this.#held = [];
+  }
+
+  thaw() {
+    for (const step of this.#held) step();
+    this.#held = null;
+  }
+
+  kill() {
+    this.#held = null;
+    this.server.close();
+    for (const socket of this.#sockets) socket.destroy();
+  }
+
+  refuse() {
+    this.#refuses = true;
+  }
+
+  connections() {
+    return this.#connections;
+  }
+
+  requests() {
+    return this.#said.split("POST /").length - 1;
+  }
+
+  agent() {
+    return [...this.#said.matchAll(/^user-agent: ([^/\r]*)/gim)].at(-1)?.[1];
+  }
+}

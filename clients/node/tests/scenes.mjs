@@ -1,0 +1,25 @@
+// The programs of ../../cases/README.md. Arguments: ADDRESSES (as JSON) SCENE KEY CODE.
+
+import { spawn } from "node:child_process";
+
+import { Client } from "../leasehold-client.mjs";
+
+const [addresses, scene, key, number] = process.argv.slice(2);
+const [client, code, ttl] = [new Client(JSON.parse(addresses)), Number(number), 3_600_000];
+
+const SCENES = {
+  "exit in a job": () => client.withJob(key, () => process.exit(code), { version: "1" }),
+  "exit with a hold": () => client.acquire(key, { ttl }).then(() => process.exit(code)),
+  "end with a hold": () => client.acquire(key, { ttl }),
+  "lock at exit"() {
+    process.once("beforeExit", () => client.withLock(key, () => (process.exitCode = code)));
+  },
+  "die beside a child"() {
+    client.acquire(key, { ttl: 2_000 });
+    setTimeout(() => {
+      spawn("sleep", ["30"], { stdio: "ignore" });
+      process.kill(process.pid, "SIGKILL");
+    }, 2_000);
+  },
+};
+await SCENES[scene]();

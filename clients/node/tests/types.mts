@@ -1,0 +1,22 @@
+// A program that `tsc` must accept. It does not run.
+
+import { Client, type Decision, Unavailable, current, writeFenced } from "../leasehold-client.mjs";
+
+const client = new Client(...Client.default({ demand: ["line"] }).settings());
+
+class Billing {
+  @client.locked((id: number) => `invoices/${id}`, { maxHold: 60_000 })
+  async send(id: number): Promise<number> {
+    current()?.check();
+    return id;
+  }
+}
+
+const report = client.once("report", { cron: "0 3 * * *" })(async (day: string) => day.length);
+export const length: number | undefined = await report("Monday");
+export const sent: number = await new Billing().send(42);
+export const decision: Decision = await client.decide("api", "1/s", { away: "open" });
+export const isAway = (error: unknown) => error instanceof Unavailable;
+await client.withLocks(["a", "b"], ({ fences }) => writeFenced("a.txt", fences.a, "text"));
+// @ts-expect-error: the option is `wait`
+await client.acquire("k", { timeout: 1 });
