@@ -23,6 +23,7 @@ mod http;
 mod keys;
 mod killed;
 mod line;
+mod node;
 mod others;
 mod partner;
 mod peers;
@@ -125,6 +126,7 @@ fn main() {
         report.add(&mut subjects, effort, run::measure).await;
         report.add(&mut subjects, effort, python::measure).await;
         report.add(&mut subjects, effort, others::measure).await;
+        report.add(&mut subjects, effort, node::measure).await;
         report.add(&mut subjects, effort, waiters::measure).await;
         report.add(&mut subjects, effort, waiters::measure_more).await;
         report.add(&mut subjects, effort, holds::measure).await;

@@ -1,0 +1,111 @@
+//! Measures the client for Node with its native engine, and node-redlock in turns with it.
+//!
+//! It needs `cargo build --release -p leasehold-node --features all-stores` before the benchmark.
+
+use std::env::consts::{DLL_PREFIX, DLL_SUFFIX};
+use std::path::{Path, PathBuf};
+use std::{env, fs};
+
+use leasehold_testbed::peer::measured;
+use tokio::process::Command;
+
+use crate::effort::Effort;
+use crate::partner::Partner;
+use crate::ratio::{Ratio, median};
+use crate::subject::Subject;
+use crate::table::{Cell, Table};
+
+/// The holds, and the waiters, whose memory is measured.
+const MANY: usize = 10_000;
+
+pub(crate) async fn measure(subjects: &mut [Subject], effort: Effort) -> Table<7> {
+    let count = effort.count(MANY);
+    let mut rows = Vec::new();
+    for subject in subjects.iter().filter(|subject| ["SQLite", "Redis"].contains(&subject.name)) {
+        let packages = tempfile::tempdir().unwrap();
+        let addon = packages.path().join("leasehold-client-native.node");
+        if fs::copy(library(), addon).is_err() {
+            rows.push(std::array::from_fn(|column| match column {
+                0 => subject.name.into(),
+                1 => "the engine is not built".into(),
+                _ => Cell::Figure(None),
+            }));
+            continue;
+        }
+        let start = |task| start(packages.path(), &subject.url, task, count);
+        let (pairs, ratio) = pairs(start("pairs"), subject, effort).await;
+        let [hold, hold_threads] = figures(start("holds")).await;
+        let [waiter, waiter_threads] = figures(start("waiters")).await;
+        let mut firsts = Vec::new();
+        for _ in 0..effort.rounds() {
+            firsts.extend(figures::<1>(start("first")).await);
+        }
+        rows.push([
+            subject.name.into(),
+            pairs.into(),
+            ratio.into(),
+            hold.into(),
+            waiter.into(),
+            hold_threads.max(waiter_threads).into(),
+            median(firsts).into(),
+        ]);
+    }
+    Table {
+        name: "node",
+        title: format!("Node with the native engine: one task, and {count} holds or waiters"),
+        columns: [
+            "store",
+            "pairs/s",
+            "ours / node-redlock",
+            "KiB a hold",
+            "KiB a waiter",
+            "threads besides those of Node",
+            "import and first lock, ms",
+        ],
+        rows,
+        plot: None,
+    }
+}
+
+/// The engine of the same profile as this program, which is in its folder `deps`.
+fn library() -> PathBuf {
+    let program = env::current_exe().unwrap();
+    program.ancestors().nth(2).unwrap().join(format!("{DLL_PREFIX}leasehold_node{DLL_SUFFIX}"))
+}
+
+fn start(packages: &Path, url: &str, task: &str, count: usize) -> Partner {
+    let script = Path::new(env!("CARGO_MANIFEST_DIR")).join("src/node.mjs");
+    let mut node = Command::new("node");
+    node.arg("--expose-gc").arg(script).args([url, task, &count.to_string()]);
+    Partner::of(node.env("NODE_PATH", packages))
+}
+
+/// The numbers in the one line of a process.
+async fn figures<const N: usize>(mut process: Partner) -> [f64; N] {
+    let said = process.hear().await;
+    process.ends().await;
+    let figures: Vec<f64> = said.split(' ').map(|figure| figure.parse().unwrap()).collect();
+    figures.try_into().unwrap()
+}
+
+/// Our pairs in a second, and their ratio to those of node-redlock on the same server.
+async fn pairs(mut ours: Partner, subject: &Subject, effort: Effort) -> (f64, Option<Ratio>) {
+    let server = subject.url.strip_prefix("redis://");
+    let mut theirs = server.map(|at| Partner::of(&mut measured("node-redlock", at).into()));
+    let seconds = effort.watched().as_secs_f64() / 3.0;
+    let rate = async |process: &mut Partner| {
+        process.tell(&seconds.to_string()).await;
+        process.hear().await.parse::<f64>().unwrap() / seconds
+    };
+    let (mut rates, mut ratios) = (Vec::new(), Vec::new());
+    for _ in 0..=effort.rounds() {
+        let our_rate = rate(&mut ours).await;
+        rates.push(our_rate);
+        if let Some(theirs) = &mut theirs {
+            ratios.push(our_rate / rate(theirs).await);
+        }
+    }
+    ours.ends().await;
+    // In the first round they connect, and Node compiles the code that runs often.
+    (median(rates.split_off(1)), theirs.map(|_| Ratio::over(ratios.split_off(1))))
+}
