@@ -1,5 +1,5 @@
 //! A worker of torture.py that locks with rslock. Arguments: HOST:PORT,…. toil.py describes the
-//! work and the lines. `cargo build -p leasehold-testbed --example toil` builds it.
+//! work and the lines. `cargo build -p leasehold-scenes --example toil` builds it.
 
 use std::env;
 use std::fs::{File, OpenOptions};

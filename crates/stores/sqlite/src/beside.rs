@@ -37,6 +37,7 @@ pub struct FileIdentity {
 
 impl FileIdentity {
     /// The files that are at `path` and beside it now.
+    #[must_use]
     pub fn at(path: &Path) -> Self {
         let [log, shared] = [LOG, SHARED].map(|suffix| inode_beside(path, suffix));
         let found = std::fs::metadata(path);
@@ -87,6 +88,7 @@ impl FilesInUse {
     }
 
     /// Whether these files are still at `path` and beside it.
+    #[must_use]
     pub fn are_still_at(&self, path: &Path) -> bool {
         FileIdentity::at(path) == self.0
     }
