@@ -10,7 +10,9 @@ set -euo pipefail
 if [[ -n ${LEASEHOLD_WHEELS_CARGO-} ]]; then
     [[ $1 == rustc ]] || exec "$LEASEHOLD_WHEELS_CARGO" "$@"
     unset "${!PYO3_@}" CARGO CARGO_ENCODED_RUSTFLAGS PYTHON_SYS_EXECUTABLE
-    exec "$LEASEHOLD_WHEELS_CARGO" build --workspace --all-features --message-format json
+    # With the examples, the dependencies have the features that the tests have built them with.
+    exec "$LEASEHOLD_WHEELS_CARGO" build --workspace --all-features --lib --bins --examples \
+        --message-format json
 fi
 
 if [[ $# -lt 1 || $1 == -* || ${2---dev} != --dev ]]; then
