@@ -111,7 +111,7 @@ impl AdoptedLease {
 pub(crate) async fn forget_later(client: Client, grant: Grant) {
     loop {
         tokio::time::sleep(grant.ttl()).await;
-        // `check` also says `None` shortly before the end of a lease, when a renewal may still come.
+        // `check` also says `None` shortly before a lease ends, when a renewal may still come.
         let Ok(line) = client.store().inspect(grant.key()).await else { continue };
         if !line.holders.iter().any(|holder| holder.claim.as_ref() == Some(grant.claim_id())) {
             client.end(&grant).await.ok();
