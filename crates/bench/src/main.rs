@@ -60,28 +60,32 @@ const COUNTED: u32 = 100;
 /// The tasks that want the hot key.
 const TASKS: u32 = 16;
 
+/// Does the work of another process of a table, if this process was started for it.
+async fn play_a_part() -> bool {
+    if hand_off::is_waiter() {
+        hand_off::wait_and_tell().await;
+    } else if fleet::is_member() {
+        fleet::take_part().await;
+    } else if crowd::is_member() {
+        crowd::wait().await;
+    } else if killed::is_holder() {
+        killed::hold().await;
+    } else if holds::is_holder() {
+        holds::hold().await;
+    } else if waiters::is_process() {
+        waiters::tell_memory().await;
+    } else if others::is_process() {
+        others::take_part().await;
+    } else {
+        return false;
+    }
+    true
+}
+
 fn main() {
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
-    if hand_off::is_waiter() {
-        return runtime.block_on(hand_off::wait_and_tell());
-    }
-    if fleet::is_member() {
-        return runtime.block_on(fleet::take_part());
-    }
-    if crowd::is_member() {
-        return runtime.block_on(crowd::wait());
-    }
-    if killed::is_holder() {
-        return runtime.block_on(killed::hold());
-    }
-    if holds::is_holder() {
-        return runtime.block_on(holds::hold());
-    }
-    if waiters::is_process() {
-        return runtime.block_on(waiters::tell_memory());
-    }
-    if others::is_process() {
-        return runtime.block_on(others::take_part());
+    if runtime.block_on(play_a_part()) {
+        return;
     }
     let (mut is_bench, mut is_quick, mut folder, mut wanted) = (false, false, None, Vec::new());
     let mut arguments = std::env::args().skip(1);

@@ -55,7 +55,6 @@ impl Bench for BoardBench {
     }
 }
 
-#[expect(clippy::unused_async, reason = "a bench with a server has to wait for it")]
 async fn start() -> BoardBench {
     BoardBench(format!("board://{}", leasehold_store::random::token().unwrap()))
 }

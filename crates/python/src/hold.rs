@@ -18,7 +18,7 @@ use crate::process::{discard, is_forked};
 #[pyclass(frozen, module = "leasehold_native._native")]
 pub(crate) struct Hold {
     /// `None` only while it is dropped.
-    hold: Option<Arc<binding::Hold>>,
+    inner: Option<Arc<binding::Hold>>,
     #[pyo3(get)]
     fence: u64,
     loss: Mutex<Option<BoxFuture<'static, ()>>>,
@@ -26,7 +26,7 @@ pub(crate) struct Hold {
 
 impl Hold {
     pub(crate) fn of(hold: binding::Hold) -> Self {
-        Self { fence: hold.fence(), hold: Some(Arc::new(hold)), loss: Mutex::default() }
+        Self { fence: hold.fence(), inner: Some(Arc::new(hold)), loss: Mutex::default() }
     }
 
     pub(crate) fn outcome(hold: binding::Hold) -> Outcome {
@@ -34,7 +34,7 @@ impl Hold {
     }
 
     fn hold(&self) -> &Arc<binding::Hold> {
-        self.hold.as_ref().expect("only the drop takes it")
+        self.inner.as_ref().expect("only the drop takes it")
     }
 
     /// The hold, whose loss concerns nobody from now on.
@@ -84,6 +84,6 @@ impl Hold {
 
 impl Drop for Hold {
     fn drop(&mut self) {
-        discard((self.hold.take(), self.loss.get_mut().take()));
+        discard((self.inner.take(), self.loss.get_mut().take()));
     }
 }

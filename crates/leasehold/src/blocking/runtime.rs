@@ -316,11 +316,11 @@ mod tests {
 
     /// Starts a task that reports after a timer, without a call of the thread.
     fn timer(runtime: &Runtime) -> mpsc::Receiver<()> {
-        let (fires, fired) = mpsc::channel();
+        let (alarm, fired) = mpsc::channel();
         runtime.driver().tokio.spawn(async move {
             // sleep: somebody has to drive the timers.
             tokio::time::sleep(PAUSE * 4).await;
-            fires.send(()).unwrap();
+            alarm.send(()).unwrap();
         });
         fired
     }

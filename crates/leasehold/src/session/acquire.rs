@@ -54,7 +54,7 @@ pub(crate) fn acquire(
             match handle.queues.ahead(wanted.key) {
                 Some(ahead) => report(handle, request, None, Wait::Behind(&ahead)),
                 None => {
-                    report(handle, request, None, Wait::Trouble(&request.about(silence(handle))))
+                    report(handle, request, None, Wait::Trouble(&request.about(silence(handle))));
                 }
             }
         }
@@ -207,7 +207,7 @@ async fn claim(
             (Round::Quietly, Some(seat)) => seat.asks_again(None),
             (Round::Quietly, None) => {}
             (Round::AfterTrouble, _) => {
-                report(handle, request, seat.as_ref(), Wait::Trouble(&error))
+                report(handle, request, seat.as_ref(), Wait::Trouble(&error));
             }
             (Round::FailAll, Some(seat)) => {
                 seat.refuse(&error);

@@ -89,8 +89,8 @@ fn only_the_macros_of_napi_have_unsafe_code() {
     let lints = |text: &str, table: &str| -> Vec<String> {
         let lines = text.lines().skip_while(|line| !line.starts_with(table));
         let lines = lines.take_while(|line| !line.starts_with('[') || line.starts_with(table));
-        let lints = lines.filter(|line| line.contains(" = ") && !line.starts_with('#'));
-        lints.map(|line| line.replace("\"forbid\"", "\"deny\"")).collect()
+        let settings = lines.filter(|line| line.contains(" = ") && !line.starts_with('#'));
+        settings.map(|line| line.replace("\"forbid\"", "\"deny\"")).collect()
     };
     let root_manifest = fs::read_to_string(root().join("Cargo.toml")).expect("it can be read");
     assert_eq!(lints(&manifest("node"), "[lints."), lints(&root_manifest, "[workspace.lints."));
