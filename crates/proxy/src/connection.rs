@@ -181,9 +181,10 @@ impl Connection {
                 }
                 _ => {}
             }
-            to.write_all(&chunk).await.map_err(|_| End::Reset)?;
+            // Before the write, because its receiver may read the counts at once.
             let bytes = u64::try_from(chunk.len()).expect("a chunk is small");
             self.shared.bytes[direction as usize].fetch_add(bytes, SeqCst);
+            to.write_all(&chunk).await.map_err(|_| End::Reset)?;
         }
         // The end of a stream is held back like its bytes.
         let passes = |switch: &Switch| {

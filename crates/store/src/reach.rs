@@ -28,7 +28,7 @@ pub async fn tcp(host: &str, port: u16) -> io::Result<TcpStream> {
 }
 
 /// Tries the candidates in their order. The next one begins when an earlier one failed or has had
-/// no result for [`STAGGER`]. The first success counts, and the other attempts are dropped.
+/// no result for 250 ms. The first success counts, and the other attempts are dropped.
 ///
 /// # Errors
 ///
