@@ -19,7 +19,7 @@ use leasehold_core::{Claim, ClaimId, Enter, Note, Terms};
 use super::journal::{Journal, Notes};
 use super::machine::Machine;
 use super::worker::Worker;
-use super::{CALM, LINE, PROCESSES, RATE, REPEATED, TICK, TROUBLED, TTL};
+use super::{CALM, DRIFT, LINE, PROCESSES, RATE, REPEATED, TICK, TROUBLED, TTL};
 
 /// How many tasks of a process want locks of all kinds.
 const TASKS: usize = 3;
@@ -43,8 +43,6 @@ struct Process {
 pub(super) struct World {
     seed: u64,
     random: Random,
-    /// How much the clocks of the processes and the store differ, at most.
-    drift: f64,
     /// How long the store grants nothing new after it forgot its locks.
     quarantine: Duration,
     /// How many ticks there are between two disturbances, on average.
@@ -60,13 +58,13 @@ pub(super) struct World {
 }
 
 impl World {
-    pub(super) fn new(seed: u64, drift: f64, quarantine: Duration) -> Self {
+    /// The clock of the store runs `speed` times as fast as it may.
+    pub(super) fn new(seed: u64, speed: f64, quarantine: Duration) -> Self {
         let mut random = Random::new(seed);
-        let server = Machine::new(rate(&mut random, drift), random.bits());
+        let server = Machine::new(speed * rate(&mut random), random.bits());
         let mut world = Self {
             seed,
             random,
-            drift,
             quarantine,
             disturbs: 40,
             forgets: 3000,
@@ -81,7 +79,7 @@ impl World {
     }
 
     fn process(&mut self) -> Process {
-        let machine = Machine::new(rate(&mut self.random, self.drift), self.random.bits());
+        let machine = Machine::new(rate(&mut self.random), self.random.bits());
         let network = Network::new(self.server.runtime.handle().clone(), self.random.bits());
         network.repeat(REPEATED, TTL / 4);
         let (ends, mut served) = (Arc::new(AtomicBool::new(false)), Vec::new());
@@ -264,6 +262,6 @@ impl World {
     }
 }
 
-fn rate(random: &mut Random, drift: f64) -> f64 {
-    1.0 + drift * (random.fraction() - 0.5)
+fn rate(random: &mut Random) -> f64 {
+    1.0 + DRIFT * (random.fraction() - 0.5)
 }
