@@ -33,6 +33,8 @@ if TYPE_CHECKING:
 NUMBERS = itertools.count()
 #: The functions that signal the loss of a hold, by its number.
 ON_LOSS: dict[int, Callable[[], object]] = {}
+#: The hub of gevent in each process whose locks of `threading` are those of gevent.
+HUBS: dict[int, Any] = {}
 
 
 def native_module() -> Any:
@@ -50,10 +52,20 @@ def native_module() -> Any:
             f"leasehold-native has the version {module.VERSION}, and the client {__version__}: "
             f"pip install 'leasehold-client[native]=={__version__}', and start the program again"
         )
-    module.connect(error_of, log.log, tell_loss, log.isEnabledFor(10))
+    module.connect(error_of, tell_line, tell_loss, log.isEnabledFor(10))
     if module.dismiss_courier not in this_process().last_words:
         this_process().last_words.append(module.dismiss_courier)
     return module
+
+
+def tell_line(level: int, line: str) -> None:
+    """Runs on a thread of the engine. A greenlet that finds the lock of a log handler taken by such
+    a thread can fail, so a greenlet logs the line under gevent."""
+    loop = getattr(HUBS.get(os.getpid()), "loop", None)
+    if loop is None:
+        log.log(level, line)
+    else:
+        loop.run_callback_threadsafe(sys.modules["gevent"].spawn, log.log, level, line)
 
 
 def tell_loss(number: int) -> None:
@@ -122,6 +134,9 @@ class EngineCall(Pending):
         ringing = RINGING.get(hub, {}).get(self._module)
         if ringing is None:
             ringing = RINGING.setdefault(hub, {})[self._module] = Ringing(self._module)
+            monkey = sys.modules.get("gevent.monkey")
+            if monkey is not None and monkey.is_module_patched("threading"):
+                HUBS.setdefault(os.getpid(), hub)
             # The bell alone must not keep the loop running.
             watcher = hub.loop.io(ringing.bell.fileno(), 1, ref=False)
             ringing.stop = watcher.stop

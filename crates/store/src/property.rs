@@ -143,11 +143,12 @@ impl FromStr for Property {
 /// A set of properties: those of a store, or those that a caller demands.
 ///
 /// ```
+/// # use leasehold_store::property as leasehold;
 /// use leasehold::{Properties, Property};
 /// let demand: Properties = "line,survives-crash".parse()?;
 /// assert_eq!(demand, Property::Line | Property::SurvivesCrash);
 /// assert_eq!((demand - Property::Line.into()).to_string(), "survives-crash");
-/// # Ok::<(), leasehold::Error>(())
+/// # Ok::<(), leasehold_store::Error>(())
 /// ```
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Default)]
 pub struct Properties(u32);

@@ -18,9 +18,9 @@ from tests.site import PATIENCE, program, until
 
 class InFolder(unittest.TestCase):
     def setUp(self):
-        folder = tempfile.TemporaryDirectory()
-        self.addCleanup(folder.cleanup)
-        self.folder = pathlib.Path(folder.name)
+        # check.sh removes it. A dropped client ends in the background, and may still write there.
+        place = pathlib.Path(os.environ["WHEELS"]).parent
+        self.folder = pathlib.Path(tempfile.mkdtemp(dir=place))
         self.addresses = [f"sqlite:{self.folder}/locks.db"]
 
 
@@ -79,6 +79,20 @@ class EngineTest(InFolder):
             done = program(textwrap.dedent(code), store)
             self.assertEqual((done.returncode, done.stdout), (0, "True\n"), done.stderr)
             self.assertNotIn("Traceback", done.stderr)
+
+    def test_under_gevent_a_greenlet_logs_the_lines(self):
+        code = """
+            from gevent import monkey; monkey.patch_all()
+            import gevent.event, logging, sys, leasehold_client
+            thread, logged = monkey.get_original("_thread", "get_ident"), gevent.event.AsyncResult()
+            logging.getLogger("leasehold").addFilter(lambda _: logged.set(thread()))
+            client = leasehold_client.Client(sys.argv[1])
+            held = client.acquire("green line", ttl=3.0)
+            client.break_lock("green line")
+            print(logged.get(timeout=30) == thread())
+        """
+        done = program(textwrap.dedent(code), os.environ["STORE"])
+        self.assertEqual((done.returncode, done.stdout), (0, "True\n"), done.stderr)
 
     def test_lines_of_the_library_go_to_logging(self):
         with self.assertLogs("leasehold", "WARNING") as logged:
