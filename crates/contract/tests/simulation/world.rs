@@ -58,10 +58,10 @@ pub(super) struct World {
 }
 
 impl World {
-    /// The clock of the store runs `speed` times as fast as it may.
-    pub(super) fn new(seed: u64, speed: f64, quarantine: Duration) -> Self {
+    /// The clock of the store runs `faster` times as fast as it may.
+    pub(super) fn new(seed: u64, faster: f64, quarantine: Duration) -> Self {
         let mut random = Random::new(seed);
-        let server = Machine::new(speed * rate(&mut random), random.bits());
+        let server = Machine::new(faster * rate(&mut random), random.bits());
         let mut world = Self {
             seed,
             random,
