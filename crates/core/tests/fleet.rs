@@ -22,7 +22,7 @@ fn page() -> String {
     read("large-fleets.md")
 }
 
-/// Once, the page went on with the costs of an earlier run of the benchmark.
+/// The plan on the page must follow the figures that the benchmark writes.
 #[test]
 fn the_cores_of_the_fleet_follow_from_the_measured_costs() {
     let costs = read("performance/server-time.csv");
