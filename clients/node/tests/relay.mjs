@@ -3,6 +3,8 @@
 import { once } from "node:events";
 import net from "node:net";
 
+import { keptPort } from "./port.mjs";
+
 export class Relay {
   #sockets = new Set();
   #said = "";
@@ -11,7 +13,8 @@ export class Relay {
   #held = null; // while it is frozen: the writes that wait
 
   /** `target` is a URL. `address` becomes this URL with the host and the port of the relay. */
-  async start(target, host = "127.0.0.1", port = 0) {
+  async start(target, host = "127.0.0.1", port) {
+    port ??= await keptPort(host);
     const url = new URL(target);
     const to = { host: url.hostname, port: url.port, allowHalfOpen: true, noDelay: true };
     this.server = net.createServer({ allowHalfOpen: true, noDelay: true }, (caller) => {
@@ -23,9 +26,8 @@ export class Relay {
       this.#pass(called, caller);
     });
     await once(this.server.listen(port, host), "listening");
-    const given = this.server.address().port;
-    this.restart = () => this.start(target, host, given);
-    url.host = `${host.includes(":") ? `[${host}]` : host}:${given}`;
+    this.restart = () => this.start(target, host, port);
+    url.host = `${host.includes(":") ? `[${host}]` : host}:${port}`;
     this.address = url.href;
     return this;
   }

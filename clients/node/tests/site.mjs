@@ -6,9 +6,9 @@ import { once } from "node:events";
 import fs from "node:fs";
 import readline from "node:readline";
 import { afterEach, beforeEach } from "node:test";
-import { setTimeout as sleep } from "node:timers/promises";
 
-import { Client, now } from "../leasehold-client.mjs";
+import { Client } from "../leasehold-client.mjs";
+import { keptPort } from "./port.mjs";
 import { Relay } from "./relay.mjs";
 
 const { LEASEHOLD, STORE, WAY } = process.env;
@@ -16,17 +16,13 @@ export const isNative = WAY === "native";
 
 /** A gateway on a free port. It ends with its lifeline, the test. */
 export class Gateway {
-  async start(listen = "127.0.0.1:0", until = now() + 60_000) {
+  async start(listen) {
+    listen ??= `127.0.0.1:${await keptPort()}`;
     const command = [LEASEHOLD, "serve", "--store", STORE, "--listen", listen];
     const stdio = ["ignore", "ignore", "pipe"];
     this.process = spawn("setpriv", ["--pdeathsig", "KILL", ...command], { stdio });
     this.ended = once(this.process, "exit");
     const [line] = await once(readline.createInterface(this.process.stderr), "line");
-    if (line.includes("already in use") && now() < until) {
-      // Another process may have taken the port of a dead gateway for a moment.
-      await sleep(100);
-      return this.start(listen, until);
-    }
     assert.match(line, /at http:\/\//);
     this.address = line.slice(line.indexOf("http://"));
   }

@@ -1,5 +1,6 @@
 """The gateways of each case, and their clients."""
 
+import atexit
 import contextlib
 import os
 import pathlib
@@ -45,11 +46,24 @@ def until(is_so):
         time.sleep(0.01)
 
 
+KEPT = []
+atexit.register(lambda: [each.close() for each in KEPT])
+
+
+def kept_port(host="127.0.0.1"):
+    """A free port that the system gives to no other program, as long as this process lives.
+    Otherwise the gateway of another test could answer in place of a dead one."""
+    KEPT.append(kept := socket.socket(socket.AF_INET6 if ":" in host else socket.AF_INET))
+    kept.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
+    kept.bind((host, 0))
+    return kept.getsockname()[1]
+
+
 class Relay:
     """A relay for TCP in front of a URL. It counts, freezes and refuses."""
 
     def __init__(self, target, host="127.0.0.1"):
-        self.target, self.host, self.port = urllib.parse.urlsplit(target), host, 0
+        self.target, self.host, self.port = urllib.parse.urlsplit(target), host, kept_port(host)
         self.said, self.sockets, self.refuses, self.runs = b"", [], False, threading.Event()
         self.restart()
         place = f"[{host}]:{self.port}" if ":" in host else f"{host}:{self.port}"
@@ -58,7 +72,6 @@ class Relay:
     def restart(self):
         family = socket.AF_INET6 if ":" in self.host else socket.AF_INET
         self.server = socket.create_server((self.host, self.port), family=family)
-        self.port = self.server.getsockname()[1]
         self.thaw()
         threading.Thread(target=self._accept, args=(self.server,), daemon=True).start()
 
@@ -113,23 +126,16 @@ class Gateway:
     """A gateway on a free port. It ends with its lifeline, the test."""
 
     def __init__(self):
-        self.start("127.0.0.1:0")
+        self.start(f"127.0.0.1:{kept_port()}")
 
     def start(self, listen):
         command = [os.environ["LEASEHOLD"], "serve", "--store", os.environ["STORE"]]
-        until = time.monotonic() + PATIENCE
-        while True:
-            self.process = subprocess.Popen(
-                ["setpriv", "--pdeathsig", "KILL", *command, "--listen", listen],
-                stderr=subprocess.PIPE,
-                text=True,
-            )
-            line = self.process.stderr.readline()
-            # Another process may have taken the port of a dead gateway for a moment.
-            if "already in use" not in line or time.monotonic() > until:
-                break
-            self.kill()
-            time.sleep(0.1)
+        self.process = subprocess.Popen(
+            ["setpriv", "--pdeathsig", "KILL", *command, "--listen", listen],
+            stderr=subprocess.PIPE,
+            text=True,
+        )
+        line = self.process.stderr.readline()
         assert "at http://" in line, line
         self.address = "http://" + line.split("at http://")[1].strip()
 

@@ -1,7 +1,6 @@
 """Runs the cases and the tests with the native engine, over a Redis server. See check.sh."""
 
 import os
-import socket
 import subprocess
 import sys
 import tempfile
@@ -9,6 +8,7 @@ import time
 from concurrent.futures import ThreadPoolExecutor
 
 from test_leasehold_client import FILES, HERE, run
+from tests.site import kept_port
 
 ABOUT_HTTP = ("answers.py", "garbage.py", "gateways.py")
 
@@ -17,8 +17,7 @@ def main():
     files = sorted(HERE.glob("tests/native/[!_]*.py"))
     files += [file for file in FILES if file.name not in ABOUT_HTTP]
     files = [file for file in files if any(part in file.name for part in sys.argv[1:] or [""])]
-    with socket.create_server(("127.0.0.1", 0)) as free:
-        port = free.getsockname()[1]
+    port = kept_port()
     with tempfile.TemporaryDirectory() as folder:
         command = ["setpriv", "--pdeathsig", "KILL", "redis-server", "--bind", "127.0.0.1"]
         command += ["--port", str(port), "--save", "", "--dir", folder]
