@@ -91,6 +91,8 @@ Settings:
   LEASEHOLD_MAX_HOLD  max_hold   a duration
   LEASEHOLD_NOTE      note       a text
   LEASEHOLD_DEMAND    demand     properties of the store, as in \"line, survives-crash\"
+  LEASEHOLD_TLS_CERT, LEASEHOLD_TLS_KEY, LEASEHOLD_TLS_CLIENT_CA
+                      tls_cert, tls_key, tls_client_ca   the PEM files of serve
   The file is TOML, as in: store = \"redis://locks.example:6379\"; it is LEASEHOLD_CONFIG, or
     leasehold/config.toml in $XDG_CONFIG_HOME or ~/.config. It has at most 4 MiB. An unknown
     setting is refused. With format = 1, a file says that it needs no newer version.";

@@ -3,7 +3,7 @@
 //! origin.
 
 use std::fmt::Display;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use leasehold::input::{self, quoted};
@@ -34,7 +34,11 @@ pub(crate) struct Flags {
     pub(crate) wait: Option<Patience>,
     pub(crate) note: Option<String>,
     pub(crate) demand: Option<Properties>,
+    pub(crate) tls: TlsPaths<PathBuf>,
 }
+
+/// The certificate of a gateway, its key, and the authorities of its callers.
+pub(crate) type TlsPaths<T> = [Option<T>; 3];
 
 impl Flags {
     /// The flags of a verb that takes a lock and waits for it with this patience.
@@ -55,6 +59,8 @@ pub(crate) struct Settings {
     pub(crate) wait: Patience,
     pub(crate) note: String,
     pub(crate) demand: Option<Sourced<Properties>>,
+    #[cfg_attr(not(feature = "serve"), expect(dead_code, reason = "only a gateway has TLS"))]
+    pub(crate) tls: TlsPaths<Sourced<PathBuf>>,
     /// The reason to believe that a file should have named the store, if none does.
     doubt: Option<String>,
 }
@@ -155,7 +161,13 @@ impl Settings {
             .map_or_else(String::new, |note| note.value);
         let (given, variable) = (flags.demand, "LEASEHOLD_DEMAND");
         let demand = from.pick("--demand", given, variable, |file| &file.demand, str::parse)?;
-        Ok(Self { store, ttl, grace, max_hold, wait, note, demand, doubt: file.doubt })
+        let [cert, key, ca] = flags.tls;
+        let tls = [
+            from.path("--tls-cert", cert, "LEASEHOLD_TLS_CERT", |file| &file.tls_cert)?,
+            from.path("--tls-key", key, "LEASEHOLD_TLS_KEY", |file| &file.tls_key)?,
+            from.path("--tls-client-ca", ca, "LEASEHOLD_TLS_CLIENT_CA", |it| &it.tls_client_ca)?,
+        ];
+        Ok(Self { store, ttl, grace, max_hold, wait, note, demand, tls, doubt: file.doubt })
     }
 
     /// The properties that the store must have.
@@ -230,6 +242,22 @@ struct Sources<'a> {
 }
 
 impl Sources<'_> {
+    /// Picks a path. A relative path in the configuration file begins at the folder of this file.
+    fn path(
+        &self,
+        flag: &'static str,
+        set: Option<PathBuf>,
+        variable: &'static str,
+        pick: fn(&Contents) -> &Option<Spanned<String>>,
+    ) -> Result<Option<Sourced<PathBuf>>, Failure> {
+        let parse = |text: &str| input::value(text).map(PathBuf::from);
+        let mut path = self.pick(flag, set, variable, pick, parse)?;
+        if let Some(Sourced { value, origin: Origin::File(file, _) }) = &mut path {
+            *value = file.parent().unwrap_or(Path::new("")).join(&*value);
+        }
+        Ok(path)
+    }
+
     fn pick<T, E: Display>(
         &self,
         flag: &'static str,

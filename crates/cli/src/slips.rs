@@ -7,8 +7,18 @@ use leasehold::input::{self, nearest, quoted, shown};
 
 /// The names of the settings in the file. Their variables have the same names, in capitals and
 /// behind [`PREFIX`].
-pub(crate) const SETTINGS: [&str; 7] =
-    ["store", "ttl", "grace", "wait", "max_hold", "note", "demand"];
+pub(crate) const SETTINGS: [&str; 10] = [
+    "store",
+    "ttl",
+    "grace",
+    "wait",
+    "max_hold",
+    "note",
+    "demand",
+    "tls_cert",
+    "tls_key",
+    "tls_client_ca",
+];
 const PREFIX: &str = "leasehold";
 
 /// The other variables that the program reads or sets.

@@ -13,6 +13,7 @@ use leasehold::{Error, ErrorKind, Examination, Key, Line, Moment, clock};
 use tokio::sync::{Mutex, OwnedMutexGuard};
 
 use crate::reading::{read_in_time, record_of};
+use crate::survey::Survey;
 use crate::{Gateway, late};
 
 /// How long the list of keys is shared.
@@ -23,7 +24,11 @@ const TURN: Duration = Duration::from_secs(2);
 /// How long it counts that the store answered.
 const ANSWER_COUNTS: Duration = Duration::from_secs(1);
 /// How long the lines of all keys that somebody waits for are shared.
-const LINES_COUNT: Duration = Duration::from_secs(5);
+const LINES_COUNT: Duration = Duration::from_secs(2);
+/// How long a caller waits for a new answer about all keys, if there is an answer from before.
+const SOON: Duration = Duration::from_secs(1);
+/// How long such an answer from before may stand in.
+const STANDS_IN: Duration = Duration::from_mins(2);
 /// How long a question about all keys may take. Meanwhile, nobody can ask it again.
 const LONGEST: Duration = Duration::from_mins(1);
 /// How long the list of elections is shared. It takes the records of all keys.
@@ -41,6 +46,7 @@ pub(crate) struct Cache {
     health: LastAnswer<(Moment, Examination)>,
     offices: LastAnswer<OfficeKeys>,
     lines: LastAnswer<AwaitedLines>,
+    survey: SlowAnswer<Survey>,
     /// When [`Self::answers`] asked the store, the last time that it got an answer.
     answered: Mutex<Option<Moment>>,
 }
@@ -116,6 +122,14 @@ impl Cache {
     pub(crate) async fn lines(&self, gateway: &Gateway) -> leasehold::Result<Arc<AwaitedLines>> {
         let reading = read_lines(Arc::clone(gateway.client.store()));
         self.lines.gather(LINES_COUNT, reading).await
+    }
+
+    /// The beginnings of the lines of all keys.
+    pub(crate) async fn survey(&self, gateway: &Gateway) -> leasehold::Result<Arc<Survey>> {
+        let (keys, sessions) = (self.keys(gateway, "").await?, Arc::clone(&gateway.sessions));
+        let before = self.survey.before();
+        let taking = async move { Survey::take(sessions, keys.keys.clone(), before).await };
+        self.survey.gather(LINES_COUNT, taking).await
     }
 
     /// The keys of the elections that have a leader or candidates.
@@ -258,6 +272,44 @@ impl<T: Send + Sync + 'static> Turn<T> {
     }
 }
 
+/// The answer to a question that may take seconds. Meanwhile, callers get the answer from before.
+#[derive(Debug)]
+struct SlowAnswer<T> {
+    last: LastAnswer<T>,
+    /// The answer that a caller got last, and when. `last` is locked during a question.
+    given: parking_lot::Mutex<Option<(Arc<T>, Moment)>>,
+}
+
+impl<T> Default for SlowAnswer<T> {
+    fn default() -> Self {
+        Self { last: LastAnswer::default(), given: parking_lot::Mutex::new(None) }
+    }
+}
+
+impl<T: Send + Sync + 'static> SlowAnswer<T> {
+    fn before(&self) -> Option<Arc<T>> {
+        let (answer, given) = self.given.lock().clone()?;
+        (clock::now().since(given) < STANDS_IN).then_some(answer)
+    }
+
+    /// As [`LastAnswer::gather`], or the answer from before if that takes long.
+    async fn gather(
+        &self,
+        fresh: Duration,
+        ask: impl Future<Output = leasehold::Result<T>> + Send + 'static,
+    ) -> leasehold::Result<Arc<T>> {
+        let answer = tokio::select! {
+            biased;
+            answer = self.last.gather(fresh, ask) => answer?,
+            Some(before) = async { tokio::time::sleep(SOON).await; self.before() } => {
+                return Ok(before);
+            }
+        };
+        *self.given.lock() = Some((Arc::clone(&answer), clock::now()));
+        Ok(answer)
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use leasehold::store::{Claim, ClaimId, Enter, Provided, Record, Terms};
@@ -290,6 +342,17 @@ mod tests {
         store.once(Call::Inspect, Fault::Freeze);
         let found = gateway.cache.lines(&gateway).await.unwrap();
         assert_eq!((found.lines.len(), found.are_complete), (1, false));
+
+        // A round of the survey goes on with the key that the last round left out.
+        store.once(Call::Inspect, Fault::Freeze);
+        let first = gateway.cache.survey(&gateway).await.unwrap();
+        assert_eq!((first.sightings.len(), first.is_complete), (1, false));
+        let reads = store.count(Call::Inspect);
+        assert!(Arc::ptr_eq(&first, &gateway.cache.survey(&gateway).await.unwrap()));
+        assert_eq!(store.count(Call::Inspect), reads, "callers share it");
+        // sleep: the store has had its rest.
+        tokio::time::sleep(Duration::from_mins(1)).await;
+        assert!(gateway.cache.survey(&gateway).await.unwrap().is_complete);
 
         let election = Record::new(br#"{"leasehold":"election/1"}"#, ttl).unwrap();
         for key in ["a", "b"] {

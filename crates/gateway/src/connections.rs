@@ -9,24 +9,35 @@ use std::time::Duration;
 
 use axum::Router;
 use axum::extract::ConnectInfo;
-use axum::http::Request;
+use axum::http::{Request, header};
+use axum::response::IntoResponse;
 use hyper::body::Incoming;
 use hyper::server::conn::http1;
 use hyper::service::service_fn;
 use hyper_util::rt::{TokioIo, TokioTimer};
-use hyper_util::server::graceful::GracefulShutdown;
+use hyper_util::server::graceful::{GracefulShutdown, Watcher};
 use leasehold::{Moment, clock};
 use rustix::io::Errno;
 use rustix::net::sockopt::set_tcp_user_timeout;
-use tokio::net::TcpListener;
+use tokio::io::{AsyncRead, AsyncWrite};
+use tokio::net::{TcpListener, TcpStream};
 use tokio::task::JoinSet;
+use tokio::time::timeout_at;
+use tokio_rustls::TlsAcceptor;
 use tokio_util::sync::CancellationToken;
 use tower_service::Service as _;
+
+use crate::problem::{Kind, Problem};
+use crate::tls::Tls;
 
 /// How long a connection may be without the complete head of a request, also between two requests.
 /// Load balancers and nginx keep such a connection for 60 s. If the gateway closed it first, their
 /// next request would fail with a 502.
 const HEAD: Duration = Duration::from_secs(75);
+/// How long a new connection may take for the handshake of TLS.
+const HANDSHAKE: Duration = Duration::from_secs(10);
+/// The first byte of each handshake of TLS (RFC 8446, section 5.1).
+const HANDSHAKE_BYTE: u8 = 22;
 /// The longest head of a request, in bytes. Everybody can fill so much memory with each connection,
 /// because the token comes in the head.
 const LONGEST_HEAD: usize = 32 * 1024;
@@ -43,11 +54,14 @@ const AGAIN: Duration = Duration::from_mins(1);
 const FULL: [Errno; 4] = [Errno::MFILE, Errno::NFILE, Errno::NOBUFS, Errno::NOMEM];
 
 /// Serves until `closing` is cancelled and the requests of that moment have ended.
-pub(crate) async fn serve(listener: TcpListener, app: Router, closing: CancellationToken) {
+pub(crate) async fn serve(
+    listener: TcpListener,
+    app: Router,
+    tls: Option<&Tls>,
+    closing: CancellationToken,
+) {
     let (mut connections, mut ending) = (GracefulShutdown::new(), JoinSet::new());
     let (mut refused, mut full) = (None::<Moment>, CancellationToken::new());
-    let mut http = http1::Builder::new();
-    http.timer(TokioTimer::new()).header_read_timeout(HEAD).max_buf_size(LONGEST_HEAD);
     loop {
         let accepted = tokio::select! {
             accepted = listener.accept() => accepted,
@@ -78,26 +92,14 @@ pub(crate) async fn serve(listener: TcpListener, app: Router, closing: Cancellat
         if let Err(error) = set_tcp_user_timeout(&stream, UNREAD_MS) {
             tracing::debug!(%error, "a caller may leave its answers unread for ever");
         }
-        let (app, full) = (app.clone(), full.clone());
         let is_served = Arc::new(AtomicBool::new(false));
-        let serves = Arc::clone(&is_served);
-        let service = service_fn(move |mut request: Request<Incoming>| {
-            serves.store(true, Ordering::Relaxed);
-            request.extensions_mut().insert(ConnectInfo(peer));
-            let (answering, serves) = (app.clone().call(request), Arc::clone(&serves));
-            async move {
-                let answer = answering.await;
-                serves.store(false, Ordering::Relaxed);
-                answer
-            }
-        });
-        let connection = connections.watch(http.serve_connection(TokioIo::new(stream), service));
+        let idling = idle(full.clone(), Arc::clone(&is_served));
+        let connection = Connection { peer, watcher: connections.watcher(), is_served };
+        let serving = connection.serve(stream, tls.map(Tls::acceptor), app.clone());
         tokio::spawn(async move {
             tokio::select! {
-                ended = connection => if let Err(error) = ended {
-                    tracing::debug!(%error, "a connection ended early");
-                },
-                () = idle(full, is_served) => {}
+                () = serving => {}
+                () = idling => {}
             }
         });
     }
@@ -106,6 +108,61 @@ pub(crate) async fn serve(listener: TcpListener, app: Router, closing: Cancellat
     full.cancel();
     connections.shutdown().await;
     while ending.join_next().await.is_some() {}
+}
+
+/// The connection of a caller.
+struct Connection {
+    peer: SocketAddr,
+    watcher: Watcher,
+    /// Whether a request waits for its answer.
+    is_served: Arc<AtomicBool>,
+}
+
+impl Connection {
+    async fn serve(self, stream: TcpStream, tls: Option<TlsAcceptor>, app: Router) {
+        let Some(acceptor) = tls else { return self.answer(stream, app).await };
+        let (until, mut first) = (tokio::time::Instant::now() + HANDSHAKE, [0]);
+        // A check of the port only connects.
+        let Ok(Ok(1)) = timeout_at(until, stream.peek(&mut first)).await else { return };
+        if first != [HANDSHAKE_BYTE] {
+            return self.answer(stream, Router::new().fallback(needs_tls)).await;
+        }
+        // Everybody can make these messages, so they are no warnings.
+        let address = self.peer.ip();
+        match timeout_at(until, acceptor.accept(stream)).await {
+            Ok(Ok(secure)) => self.answer(secure, app).await,
+            Ok(Err(error)) => tracing::info!(%address, %error, "a handshake of TLS failed"),
+            Err(_) => tracing::info!(%address, "a handshake of TLS took too long"),
+        }
+    }
+
+    /// Answers the requests of the connection until it ends.
+    async fn answer(self, stream: impl AsyncRead + AsyncWrite + Unpin + 'static, app: Router) {
+        let Self { peer, watcher, is_served } = self;
+        let service = service_fn(move |mut request: Request<Incoming>| {
+            is_served.store(true, Ordering::Relaxed);
+            request.extensions_mut().insert(ConnectInfo(peer));
+            let (answering, is_served) = (app.clone().call(request), Arc::clone(&is_served));
+            async move {
+                let answer = answering.await;
+                is_served.store(false, Ordering::Relaxed);
+                answer
+            }
+        });
+        let mut http = http1::Builder::new();
+        http.timer(TokioTimer::new()).header_read_timeout(HEAD).max_buf_size(LONGEST_HEAD);
+        let connection = http.serve_connection(TokioIo::new(stream), service);
+        if let Err(error) = watcher.watch(connection).await {
+            tracing::debug!(%error, "a connection ended early");
+        }
+    }
+}
+
+/// The answer to each request without TLS, at a port with TLS.
+async fn needs_tls() -> impl IntoResponse {
+    let detail = "this gateway speaks HTTPS, and the request was plain HTTP; begin the address \
+                  with https://";
+    ([(header::CONNECTION, "close")], Problem::new(Kind::NeedsTls, detail))
 }
 
 /// Resolves some time after `full`, unless a request of the connection has no answer then.
@@ -122,8 +179,8 @@ async fn idle(full: CancellationToken, is_served: Arc<AtomicBool>) {
 
 #[cfg(test)]
 mod tests {
+    use leasehold_testbed::Certificates;
     use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
-    use tokio::net::TcpStream;
     use tokio::sync::Notify;
 
     use super::*;
@@ -134,7 +191,7 @@ mod tests {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let address = listener.local_addr().unwrap();
         let closing = CancellationToken::new();
-        let serving = tokio::spawn(serve(listener, Router::new(), closing.clone()));
+        let serving = tokio::spawn(serve(listener, Router::new(), None, closing.clone()));
         for sent in ["", "GET / HTTP/1.1\r\nX: ", "GET / HTTP/1.1\r\n\r\n"] {
             let began = tokio::time::Instant::now();
             let mut stream = TcpStream::connect(address).await.unwrap();
@@ -147,12 +204,34 @@ mod tests {
         serving.await.unwrap();
     }
 
+    #[tokio::test(start_paused = true)]
+    async fn a_handshake_that_does_not_end_is_closed() {
+        let directory = tempfile::tempdir().unwrap();
+        let made = Certificates::make(directory.path());
+        let tls = Tls::open(&made.server(), &made.server_key(), None).unwrap();
+        let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+        let address = listener.local_addr().unwrap();
+        let calling = async {
+            for sent in [&[][..], &[HANDSHAKE_BYTE, 3, 1]] {
+                let began = tokio::time::Instant::now();
+                let mut stream = TcpStream::connect(address).await.unwrap();
+                stream.write_all(sent).await.unwrap();
+                let _ = stream.read_to_end(&mut Vec::new()).await;
+                assert!(began.elapsed() >= HANDSHAKE, "too early: {sent:?}");
+            }
+        };
+        tokio::select! {
+            () = serve(listener, Router::new(), Some(&tls), CancellationToken::new()) => panic!(),
+            () = calling => {}
+        }
+    }
+
     /// 10,000 such connections took 4 GB, and needed no token.
     #[tokio::test]
     async fn the_head_of_a_request_takes_little_memory() {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let mut caller = TcpStream::connect(listener.local_addr().unwrap()).await.unwrap();
-        tokio::spawn(serve(listener, Router::new(), CancellationToken::new()));
+        tokio::spawn(serve(listener, Router::new(), None, CancellationToken::new()));
         let head = format!("{:x<LONGEST_HEAD$}", "GET / HTTP/1.1\r\nX: ");
         caller.write_all(head.as_bytes()).await.unwrap();
         let mut status = [0; 12];
@@ -170,7 +249,7 @@ mod tests {
             asks.notify_one();
             std::future::pending::<()>().await;
         });
-        let serving = tokio::spawn(serve(listener, slow, closing.clone()));
+        let serving = tokio::spawn(serve(listener, slow, None, closing.clone()));
         let mut caller = TcpStream::connect(address).await.unwrap();
         caller.write_all(b"GET / HTTP/1.1\r\n\r\n").await.unwrap();
         asked.notified().await;
@@ -192,7 +271,7 @@ mod tests {
         // The answer is larger than the buffers of the connection.
         let app = Router::new().fallback(async || vec![0_u8; 64 << 20]);
         let closing = CancellationToken::new();
-        let serving = tokio::spawn(serve(listener, app, closing.clone()));
+        let serving = tokio::spawn(serve(listener, app, None, closing.clone()));
         caller.write_all(b"GET / HTTP/1.1\r\n\r\n").await.unwrap();
         caller.read_u8().await.unwrap();
         closing.cancel();
@@ -205,7 +284,7 @@ mod tests {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let address = listener.local_addr().unwrap();
         let closing = CancellationToken::new();
-        let serving = tokio::spawn(serve(listener, Router::new(), closing.clone()));
+        let serving = tokio::spawn(serve(listener, Router::new(), None, closing.clone()));
         let mut partial = TcpStream::connect(address).await.unwrap();
         partial.write_all(b"GET / HTTP/1.1\r\nX: ").await.unwrap();
         // After this answer, the gateway has also read the part.

@@ -15,6 +15,7 @@ use utoipa::ToSchema;
 
 use crate::Gateway;
 use crate::access::{Caller, Verb};
+use crate::hold_log::HoldKind;
 use crate::input::{self, Input, Name};
 use crate::parts::DAPR;
 use crate::problem::{Kind, Problem};
@@ -87,6 +88,8 @@ pub(crate) async fn lock(
         let asked = body.expiry_in_seconds;
         problem.if_invalid(&format!("`expiryInSeconds` of {asked} needs a TTL of {ttl:.1?}"))
     })?;
+    let owner = Some(body.lock_owner.as_str());
+    gateway.sessions.log.claimed(HoldKind::Dapr, &caller.name, owner, &claimed, None);
     Ok(Json(Locked { success: matches!(claimed, Claimed::Held(..)) }))
 }
 
@@ -136,6 +139,9 @@ pub(crate) async fn unlock(
         None => 2,
         Some(claim) => {
             let ended = gateway.ask(store.revoke(&key, &claim)).await?;
+            if ended {
+                gateway.sessions.log.released(HoldKind::Dapr, &caller.name, &key, &claim);
+            }
             gateway.sessions.end(&claim);
             u8::from(!ended)
         }

@@ -16,6 +16,7 @@ use crate::Gateway;
 use crate::access::{Caller, Verb};
 use crate::events;
 use crate::feeds::{Followed, Told};
+use crate::hold_log::HoldKind;
 use crate::input::{Input, Lookup, Name};
 use crate::locks::{self, Ended, Granted, Hold, Waiting, lost};
 use crate::parts;
@@ -74,6 +75,8 @@ pub(crate) async fn campaign(
     let lock = office.lock().clone().note(body.note.as_deref().unwrap_or_default())?;
     let is_new = place.is_none();
     let claimed = locks::claim(&gateway, &caller, &client, &lock, place, body.wait_ms).await?;
+    let (owner, note) = (body.owner.as_deref(), body.note.as_deref());
+    gateway.sessions.log.claimed(HoldKind::Leader, &caller.name, owner, &claimed, note);
     if let Claimed::Held(grant, _) = &claimed {
         // A caller with a place knows the claim already, and asks again.
         let unanswered = is_new.then(|| Unanswered::new(&gateway, grant));
@@ -147,7 +150,7 @@ pub(crate) async fn resign(
         // Observers then see a vacant office, or the next leader.
         tracing::debug!(%error, "the resignation was not written down");
     }
-    locks::end(&gateway, &grant).await
+    locks::end(&gateway, &caller, HoldKind::Leader, &grant).await
 }
 
 /// An office and its leader.

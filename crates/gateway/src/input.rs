@@ -12,7 +12,7 @@ use leasehold::Key;
 use serde::de::{DeserializeOwned, Error as _};
 use serde::{Deserialize, Deserializer};
 use serde_json::{Map, Value};
-use utoipa::IntoParams;
+use utoipa::{IntoParams, ToSchema};
 
 use crate::problem::{Kind, Problem};
 
@@ -138,6 +138,62 @@ impl<S: Send + Sync> FromRequestParts<S> for Lookup {
     async fn from_request_parts(parts: &mut Parts, _: &S) -> Result<Self, Problem> {
         let known =
             "the parameters are `prefix`, `search`, `skip` and `most`; the last two are numbers";
+        query(parts, known)
+    }
+}
+
+/// The page of lines to show.
+#[derive(Debug, Default, Deserialize, IntoParams)]
+#[serde(deny_unknown_fields, default)]
+#[into_params(parameter_in = Query)]
+pub(crate) struct LinesWanted {
+    /// Only keys that begin with this.
+    prefix: String,
+    /// Only keys that contain this text. Upper and lower case are the same.
+    search: String,
+    /// Only keys that contain this text, or that have a holder or a waiter whose owner or note
+    /// contains it. Upper and lower case are the same.
+    pub(crate) text: String,
+    /// Only keys that somebody waits for.
+    pub(crate) waiting: bool,
+    /// The order: by `key` (the default), the most `waiters` first, the greatest `age` of the first
+    /// holder first, or its least time `left` first.
+    #[param(inline)]
+    pub(crate) sort: LineOrder,
+    /// Turn the order round.
+    pub(crate) reverse: bool,
+    /// How many of these keys to pass over.
+    skip: usize,
+    /// How many of them to show, at most 200. Default: 50.
+    most: Option<usize>,
+}
+
+/// The order of a page of lines.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Deserialize, ToSchema)]
+#[serde(rename_all = "lowercase")]
+pub(crate) enum LineOrder {
+    #[default]
+    Key,
+    Waiters,
+    Age,
+    Left,
+}
+
+impl LinesWanted {
+    /// The part that needs only the keys.
+    pub(crate) fn lookup(&self) -> Lookup {
+        let (prefix, search) = (self.prefix.clone(), self.search.clone());
+        Lookup { prefix, search, skip: self.skip, most: self.most }
+    }
+}
+
+impl<S: Send + Sync> FromRequestParts<S> for LinesWanted {
+    type Rejection = Problem;
+
+    async fn from_request_parts(parts: &mut Parts, _: &S) -> Result<Self, Problem> {
+        let known = "the parameters are `prefix`, `search` and `text`; `sort` (key, waiters, age \
+                     or left); `waiting` and `reverse` (true or false); and the numbers `skip` and \
+                     `most`";
         query(parts, known)
     }
 }

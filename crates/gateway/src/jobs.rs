@@ -12,6 +12,7 @@ use utoipa::ToSchema;
 
 use crate::Gateway;
 use crate::access::{Caller, Verb};
+use crate::hold_log::HoldKind;
 use crate::input::{Input, Name, Wanted};
 use crate::locks::{self, Granted};
 use crate::problem::{Kind, Problem};
@@ -167,7 +168,10 @@ pub(crate) async fn begin(
         if let Some(settled) = look(&gateway, &job).await? {
             return Ok(Begun::not_due(&gateway, &job, settled).await);
         }
-        let (grant, deadline) = match gateway.try_claim(&client, job.lock()).await? {
+        let claimed = gateway.try_claim(&client, job.lock()).await?;
+        let owner = body.owner.as_deref();
+        gateway.sessions.log.claimed(HoldKind::Job, &caller.name, owner, &claimed, None);
+        let (grant, deadline) = match claimed {
             Claimed::Held(grant, deadline) => (grant, deadline),
             Claimed::Waiting(.., ahead) | Claimed::Refused(ahead) => {
                 let holder = locks::holder_ahead(&caller, &key, &ahead);
@@ -272,9 +276,13 @@ pub(crate) async fn end(
         );
         return Err(Problem::new(Kind::Lost, detail));
     }
-    if let Err(error) = gateway.ask(gateway.client.release(&grant)).await {
+    match gateway.ask(gateway.client.release(&grant)).await {
+        Ok(leasehold::Released::Held) => {
+            gateway.sessions.log.released(HoldKind::Job, &caller.name, &key, grant.claim_id());
+        }
+        Ok(_) => {}
         // The end is recorded. The TTL ends the hold.
-        tracing::debug!(%error, "the lock of a job was not released");
+        Err(error) => tracing::debug!(%error, "the lock of a job was not released"),
     }
     gateway.sessions.end(grant.claim_id());
     Ok(Json(Recorded { key: key.to_string(), ok: body.ok }))

@@ -14,9 +14,11 @@ mod dashboard;
 mod elections;
 mod events;
 mod feeds;
+mod hold_log;
 mod input;
 mod jobs;
 mod known;
+mod leases;
 mod limits;
 mod locks;
 mod metrics;
@@ -25,8 +27,11 @@ mod overview;
 mod parts;
 mod problem;
 mod reading;
+mod selection;
 mod sessions;
+mod survey;
 mod sweep;
+mod tls;
 mod trouble;
 
 use std::io;
@@ -39,6 +44,7 @@ use axum::http::{HeaderValue, Method, Uri, header};
 use axum::response::Response;
 use axum::routing::get;
 use axum::{Json, Router, middleware};
+use futures::future::OptionFuture;
 use leasehold::input::shown;
 use leasehold::metrics::DetachedMetrics;
 use leasehold::{Claimed, Client, Error, ErrorKind, Lock, Properties};
@@ -57,8 +63,10 @@ use access::Caller;
 use cache::Cache;
 use crowd::Crowd;
 use feeds::Feeds;
+pub use hold_log::{HoldEvent, HoldEvents};
 use problem::{Kind, Problem};
 use sessions::Sessions;
+pub use tls::Tls;
 use trouble::StoreTrouble;
 
 /// How long the store may take for an answer.
@@ -122,6 +130,18 @@ impl Default for Capacity {
     fn default() -> Self {
         Self { most_holds: 100_000 }
     }
+}
+
+/// The further choices for a gateway: see [`serve_with`].
+#[derive(Debug, Default)]
+#[non_exhaustive]
+pub struct Options {
+    /// The bounds on the claims of its callers.
+    pub capacity: Capacity,
+    /// With this, it speaks HTTPS, and refuses requests without TLS.
+    pub tls: Option<Tls>,
+    /// Gets an event for each grant and each release.
+    pub hold_log: Option<HoldEvents>,
 }
 
 /// The state that the requests share.
@@ -324,18 +344,22 @@ pub async fn serve(
     settings: Settings,
     stop: impl Future<Output = ()>,
 ) {
-    serve_within(listener, client, settings, Capacity::default(), stop).await;
+    serve_with(listener, client, settings, Options::default(), stop).await;
 }
 
-/// The same as [`serve`], with another capacity.
-pub async fn serve_within(
+/// The same as [`serve`], with further choices.
+pub async fn serve_with(
     listener: TcpListener,
     client: Client,
     settings: Settings,
-    capacity: Capacity,
+    options: Options,
     stop: impl Future<Output = ()>,
 ) {
+    let Options { capacity, tls, hold_log } = options;
     let gateway = gateway(client, settings, capacity);
+    if let Some(events) = hold_log {
+        gateway.sessions.log.begin(events);
+    }
     let asking = Arc::clone(&gateway);
     // Otherwise nobody would hear of a wrong password before the first request.
     tokio::spawn(async move { asking.reach_store().await });
@@ -344,13 +368,13 @@ pub async fn serve_within(
         stop.await;
         closing.cancel();
     };
-    let connected = connections::serve(listener, router(&gateway), gateway.closing.clone());
+    let connected =
+        connections::serve(listener, router(&gateway), tls.as_ref(), gateway.closing.clone());
     let serving = async { tokio::join!(stopping, connected) };
     let following = async {
-        match &gateway.settings.access {
-            Some(access) => access.follow().await,
-            None => std::future::pending().await,
-        }
+        let tokens = OptionFuture::from(gateway.settings.access.as_ref().map(Access::follow));
+        tokio::join!(tokens, OptionFuture::from(tls.as_ref().map(Tls::follow)));
+        std::future::pending::<()>().await;
     };
     let sweeping = sweep::sweep(&gateway.sessions);
     let measuring = metrics::keep(gateway.settings.metrics.as_ref());
@@ -367,6 +391,7 @@ pub async fn serve_within(
             tracing::warn!("some requests did not end within {FINISH:?}, and were cut off");
         }
     }
+    gateway.sessions.log.end();
 }
 
 #[cfg(test)]

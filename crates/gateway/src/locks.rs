@@ -14,6 +14,7 @@ use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use crate::access::{Caller, Verb};
+use crate::hold_log::HoldKind;
 use crate::input::{self, Input, Name};
 use crate::parts;
 use crate::problem::{Kind, Problem};
@@ -138,6 +139,8 @@ pub(crate) async fn acquire(
     let client = gateway.client_for(&caller, ttl_ms, body.owner.as_deref())?;
     let lock = lock_of(&client, &key, &body)?;
     let claimed = claim(&gateway, &caller, &client, &lock, place, body.wait_ms).await?;
+    let (owner, note) = (body.owner.as_deref(), body.note.as_deref());
+    gateway.sessions.log.claimed(HoldKind::Lock, &caller.name, owner, &claimed, note);
     answer(&gateway, &caller, &key, claimed, began)
 }
 
@@ -465,14 +468,21 @@ pub(crate) async fn release(
     Input(body): Input<Hold>,
 ) -> Result<Json<Ended>, Problem> {
     caller.must(Verb::Acquire, &key)?;
-    end(&gateway, &Grant::from_token(key, &body.token)?).await
+    end(&gateway, &caller, HoldKind::Lock, &Grant::from_token(key, &body.token)?).await
 }
 
 /// Ends a hold, or gives up a place in line.
-pub(crate) async fn end(gateway: &Gateway, grant: &Grant) -> Result<Json<Ended>, Problem> {
+pub(crate) async fn end(
+    gateway: &Gateway,
+    caller: &Caller,
+    kind: HoldKind,
+    grant: &Grant,
+) -> Result<Json<Ended>, Problem> {
     let asked = clock::now();
     let held = gateway.ask(gateway.client.release(grant)).await? == Released::Held;
-    if !held {
+    if held {
+        gateway.sessions.log.released(kind, &caller.name, grant.key(), grant.claim_id());
+    } else {
         gateway.sessions.gone(grant.claim_id(), asked);
     }
     gateway.sessions.end(grant.claim_id());

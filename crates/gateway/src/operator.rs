@@ -17,6 +17,7 @@ use utoipa::ToSchema;
 use crate::Gateway;
 use crate::access::{Caller, Verb};
 use crate::input::{Extent, Input, Lookup, Name};
+use crate::leases;
 use crate::parts;
 use crate::problem::{Kind, Problem};
 use crate::reading::record_of;
@@ -88,9 +89,10 @@ pub(crate) async fn inspect(
     let looking = store.head(&key, most.unwrap_or(usize::MAX).max(1));
     let (LineHead { line, more_holders, more_waiters }, record) =
         gateway.ask(async { try_join!(looking, record_of(store, &key)) }).await?;
+    let with_lease = |holder| leases::shown(holder, gateway.sessions.lease_of(holder));
     Ok(Json(Line {
         key: key.to_string(),
-        holders: line.holders.iter().map(parts::party).collect(),
+        holders: line.holders.iter().map(with_lease).collect(),
         waiters: line.waiters.iter().map(parts::party).collect(),
         more_holders,
         more_waiters,
@@ -221,6 +223,7 @@ pub(crate) async fn r#break(
             let (owner, reason) = (holder.owner.as_str(), reason.as_str());
             let fence = holder.fence.map(leasehold::Fence::get);
             tracing::warn!(caller = %shown(&caller.name), ?key, ?owner, fence, ?reason, "broke a hold");
+            gateway.sessions.log.broke(&caller.name, &key, holder, reason);
             holders.push(parts::party(holder));
         }
     }

@@ -7,7 +7,6 @@ use std::sync::Arc;
 use axum::Json;
 use axum::extract::State;
 use futures::stream::{self, StreamExt};
-use leasehold::store::Store;
 use leasehold::{Key, LineHead, clock};
 use leasehold_json::{Finding, Party, millis};
 use serde::Serialize;
@@ -15,10 +14,11 @@ use utoipa::ToSchema;
 
 use crate::Gateway;
 use crate::access::{Caller, Verb};
-use crate::input::Lookup;
-use crate::parts;
+use crate::input::LinesWanted;
+use crate::leases;
 use crate::problem::Problem;
 use crate::reading::{AT_ONCE, known, record_of};
+use crate::selection::{Selection, select};
 
 /// How many groups of keys are shown.
 const MOST_GROUPS: usize = 20;
@@ -32,9 +32,14 @@ pub(crate) struct Page {
     found: usize,
     /// The groups of these keys, the largest first.
     groups: Vec<KeyGroup>,
-    /// The lines, in the order of the keys. A line is missing if the store cannot tell now who
-    /// holds the key.
+    /// The lines, in the order of `sort`. A line is missing if the store cannot tell now who holds
+    /// the key.
     lines: Vec<Summary>,
+    /// Whether the gateway could read all lines that the search and the order need. If not, some
+    /// keys are missing, or come last.
+    is_complete: bool,
+    /// The age of the oldest line that was searched or sorted, for `text`, `age` and `left`.
+    age_ms: Option<u64>,
 }
 
 /// Several keys with the same beginning.
@@ -82,28 +87,30 @@ pub(crate) struct Summary {
 /// Show the lines of many keys, a page at a time
 ///
 /// The list of keys may be a second old, or older if the store has very many keys. The lines are
-/// those of this moment.
+/// those of this moment. The search and the order go by lines that may be some seconds old.
 #[utoipa::path(
-    get, path = "/v1/lines", tag = "operators", params(Lookup),
+    get, path = "/v1/lines", tag = "operators", params(LinesWanted),
     responses((status = 200, description = "The lines", body = Page), Problem),
 )]
 pub(crate) async fn lines(
     State(gateway): State<Arc<Gateway>>,
     caller: Caller,
-    lookup: Lookup,
+    wanted: LinesWanted,
 ) -> Result<Json<Page>, Problem> {
     let all = gateway.ask(gateway.cache.keys(&gateway, "")).await?;
     let readable = caller.readable(&all.keys);
-    let found = lookup.found(&readable);
+    let lookup = wanted.lookup();
+    let Selection { keys: found, is_complete, age } =
+        gateway.ask(select(&gateway, lookup.found(&readable), &wanted)).await?;
     let (shown, groups) = (lookup.shown(&found), groups(&found, &lookup.prefix));
     let (keys, found) = (readable.len(), found.len());
-    let store = gateway.client.store();
-    let reading = stream::iter(shown).map(|key| summary(store, key)).buffered(AT_ONCE);
+    let reading = stream::iter(shown).map(|key| summary(&gateway, key)).buffered(AT_ONCE);
     let lines = gateway.ask(known(reading)).await?;
-    Ok(Json(Page { keys, found, groups, lines }))
+    Ok(Json(Page { keys, found, groups, lines, is_complete, age_ms: age.map(millis) }))
 }
 
-async fn summary(store: &Arc<dyn Store>, key: Key) -> leasehold::Result<Summary> {
+async fn summary(gateway: &Gateway, key: Key) -> leasehold::Result<Summary> {
+    let store = gateway.client.store();
     let (LineHead { line, more_holders, more_waiters }, record) =
         futures::try_join!(store.head(&key, 1), record_of(store, &key))?;
     let kind = record.as_ref().and_then(|record| record["leasehold"].as_str());
@@ -112,7 +119,7 @@ async fn summary(store: &Arc<dyn Store>, key: Key) -> leasehold::Result<Summary>
         record: kind.and_then(|kind| kind.split('/').next()).map(ToOwned::to_owned),
         holders: line.holders.len() + more_holders,
         waiters: line.waiters.len() + more_waiters,
-        holder: line.holders.first().map(parts::party),
+        holder: line.holders.first().map(|it| leases::shown(it, gateway.sessions.lease_of(it))),
     })
 }
 

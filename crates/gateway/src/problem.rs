@@ -56,6 +56,7 @@ pub(crate) struct Problem {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub(crate) enum Kind {
     Invalid,
+    NeedsTls,
     NotFound,
     NotAllowed,
     TooLarge,
@@ -79,6 +80,7 @@ impl Kind {
     const fn parts(self) -> (u16, &'static str, &'static str) {
         match self {
             Self::Invalid => (422, page!("invalid"), "Not a valid request"),
+            Self::NeedsTls => (400, page!("needs-tls"), "This port speaks TLS"),
             Self::NotFound => (404, page!("not-found"), "No such path"),
             Self::NotAllowed => (405, page!("not-allowed"), "Another method"),
             Self::TooLarge => (413, page!("too-large"), "The body is too large"),

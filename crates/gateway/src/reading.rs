@@ -1,6 +1,6 @@
 //! Reads many keys of the store at the same time.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::{BTreeMap, HashSet};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -14,18 +14,27 @@ pub(crate) const AT_ONCE: usize = 32;
 /// How long all keys of the store are read. The callers then get a part of them.
 const READING: Duration = Duration::from_secs(5);
 
-/// Reads as many of these keys as it can in time, and says whether these were all. `read` returns
-/// its key with the result.
+/// Reads as many of these keys as it can in time, in their order, and says whether these were all.
+/// `read` returns its key with the result.
 pub(crate) async fn read_in_time<T, R>(
-    keys: Vec<Key>,
+    mut keys: Vec<Key>,
     read: impl Fn(Key) -> R,
 ) -> leasehold::Result<(BTreeMap<Key, T>, bool)>
 where
     R: Future<Output = leasehold::Result<(Key, T)>>,
 {
-    let keys: BTreeSet<Key> = keys.into_iter().collect();
+    let mut listed = HashSet::new();
+    keys.retain(|key| listed.insert(key.clone()));
     let all = keys.len();
-    let reading = stream::iter(keys).map(read).buffer_unordered(AT_ONCE);
+    let reading = stream::iter(keys).map(move |key: Key| {
+        let reading = read(key);
+        async move {
+            // An embedded store answers without a wait, and renewals need this thread too.
+            tokio::task::yield_now().await;
+            reading.await
+        }
+    });
+    let reading = reading.buffer_unordered(AT_ONCE);
     let in_time = reading.take_until(tokio::time::sleep(READING));
     let found: BTreeMap<_, _> = in_time.try_collect().await?;
     let are_all = found.len() == all;

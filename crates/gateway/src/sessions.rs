@@ -15,7 +15,9 @@ use leasehold::{Claimed, Client, Grant, Job, Moment, clock};
 use parking_lot::Mutex;
 use tokio::sync::{Notify, watch};
 
+use crate::hold_log::HoldLog;
 use crate::known::KnownClaim;
+use crate::leases::Leases;
 use crate::problem::{Kind, Problem};
 use crate::{Gateway, soon};
 
@@ -33,6 +35,8 @@ const REFUSED: &str = "it had ended before its renewal";
 pub(crate) struct Sessions {
     pub(crate) client: Client,
     pub(crate) metrics: DetachedMetrics,
+    pub(crate) log: HoldLog,
+    leases: Leases,
     /// The greatest number of holds and places.
     most: usize,
     /// So many claims that ended cost little, and so many are looked at together.
@@ -94,7 +98,8 @@ impl Sessions {
         // ZooKeeper allows 60 connections from one address by default.
         let few = if client.store().guarantees().connects_sessions { 6 } else { 256 };
         let (state, wake, swept) = (Mutex::default(), Notify::new(), watch::Sender::new(0));
-        Arc::new(Self { client, metrics, most, few, state, wake, swept })
+        let (log, leases) = (HoldLog::default(), Leases::default());
+        Arc::new(Self { client, metrics, log, leases, most, few, state, wake, swept })
     }
 
     /// By how many steps the claims have grown since the last sweep of all. The cost of a sweep is
@@ -196,6 +201,12 @@ impl Sessions {
         if known.token() == place.token() { known } else { place }
     }
 
+    /// The longest lease that the gateway knows of a holder that the store has just shown.
+    pub(crate) fn lease_of(&self, holder: &leasehold::Party) -> Option<Duration> {
+        let ttl = self.state.lock().claims.get(&holder.claim?).map(|known| known.grant.ttl());
+        self.leases.note(holder, ttl)
+    }
+
     /// With a lease for each claim, the end of a session concerns no claim of another process.
     pub(crate) fn has_mere_names(&self) -> bool {
         self.client.store().guarantees().lease == LeaseScope::Claim
@@ -233,6 +244,10 @@ impl Sessions {
         let Some(known) = state.claims.get_mut(claim) else { return };
         let has_lapsed = known.measured.take().is_some() && known.has_lapsed(asked);
         let key = known.grant.key().clone();
+        if has_lapsed {
+            self.log.ended_alone("lapse", claim);
+        }
+        self.log.ended(claim);
         if has_lapsed && state.note_end(claim) {
             self.metrics.lost(&key, LAPSED);
         }
@@ -242,6 +257,7 @@ impl Sessions {
     pub(crate) fn end(self: &Arc<Self>, claim: &ClaimId) {
         let mut state = self.state.lock();
         state.note_end(claim);
+        self.log.ended_alone("release", claim);
         if let Some(KnownClaim { grant, may_end: true, .. }) = state.remove(claim) {
             let sessions = Arc::clone(self);
             tokio::spawn(async move {

@@ -45,6 +45,13 @@ pub struct Party {
     /// How long until it lapses unless it is renewed. `null` if the store does not know it, or if
     /// it never lapses.
     left_ms: Option<u64>,
+    /// The longest time left that the gateway has seen of the hold: its TTL, or less. Only in the
+    /// answers for operators.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    lease_ms: Option<u64>,
+    /// Whether its renewal is late: less than a third of `lease_ms` is left.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    is_late: Option<bool>,
     // An `int32` of Java ends at 2147483647, so the descriptions of such numbers say `int64`.
     /// How many units it has, or wants.
     #[schema(value_type = u64)]
@@ -76,10 +83,18 @@ impl Party {
             other_fence: party.other_fence.map(leasehold::Fence::get),
             age_ms: party.age.map(millis),
             left_ms: party.left.map(millis),
+            lease_ms: None,
+            is_late: None,
             units: party.units,
             limit: party.limit,
             foreign: party.claim.is_none(),
         }
+    }
+
+    /// The same holder, with the length of its lease.
+    #[must_use]
+    pub fn with_lease(self, lease: Duration, is_late: bool) -> Self {
+        Self { lease_ms: Some(millis(lease)), is_late: Some(is_late), ..self }
     }
 }
 

@@ -19,8 +19,9 @@ use crate::duration;
 /// docs/http.md, and GET /openapi.json describes the requests. A browser finds a dashboard at /,
 /// and Prometheus its metrics at /metrics.
 ///
-/// Without --tokens it answers only this machine. Behind a proxy, always use --tokens. There is no
-/// TLS: put a proxy with TLS in front before tokens go through a network.
+/// Without --tokens it answers only this machine. Behind a proxy, always use --tokens. Tokens
+/// that go through a network need TLS: give --tls-cert and --tls-key, or put a proxy with TLS in
+/// front. The files of TLS are read again when they change.
 ///
 /// The file of --tokens is TOML. It has hashes and no tokens, and is read again when it changes:
 ///   [[token]]
@@ -41,6 +42,20 @@ pub(crate) struct ServeArgs {
     /// A file with the tokens that are accepted, and what each of them allows
     #[arg(long, value_name = "FILE")]
     pub(crate) tokens: Option<PathBuf>,
+    /// Speak HTTPS with this certificate: a PEM file, with intermediate authorities behind the
+    /// certificate [env: LEASEHOLD_TLS_CERT]
+    #[arg(long, value_name = "FILE")]
+    pub(crate) tls_cert: Option<PathBuf>,
+    /// The private key of the certificate: a PEM file without a passphrase [env: LEASEHOLD_TLS_KEY]
+    #[arg(long, value_name = "FILE")]
+    pub(crate) tls_key: Option<PathBuf>,
+    /// Accept only callers with a certificate from one of the authorities in this PEM file. They
+    /// need their tokens all the same [env: LEASEHOLD_TLS_CLIENT_CA]
+    #[arg(long, value_name = "FILE")]
+    pub(crate) tls_client_ca: Option<PathBuf>,
+    /// Print a line of JSON on stdout for each grant and each release
+    #[arg(long)]
+    pub(crate) log_holds: bool,
     /// The TTL of holds whose request names none [env: LEASEHOLD_TTL] [default: 30s]
     #[arg(long, value_name = "DURATION", value_parser = duration::parse)]
     pub(crate) ttl: Option<Duration>,

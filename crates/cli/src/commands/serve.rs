@@ -4,9 +4,11 @@ use std::ffi::OsStr;
 use std::io::{self, ErrorKind};
 use std::net::SocketAddr;
 use std::os::unix::net::{SocketAddr as UnixAddress, UnixDatagram};
+use std::sync::mpsc;
+use std::thread;
 use std::time::Duration;
 
-use leasehold_gateway::{Access, Capacity};
+use leasehold_gateway::{Access, HoldEvents, Options, Tls};
 use rustix::process::{Resource, Signal, getrlimit, setrlimit};
 use sd_notify::NotifyState;
 use ureq::Agent;
@@ -20,12 +22,15 @@ use crate::signals::Signals;
 
 /// How long a gateway may take to tell that it runs.
 const PROBE: Duration = Duration::from_secs(5);
+/// How long the end of the gateway waits for the reader of `--log-holds`.
+const LAST_LINES: Duration = Duration::from_secs(2);
 
 pub(crate) async fn serve(args: &ServeArgs, common: &Common, output: Output) -> exit::Result {
     if args.probe {
         return probe(args.listen);
     }
-    let flags = Flags { ttl: args.ttl, demand: args.demand, ..Flags::default() };
+    let tls = [&args.tls_cert, &args.tls_key, &args.tls_client_ca].map(Clone::clone);
+    let flags = Flags { ttl: args.ttl, demand: args.demand, tls, ..Flags::default() };
     let settings = Settings::checked(common, flags)?;
     let client = settings.client(|client| {
         client.detached(true).demand(settings.demanded()).metric_keys(&args.metric_key)
@@ -40,8 +45,11 @@ pub(crate) async fn serve(args: &ServeArgs, common: &Common, output: Output) -> 
         metric_keys: args.metric_key.clone(),
         demand: settings.demanded(),
     };
-    let mut capacity = Capacity::default();
-    capacity.most_holds = args.max_holds;
+    let mut options = Options::default();
+    options.capacity.most_holds = args.max_holds;
+    options.tls = open_tls(&settings)?;
+    options.hold_log = args.log_holds.then(HoldEvents::default);
+    let printed = options.hold_log.clone().map(|events| print_holds(events, output)).transpose()?;
     let mut signals = Signals::listen()?;
     allow_many_connections();
     let listener = leasehold_gateway::listen(args.listen, &gateway).await.map_err(|error| {
@@ -54,7 +62,14 @@ pub(crate) async fn serve(args: &ServeArgs, common: &Common, output: Output) -> 
         Failure::new(code, format!("cannot listen at {}: {error}{advice}", args.listen))
     })?;
     let address = listener.local_addr()?;
-    output.note(format_args!("serving {} at http://{address}", client.store()));
+    if options.tls.is_none() && !address.ip().to_canonical().is_loopback() {
+        output.warn(
+            "tokens cross the network in clear; give --tls-cert and --tls-key, unless a proxy or \
+             the network encrypts them",
+        );
+    }
+    let scheme = if options.tls.is_some() { "https" } else { "http" };
+    output.note(format_args!("serving {} at {scheme}://{address}", client.store()));
     // HUP asks a server to read its files again, and the gateway does this by itself.
     let stop = async move {
         while signals.end().await == Signal::HUP {}
@@ -62,10 +77,47 @@ pub(crate) async fn serve(args: &ServeArgs, common: &Common, output: Output) -> 
     };
     tell_systemd(&NotifyState::Ready);
     tokio::select! {
-        () = leasehold_gateway::serve_within(listener, client, gateway, capacity, stop) => {}
+        () = leasehold_gateway::serve_with(listener, client, gateway, options, stop) => {}
         () = feed_watchdog() => {}
     }
+    if printed.is_some_and(|done| done.recv_timeout(LAST_LINES).is_err()) {
+        output.warn("nobody read the last lines of --log-holds");
+    }
     Ok(Outcome::OK)
+}
+
+/// Reads the files of TLS, if the settings name them.
+fn open_tls(settings: &Settings) -> Result<Option<Tls>, Failure> {
+    let [Some(cert), Some(key), client_ca] = &settings.tls else {
+        let Some(given) = settings.tls.iter().flatten().next() else { return Ok(None) };
+        let message = format!(
+            "TLS is asked for by {}, and needs both --tls-cert and --tls-key; both may name the \
+             same file",
+            given.origin
+        );
+        return Err(Failure::new(given.origin.code(), message));
+    };
+    let client_ca = client_ca.as_ref().map(|path| path.value.as_path());
+    let tls = Tls::open(&cert.value, &key.value, client_ca);
+    tls.map(Some).map_err(|error| Failure::new(exit::CONFIG, error))
+}
+
+/// Prints the events on a thread of its own, because the reader of stdout may stand still. The
+/// thread sends a message after the last event.
+fn print_holds(events: HoldEvents, output: Output) -> io::Result<mpsc::Receiver<()>> {
+    let (done, is_done) = mpsc::channel();
+    thread::Builder::new().name("stdout".to_owned()).spawn(move || {
+        let mut has_failed = false;
+        while let Some(event) = events.wait() {
+            let failure = output.json(&event).err();
+            if let Some(failure) = failure.as_ref().filter(|_| !has_failed) {
+                output.warn(format_args!("lines of --log-holds are lost: {failure}"));
+            }
+            has_failed = failure.is_some();
+        }
+        let _ = done.send(());
+    })?;
+    Ok(is_done)
 }
 
 /// Tells the service manager about this service. Without one, this does nothing.
@@ -109,13 +161,19 @@ fn allow_many_connections() {
 }
 
 /// Finds out whether a gateway runs at this address. A request of `--ping` goes through the proxy
-/// of the environment, and this request must not.
+/// of the environment, and this request must not. A gateway with TLS refuses the request in words
+/// of its own, so the probe needs no certificate.
 fn probe(address: SocketAddr) -> exit::Result {
     let agent = Agent::config_builder().proxy(None).max_redirects(0).timeout_global(Some(PROBE));
-    let answer = agent.build().new_agent().get(format!("http://{address}/healthz")).call();
-    let why = match answer {
-        Ok(answer) if answer.status() == 200 => return Ok(Outcome::OK),
-        Ok(_) => "something else listens there".to_owned(),
+    let agent = agent.http_status_as_error(false).build().new_agent();
+    let why = match agent.get(format!("http://{address}/healthz")).call() {
+        Ok(mut answer) => {
+            let is_refusal = |text: String| text.contains("/problems#needs-tls");
+            if answer.status() == 200 || answer.body_mut().read_to_string().is_ok_and(is_refusal) {
+                return Ok(Outcome::OK);
+            }
+            "something else listens there".to_owned()
+        }
         Err(error) => error.to_string(),
     };
     Err(Failure::new(exit::UNAVAILABLE, format!("no gateway answers at {address}: {why}")))

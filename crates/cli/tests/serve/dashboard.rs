@@ -132,6 +132,47 @@ fn a_browser_runs_only_the_scripts_of_the_gateway() {
     }
 }
 
+#[test]
+fn lines_are_sorted_filtered_and_searched_on_the_server() {
+    let lab = Lab::new();
+    let gateway = lab.gateway(&[]);
+    let claim = |key: &str, owner: &str, note: &str, hours: u64| {
+        let ask =
+            json!({ "owner": owner, "note": note, "ttl_ms": hours * 3_600_000, "wait_ms": 1 });
+        let reply = gateway.post(&format!("/v1/locks/{key}/acquire"), &ask);
+        assert!([200, 202].contains(&reply.status), "{reply:?}");
+    };
+    claim("c", "Web-1", "", 2);
+    claim("a", "web-2", "Zürich", 3);
+    claim("b", "cron", "", 1);
+    for key in ["b", "c", "c"] {
+        claim(key, &format!("waiter-{key}"), "", 1);
+    }
+    let keys = |query: &str| {
+        let page = gateway.get(&format!("/v1/lines?{query}")).body;
+        let lines = page["lines"].as_array().unwrap().iter();
+        lines.map(|line| line["key"].as_str().unwrap()).collect::<String>()
+    };
+    for (query, expected) in [
+        ("sort=waiters", "cba"),
+        ("sort=waiters&skip=1&most=1", "b"),
+        ("sort=left", "bca"),
+        ("sort=left&reverse=true", "acb"),
+        ("sort=age", "cab"),
+        ("reverse=true", "cba"),
+        ("waiting=true", "bc"),
+        ("text=WEB", "ac"),
+        ("text=Z%C3%9CRICH", "a"),
+        ("text=waiter-b", "b"),
+        ("text=web&waiting=true", "c"),
+        ("search=web", ""),
+    ] {
+        // On a busy machine, two holds may seem to be of the same age for a round.
+        eventually(query, || (keys(query) == expected).then_some(()));
+    }
+    assert_eq!(gateway.get("/v1/lines?sort=fence").status, 422);
+}
+
 /// Many dashboards cost the store as much as one, and so the list may be a second old.
 #[test]
 fn a_page_of_lines_has_the_keys_that_were_searched_for() {

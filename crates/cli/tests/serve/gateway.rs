@@ -40,7 +40,7 @@ impl Lab {
         let address = eventually("the address", || {
             assert!(process.is_running(), "{}", process.log());
             let log = process.log();
-            let address = log.split_once("at http://")?.1;
+            let address = log.split_once("at http://").or_else(|| log.split_once("at https://"))?.1;
             address.lines().next().map(ToOwned::to_owned)
         });
         Gateway { process, address, token: None }

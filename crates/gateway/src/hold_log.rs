@@ -1,0 +1,204 @@
+//! The log of the holds: an event for each grant and each release.
+//!
+//! The events wait in a queue for a reader on another thread. A reader that stands still loses
+//! events, and holds up no request.
+
+use std::collections::{HashMap, VecDeque};
+use std::sync::{Arc, OnceLock};
+
+use leasehold::store::ClaimId;
+use leasehold::{Claimed, Fence, Key, Moment, Party};
+use leasehold_json::millis;
+use leasehold_store::clock;
+use parking_lot::{Condvar, Mutex};
+use serde::Serialize;
+use sha2::{Digest, Sha256};
+
+/// How many events wait for a reader that stands still.
+const MOST: usize = 16_384;
+
+/// The paths by which a hold was taken or ended.
+#[derive(Debug, Clone, Copy, Serialize)]
+#[serde(rename_all = "lowercase")]
+pub(crate) enum HoldKind {
+    Lock,
+    Leader,
+    Job,
+    Dapr,
+}
+
+/// An entry of the log, to be written as JSON. `docs/http.md` lists its fields. It has no token.
+#[derive(Debug, Clone, Default, Serialize)]
+pub struct HoldEvent {
+    time: String,
+    event: &'static str,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    kind: Option<HoldKind>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    key: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    hold: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    fence: Option<u64>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    owner: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    note: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    caller: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    ttl_ms: Option<u64>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    held_ms: Option<u64>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    reason: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    events: Option<u64>,
+}
+
+impl HoldEvent {
+    /// An event about a hold. The id of a claim is enough to end the hold, so the log has a hash.
+    fn about(key: &Key, claim: &ClaimId) -> Self {
+        let hash = Sha256::digest(claim.as_bytes());
+        let short = hash.iter().take(8).fold(0_u64, |short, byte| (short << 8) | u64::from(*byte));
+        Self { key: Some(key.to_string()), hold: Some(format!("{short:016x}")), ..Self::default() }
+    }
+}
+
+/// The events of a gateway, in their order. Give a clone to the gateway
+/// ([`Options::hold_log`](crate::Options::hold_log)), and read them on a thread of your own.
+#[derive(Debug, Clone, Default)]
+pub struct HoldEvents(Arc<(Mutex<EventQueue>, Condvar)>);
+
+#[derive(Debug, Default)]
+struct EventQueue {
+    events: VecDeque<HoldEvent>,
+    has_ended: bool,
+}
+
+impl HoldEvents {
+    /// Waits for the next event. Returns `None` when the gateway has ended and no event is left.
+    #[must_use]
+    pub fn wait(&self) -> Option<HoldEvent> {
+        let (queue, changed) = &*self.0;
+        let mut queue = queue.lock();
+        changed.wait_while(&mut queue, |queue| queue.events.is_empty() && !queue.has_ended);
+        queue.events.pop_front()
+    }
+
+    fn push(&self, name: &'static str, event: HoldEvent) {
+        let micros = i64::try_from(clock::wall_micros()).unwrap_or_default();
+        let time = format!("{:.3}", jiff::Timestamp::from_microsecond(micros).unwrap_or_default());
+        let (queue, changed) = &*self.0;
+        let events = &mut queue.lock().events;
+        if events.len() < MOST {
+            events.push_back(HoldEvent { time, event: name, ..event });
+        } else if let Some(dropped) = events.back_mut().and_then(|last| last.events.as_mut()) {
+            *dropped += 1;
+        } else {
+            let count = HoldEvent { events: Some(1), ..HoldEvent::default() };
+            events.push_back(HoldEvent { time, event: "dropped", ..count });
+        }
+        changed.notify_one();
+    }
+}
+
+/// The log of a gateway. It does nothing until it has a reader.
+#[derive(Debug, Default)]
+pub(crate) struct HoldLog {
+    events: OnceLock<HoldEvents>,
+    /// The grants of this gateway, with their moments. A token tells neither fence nor owner.
+    grants: Mutex<HashMap<ClaimId, (HoldEvent, Moment)>>,
+}
+
+impl HoldLog {
+    pub(crate) fn begin(&self, events: HoldEvents) {
+        let _ = self.events.set(events);
+    }
+
+    /// Tells the reader that no more events come.
+    pub(crate) fn end(&self) {
+        if let Some(HoldEvents(shared)) = self.events.get() {
+            shared.0.lock().has_ended = true;
+            shared.1.notify_all();
+        }
+    }
+
+    /// Logs a claim if it holds. The repeated request of a place is the same grant.
+    pub(crate) fn claimed(
+        &self,
+        kind: HoldKind,
+        caller: &str,
+        owner: Option<&str>,
+        claimed: &Claimed,
+        note: Option<&str>,
+    ) {
+        let (Some(events), Claimed::Held(grant, _)) = (self.events.get(), claimed) else { return };
+        let event = HoldEvent {
+            kind: Some(kind),
+            fence: grant.fence().map(Fence::get),
+            owner: Some(owner.unwrap_or(caller).to_owned()),
+            note: note.map(ToOwned::to_owned),
+            caller: Some(caller.to_owned()),
+            ttl_ms: Some(millis(grant.ttl())),
+            ..HoldEvent::about(grant.key(), grant.claim_id())
+        };
+        if self.grants.lock().insert(*grant.claim_id(), (event.clone(), clock::now())).is_none() {
+            events.push("grant", event);
+        }
+    }
+
+    /// Logs the release of a hold, which another gateway may have granted.
+    pub(crate) fn released(&self, kind: HoldKind, caller: &str, key: &Key, claim: &ClaimId) {
+        let Some(events) = self.events.get() else { return };
+        let unknown = || HoldEvent { kind: Some(kind), ..HoldEvent::about(key, claim) };
+        let event = self.ended(claim).unwrap_or_else(unknown);
+        events.push("release", HoldEvent { caller: Some(caller.to_owned()), ..event });
+    }
+
+    /// Logs that an operator ended the hold of any client.
+    pub(crate) fn broke(&self, caller: &str, key: &Key, holder: &Party, reason: &str) {
+        let (Some(events), Some(claim)) = (self.events.get(), &holder.claim) else { return };
+        let event = HoldEvent {
+            fence: holder.fence.map(Fence::get),
+            owner: Some(holder.owner.as_str().to_owned()),
+            caller: Some(caller.to_owned()),
+            held_ms: holder.age.map(millis),
+            reason: Some(reason.to_owned()),
+            ..self.ended(claim).unwrap_or_else(|| HoldEvent::about(key, claim))
+        };
+        events.push("break", event);
+    }
+
+    /// Logs the end of a grant of this gateway that no caller asked for. `name` is the event.
+    pub(crate) fn ended_alone(&self, name: &'static str, claim: &ClaimId) {
+        if let (Some(events), Some(event)) = (self.events.get(), self.ended(claim)) {
+            events.push(name, HoldEvent { caller: None, ..event });
+        }
+    }
+
+    /// Forgets a grant of this gateway, and returns its event with the length of the hold.
+    pub(crate) fn ended(&self, claim: &ClaimId) -> Option<HoldEvent> {
+        let (grant, began) = self.grants.lock().remove(claim)?;
+        Some(HoldEvent { held_ms: Some(millis(clock::now().since(began))), ..grant })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_reader_that_stands_still_is_told_what_it_lost() {
+        let (log, events) = (HoldLog::default(), HoldEvents::default());
+        log.begin(events.clone());
+        let (key, claim) = (Key::new("k").unwrap(), ClaimId::from_random([7; 16]));
+        for _ in 0..MOST + 5 {
+            log.released(HoldKind::Lock, "a", &key, &claim);
+        }
+        log.end();
+        let read: Vec<_> = std::iter::from_fn(|| events.wait()).collect();
+        assert_eq!(read.len(), MOST + 1);
+        assert_eq!((read[MOST].event, read[MOST].events), ("dropped", Some(5)));
+    }
+}

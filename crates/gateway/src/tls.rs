@@ -1,0 +1,239 @@
+//! The certificate of the gateway, and the authorities of its callers. They come from files, which
+//! are read again when they change.
+
+use std::fmt;
+use std::fs::File;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use std::time::Duration;
+
+use leasehold::input::{read_bytes, shown};
+use leasehold_store::clock;
+use leasehold_store::tls::provider;
+use parking_lot::RwLock;
+use rustls::client::verify_server_cert_signed_by_trust_anchor;
+use rustls::pki_types::pem::{self, PemObject as _};
+use rustls::pki_types::{CertificateDer, PrivateKeyDer, UnixTime};
+use rustls::server::danger::ClientCertVerifier;
+use rustls::server::{ParsedCertificate, WebPkiClientVerifier};
+use rustls::{CertificateError, RootCertStore, ServerConfig};
+use tokio_rustls::TlsAcceptor;
+
+/// How often the files are read again. Their contents are compared, because a date says nothing
+/// about a symbolic link that leads to another file, as in a secret of Kubernetes.
+const LOOK: Duration = Duration::from_secs(1);
+
+/// The certificate that a gateway shows, and the authorities whose certificates it demands.
+pub struct Tls {
+    cert: PathBuf,
+    key: PathBuf,
+    client_ca: Option<PathBuf>,
+    /// The files as they were when they could last be used.
+    good: RwLock<(TlsFiles, Arc<ServerConfig>)>,
+}
+
+impl fmt::Debug for Tls {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Tls").field("cert", &self.cert).finish_non_exhaustive()
+    }
+}
+
+impl Tls {
+    /// Reads the PEM files. `cert` has the certificate of the gateway first, and then those of its
+    /// intermediate authorities. With `client_ca`, each caller needs a certificate from one of the
+    /// authorities in this file.
+    ///
+    /// # Errors
+    ///
+    /// A sentence that names the file, and says what is wrong with it.
+    pub fn open(cert: &Path, key: &Path, client_ca: Option<&Path>) -> Result<Self, String> {
+        let files = TlsFiles::read(cert, key, client_ca)?;
+        let config = files.config()?;
+        let (cert, key, client_ca) = (cert.into(), key.into(), client_ca.map(Into::into));
+        Ok(Self { cert, key, client_ca, good: RwLock::new((files, config)) })
+    }
+
+    /// The acceptor for a new connection.
+    pub(crate) fn acceptor(&self) -> TlsAcceptor {
+        TlsAcceptor::from(Arc::clone(&self.good.read().1))
+    }
+
+    /// Reads the files again whenever they change. Files that cannot be used change nothing, and a
+    /// warning says why. Never ends.
+    pub(crate) async fn follow(&self) {
+        let mut complaint = None;
+        loop {
+            tokio::time::sleep(LOOK).await;
+            let trouble = self.read_again().err();
+            if let Some(error) = trouble.as_ref().filter(|_| trouble != complaint) {
+                tracing::warn!("{error}; the certificates from before are still in use");
+            }
+            complaint = trouble;
+        }
+    }
+
+    fn read_again(&self) -> Result<(), String> {
+        let files = TlsFiles::read(&self.cert, &self.key, self.client_ca.as_deref())?;
+        if files != self.good.read().0 {
+            let config = files.config()?;
+            *self.good.write() = (files, config);
+            tracing::warn!("read the certificates again");
+        }
+        Ok(())
+    }
+}
+
+/// The contents of the files.
+#[derive(PartialEq, Eq)]
+struct TlsFiles {
+    cert: PemFile,
+    key: PemFile,
+    client_ca: Option<PemFile>,
+}
+
+impl TlsFiles {
+    fn read(cert: &Path, key: &Path, client_ca: Option<&Path>) -> Result<Self, String> {
+        Ok(Self {
+            cert: PemFile::read(cert, "the certificate")?,
+            key: PemFile::read(key, "the private key")?,
+            client_ca: client_ca.map(|path| PemFile::read(path, "the authorities")).transpose()?,
+        })
+    }
+
+    fn config(&self) -> Result<Arc<ServerConfig>, String> {
+        let (chain, key) = (self.cert.certificates()?, self.key.private_key()?);
+        let callers = match &self.client_ca {
+            Some(file) => file.verifier()?,
+            None => WebPkiClientVerifier::no_client_auth(),
+        };
+        let out_of_date = chain.first().and_then(out_of_date);
+        let mut config = ServerConfig::builder_with_provider(provider())
+            .with_safe_default_protocol_versions()
+            .map_err(|error| format!("no version of TLS is usable: {error}"))?
+            .with_client_cert_verifier(callers)
+            .with_single_cert(chain, key)
+            .map_err(|error| self.refusal(&error))?;
+        config.alpn_protocols = vec![b"http/1.1".to_vec(), b"http/1.0".to_vec()];
+        if let Some(state) = out_of_date {
+            let name = &self.cert.name;
+            tracing::warn!("{name}: the certificate {state}, so callers will refuse it");
+        }
+        Ok(Arc::new(config))
+    }
+
+    /// Says why rustls refuses the certificate with its key.
+    fn refusal(&self, error: &rustls::Error) -> String {
+        let (cert, key) = (&self.cert.name, &self.key.name);
+        match error {
+            rustls::Error::InconsistentKeys(_) => format!(
+                "{key} is not the key of the first certificate in {cert}; name the two files of \
+                 one pair, and put the gateway's certificate before those of authorities"
+            ),
+            rustls::Error::InvalidCertificate(why) => format!(
+                "{cert}: the first certificate is damaged, or is not of X.509 version 3 ({why}); \
+                 issue it again, with a subjectAltName"
+            ),
+            _ => format!(
+                "{key}: the private key cannot be used; use RSA of 2048 bits or more, ECDSA with \
+                 P-256, P-384 or P-521, or Ed25519"
+            ),
+        }
+    }
+}
+
+/// Says whether a certificate is not valid at this time. rustls checks the dates before it looks
+/// for an authority, so the check needs no authority.
+fn out_of_date(certificate: &CertificateDer<'_>) -> Option<&'static str> {
+    let parsed = ParsedCertificate::try_from(certificate).ok()?;
+    let (nobody, now) = (RootCertStore::empty(), UnixTime::since_unix_epoch(clock::wall()));
+    match verify_server_cert_signed_by_trust_anchor(&parsed, &nobody, &[], now, &[]) {
+        Err(rustls::Error::InvalidCertificate(why)) => match why {
+            CertificateError::ExpiredContext { .. } => Some("has expired"),
+            CertificateError::NotValidYetContext { .. } => Some("is not valid yet"),
+            _ => None,
+        },
+        _ => None,
+    }
+}
+
+/// A file in PEM form. No error repeats its text, because it may have a private key.
+#[derive(PartialEq, Eq)]
+struct PemFile {
+    name: String,
+    text: String,
+}
+
+impl PemFile {
+    fn read(path: &Path, what: &str) -> Result<Self, String> {
+        let name = shown(path);
+        let bytes = File::open(path).and_then(read_bytes);
+        let bytes = bytes.map_err(|error| format!("{name}: cannot read {what}: {error}"))?;
+        // `cat` of two files may leave a byte order mark or no line end between two blocks.
+        let text = String::from_utf8_lossy(&bytes).replace('\u{feff}', "");
+        if text.trim().is_empty() {
+            return Err(format!("{name}: cannot read {what}: the file is empty"));
+        }
+        let text = text.replace("----------BEGIN ", "-----\n-----BEGIN ");
+        // A block that was copied out of YAML is indented.
+        Ok(Self { name, text: text.lines().flat_map(|line| [line.trim(), "\n"]).collect() })
+    }
+
+    /// At least one certificate.
+    fn certificates(&self) -> Result<Vec<CertificateDer<'static>>, String> {
+        let found: Result<Vec<_>, _> =
+            CertificateDer::pem_slice_iter(self.text.as_bytes()).collect();
+        let found = found.map_err(|error| self.damaged(&error))?;
+        if found.is_empty() {
+            let advice = if self.text.contains("PRIVATE KEY-----") {
+                "it has a private key, so the files may be swapped"
+            } else if self.text.contains("REQUEST-----") {
+                "it has a request, which an authority has to sign first"
+            } else {
+                "`openssl x509 -inform der` converts a file in DER form"
+            };
+            return Err(format!("{} has no certificate in PEM form; {advice}", self.name));
+        }
+        Ok(found)
+    }
+
+    fn private_key(&self) -> Result<PrivateKeyDer<'static>, String> {
+        let name = &self.name;
+        if self.text.contains("BEGIN ENCRYPTED") || self.text.contains("Proc-Type: 4,ENCRYPTED") {
+            return Err(format!(
+                "{name}: the private key has a passphrase; `openssl pkey` writes it without one"
+            ));
+        }
+        PrivateKeyDer::from_pem_slice(self.text.as_bytes()).map_err(|error| {
+            if !matches!(error, pem::Error::NoItemsFound) {
+                return self.damaged(&error);
+            }
+            let advice = if self.text.contains("CERTIFICATE-----") {
+                "it has a certificate, so the files may be swapped"
+            } else {
+                "`openssl pkey -inform der` converts a file in DER form"
+            };
+            format!("{name} has no private key in PEM form; {advice}")
+        })
+    }
+
+    /// The verifier that demands a certificate from one of the authorities in this file.
+    fn verifier(&self) -> Result<Arc<dyn ClientCertVerifier>, String> {
+        let unusable =
+            |error: &dyn fmt::Display| format!("{}: an authority is damaged: {error}", self.name);
+        let mut roots = RootCertStore::empty();
+        for certificate in self.certificates()? {
+            roots.add(certificate).map_err(|error| unusable(&error))?;
+        }
+        let verifier = WebPkiClientVerifier::builder_with_provider(Arc::new(roots), provider());
+        verifier.build().map_err(|error| unusable(&error))
+    }
+
+    fn damaged(&self, error: &pem::Error) -> String {
+        let why = match error {
+            pem::Error::MissingSectionEnd { .. } => "a block has no line that begins with -----END",
+            pem::Error::IllegalSectionStart { .. } => "a line with -----BEGIN has other text, too",
+            _ => "a block has text that is not base64",
+        };
+        format!("{} is damaged: {why}; copy the whole file again, with its line ends", self.name)
+    }
+}
