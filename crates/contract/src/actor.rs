@@ -115,7 +115,7 @@ pub(crate) fn assert_left(
     left: Option<Duration>,
     possible: RangeInclusive<Duration>,
 ) {
-    assert_eq!(left.is_some(), store.guarantees().tells_time_left, "`tells_time_left`: {left:?}");
+    assert!(left.is_some() || !store.guarantees().tells_time_left, "`tells_time_left` is set");
     if let Some(left) = left {
         assert!(!left.is_zero() && possible.contains(&left), "{left:?} left, not {possible:?}");
     }

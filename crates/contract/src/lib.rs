@@ -125,4 +125,4 @@ pub use cases::CASES;
 pub use chaos::Chaos;
 pub use links::Proxied;
 #[cfg(feature = "suite")]
-pub use run::{Case, run};
+pub use run::{Case, essential_cases, run, run_each};

@@ -31,6 +31,7 @@ pub mod quorum;
 pub mod rate;
 #[doc(hidden)]
 pub mod record;
+pub mod register;
 pub mod schedule;
 pub mod shard;
 pub mod slot;

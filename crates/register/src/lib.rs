@@ -1,7 +1,21 @@
 #![doc = include_str!("../README.md")]
 
+mod examine;
+mod follow;
+mod format;
+mod lane;
+mod memory;
+mod options;
 mod register;
+mod service;
+mod sessions;
+mod store;
+mod worker;
 
-pub use register::{
-    Foreign, Leading, Listed, Loaded, Profile, Register, ServerTime, Stored, Swapped, Value,
-};
+pub use examine::examine;
+pub use format::key_of;
+pub use leasehold_core::register::{Foreign, Leading};
+pub use memory::MemoryRegister;
+pub use options::{read_skew, read_timeout};
+pub use register::{Listed, Loaded, Profile, Register, ServerTime, Stored, Swapped, Value};
+pub use store::RegisterStore;

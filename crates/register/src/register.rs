@@ -4,16 +4,18 @@ use std::fmt;
 use std::time::Duration;
 
 use async_trait::async_trait;
-use leasehold_core::{Fence, Key};
+use leasehold_core::Key;
+use leasehold_core::register::{Bounds, Foreign, Leading};
 use leasehold_store::failure::Failure;
 use leasehold_store::findings::Examine;
-use leasehold_store::property::Properties;
+use leasehold_store::property::{Properties, Property};
+use leasehold_store::store::{Guarantees, LeaseScope};
 
 /// A service that keeps one value for each key, and replaces it only if it has not changed.
 ///
 /// `Display` shows the URL without its secrets. Each future may be dropped at any await. A method
-/// sends its request once: switch the retries of the driver off, and give each request a time limit.
-/// If a write may have arrived, its failure says [`Failure::outcome_unknown`].
+/// sends its request once: switch the retries of the driver off, and give each request a time
+/// limit. If a write may have arrived, its failure says [`Failure::outcome_unknown`].
 #[async_trait]
 pub trait Register: Examine + fmt::Display + Send + Sync + 'static {
     /// Names one write of one key. It never comes back, also not after a deletion. A hash of the
@@ -51,9 +53,9 @@ pub trait Register: Examine + fmt::Display + Send + Sync + 'static {
         std::future::pending().await
     }
 
-    /// Up to `most` keys that leasehold created, and that nobody may have written since `before`
-    /// (microseconds, as in [`ServerTime`]). The store reads each key before it deletes the key. A
-    /// service without [`Register::delete`] returns no keys.
+    /// Up to `most` keys that leasehold created, and whose [`Value::needed_until`] may be earlier
+    /// than `before` (microseconds, as in [`ServerTime`]). The store reads each key before it
+    /// deletes the key. A service without [`Register::delete`] returns no keys.
     async fn idle(&self, _before: u64, _most: usize) -> Result<Vec<Key>, Failure> {
         Ok(Vec::new())
     }
@@ -69,7 +71,7 @@ pub trait Register: Examine + fmt::Display + Send + Sync + 'static {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Profile {
-    /// The promises of the store.
+    /// The promises of the store. With [`Property::ForeignClients`], [`Stored::shown`] counts.
     pub properties: Properties,
     /// The shortest TTL.
     pub min_ttl: Duration,
@@ -83,6 +85,12 @@ pub struct Profile {
     pub poll: Duration,
     /// Whether the service has [`Register::changed`].
     pub watches: bool,
+    /// A holder reads its key if it has not seen the key for so long, to learn of a revocation.
+    pub look: Duration,
+    /// Whether a read may miss an acknowledged write. The store then confirms each answer by a
+    /// write. Without this, a stale read makes no two holders, but may cause a needless refusal or
+    /// loss, and an old answer about a line or a record.
+    pub stale_reads: bool,
 }
 
 impl Profile {
@@ -97,6 +105,33 @@ impl Profile {
             longest_line: 64,
             poll: Duration::from_secs(1),
             watches: false,
+            look: Duration::from_secs(15),
+            stale_reads: false,
+        }
+    }
+
+    /// The abilities of a store over such a service.
+    #[must_use]
+    pub const fn guarantees(&self) -> Guarantees {
+        let mut guarantees = Guarantees::new(self.min_ttl, LeaseScope::Claim);
+        guarantees.properties = self.properties;
+        guarantees.lapse_delay = self.bounds().lapse_delay();
+        guarantees.clock_uncertainty = self.skew.saturating_add(self.resolution);
+        guarantees.longest_line = self.longest_line;
+        // Each key has its own request, and its failure must not cost the holds of other keys.
+        guarantees.renew_batch = 1;
+        guarantees.reserves = true;
+        guarantees.tells_time_left = self.bounds().is_exact();
+        guarantees
+    }
+
+    pub(crate) const fn bounds(&self) -> Bounds {
+        Bounds {
+            resolution: self.resolution,
+            skew: self.skew,
+            longest_line: self.longest_line,
+            has_foreigners: self.properties.contains(Property::ForeignClients),
+            stale_reads: self.stale_reads,
         }
     }
 }
@@ -105,6 +140,27 @@ impl Profile {
 /// 1970. It is rounded down to [`Profile::resolution`].
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub struct ServerTime(pub u64);
+
+impl ServerTime {
+    /// Reads the value of the HTTP header `Date`.
+    #[must_use]
+    pub fn from_http_date(date: &str) -> Option<Self> {
+        let epoch = httpdate::parse_http_date("Thu, 01 Jan 1970 00:00:00 GMT").ok()?;
+        httpdate::parse_http_date(date).ok()?.duration_since(epoch).ok().map(Self::from)
+    }
+}
+
+impl From<Duration> for ServerTime {
+    fn from(since_1970: Duration) -> Self {
+        Self(u64::try_from(since_1970.as_micros()).unwrap_or(u64::MAX))
+    }
+}
+
+impl From<ServerTime> for Duration {
+    fn from(time: ServerTime) -> Self {
+        Self::from_micros(time.0)
+    }
+}
 
 /// The answer to [`Register::read`].
 #[derive(Debug, Clone)]
@@ -126,18 +182,6 @@ pub struct Stored<V> {
     pub shown: Option<Foreign>,
 }
 
-/// A holder in the form that other programs read and write, such as the `spec` of a Lease. If its
-/// identity is not that of the last [`Leading`], it belongs to another program.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Foreign {
-    /// The name of the holder. It is not empty.
-    pub identity: String,
-    /// A text that changes with each renewal.
-    pub beat: String,
-    /// How long the hold lasts after a renewal.
-    pub ttl: Duration,
-}
-
 /// One write.
 #[derive(Debug, Clone, Copy)]
 #[non_exhaustive]
@@ -146,6 +190,9 @@ pub struct Value<'a> {
     pub text: &'a str,
     /// The time of the write, estimated from the last answer of the server.
     pub time: ServerTime,
+    /// The end of the last claim and of the record, and at least `time`. Keep it for
+    /// [`Register::idle`].
+    pub needed_until: ServerTime,
     /// The holder that other programs must see. A service without such programs ignores it.
     pub leading: Leading<'a>,
 }
@@ -154,26 +201,8 @@ impl<'a> Value<'a> {
     /// A write that leaves the shown holder as it is.
     #[must_use]
     pub const fn new(text: &'a str, time: ServerTime) -> Self {
-        Self { text, time, leading: Leading::Untouched }
+        Self { text, time, needed_until: time, leading: Leading::Untouched }
     }
-}
-
-/// The change that a write makes to [`Stored::shown`].
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Leading<'a> {
-    /// Another program holds the key, so its holder stays as it is.
-    Untouched,
-    /// Nobody holds the key.
-    Nobody,
-    /// Clients of leasehold hold the key. Other programs must take this write for a renewal.
-    Held {
-        /// The name to show. It contains the owner and the fence, and no secret.
-        identity: &'a str,
-        /// The fence of the first holder.
-        fence: Fence,
-        /// The longest TTL of the holders. Round it up.
-        ttl: Duration,
-    },
 }
 
 /// The answer to [`Register::swap`].

@@ -331,8 +331,15 @@ pub struct Guarantees {
     pub enters_together: bool,
     /// Whether it [takes permits](Store::take) in one step.
     pub takes_permits: bool,
-    /// Whether [`Store::inspect`] tells how long each hold of leasehold lasts without a renewal.
+    /// Whether [`Store::inspect`] tells how long each hold of leasehold lasts without a renewal. A
+    /// store with a coarse clock tells it only for some holds.
     pub tells_time_left: bool,
+    /// The most claims in the line of a key, holders included. A further claim is refused, or waits
+    /// outside without a rank. Nobody sees it there, and it cannot [stay](Enter::Stay).
+    pub longest_line: usize,
+    /// How far two readings of the store's time at the same moment may be apart. A limiter can
+    /// exceed its rate by the permits of this time.
+    pub clock_uncertainty: Duration,
 }
 
 impl Guarantees {
@@ -352,6 +359,8 @@ impl Guarantees {
             enters_together: false,
             takes_permits: false,
             tells_time_left: false,
+            longest_line: usize::MAX,
+            clock_uncertainty: Duration::ZERO,
         }
     }
 

@@ -199,7 +199,7 @@ pub(crate) async fn contention_is_not_taken_for_a_store_that_is_away(bench: &dyn
         assert_eq!(outages, (0, 0), "the store was there: {:?}", all.errors.first());
         assert!(!late, "answered after {:?}", all.slowest);
         assert!(!starved, "more than the burst: {}", all.calls.len());
-        assert_within(quota, all.calls, clients);
+        assert_within(bench, quota, all.calls, clients);
         return;
     }
     panic!("this machine stalls too much for four clients");

@@ -99,12 +99,13 @@ pub(crate) async fn rule_5_fences_of_concurrent_grants_are_unique(bench: &dyn Be
         alice.holds(&b).await;
         return;
     }
+    let each = 25.min(alice.store.guarantees().longest_line / 4);
     let mut tasks = Vec::new();
     for _ in 0..4 {
         let actor = Actor::patient(bench).await;
         tasks.push(tokio::spawn(async move {
             let mut fences = Vec::new();
-            for _ in 0..25 {
+            for _ in 0..each {
                 fences.push(actor.holds(&share("k", 1, 1000)).await);
             }
             fences
@@ -118,5 +119,5 @@ pub(crate) async fn rule_5_fences_of_concurrent_grants_are_unique(bench: &dyn Be
             assert!(seen.insert(fence), "{fence:?} was given twice");
         }
     }
-    assert_eq!(seen.len(), 100);
+    assert_eq!(seen.len(), 4 * each);
 }

@@ -120,17 +120,17 @@ pub(crate) async fn a_crowd_of_dead_waiters_costs_one_ttl(bench: &dyn Bench) {
 pub(crate) async fn a_release_passes_over_the_dead_in_one_step(bench: &dyn Bench) {
     let [alice, bob] = [Actor::patient(bench).await, Actor::patient(bench).await];
     // Long enough for all of the crowd to enter.
-    let ttl = lease(&*bob.store, 3);
+    let (ttl, guarantees) = (lease(&*bob.store, 3), bob.store.guarantees());
     let dead = Actor::open(bench.handle(), ttl).await;
     let hold = claim("k");
     alice.holds(&hold).await;
-    stand_in_line(&dead, 100).await;
+    stand_in_line(&dead, 100.min(guarantees.longest_line - 2)).await;
     let waiter = claim("k");
     bob.waits(&waiter).await;
     // The other client does not look, because a look could remove the dead claims. The release must
     // do it.
     // sleep: longer than the TTL, so that they lapse.
-    tokio::time::sleep(ttl * 6 / 5).await;
+    tokio::time::sleep(ttl * 6 / 5 + guarantees.lapse_delay).await;
     assert_eq!(alice.leave(&hold).await, Left::Released);
     if bob.store.guarantees().has(Property::Line) {
         assert_eq!(bob.line("k").await, (vec![waiter.id], vec![]), "granted in the same step");

@@ -69,10 +69,16 @@ async fn play(bench: &dyn Bench, scene: PermitScene) {
 
 /// Panics if the limiters allowed more, in any time, than the quota and its overshoot. A call is
 /// `(from, to)`: it was allowed at some moment in between, so each caller can delay one call.
-pub(super) fn assert_within(quota: Quota, mut calls: Vec<(Moment, Moment)>, callers: usize) {
+pub(super) fn assert_within(
+    bench: &dyn Bench,
+    quota: Quota,
+    mut calls: Vec<(Moment, Moment)>,
+    callers: usize,
+) {
     calls.sort_by_key(|(_, to)| *to);
     let slowest = calls.iter().map(|(from, to)| to.since(*from)).max().unwrap_or_default();
-    let overshoot = quota.overshoot(slowest.min(ANSWER), Duration::ZERO);
+    let clocks_apart = bench.handle().guarantees().clock_uncertainty;
+    let overshoot = quota.overshoot(slowest.min(ANSWER), clocks_apart);
     let bound = u64::from(quota.burst()) + overshoot + u64::try_from(callers).expect("few");
     let cost = quota.rate().period().as_nanos();
     let (mut level, mut before) = (0_u128, Moment::ORIGIN);
@@ -155,7 +161,7 @@ pub(crate) async fn limiters_together_stay_within_the_bound(bench: &dyn Bench) {
     }
     assert!(calls.len() > 40, "more than the burst: {}", calls.len());
     // Each task can delay one call of three permits.
-    assert_within(quota, calls, CLIENTS * TASKS * 3);
+    assert_within(bench, quota, calls, CLIENTS * TASKS * 3);
 }
 
 pub(crate) async fn a_hundred_thousand_checks_cost_a_few_dozen_calls(bench: &dyn Bench) {
@@ -549,5 +555,5 @@ pub(crate) async fn processes_together_stay_within_the_bound(bench: &dyn Bench) 
         }
         time *= 2;
     }
-    assert_within(quota, calls, WORKERS);
+    assert_within(bench, quota, calls, WORKERS);
 }

@@ -15,7 +15,8 @@ pub(crate) async fn twenty_waiters_are_served_in_order(bench: &dyn Bench) {
     let actors = [Actor::patient(bench).await, Actor::patient(bench).await];
     let hold = claim("k");
     let mut fence = actors[0].holds(&hold).await;
-    let waiters: Vec<_> = (0..20).map(|_| claim("k")).collect();
+    let room = actors[0].store.guarantees().longest_line - 1;
+    let waiters: Vec<_> = (0..room.min(20)).map(|_| claim("k")).collect();
     let keeps_line = actors[0].store.guarantees().has(Property::Line);
     for (n, waiter) in waiters.iter().enumerate() {
         let ahead = actors[n % 2].waits(waiter).await;

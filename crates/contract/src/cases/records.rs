@@ -61,7 +61,8 @@ pub(crate) async fn a_record_is_read_as_it_was_written(bench: &dyn Bench) {
     }
     // The store's clock does not go backwards, for any client.
     let times = [alice.read("k").await.at, bob.read("k").await.at, alice.read("none").await.at];
-    assert!(times.is_sorted(), "{times:?}");
+    let uncertainty = alice.store.guarantees().clock_uncertainty;
+    assert!(times.is_sorted_by(|one, next| *one <= next.map(|at| at + uncertainty)), "{times:?}");
     assert!(times.iter().all(|at| at.is_none_or(|at| at > DAY * 365 * 50)), "{times:?}");
 }
 

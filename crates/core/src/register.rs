@@ -1,0 +1,27 @@
+//! The rules of a store that has only a versioned register for each key.
+//!
+//! A client reads the register, calls [`decide`], and writes the result on the condition that the
+//! version is the same. The write confirms the read, so a stale read never makes two holders.
+//!
+//! Either of two proofs ends a claim, and neither needs the wall clock of a client:
+//!
+//! - **Watched:** its beat stayed the same for its TTL, on the monotonic clock of the watcher.
+//! - **Aged:** the server's time has passed its `until` and the skew. This serves a process that
+//!   lives too briefly to watch.
+//!
+//! The caller has four duties. `tests/register` shows that they and each rule here are necessary.
+//!
+//! 1. Each write has new random bytes, so that no version comes back.
+//! 2. An update of a missing register fails, and a deletion is conditional.
+//! 3. The answers of a decision with a write count only when the write is acknowledged.
+//! 4. A conflict is no refusal, because it may answer a repeated write. Read and decide again.
+
+mod operation;
+mod state;
+mod step;
+mod view;
+
+pub use operation::{Answer, Condition, Operation, Ticket};
+pub use state::{Foreign, ForeignLease, Leading, LineEntry, RegisterState, StoredRecord};
+pub use step::{Plan, Update, decide, turn};
+pub use view::{Bounds, IDLE, Timestamp, Turn, View};

@@ -1,0 +1,371 @@
+//! One atomic step: removes the lapsed claims, carries out operations, and grants what fits.
+
+use std::num::NonZeroU32;
+use std::time::Duration;
+
+use super::operation::{Answer, Condition, Operation, Ticket};
+use super::state::{Foreign, ForeignLease, Leading, LineEntry, RegisterState, StoredRecord};
+use super::view::{Bounds, Turn, View};
+use crate::line::{self, Share};
+use crate::record::{Reading, Record, Version, Written};
+use crate::table::NoEntry;
+use crate::{Ahead, ClaimId, Enter, Fence, Fences, Left, Line, Moment, Place, Terms, Waiting};
+
+/// A waiter learns of its turn by reading. It enters again after this time at the latest.
+const RECHECK: Duration = Duration::from_mins(1);
+
+/// The result of [`decide`].
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum Plan {
+    /// These answers need no write. They count only if the view was read for these operations.
+    Answer(Vec<Answer>),
+    /// These answers count if the write is acknowledged.
+    Write(Update, Vec<Answer>),
+    /// There is no register. Create this empty one, and decide again. The absence of a register is
+    /// a version that comes back, so a delayed creation must not carry a claim.
+    Create(Update),
+}
+
+/// The next contents of a register.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Update {
+    /// The state.
+    pub state: RegisterState,
+    changes_shown: bool,
+}
+
+impl Update {
+    /// The holder that other programs must see.
+    #[must_use]
+    pub fn leading(&self) -> Leading<'_> {
+        if !self.changes_shown {
+            return Leading::Untouched;
+        }
+        let fence = self.state.holders().find_map(|entry| entry.fence);
+        let ttl = self.state.holders().map(|entry| entry.ttl).max();
+        let identity = &self.state.identity;
+        fence.zip(ttl).map_or(Leading::Nobody, |(fence, ttl)| Leading::Held {
+            identity,
+            fence,
+            ttl,
+        })
+    }
+
+    /// The shown holder after this write to the register of `view`.
+    #[must_use]
+    pub fn shown(&self, view: &View) -> Option<Foreign> {
+        match self.leading() {
+            Leading::Untouched => view.shown.clone(),
+            Leading::Nobody => None,
+            Leading::Held { identity, ttl, .. } => {
+                Some(Foreign { identity: identity.to_owned(), beat: String::new(), ttl })
+            }
+        }
+    }
+}
+
+/// Carries out `operations` in their order, on the register as `view` has it.
+///
+/// `beat` is a new random number. `is_in_doubt` says that an earlier write of this client may still
+/// arrive. The step then writes in any case, because the new version stops the earlier write.
+#[must_use]
+pub fn decide<'a>(
+    view: &View,
+    operations: impl IntoIterator<Item = &'a Operation>,
+    bounds: &Bounds,
+    now: Moment,
+    beat: u64,
+    is_in_doubt: bool,
+) -> Plan {
+    let mut step = Step::begin(view, bounds, now, beat);
+    let (mut answers, mut needs_line, mut leaves) = (Vec::new(), false, false);
+    for operation in operations {
+        answers.push(step.apply(operation));
+        step.grant();
+        needs_line |= !matches!(operation, Operation::Read);
+        // A request to enter may still be on its way.
+        leaves |= matches!(operation, Operation::Leave(_));
+    }
+    let confirms = bounds.stale_reads && !answers.is_empty();
+    let Some(before) = &view.state else {
+        if !confirms && step.state == RegisterState::default() {
+            return Plan::Answer(answers);
+        }
+        let state = RegisterState { written: view.latest(now, bounds), ..RegisterState::default() };
+        return Plan::Create(Update { state, changes_shown: false });
+    };
+    // An inspection writes too if it hides a lapsed claim. Otherwise a renewal that is under way
+    // could bring back a claim that somebody saw gone.
+    let changes = step.renews || (needs_line && step.state != *before);
+    if changes || leaves || confirms || (is_in_doubt && !answers.is_empty()) {
+        Plan::Write(step.end(), answers)
+    } else {
+        Plan::Answer(answers)
+    }
+}
+
+/// The prospect of a claim that waits, inside the line or outside, as of the last answer.
+#[must_use]
+pub fn turn(view: &View, id: ClaimId, bounds: &Bounds) -> Turn {
+    let now = view.answered();
+    let Step { state, .. } = Step::begin(view, bounds, now, 0);
+    let at = state.line.iter().position(|entry| entry.id == id);
+    if state.is_granted(id) || (at.is_none() && state.has_room(bounds.longest_line)) {
+        return Turn::Now;
+    }
+    let ahead = &state.line[..at.unwrap_or(state.line.len())];
+    let lapses = ahead.iter().map(|entry| {
+        let ages_in = entry.until.saturating_add(bounds.skew).saturating_sub(view.stamp.time);
+        view.lapses_at(entry, bounds).min(now + ages_in.max(bounds.resolution))
+    });
+    let foreign = view.foreign(bounds).map(|(_, lapse)| lapse).filter(|lapse| *lapse > now);
+    let rank = ahead.iter().filter(|entry| entry.fence.is_none()).count();
+    Turn::Later { rank, lapse: lapses.chain(foreign).min() }
+}
+
+struct Step<'a> {
+    view: &'a View,
+    bounds: &'a Bounds,
+    now: Moment,
+    beat: u64,
+    state: RegisterState,
+    /// The holder of another program. It stands at the head of the line, with all units.
+    foreign: Option<&'a Foreign>,
+    /// Whether a lease was extended.
+    renews: bool,
+    /// Whether a hold began or was extended.
+    leads: bool,
+}
+
+impl<'a> Step<'a> {
+    fn begin(view: &'a View, bounds: &'a Bounds, now: Moment, beat: u64) -> Self {
+        let mut state = view.state.clone().unwrap_or_default();
+        state.line.retain(|entry| view.lapses_at(entry, bounds) > now);
+        if view.is_overwritten(bounds) {
+            state.line.iter_mut().for_each(|entry| entry.is_ousted = entry.fence.is_some());
+        }
+        let foreign = view.foreign(bounds).filter(|(_, lapse)| *lapse > now).map(|(it, _)| it);
+        let mut step =
+            Self { view, bounds, now, beat, state, foreign, renews: false, leads: false };
+        step.grant();
+        step
+    }
+
+    fn end(mut self) -> Update {
+        self.state.written = self.latest();
+        if self.record().is_none() {
+            self.state.record = None;
+        }
+        if !self.bounds.has_foreigners || self.foreign.is_some() {
+            self.state.identity.clear();
+            return Update { state: self.state, changes_shown: false };
+        }
+        // The identity has no claim id, because other programs write it to their logs.
+        let name = |entry: &LineEntry| Some(format!("{}#{}", entry.owner.as_str(), entry.fence?));
+        let identity = self.state.holders().find_map(name).unwrap_or_default();
+        let changes_shown =
+            self.leads || identity != self.state.identity || self.view.is_overwritten(self.bounds);
+        Update { state: RegisterState { identity, foreign: None, ..self.state }, changes_shown }
+    }
+
+    fn apply(&mut self, operation: &Operation) -> Answer {
+        match operation {
+            Operation::Enter(ticket, enter, terms) => {
+                self.restamp();
+                self.enter(ticket, *enter, terms.as_ref()).unwrap_or_else(Answer::NoEntry)
+            }
+            Operation::Renew(ticket) => self.change(self.usable(ticket), Self::renew),
+            Operation::RenewHold(ticket) => self.change(self.held(ticket), Self::renew),
+            Operation::Leave(ticket) => Answer::Left(self.leave(ticket)),
+            Operation::Amend(ticket) => self.change(self.held(ticket), |step, at| {
+                let entry = &mut step.state.line[at];
+                entry.note = ticket.claim.note.clone();
+                entry.share.units = entry.share.units.min(ticket.claim.units());
+            }),
+            Operation::Reserve(ticket, count) => {
+                Answer::Reserved(self.held(ticket).map(|_| self.draw(*count)))
+            }
+            Operation::Revoke(id) => {
+                let at = self.state.line.iter().position(|entry| entry.id == *id);
+                self.change(at, |step, at| drop(step.state.line.remove(at)))
+            }
+            Operation::Write(condition, record) => Answer::Done(self.write(condition, record)),
+            Operation::Read => {
+                let at = Some(self.view.estimate(self.now));
+                Answer::Record(Reading { written: self.record().cloned(), at })
+            }
+            Operation::Inspect => Answer::Line(self.inspect()),
+        }
+    }
+
+    fn change(&mut self, at: Option<usize>, change: impl FnOnce(&mut Self, usize)) -> Answer {
+        Answer::Done(at.map(|at| change(self, at)).is_some())
+    }
+
+    fn enter(
+        &mut self,
+        ticket: &Ticket,
+        enter: Enter,
+        terms: Option<&Terms>,
+    ) -> Result<Answer, NoEntry> {
+        let at = if self.state.line.iter().any(|entry| entry.id == ticket.claim.id) {
+            self.usable(ticket).ok_or(NoEntry::NoClaim)?
+        } else if enter == Enter::Stay {
+            return Err(NoEntry::NoClaim);
+        } else {
+            let terms = terms.ok_or(NoEntry::NoSession)?;
+            let shares = self.state.line.iter().map(|entry| entry.share);
+            if let Some(limit) = line::disagreement(shares, ticket.claim.limit()) {
+                return Err(NoEntry::Disagrees { limit });
+            }
+            if !self.state.has_room(self.bounds.longest_line) {
+                let ahead = self.ahead(None);
+                return Ok(match enter {
+                    Enter::Try => Answer::Place(Place::Refused(ahead)),
+                    _ => Answer::Outside(ahead),
+                });
+            }
+            self.join(ticket, terms)
+        };
+        let place = match self.state.line[at].fence {
+            Some(fence) => Place::Held(fence),
+            None if enter == Enter::Try => {
+                self.state.line.remove(at);
+                return Ok(Answer::Place(Place::Refused(self.ahead(Some(at)))));
+            }
+            None => Place::Waiting(Waiting { ahead: self.ahead(Some(at)), recheck: RECHECK }),
+        };
+        // The caller counts its lease from this request, so the answer needs a write.
+        self.renew(at);
+        Ok(Answer::Place(place))
+    }
+
+    /// Puts a claim at the end of the line. It has no lease until it is renewed.
+    fn join(&mut self, ticket: &Ticket, terms: &Terms) -> usize {
+        self.state.line.push(LineEntry {
+            id: ticket.claim.id,
+            session: ticket.session,
+            owner: terms.owner.clone(),
+            note: ticket.claim.note.clone(),
+            share: Share::from(&ticket.claim),
+            ttl: terms.ttl,
+            beat: self.beat,
+            since: self.view.estimate(self.now),
+            renewed: Duration::ZERO,
+            until: Duration::ZERO,
+            fence: None,
+            is_ousted: false,
+        });
+        self.grant();
+        self.state.line.len() - 1
+    }
+
+    fn renew(&mut self, at: usize) {
+        let latest = self.latest();
+        let entry = &mut self.state.line[at];
+        entry.beat = self.beat;
+        entry.renewed = self.view.earliest(self.now);
+        entry.until = latest.saturating_add(entry.ttl);
+        self.renews = true;
+        self.leads |= entry.fence.is_some();
+    }
+
+    fn leave(&mut self, ticket: &Ticket) -> Left {
+        let Some(at) = self.find(ticket) else { return Left::Gone };
+        let entry = self.state.line.remove(at);
+        match entry.fence {
+            _ if !self.view.is_usable(&entry) => Left::Gone,
+            Some(_) => Left::Released,
+            None => Left::Withdrawn,
+        }
+    }
+
+    fn write(&mut self, condition: &Condition, record: &Record) -> bool {
+        let is_true = match condition {
+            Condition::Unchanged(version) => self.record().map(|it| it.version) == *version,
+            Condition::Held(ticket) => self.held(ticket).is_some(),
+        };
+        if is_true {
+            let version = Version::new(self.draw(NonZeroU32::MIN).first.get());
+            let written = Written { value: record.value().into(), version };
+            let until = self.latest() + record.keep();
+            self.state.record = Some(StoredRecord { written, until });
+        }
+        is_true
+    }
+
+    /// Gives an `until` to a foreign holder, and to claims whose `until` is impossibly far ahead,
+    /// because the server's clock was set back. Otherwise a newcomer would be refused for ever.
+    fn restamp(&mut self) {
+        let (latest, delay) = (self.latest(), self.bounds.lapse_delay());
+        let is_possible = |until, ttl: Duration| until <= (latest + ttl * 2).saturating_add(delay);
+        for entry in &mut self.state.line {
+            if !is_possible(entry.until, entry.ttl) {
+                (entry.renewed, entry.until) = (Duration::ZERO, latest + entry.ttl);
+            }
+        }
+        let Some(foreign) = self.foreign else { return };
+        let (beat, lease) = (foreign.renewal(), self.state.foreign.as_ref());
+        if !lease.is_some_and(|lease| lease.beat == beat && is_possible(lease.until, foreign.ttl)) {
+            self.state.foreign = Some(ForeignLease { beat, until: latest + foreign.ttl });
+        }
+    }
+
+    fn grant(&mut self) {
+        if self.foreign.is_some() {
+            return;
+        }
+        for at in 0..line::holders(self.state.line.iter().map(|entry| entry.share)) {
+            if self.state.line[at].fence.is_none() {
+                let fence = self.draw(NonZeroU32::MIN).first;
+                let entry = &mut self.state.line[at];
+                (entry.fence, entry.since) = (Some(fence), self.view.estimate(self.now));
+                self.leads = true;
+            }
+        }
+    }
+
+    /// The next fences. The server's time is their floor, so they grow through a deletion.
+    fn draw(&mut self, count: NonZeroU32) -> Fences {
+        let floor = u64::try_from(self.view.estimate(self.now).as_micros()).unwrap_or_default();
+        let fences = Fences { first: Fence::new(floor.max(self.state.fence + 1)), count };
+        self.state.fence = fences.last().get();
+        fences
+    }
+
+    fn latest(&self) -> Duration {
+        self.view.latest(self.now, self.bounds)
+    }
+
+    fn find(&self, ticket: &Ticket) -> Option<usize> {
+        let mut line = self.state.line.iter();
+        line.position(|entry| (entry.id, entry.session) == (ticket.claim.id, ticket.session))
+    }
+
+    fn usable(&self, ticket: &Ticket) -> Option<usize> {
+        self.find(ticket).filter(|at| self.view.is_usable(&self.state.line[*at]))
+    }
+
+    fn held(&self, ticket: &Ticket) -> Option<usize> {
+        self.usable(ticket).filter(|at| self.state.line[*at].fence.is_some())
+    }
+
+    fn record(&self) -> Option<&Written> {
+        let record = self.state.record.as_ref()?;
+        (!self.view.has_aged(record.until, self.bounds)).then_some(&record.written)
+    }
+
+    /// The claims ahead of this place in the line, or ahead of a claim outside.
+    fn ahead(&self, at: Option<usize>) -> Ahead {
+        let rank = at.map(|at| at.saturating_sub(self.state.holders().count()));
+        let ours = || Some(self.view.party(self.state.holders().next()?, self.now, self.bounds));
+        let holder = self.foreign.map(Foreign::party).or_else(ours);
+        Ahead::new(rank.and_then(|rank| rank.try_into().ok()), holder, self.foreign.is_some())
+    }
+
+    fn inspect(&self) -> Line {
+        let ours = self.state.line.iter().map(|it| self.view.party(it, self.now, self.bounds));
+        let (holders, waiters): (Vec<_>, _) = ours.partition(|party| party.fence.is_some());
+        Line::new(self.foreign.map(Foreign::party).into_iter().chain(holders).collect(), waiters)
+    }
+}

@@ -1,0 +1,140 @@
+//! The checks of `doctor` that are the same for every register.
+
+use std::time::Duration;
+
+use futures::future::join_all;
+use leasehold_core::Key;
+use leasehold_core::register::{RegisterState, Timestamp};
+use leasehold_store::failure::Failure;
+use leasehold_store::findings::{Examined, Finding};
+use leasehold_store::{ErrorKind, clock};
+use parking_lot::Mutex;
+
+use crate::format::{self, Nonces};
+use crate::register::{Loaded, Profile, Register, Swapped, Value};
+use crate::service::nonce;
+
+/// The key of the race. It is always the same, because some services cannot delete it.
+const SCRATCH: &str = "leasehold:doctor";
+const RACERS: usize = 8;
+
+/// Measures a server, compares the clocks in its answers, and lets eight writes race. A backend
+/// calls this in its [`Examine`](leasehold_store::findings::Examine), and adds its own findings.
+///
+/// The race writes the key `leasehold:doctor`, and deletes it if the service can.
+#[expect(clippy::missing_panics_doc, reason = "the key is a valid constant")]
+pub async fn examine<R: Register>(
+    register: &R,
+    server: Examined,
+) -> Result<(Examined, Vec<Finding>), Failure> {
+    let (profile, key) = (register.profile(), Key::new(SCRATCH).expect("a valid key"));
+    let stamps = Mutex::new(Vec::new());
+    let exchange = || async {
+        let sent = clock::now();
+        let time = register.read(&key).await?.time;
+        stamps.lock().push(Timestamp { time: time.into(), sent, answered: clock::now() });
+        Ok::<_, Failure>(Some(time.0))
+    };
+    let mut server = server.measure(exchange).await?;
+    if let Some(offset) = &mut server.clock {
+        // The server rounds its time down.
+        let half = profile.resolution / 2;
+        offset.ahead_micros += i64::try_from(half.as_micros()).unwrap_or_default();
+        offset.uncertainty += half;
+    }
+    let line = format!(
+        "The line of a key has at most {} claims, holders included. Further claims wait outside, \
+         in no order.",
+        profile.longest_line
+    );
+    let skew = judge_skew(&stamps.into_inner(), &profile);
+    let race = judge_race(race(register, &key).await);
+    Ok((server, vec![skew, race, Finding::note("line", line)]))
+}
+
+/// The difference between the clocks of two answers that neither delays nor rounding explain.
+fn spread(stamps: &[Timestamp], resolution: Duration) -> Duration {
+    let pairs = stamps.iter().flat_map(|one| stamps.iter().map(move |other| (one, other)));
+    let ahead = pairs.map(|(one, other)| {
+        // If both had one clock, `one` would show less than `other` and the time between them.
+        let (later, earlier) = (one.answered.since(other.sent), other.sent.since(one.answered));
+        (one.time + earlier * 9 / 10).saturating_sub(other.time + resolution + later * 11 / 10)
+    });
+    ahead.max().unwrap_or_default()
+}
+
+fn judge_skew(stamps: &[Timestamp], profile: &Profile) -> Finding {
+    let (spread, skew) = (spread(stamps, profile.resolution), profile.skew);
+    if spread <= skew {
+        let says = format!(
+            "The clocks in {} answers agree within the `skew` of {skew:?}. A greater difference \
+             between the service's own servers and proxies, or a clock that is set forwards, can \
+             give a lock to two holders.",
+            stamps.len()
+        );
+        return Finding::fine("skew", says);
+    }
+    let says = format!(
+        "The clocks in the answers differ by at least {spread:.1?}, which is more than the `skew` \
+         of {skew:?}. A client can take a lock whose holder still trusts it."
+    );
+    let enough = spread.as_secs() * 2 + 2;
+    Finding::danger("skew", says)
+        .change(format!("synchronise the clocks of the service, or add ?skew={enough}s to the URL"))
+}
+
+/// The most winners among writes with the same condition. The first race creates the key if it is
+/// missing, and the second race updates it.
+async fn race<R: Register>(register: &R, key: &Key) -> Result<usize, Failure> {
+    register.prepare().await?;
+    let (mut most, mut last) = (0, None);
+    for _ in 0..2 {
+        let Loaded { stored, time } = register.read(key).await?;
+        let expected = stored.map(|stored| stored.version);
+        let state = RegisterState { written: time.into(), ..RegisterState::default() };
+        let write = || async {
+            let text = format::encode(key, &state, &Nonces::default().with(nonce()?, None));
+            register.swap(key, expected.as_ref(), Value::new(&text, time)).await
+        };
+        let (mut winners, mut failed) = (0, None);
+        for swapped in join_all((0..RACERS).map(|_| write())).await {
+            match swapped {
+                Ok(Swapped::Written { version, .. }) => {
+                    (winners, last) = (winners + 1, Some(version))
+                }
+                Ok(Swapped::Conflict) => {}
+                Err(failure) => failed = Some(failure),
+            }
+        }
+        most = most.max(winners);
+        if let Some(failure) = failed.filter(|_| most == 0) {
+            return Err(failure);
+        }
+    }
+    if let Some(version) = last {
+        // The right to delete is optional.
+        let _ = register.delete(key, &version).await;
+    }
+    Ok(most)
+}
+
+fn judge_race(winners: Result<usize, Failure>) -> Finding {
+    match winners {
+        Ok(1) => Finding::fine("race", "Of eight writes with the same condition, one succeeded."),
+        Ok(0) => {
+            Finding::unknown("race", "Of eight writes with the same condition, none succeeded.")
+        }
+        Ok(winners) => {
+            let says = format!(
+                "Of eight writes with the same condition, {winners} succeeded. So several clients \
+                 can hold a lock at the same time."
+            );
+            Finding::danger("race", says).change("a service whose conditional writes are atomic")
+        }
+        Err(failure) => {
+            let says = format!("Conditional writes could not be tested: {}.", failure.in_full());
+            let is_refused = failure.kind == ErrorKind::Unsupported;
+            if is_refused { Finding::danger("race", says) } else { Finding::unknown("race", says) }
+        }
+    }
+}

@@ -1,0 +1,224 @@
+//! The text of a register: JSON with a format number. Times are microseconds, and random numbers
+//! are hexadecimal, because many readers of JSON have only doubles.
+
+use std::time::Duration;
+
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD;
+use leasehold_core::line::Share;
+use leasehold_core::register::{ForeignLease, LineEntry, RegisterState, StoredRecord};
+use leasehold_core::{ClaimId, Fence, Key, Note, Version, Written};
+use leasehold_store::ErrorKind;
+use leasehold_store::failure::Failure;
+use serde::{Deserialize, Serialize};
+
+use crate::register::ServerTime;
+
+const FORMAT: u64 = 1;
+/// No clock reaches this fence, so a greater one is damage. Counting on could overflow.
+const GREATEST_FENCE: u64 = 1 << 62;
+/// How many writers a register remembers.
+const WRITERS: usize = 16;
+
+/// The nonces of the latest writes, the oldest first, with about one for each writer. They make
+/// each text unique, and tell a writer whether a write without an acknowledgement has arrived.
+#[derive(Debug, Clone, Default)]
+pub(crate) struct Nonces(Vec<u64>);
+
+impl Nonces {
+    /// The nonces after a further write, whose writer does not need its `former` nonce any more.
+    pub(crate) fn with(&self, nonce: u64, former: Option<u64>) -> Self {
+        let mut all: Vec<_> = self.0.iter().copied().filter(|it| Some(*it) != former).collect();
+        all.push(nonce);
+        Self(all.split_off(all.len().saturating_sub(WRITERS)))
+    }
+
+    pub(crate) fn contains(&self, nonce: u64) -> bool {
+        self.0.contains(&nonce)
+    }
+
+    /// Whether a write that followed `earlier` would still be among these.
+    pub(crate) fn reach_back_to(&self, earlier: &Self) -> bool {
+        self.0.len() < WRITERS || earlier.0.iter().any(|nonce| self.contains(*nonce))
+    }
+}
+
+/// The part that every format has.
+#[derive(Deserialize)]
+struct Head {
+    format: u64,
+    key: String,
+}
+
+#[derive(Serialize, Deserialize)]
+struct Document {
+    format: u64,
+    key: String,
+    nonces: Vec<String>,
+    written: u64,
+    fence: u64,
+    line: Vec<ClaimJson>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    record: Option<RecordJson>,
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    identity: String,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    foreign: Option<ForeignJson>,
+}
+
+#[derive(Serialize, Deserialize)]
+struct ClaimJson {
+    id: String,
+    session: String,
+    owner: String,
+    note: String,
+    units: u32,
+    limit: u32,
+    ttl: u64,
+    beat: String,
+    since: u64,
+    renewed: u64,
+    until: u64,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    fence: Option<u64>,
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    ousted: bool,
+}
+
+#[derive(Serialize, Deserialize)]
+struct RecordJson {
+    base64: String,
+    version: u64,
+    until: u64,
+}
+
+#[derive(Serialize, Deserialize)]
+struct ForeignJson {
+    beat: String,
+    until: u64,
+}
+
+/// The key in the text of a register, for a service whose names cannot hold every key. `None` if
+/// leasehold did not write the text.
+#[must_use]
+pub fn key_of(text: &str) -> Option<Key> {
+    Key::new(&serde_json::from_str::<Head>(text).ok()?.key).ok()
+}
+
+pub(crate) fn encode(key: &Key, state: &RegisterState, nonces: &Nonces) -> String {
+    let document = Document {
+        format: FORMAT,
+        key: key.to_string(),
+        nonces: nonces.0.iter().copied().map(hex).collect(),
+        written: micros(state.written),
+        fence: state.fence,
+        line: state.line.iter().map(ClaimJson::of).collect(),
+        record: state.record.as_ref().map(|record| RecordJson {
+            base64: STANDARD.encode(&record.written.value),
+            version: record.written.version.get(),
+            until: micros(record.until),
+        }),
+        identity: state.identity.clone(),
+        foreign: (state.foreign.as_ref())
+            .map(|lease| ForeignJson { beat: lease.beat.clone(), until: micros(lease.until) }),
+    };
+    // Texts, numbers and lists can always be written as JSON.
+    serde_json::to_string(&document).unwrap_or_default()
+}
+
+/// Reads a text. No error repeats a part of it, because it contains the ids of claims.
+pub(crate) fn decode(key: &Key, text: &str) -> Result<(RegisterState, Nonces), Failure> {
+    if text.is_empty() {
+        return Ok(Default::default());
+    }
+    let document = serde_json::from_str::<Document>(text).ok();
+    let ours = document.filter(|it| it.format == FORMAT && it.key == key.as_str());
+    ours.and_then(Document::contents).ok_or_else(|| {
+        let detail = match serde_json::from_str::<Head>(text) {
+            Ok(Head { format, .. }) if format != FORMAT => format!(
+                "the key has data of format {format}, and this version of leasehold knows only \
+                 format {FORMAT}; upgrade leasehold"
+            ),
+            _ => {
+                "the data of the key are damaged, or another program wrote them; use another key, \
+                  or delete these data while nobody holds the key"
+                    .to_owned()
+            }
+        };
+        Failure::new(ErrorKind::Corrupt, detail)
+    })
+}
+
+impl Document {
+    fn contents(self) -> Option<(RegisterState, Nonces)> {
+        let record = match self.record {
+            Some(RecordJson { base64, version, until }) => {
+                let value = STANDARD.decode(base64).ok()?.into();
+                let written = Written { value, version: Version::new(version) };
+                Some(StoredRecord { written, until: Duration::from_micros(until) })
+            }
+            None => None,
+        };
+        let state = RegisterState {
+            fence: Some(self.fence).filter(|fence| *fence < GREATEST_FENCE)?,
+            written: Duration::from_micros(self.written),
+            line: self.line.iter().map(ClaimJson::entry).collect::<Option<_>>()?,
+            record,
+            identity: self.identity,
+            foreign: (self.foreign)
+                .map(|it| ForeignLease { beat: it.beat, until: Duration::from_micros(it.until) }),
+        };
+        let nonces = self.nonces.iter().map(|nonce| from_hex(nonce)).collect::<Option<_>>()?;
+        Some((state, Nonces(nonces)))
+    }
+}
+
+impl ClaimJson {
+    fn of(entry: &LineEntry) -> Self {
+        Self {
+            id: entry.id.to_hex(),
+            session: hex(entry.session),
+            owner: entry.owner.as_str().to_owned(),
+            note: entry.note.as_str().to_owned(),
+            units: entry.share.units,
+            limit: entry.share.limit,
+            ttl: micros(entry.ttl),
+            beat: hex(entry.beat),
+            since: micros(entry.since),
+            renewed: micros(entry.renewed),
+            until: micros(entry.until),
+            fence: entry.fence.map(Fence::get),
+            ousted: entry.is_ousted,
+        }
+    }
+
+    fn entry(&self) -> Option<LineEntry> {
+        let is_possible = (1..=self.limit).contains(&self.units);
+        Some(LineEntry {
+            id: ClaimId::from_hex(&self.id)?,
+            session: from_hex(&self.session)?,
+            owner: Note::new(&self.owner).ok()?,
+            note: Note::new(&self.note).ok()?,
+            share: is_possible.then_some(Share { units: self.units, limit: self.limit })?,
+            ttl: Duration::from_micros(self.ttl),
+            beat: from_hex(&self.beat)?,
+            since: Duration::from_micros(self.since),
+            renewed: Duration::from_micros(self.renewed),
+            until: Duration::from_micros(self.until),
+            fence: self.fence.map(Fence::new),
+            is_ousted: self.ousted,
+        })
+    }
+}
+
+fn micros(time: Duration) -> u64 {
+    ServerTime::from(time).0
+}
+
+fn hex(number: u64) -> String {
+    format!("{number:016x}")
+}
+
+fn from_hex(text: &str) -> Option<u64> {
+    u64::from_str_radix(text, 16).ok()
+}

@@ -1,0 +1,320 @@
+//! The contract in the terms of a register.
+
+use std::collections::HashSet;
+use std::fmt;
+use std::num::NonZeroU32;
+use std::sync::Arc;
+use std::time::Duration;
+
+use async_trait::async_trait;
+use futures::stream::{self, FuturesUnordered, StreamExt as _, TryStreamExt as _};
+use leasehold_core::register::{Answer, Condition, Operation, View};
+use leasehold_core::{Key, Line, Moment, Party};
+use leasehold_store::failure::Failure;
+use leasehold_store::findings::Examination;
+use leasehold_store::store::{
+    Claim, ClaimId, Enter, Examine, Fences, Guarantees, Left, Place, Provided, Reading, Record,
+    Renewed, SessionId, Store, Terms, Waiting,
+};
+use leasehold_store::{Error, ErrorKind, Result, clock, random};
+use parking_lot::Mutex;
+
+use crate::lane::{Lane, Lanes};
+use crate::register::{Listed, Register};
+use crate::service::{AT_ONCE, Service};
+use crate::sessions::{Sessions, ticket};
+use crate::{follow, worker};
+
+/// How many holds of a session are followed. The others learn of a revocation by their renewal.
+const FOLLOWED: usize = 16;
+/// How often new holds are followed. A shorter hold costs no watch.
+const FOLLOW_EVERY: Duration = Duration::from_secs(1);
+/// A claim outside the line learns of room by reading. It enters again after this time at the
+/// latest.
+const RECHECK_OUTSIDE: Duration = Duration::from_secs(20);
+
+/// A [`Store`] over a [`Register`]. Its clones are the same handle.
+pub struct RegisterStore<R: Register> {
+    service: Arc<Service<R>>,
+    lanes: Arc<Mutex<Lanes<R::Version>>>,
+    sessions: Arc<Mutex<Sessions>>,
+}
+
+/// The contents of an answer of this kind. The rules give each operation one kind of answer.
+macro_rules! answer {
+    ($kind:ident, $answer:expr) => {
+        match $answer {
+            Answer::$kind(contents) => contents,
+            other => unreachable!("the answer to another operation: {other:?}"),
+        }
+    };
+}
+
+impl<R: Register> RegisterStore<R> {
+    /// A store over this register. This does no IO.
+    pub fn new(register: R) -> Self {
+        let lanes = Arc::new(Mutex::new(Lanes::new()));
+        Self { service: Arc::new(Service::new(register)), lanes, sessions: Arc::default() }
+    }
+
+    /// The register.
+    #[must_use]
+    pub fn register(&self) -> &R {
+        &self.service.register
+    }
+
+    fn lane(&self, key: &Key) -> Arc<Lane<R::Version>> {
+        self.lanes.lock().of(key)
+    }
+
+    /// Queues an operation at once, and returns the future of its answer.
+    fn ask<'a>(
+        &'a self,
+        attempt: &'static str,
+        key: &'a Key,
+        operation: Operation,
+    ) -> impl Future<Output = Result<Answer>> + 'a {
+        let reply = worker::submit(&self.service, &self.lane(key), Some(operation));
+        async move {
+            let answer = reply.await.map_err(|failure| failure.during(attempt, self, Some(key)))?;
+            Ok(answer.expect("an operation has an answer"))
+        }
+    }
+
+    async fn renew_one(&self, session: &SessionId, claim: &Claim, is_hold: bool) -> Result<bool> {
+        // After a failover, the service may have a hold in line again.
+        let is_hold = self.sessions.lock().renews(session, claim.id) || is_hold;
+        let renew = if is_hold { Operation::RenewHold } else { Operation::Renew };
+        let renewing = self.ask("renew", &claim.key, renew(ticket(session, claim)));
+        let is_renewed = answer!(Done, renewing.await?);
+        if !is_renewed {
+            self.sessions.lock().set_held(session, claim.id, false);
+        }
+        Ok(is_renewed)
+    }
+
+    /// The keys with `prefix` that have such a claim, in order.
+    async fn keys_with(&self, prefix: &str, is_wanted: fn(&Party) -> bool) -> Result<Vec<Key>> {
+        let sent = clock::now();
+        let listed = self.register().list(prefix).await;
+        let listed = listed.map_err(|failure| failure.during("list the keys", self, None))?;
+        let looks = stream::iter(listed).map(|listed| async move {
+            let key = listed.key.clone();
+            match self.claims_of(listed, sent).await {
+                Ok(claims) => Ok(claims.iter().any(is_wanted).then_some(key)),
+                Err(error) if error.kind() == ErrorKind::Corrupt => {
+                    tracing::warn!(%error, "a key is missing from the list");
+                    Ok(None)
+                }
+                Err(error) => Err(error),
+            }
+        });
+        let found: Vec<_> = looks.buffer_unordered(AT_ONCE).try_collect().await?;
+        let mut keys: Vec<_> = found.into_iter().flatten().collect();
+        keys.sort();
+        keys.dedup();
+        Ok(keys)
+    }
+
+    async fn claims_of(&self, listed: Listed<R::Version>, sent: Moment) -> Result<Vec<Party>> {
+        let Listed { key, loaded } = listed;
+        let bounds = self.service.bounds();
+        if bounds.stale_reads {
+            let Line { holders, waiters, .. } = self.inspect(&key).await?;
+            return Ok(holders
+                .into_iter()
+                .chain(waiters)
+                .filter(|it| it.claim.is_some())
+                .collect());
+        }
+        let unseen = View::default();
+        let snapshot = match loaded {
+            Some(loaded) => self.service.snapshot(&key, loaded, sent, &unseen),
+            None => self.service.read(&key, &unseen).await,
+        };
+        let failed = |failure: Failure| failure.during("inspect", self, Some(&key));
+        Ok(snapshot.map_err(failed)?.view.parties(&bounds).collect())
+    }
+}
+
+#[async_trait]
+impl<R: Register> Store for RegisterStore<R> {
+    fn guarantees(&self) -> Guarantees {
+        self.register().profile().guarantees()
+    }
+
+    async fn open(&self, terms: &Terms) -> Result<SessionId> {
+        self.guarantees().admit(terms.ttl).map_err(|error| error.at(self))?;
+        let prepared = self.service.prepare().await;
+        prepared.map_err(|failure| failure.during("open a session", self, None))?;
+        let session = SessionId::new(&random::token()?);
+        self.sessions.lock().open(session.clone(), terms.clone());
+        Ok(session)
+    }
+
+    async fn renew(&self, session: &SessionId, roll: &[Claim]) -> Result<Renewed> {
+        let renewals = roll.iter().map(|claim| self.renew_one(session, claim, false));
+        let renewed = futures::future::try_join_all(renewals).await?;
+        let lost = roll.iter().zip(renewed).filter(|(_, is_renewed)| !is_renewed);
+        Ok(Renewed::Extended { lost: lost.map(|(claim, _)| claim.id).collect() })
+    }
+
+    async fn renew_hold(&self, session: &SessionId, claim: &Claim) -> Result<bool> {
+        self.renew_one(session, claim, true).await
+    }
+
+    async fn close(&self, session: &SessionId) -> Result<()> {
+        let claims = self.sessions.lock().close(session);
+        let leaving =
+            stream::iter(claims).map(|claim| async move { self.leave(session, &claim).await });
+        // One failure must not keep the other keys blocked.
+        let left: Vec<_> = leaving.buffer_unordered(AT_ONCE).collect().await;
+        left.into_iter().try_for_each(|left| left.map(drop))?;
+        self.sessions.lock().forget(session);
+        Ok(())
+    }
+
+    async fn enter(&self, session: &SessionId, claim: &Claim, enter: Enter) -> Result<Place> {
+        let entering = {
+            // The lock keeps a `close` from queueing its release ahead of this request.
+            let mut sessions = self.sessions.lock();
+            let terms = sessions.enters(session, claim);
+            let operation = Operation::Enter(ticket(session, claim), enter, terms);
+            self.ask("enter the line of", &claim.key, operation)
+        };
+        let place = match entering.await? {
+            Answer::Outside(ahead) => {
+                Ok(Place::Waiting(Waiting { ahead, recheck: RECHECK_OUTSIDE }))
+            }
+            Answer::NoEntry(refusal) => Err(Error::no_entry(claim, refusal).at(self)),
+            other => Ok(answer!(Place, other)),
+        };
+        match place {
+            Ok(Place::Held(_)) => self.sessions.lock().set_held(session, claim.id, true),
+            Ok(Place::Waiting(_)) => self.sessions.lock().set_held(session, claim.id, false),
+            _ => self.sessions.lock().forget_claim(session, claim.id),
+        }
+        place
+    }
+
+    /// Never tells the grant itself: only an acknowledged write proves a hold.
+    async fn changed(&self, _session: &SessionId, claim: &Claim) -> Result<Option<Place>> {
+        let waited = follow::until_turn(&self.service, &self.lane(&claim.key), claim.id).await;
+        waited.map(|()| None).map_err(|failure| failure.during("wait for", self, Some(&claim.key)))
+    }
+
+    async fn disturbed(&self, session: &SessionId) {
+        let (mut followed, mut ends) = (HashSet::new(), FuturesUnordered::new());
+        loop {
+            tokio::select! {
+                biased;
+                Some(id) = ends.next() => {
+                    followed.remove(&id);
+                    if self.sessions.lock().is_held(session, id) {
+                        return;
+                    }
+                }
+                () = tokio::time::sleep(FOLLOW_EVERY) => {
+                    let holds: Vec<_> =
+                        self.sessions.lock().holds(session).take(FOLLOWED).cloned().collect();
+                    for Claim { id, key, .. } in holds {
+                        if followed.len() < FOLLOWED && followed.insert(id) {
+                            ends.push(async move {
+                                follow::until_ended(&self.service, &self.lane(&key), id).await;
+                                id
+                            });
+                        }
+                    }
+                }
+            }
+        }
+    }
+
+    async fn leave(&self, session: &SessionId, claim: &Claim) -> Result<Left> {
+        self.sessions.lock().set_held(session, claim.id, false);
+        let leave = Operation::Leave(ticket(session, claim));
+        let left = answer!(Left, self.ask("leave the line of", &claim.key, leave).await?);
+        self.sessions.lock().forget_claim(session, claim.id);
+        Ok(left)
+    }
+
+    async fn amend(&self, session: &SessionId, claim: &Claim) -> Result<bool> {
+        let amend = Operation::Amend(ticket(session, claim));
+        Ok(answer!(Done, self.ask("amend the hold of", &claim.key, amend).await?))
+    }
+
+    async fn reserve(
+        &self,
+        session: &SessionId,
+        claim: &Claim,
+        count: NonZeroU32,
+    ) -> Result<Option<Fences>> {
+        let reserve = Operation::Reserve(ticket(session, claim), count);
+        Ok(answer!(Reserved, self.ask("reserve fences for", &claim.key, reserve).await?))
+    }
+
+    async fn read(&self, key: &Key) -> Result<Reading> {
+        Ok(answer!(Record, self.ask("read the record of", key, Operation::Read).await?))
+    }
+
+    async fn write(&self, key: &Key, provided: Provided<'_>, record: &Record) -> Result<bool> {
+        let condition = match provided {
+            Provided::Unchanged(version) => Condition::Unchanged(version),
+            Provided::Held(session, claim) => Condition::Held(ticket(session, claim)),
+        };
+        let write = Operation::Write(condition, record.clone());
+        Ok(answer!(Done, self.ask("write the record of", key, write).await?))
+    }
+
+    async fn revoke(&self, key: &Key, claim: &ClaimId) -> Result<bool> {
+        Ok(answer!(Done, self.ask("revoke a claim on", key, Operation::Revoke(*claim)).await?))
+    }
+
+    async fn inspect(&self, key: &Key) -> Result<Line> {
+        match self.ask("inspect", key, Operation::Inspect).await {
+            // A user who may only read cannot remove lapsed claims.
+            Err(error) if matches!(error.kind(), ErrorKind::Denied | ErrorKind::Full) => {
+                let read = self.service.read(key, &View::default()).await.map_err(|_| error)?;
+                let bounds = self.service.bounds();
+                let (holders, waiters) =
+                    read.view.parties(&bounds).partition(|it| it.fence.is_some());
+                Ok(Line::new(holders, waiters))
+            }
+            other => Ok(answer!(Line, other?)),
+        }
+    }
+
+    async fn keys(&self, prefix: &str) -> Result<Vec<Key>> {
+        self.keys_with(prefix, |_| true).await
+    }
+
+    async fn awaited(&self, prefix: &str) -> Result<Vec<Key>> {
+        self.keys_with(prefix, |party| party.fence.is_none()).await
+    }
+}
+
+#[async_trait]
+impl<R: Register> Examine for RegisterStore<R> {
+    async fn examine(&self, ttl: Duration) -> Result<Examination> {
+        self.register().examine(ttl).await
+    }
+}
+
+impl<R: Register> Clone for RegisterStore<R> {
+    fn clone(&self) -> Self {
+        let (lanes, sessions) = (Arc::clone(&self.lanes), Arc::clone(&self.sessions));
+        Self { service: Arc::clone(&self.service), lanes, sessions }
+    }
+}
+
+impl<R: Register> fmt::Display for RegisterStore<R> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.register().fmt(f)
+    }
+}
+
+impl<R: Register> fmt::Debug for RegisterStore<R> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "RegisterStore({self})")
+    }
+}
