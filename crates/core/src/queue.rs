@@ -16,6 +16,8 @@
 //!   sent before the old quantum ends, so no task waits for the answer. The new quantum counts from
 //!   the moment at which the question was sent. So a client that comes right after the question
 //!   waits for a quantum at most, too.
+//! - **A hold may linger** if no task waits for it: it stays without a task for a while
+//!   ([`Queue::linger`]), and the next task takes it ([`Queue::take_idle`]).
 //!
 //! ```
 //! use std::time::Duration;
@@ -32,9 +34,13 @@
 //! A task that gives up while it asks or stands in line passes its place on in the same way. The
 //! place would otherwise be lost, and tasks with a time limit could starve.
 
+mod linger;
+
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use self::linger::Linger;
+pub use self::linger::{IdleStep, LINGER_PATIENCE};
 use crate::Moment;
 use crate::line::{self, Share};
 
@@ -64,6 +70,8 @@ pub struct Queue<W> {
     taken: u64,
     /// When the caller was last told to ask whether other clients wait.
     looked: Moment,
+    /// On the heap, because most clients have no linger.
+    linger: Option<Box<Linger>>,
 }
 
 #[derive(Debug, Clone, Copy, Hash)]
@@ -97,6 +105,7 @@ impl<W> Queue<W> {
             in_line: 0,
             taken: 0,
             looked: Moment::ORIGIN,
+            linger: None,
         }
     }
 
@@ -163,6 +172,7 @@ impl<W> Queue<W> {
     /// The store granted the hold.
     pub fn granted(&mut self, ticket: Ticket, now: Moment) {
         self.set_stage(ticket, Stage::Holding(now + self.quantum));
+        self.begins_anew();
     }
 
     /// Keeps a hold with its task. The next task may then ask the store at once, before the quantum
@@ -222,6 +232,9 @@ impl<W> Queue<W> {
     /// quantum begins at that moment for each hold whose quantum is not over yet.
     pub fn nobody_waited(&mut self, asked: Moment, now: Moment) {
         self.let_age(now);
+        if let Some(linger) = &mut self.linger {
+            linger.nobody_waited(asked);
+        }
         let end = asked + self.quantum;
         // Each change moves the first hold behind those that end earlier than `end`.
         for _ in 0..self.fresh.partition_point(|(before, _)| *before < end) {
@@ -259,7 +272,7 @@ impl<W> Queue<W> {
         self.waiting.len()
     }
 
-    /// Whether no task waits, asks or holds.
+    /// Whether no task waits, asks or holds, and no hold is idle.
     #[must_use]
     pub fn is_empty(&self) -> bool {
         self.waiting.is_empty() && self.claims.is_empty()

@@ -25,6 +25,12 @@ struct World {
     joined: u8,
     /// The last task that was served.
     served: Option<Ticket>,
+    /// How long a released hold stays.
+    linger: Duration,
+    /// When the idle hold was released.
+    idle_since: Option<Moment>,
+    /// Whether the client has heard that another client waits for the present hold.
+    knows_of_others: bool,
 }
 
 #[derive(Debug, Clone, Copy)]
@@ -69,6 +75,9 @@ impl World {
             answer: None,
             joined: 0,
             served: None,
+            linger: Duration::ZERO,
+            idle_since: None,
+            knows_of_others: false,
         }
     }
 
@@ -81,6 +90,10 @@ impl World {
             if self.queue.is_time_to_look(self.now) {
                 self.answer = Some((self.now, self.line[1..].contains(&None)));
             }
+        } else if !self.linger.is_zero()
+            && self.queue.linger(ticket, self.now, self.now + self.linger)
+        {
+            self.idle_since = Some(self.now);
         } else {
             self.line.remove(0);
             self.queue.end(ticket);
@@ -88,16 +101,35 @@ impl World {
         }
     }
 
+    fn join(&mut self) {
+        self.joined += 1;
+        if let Some(ticket) = self.queue.take_idle(Share::MUTEX, self.now) {
+            self.idle_since.take().expect("a task takes a hold that is not idle");
+            self.line[0] = Some(ticket);
+            self.serve(ticket);
+        } else if let Some(ticket) = self.queue.start(Share::MUTEX, self.now) {
+            self.asking.push(ticket);
+        } else {
+            self.queue.join(Share::MUTEX, ());
+        }
+    }
+
+    fn tend_idle(&mut self) {
+        match self.queue.idle_step(self.now) {
+            Some(IdleStep::GiveBack) => {
+                self.idle_since.take().expect("the hold of a task goes back");
+                self.line.remove(0);
+                self.hand_over();
+            }
+            Some(IdleStep::Ask) => self.answer = Some((self.now, self.line[1..].contains(&None))),
+            None => {}
+        }
+    }
+
     /// Whether the event could happen.
     fn apply(&mut self, event: Event) -> bool {
         match event {
-            Event::Join if self.joined < 4 => {
-                self.joined += 1;
-                match self.queue.start(Share::MUTEX, self.now) {
-                    Some(ticket) => self.asking.push(ticket),
-                    None => drop(self.queue.join(Share::MUTEX, ())),
-                }
-            }
+            Event::Join if self.joined < 4 => self.join(),
             Event::StoreAnswers if !self.asking.is_empty() => {
                 let ticket = self.asking.remove(0);
                 self.line.push(Some(ticket));
@@ -141,12 +173,16 @@ impl World {
             Event::TimePasses => self.now = self.now + self.tick,
             Event::AnswerArrives => {
                 let Some((asked, others_wait)) = self.answer.take() else { return false };
-                if !others_wait {
+                self.knows_of_others = others_wait && self.idle_since.is_some();
+                if others_wait {
+                    self.queue.others_wait();
+                } else {
                     self.queue.nobody_waited(asked, self.now);
                 }
             }
             _ => return false,
         }
+        self.tend_idle();
         while let Some((ticket, ())) = self.queue.next(self.now) {
             self.asking.push(ticket);
         }
@@ -155,7 +191,10 @@ impl World {
 
     /// The store tells the first one in its line that it holds.
     fn hand_over(&mut self) {
-        if let (Some(Some(ticket)), None) = (self.line.first().copied(), self.holder) {
+        if let (Some(Some(ticket)), None, None) =
+            (self.line.first().copied(), self.holder, self.idle_since)
+        {
+            self.knows_of_others = false;
             self.queue.granted(ticket, self.now);
             self.keeps_waiting = self.line[1..].contains(&None).then_some(self.now);
             self.serve(ticket);
@@ -177,6 +216,12 @@ impl World {
             self.queue.waiting() == 0 || others_move || self.queue.look_at().is_some(),
             "a task waits here, and nothing will wake it"
         );
+        let Some(since) = self.idle_since else { return };
+        assert!(self.queue.waiting() == 0 && !others_move, "a task waits for an idle hold");
+        let ends = self.queue.idle_step_at().expect("a timer ends the linger");
+        assert!(self.now < ends && ends <= since + self.linger, "the hold is idle for too long");
+        let waits_since = self.keeps_waiting.filter(|_| self.knows_of_others);
+        assert!(waits_since.is_none_or(|since| ends <= since + QUANTUM), "another client waits");
     }
 }
 
@@ -209,6 +254,17 @@ fn a_busy_client_delays_others_for_a_quantum_at_most() {
         assert!(world.apply(event));
     }
     assert!(visit(&world, 10) > 10_000);
+}
+
+#[test]
+fn a_hold_that_lingers_is_fair_and_never_stuck() {
+    for tick in [QUANTUM / 2, QUANTUM * 2] {
+        let mut world = World { linger: QUANTUM * 3, ..World::new(tick) };
+        for event in [Event::Join, Event::StoreAnswers] {
+            assert!(world.apply(event));
+        }
+        assert!(visit(&world, 9) > 10_000);
+    }
 }
 
 #[test]

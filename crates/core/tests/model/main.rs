@@ -31,6 +31,7 @@ fn two() -> Rules {
         timings: vec![timing(3, 1); 2],
         limit: 1,
         quantum: 2,
+        linger: 0,
         end: 6,
         slow: 1,
         turns: 1,
@@ -57,6 +58,11 @@ fn going_back() -> Rules {
 /// Each task asks for the lock twice.
 fn twice() -> Rules {
     Rules { turns: 2, renewals: 0, losses: 0, slow: 0, ..two() }
+}
+
+/// A process whose holds linger beyond their lease for its next turn, and another process.
+fn lingering() -> Rules {
+    Rules { linger: 4, ..twice() }
 }
 
 /// The worlds that were reached, each with the world before it and the step between them.
@@ -175,6 +181,11 @@ fn a_hold_that_tasks_pass_on_is_safe() {
 }
 
 #[test]
+fn a_hold_that_lingers_is_safe() {
+    is_safe(&lingering());
+}
+
+#[test]
 fn three_processes_are_safe() {
     is_safe(&Rules { tasks: vec![0, 1, 2], timings: vec![timing(3, 1); 3], renewals: 0, ..two() });
 }
@@ -193,9 +204,9 @@ fn many_processes_at_random_are_safe() {
         strays: true,
         ..two()
     };
-    for (limit, quantum) in [(1, 2), (2, 2), (1, large.end)] {
+    for (limit, quantum, linger) in [(1, 2, 0), (2, 2, 3), (1, large.end, 30)] {
         for copies in [0, 3] {
-            let rules = Rules { limit, quantum, copies, ..large.clone() };
+            let rules = Rules { limit, quantum, linger, copies, ..large.clone() };
             walk(&rules, 1_000).unwrap_or_else(|way| panic!("{way}"));
         }
     }
@@ -237,6 +248,7 @@ fn without_any_one_assumption_a_breach_is_found() {
         (Assumption::OldMessages, Breach::Overlap, two()),
         (Assumption::AnswersInOrder, Breach::Overlap, two()),
         (Assumption::FencesOfTasks, Breach::StaleWrite, passing()),
+        (Assumption::FencesOfTasks, Breach::Fence, lingering()),
         (Assumption::CheckedFences, Breach::StaleWrite, two()),
         (Assumption::LaterStays, Breach::Both, Rules { revocations: 1, ..two() }),
         (Assumption::OldDataIsALoss, Breach::Overlap, going_back()),

@@ -54,6 +54,8 @@ pub(crate) struct Rules {
     pub(crate) limit: u32,
     /// For how many ticks a hold passes from task to task. This is longer if nobody else waits.
     pub(crate) quantum: u64,
+    /// For how many ticks a released hold stays for the next task.
+    pub(crate) linger: u64,
     /// When the time of a run is over.
     pub(crate) end: u64,
     /// How many of the processes have a clock that falls behind.

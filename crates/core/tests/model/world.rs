@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use leasehold_core::queue::{Queue, Ticket};
+use leasehold_core::queue::{IdleStep, Queue, Ticket};
 use leasehold_core::{Lease, Moment};
 
 use crate::message::Message;
@@ -38,6 +38,8 @@ struct Process {
     /// The clock runs right until then.
     steady_until: u64,
     queue: Queue<usize>,
+    /// The hold that lingers. Nobody answers the questions for other clients, so it stays longest.
+    idle: Option<Claimed>,
 }
 
 #[derive(Debug, Clone, Hash, Default)]
@@ -120,7 +122,7 @@ impl World {
         let missing = if rules.keep(Assumption::Quarantine) { 0 } else { TICK };
         server.promise(u64::try_from(longest).unwrap() - missing);
         let quantum = Duration::from_micros(rules.quantum * TICK);
-        let process = Process { clock: 0, steady_until: 0, queue: Queue::new(quantum) };
+        let process = Process { clock: 0, steady_until: 0, queue: Queue::new(quantum), idle: None };
         Self {
             now: 0,
             server,
@@ -283,7 +285,8 @@ impl World {
         for (at, process) in self.processes.iter_mut().enumerate() {
             let mut tasks = rules.tasks.iter().zip(&self.tasks);
             // Nothing was measured with this clock that still counts.
-            if !tasks.any(|(of, task)| *of == at && task.ticket.is_some()) {
+            if process.idle.is_none() && !tasks.any(|(of, task)| *of == at && task.ticket.is_some())
+            {
                 (process.clock, process.steady_until) = (self.now, 0);
             }
         }
@@ -291,7 +294,14 @@ impl World {
 
     /// The next tasks of a process ask the store, if it is their turn.
     fn serve(&mut self, rules: &Rules, process: usize) {
-        let now = moment(self.processes[process].clock);
+        let Process { clock, queue, idle, .. } = &mut self.processes[process];
+        let now = moment(*clock);
+        if idle.as_ref().is_some_and(|idle| !idle.is_good(rules, now)) {
+            queue.recall_idle();
+        }
+        if queue.idle_step(now) == Some(IdleStep::GiveBack) {
+            self.messages.extend(idle.take().map(|idle| Message::Leave { claim: idle.id }));
+        }
         while let Some((_, task)) = self.processes[process].queue.next(now) {
             self.ask(rules, task);
         }
@@ -299,9 +309,13 @@ impl World {
 
     fn want(&mut self, rules: &Rules, at: usize) {
         let now = self.time_of(rules, at);
-        let queue = &mut self.processes[rules.tasks[at]].queue;
+        let Process { queue, idle, .. } = &mut self.processes[rules.tasks[at]];
         self.tasks[at].turns += 1;
-        if let Some(ticket) = queue.start(rules.share(), now) {
+        if let Some(ticket) = queue.take_idle(rules.share(), now) {
+            self.tasks[at].ticket = Some(ticket);
+            let claimed = idle.take().expect("the queue has an idle hold");
+            self.hand_on(rules, at, claimed);
+        } else if let Some(ticket) = queue.start(rules.share(), now) {
             self.tasks[at].ticket = Some(ticket);
             self.ask(rules, at);
         } else {
@@ -343,6 +357,10 @@ impl World {
         let next = if is_late { None } else { queue.pass(ticket, now, |_| true) };
         if let Some((_, next)) = next {
             self.hand_on(rules, next, claimed);
+        } else if rules.linger > 0
+            && queue.linger(ticket, now, now + Duration::from_micros(rules.linger * TICK))
+        {
+            self.processes[process].idle = Some(claimed);
         } else {
             queue.end(ticket);
             self.messages.push(Message::Leave { claim: claimed.id });
