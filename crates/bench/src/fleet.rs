@@ -13,12 +13,14 @@ use crate::table::{Plot, Table};
 use crate::{pairs, rate};
 
 /// The processes, and the tasks of each.
-const PROCESSES: usize = 8;
+pub(crate) const PROCESSES: usize = 8;
 const TASKS: u32 = 4;
 /// The environment variables that make this program one of the processes.
 const URL: &str = "LEASEHOLD_BENCH_FLEET";
 const BEGINS: &str = "LEASEHOLD_BENCH_BEGINS";
 const ENDS: &str = "LEASEHOLD_BENCH_ENDS";
+const OWN_TASKS: &str = "LEASEHOLD_BENCH_TASKS";
+const LINGER: &str = "LEASEHOLD_BENCH_LINGER";
 /// All processes are ready after this time.
 const START: Duration = Duration::from_secs(1);
 
@@ -27,19 +29,12 @@ pub(crate) fn is_member() -> bool {
     std::env::var_os(URL).is_some()
 }
 
-/// The processes begin and end at the same moments, by the clock that they share.
 pub(crate) async fn measure(subjects: &mut [Subject], effort: Effort) -> Table<5> {
     let mut rows = Vec::new();
     for subject in subjects.iter_mut().filter(|subject| subject.is_reachable()) {
-        let begins = clock::now() + START;
-        let ends = begins + effort.watched();
-        let members: Vec<_> = (0..PROCESSES).map(|_| start(&subject.url, begins, ends)).collect();
-        let told = join_all(members.into_iter().map(told_by)).await;
-        let grants: Vec<f64> = told.iter().map(|[grants, _]| *grants).collect();
-        let longest = told.iter().map(|[_, longest]| *longest).fold(0.0, f64::max);
+        let Shares { all, fairness, longest } =
+            run(&subject.url, TASKS, Duration::ZERO, effort).await;
         let raw = rate(subject.pairs, subject.raw.pairs(subject.pairs)).await;
-        let all = grants.iter().sum::<f64>() / effort.watched().as_secs_f64();
-        let fairness = fairness(&grants);
         rows.push([
             subject.name.into(),
             all.into(),
@@ -69,9 +64,34 @@ pub(crate) async fn measure(subjects: &mut [Subject], effort: Effort) -> Table<5
     }
 }
 
-fn start(url: &str, begins: Moment, ends: Moment) -> Child {
+/// The grants of the processes.
+pub(crate) struct Shares {
+    /// The grants of all in a second.
+    pub(crate) all: f64,
+    pub(crate) fairness: f64,
+    /// The longest wait, in milliseconds.
+    pub(crate) longest: f64,
+}
+
+/// The processes begin and end at the same moments, by the clock that they share.
+pub(crate) async fn run(url: &str, tasks: u32, linger: Duration, effort: Effort) -> Shares {
+    let begins = clock::now() + START;
+    let ends = begins + effort.watched();
+    let members: Vec<_> = (0..PROCESSES).map(|_| start(url, tasks, linger, begins, ends)).collect();
+    let told = join_all(members.into_iter().map(told_by)).await;
+    let grants: Vec<f64> = told.iter().map(|[grants, _]| *grants).collect();
+    Shares {
+        all: grants.iter().sum::<f64>() / effort.watched().as_secs_f64(),
+        fairness: fairness(&grants),
+        longest: told.iter().map(|[_, longest]| *longest).fold(0.0, f64::max),
+    }
+}
+
+fn start(url: &str, tasks: u32, linger: Duration, begins: Moment, ends: Moment) -> Child {
     Command::new(std::env::current_exe().unwrap())
         .env(URL, url)
+        .env(OWN_TASKS, tasks.to_string())
+        .env(LINGER, linger.as_nanos().to_string())
         .env(BEGINS, begins.as_nanos().to_string())
         .env(ENDS, ends.as_nanos().to_string())
         .stdout(Stdio::piped())
@@ -100,9 +120,10 @@ pub(crate) fn fairness(shares: &[f64]) -> f64 {
 
 /// The code of a process.
 pub(crate) async fn take_part() {
-    let moment = |name| Moment::from_nanos(std::env::var(name).unwrap().parse().unwrap());
-    let (begins, ends) = (moment(BEGINS), moment(ENDS));
-    let client = Client::open(&std::env::var(URL).unwrap()).unwrap();
+    let number = |name| std::env::var(name).unwrap().parse::<u64>().unwrap();
+    let [begins, ends] = [BEGINS, ENDS].map(|name| Moment::from_nanos(number(name)));
+    let builder = Client::builder().url(&std::env::var(URL).unwrap());
+    let client = builder.linger(Duration::from_nanos(number(LINGER))).build().unwrap();
     // Connects before the beginning.
     pairs(&client.mutex("warm").unwrap(), 1).await;
     let mutex = client.mutex("hot").unwrap();
@@ -119,7 +140,7 @@ pub(crate) async fn take_part() {
         (grants, longest)
     };
     let (grants, longest): (Vec<u32>, Vec<Duration>) =
-        join_all((0..TASKS).map(|_| task())).await.into_iter().unzip();
+        join_all((0..number(OWN_TASKS)).map(|_| task())).await.into_iter().unzip();
     let longest = longest.into_iter().max().unwrap_or_default();
     println!("{} {}", grants.iter().sum::<u32>(), longest.as_secs_f64() * 1000.0);
     client.close().await.unwrap();

@@ -3,7 +3,7 @@
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
-use leasehold::{Client, Wait, clock};
+use leasehold::{Client, Lock, Wait, clock};
 use tokio::io::{AsyncBufReadExt as _, BufReader};
 
 use crate::effort::Effort;
@@ -16,6 +16,8 @@ use crate::table::{Plot, Table};
 const HAND_OFFS: usize = 1_000;
 /// The environment variable that makes this program the other process.
 const WAITER: &str = "LEASEHOLD_BENCH_WAITER";
+/// The key that the other process waits for.
+pub(crate) const KEY: &str = "hand-off";
 
 /// Whether this is the other process.
 pub(crate) fn is_waiter() -> bool {
@@ -29,21 +31,13 @@ pub(crate) async fn measure(subjects: &mut [Subject], effort: Effort) -> Table<5
     let count = effort.count(HAND_OFFS);
     let mut rows = Vec::new();
     for subject in subjects.iter_mut().filter(|subject| subject.lines_up) {
-        let mut waiter = Partner::start(WAITER, &subject.url);
+        let mut waiter = start_waiter(&subject.url);
         let client = Client::open(&subject.url).unwrap();
-        let mutex = client.mutex("hand-off").unwrap();
+        let mutex = client.mutex(KEY).unwrap();
         let (mut took, mut own_times, mut ratios) = (Vec::new(), Vec::new(), Vec::new());
         for _ in 0..count {
-            let guard = mutex.lock().await.unwrap();
-            waiter.tell("wait").await;
-            assert_eq!(waiter.hear().await, "waits");
-            let released = clock::now();
-            guard.release().await.unwrap();
-            own_times.push(clock::now().since(released).as_secs_f64() * 1000.0);
-            let granted: u64 = waiter.hear().await.parse().unwrap();
-            let span = Duration::from_nanos(granted.saturating_sub(released.as_nanos()));
-            waiter.tell("release").await;
-            assert_eq!(waiter.hear().await, "released");
+            let (span, own_time) = hand_off(&mutex, &mut waiter).await;
+            own_times.push(own_time.as_secs_f64() * 1000.0);
             let began = Instant::now();
             subject.raw.pairs(1).await;
             ratios.push(span.as_secs_f64() / began.elapsed().as_secs_f64());
@@ -77,6 +71,24 @@ pub(crate) async fn measure(subjects: &mut [Subject], effort: Effort) -> Table<5
     }
 }
 
+pub(crate) fn start_waiter(url: &str) -> Partner {
+    Partner::start(WAITER, url)
+}
+
+/// The times from a release to the grant of the waiter, and to the end of the release.
+pub(crate) async fn hand_off(mutex: &Lock, waiter: &mut Partner) -> (Duration, Duration) {
+    let guard = mutex.lock().await.unwrap();
+    waiter.tell("wait").await;
+    assert_eq!(waiter.hear().await, "waits");
+    let released = clock::now();
+    guard.release().await.unwrap();
+    let own_time = clock::now().since(released);
+    let granted: u64 = waiter.hear().await.parse().unwrap();
+    waiter.tell("release").await;
+    assert_eq!(waiter.hear().await, "released");
+    (Duration::from_nanos(granted.saturating_sub(released.as_nanos())), own_time)
+}
+
 /// The code of the other process. It does not block while it waits for an order, because its
 /// runtime also renews the session.
 pub(crate) async fn wait_and_tell() {
@@ -86,7 +98,7 @@ pub(crate) async fn wait_and_tell() {
     while let Some(order) = orders.next_line().await.unwrap() {
         if order == "wait" {
             let told = AtomicBool::new(false);
-            let mutex = client.mutex("hand-off").unwrap().on_wait(move |wait| {
+            let mutex = client.mutex(KEY).unwrap().on_wait(move |wait| {
                 // Some claims ask for their place more than once.
                 if matches!(wait, Wait::Behind(_)) && !told.swap(true, Ordering::Relaxed) {
                     println!("waits");

@@ -23,6 +23,7 @@ mod http;
 mod keys;
 mod killed;
 mod line;
+mod linger;
 mod node;
 mod others;
 mod partner;
@@ -122,6 +123,7 @@ fn main() {
         report.add(&mut subjects, effort, keys::measure).await;
         report.add(&mut subjects, effort, fleet::measure).await;
         report.add(&mut subjects, effort, hand_off::measure).await;
+        report.add(&mut subjects, effort, linger::measure).await;
         report.add(&mut subjects, effort, line::measure).await;
         report.add(&mut subjects, effort, history::measure).await;
         report.add(&mut subjects, effort, below::measure).await;

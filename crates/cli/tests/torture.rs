@@ -34,6 +34,18 @@ fn a_safe_store_passes() {
     }
 }
 
+#[test]
+fn processes_that_linger_keep_the_rules() {
+    let redis = Redis::start();
+    let lab = Lab::at(redis.url());
+    let done = torture(&lab, &["--linger", "20ms", "--for", "3s"]);
+    let report = done.json();
+    assert_eq!((done.code, &report["broken"]), (Some(0), &Value::Null), "{done:?}");
+    assert!(report["hand_offs"].as_u64() > Some(0), "{done:?}");
+    let refused = torture(&lab, &["--linger", "1s"]);
+    assert_eq!(refused.code, Some(64), "{refused:?}");
+}
+
 /// The old holder works for a moment beside the next one. The fences tell them apart.
 #[test]
 fn a_lock_that_an_operator_breaks_is_no_violation() {

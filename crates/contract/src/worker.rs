@@ -9,7 +9,7 @@
 //! worker URL admit KEY RATE BURST TIME-IN-MS
 //!                                   asks for a permit again and again, for that time; then prints
 //!                                   `FROM TO` for each call that was allowed, in nanoseconds
-//! worker URL toil TTL-IN-MS SEED FILE
+//! worker URL toil TTL-IN-MS SEED FILE [LINGER-IN-MS]
 //!                                   locks this and that until its standard input ends, and prints
 //!                                   what it sees, a line each time. Under its locks it adds to the
 //!                                   numbers in FILE
@@ -83,9 +83,11 @@ pub fn run(args: &[String], connect: impl Fn(&str) -> Result<Arc<dyn Store>>) ->
                 admit(&limiter, millis(time)).await?;
                 client.close().await
             }
-            [url, "toil", ttl, seed, file] => {
+            [url, "toil", ttl, seed, file, linger @ ..] => {
                 let seed = seed.parse().expect("a number");
-                toil(client(connect(url)?, millis(ttl)), seed, Path::new(file)).await
+                let linger = linger.first().map_or(Duration::ZERO, |linger| millis(linger));
+                let builder = Client::builder().shared_store(connect(url)?);
+                toil(builder.ttl(millis(ttl)).linger(linger).build()?, seed, Path::new(file)).await
             }
             [url, "churn", ttl, rate, keys] => {
                 let rate = rate.parse().expect("a number of locks a second");

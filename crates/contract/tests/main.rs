@@ -5,6 +5,7 @@ mod detached;
 mod endings;
 mod experience;
 mod in_memory;
+mod linger;
 mod matrix;
 mod queue;
 mod releases;

@@ -49,8 +49,9 @@ pub enum Released {
     ///
     /// Sometimes this follows from the deadline alone, which had not passed then: if the answer to
     /// the release was lost or late, and if the hold went to another task of this client
-    /// ([`ClientBuilder::quantum`](crate::ClientBuilder::quantum)). A hold that an operator broke
-    /// then counts as held, unless the store has already reported its end.
+    /// ([`ClientBuilder::quantum`](crate::ClientBuilder::quantum)) or
+    /// [lingers](crate::ClientBuilder::linger). A hold that an operator broke then counts as held,
+    /// unless the store has already reported its end.
     Held,
     /// The hold was already lost, so somebody else may have held the key. After a signalled loss
     /// this is always the result: a store may have the hold because it came back with a backup.
@@ -206,15 +207,17 @@ impl Guard {
     /// If the store did not answer before the deadline. The release goes on in the background, and
     /// at worst the TTL ends the hold.
     pub async fn release(mut self) -> Result<Released> {
-        if self.hold.pass_on() {
+        // This request takes the place of the release, so that the next task needs none.
+        let reserves = self.hold.lacks_fences_to_linger();
+        if (!reserves || Box::pin(self.hold.reserve()).await) && self.hold.pass_on() {
             return Ok(Released::Held);
         }
         // If this future is dropped, the request may still arrive. No other task may then have the
         // hold.
         self.hold.keep();
         let mut backoff = random::retries();
-        // The work has ended now. If the lease lapses before the answer comes, nothing was lost.
-        let was_good = self.hold.is_good();
+        // The work ended with the call. If the lease has lapsed since, nothing was lost.
+        let was_good = reserves || self.hold.is_good();
         let mut doubtful = false;
         let mut traced = self.entry().trace_release();
         loop {

@@ -16,6 +16,9 @@ pub mod job {}
 #[doc = include_str!("../docs/many.md")]
 pub mod many {}
 
+#[doc = include_str!("../docs/linger.md")]
+pub mod linger {}
+
 #[doc = include_str!("../docs/traces.md")]
 pub mod traces {}
 

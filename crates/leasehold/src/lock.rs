@@ -272,9 +272,12 @@ impl Lock {
             Acquired::Refused(ahead) => return Ok(Attempt::Refused(ahead)),
             Acquired::Apart => None,
         };
-        let Some(hold) = hold else {
+        let Some(mut hold) = hold else {
             return Err(self.bug("the store answered one claim as several"));
         };
+        if self.takes_over {
+            hold.allow_linger();
+        }
         Ok(Attempt::Held(Guard::new(hold)))
     }
 

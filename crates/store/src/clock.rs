@@ -24,6 +24,17 @@ pub fn now() -> Moment {
     Moment::from_nanos(nanos_of(CLOCK))
 }
 
+/// Whether this thread reads the clock of a simulation. No other thread may work for it then.
+#[doc(hidden)]
+#[must_use]
+pub fn is_simulated() -> bool {
+    #[cfg(feature = "simulation")]
+    if simulated::now().is_some() {
+        return true;
+    }
+    false
+}
+
 /// The wall clock, in microseconds since 1970. Fences follow it if a counter was lost, and it is
 /// compared with the clocks of the servers. It can be set, so nothing measures a duration with it.
 #[must_use]

@@ -244,8 +244,8 @@ pub trait Store: Examine + fmt::Debug + fmt::Display + Send + Sync + 'static {
     ///
     /// `false` means that no claim waited at some moment after this call began. `true` is always
     /// allowed: the hold then goes back to the store. So a claim that lapsed may count, and a store
-    /// may return `true` if it would have to read many claims. A store without a line does not know
-    /// the answer and returns `true`.
+    /// may return `true` if it would have to read many claims. A store without a line returns
+    /// `true`, unless it remembers the claims that ask again and again.
     async fn is_awaited(&self, key: &Key) -> Result<bool> {
         let knows = self.guarantees().has(Property::Line);
         Ok(!knows || !self.head(key, 1).await?.line.waiters.is_empty())

@@ -51,6 +51,9 @@ pub(crate) struct TortureArgs {
     /// The TTL of the locks [default: the shortest that the store allows, and at least 1s]
     #[arg(long, value_name = "DURATION", value_parser = duration::parse)]
     pub(crate) ttl: Option<Duration>,
+    /// How long a released lock stays in its process, as with `linger` of the library
+    #[arg(long, value_name = "DURATION", value_parser = duration::parse)]
+    pub(crate) linger: Option<Duration>,
     /// The kinds of faults
     #[arg(
         long,

@@ -82,11 +82,8 @@ pub(crate) async fn torture(args: &TortureArgs, common: &Common, output: Output)
         time: args.time,
         faults: args.faults.iter().map(|fault| Fault::from(*fault)).collect(),
     };
-    if plan.ttl < shortest {
-        let message =
-            format!("--ttl {}: {store} needs at least {}", show(plan.ttl), show(shortest));
-        return Err(Failure::new(exit::USAGE, message));
-    }
+    let linger = args.linger.unwrap_or_default();
+    check_times(&store, shortest, plan.ttl, linger)?;
     let only = |kind: FaultKind| args.faults.iter().all(|fault| *fault == kind);
     if args.disturb.is_empty() && only(FaultKind::Disturb) {
         let message = "--faults disturb needs a command: --disturb 'systemctl restart redis'";
@@ -110,7 +107,7 @@ pub(crate) async fn torture(args: &TortureArgs, common: &Common, output: Output)
     }
     let interrupted = signals::end_beside_children()?;
     let report = tokio::select! {
-        report = turmoil::torture(&bench, &plan) => report,
+        report = turmoil::torture_with_linger(&bench, &plan, linger) => report,
         // The test ends its processes and deletes its file when it is dropped.
         signal = interrupted => return Ok(Outcome::Interrupted(signal)),
     };
@@ -128,6 +125,23 @@ pub(crate) async fn torture(args: &TortureArgs, common: &Common, output: Output)
     // A broken rule is worse than a full disk.
     written.map_err(|failure| Failure { code: exit::UNSAFE, ..failure })?;
     Ok(Outcome::Code(exit::UNSAFE))
+}
+
+/// Refuses a TTL below the `shortest` of the store, and a linger that the workers would refuse.
+fn check_times(
+    store: &str,
+    shortest: Duration,
+    ttl: Duration,
+    linger: Duration,
+) -> Result<(), Failure> {
+    let message = if ttl < shortest {
+        format!("--ttl {}: {store} needs at least {}", show(ttl), show(shortest))
+    } else if linger >= ttl {
+        format!("--linger {}: it must be shorter than the TTL of {}", show(linger), show(ttl))
+    } else {
+        return Ok(());
+    };
+    Err(Failure::new(exit::USAGE, message))
 }
 
 /// Writes every step if a rule was broken, and draws the worst moment if the user wants it.

@@ -19,6 +19,7 @@ mod keys;
 mod lapse;
 mod limiter;
 mod line;
+mod linger;
 mod loss;
 mod many;
 mod process;
@@ -215,6 +216,10 @@ macro_rules! each_case {
                 tasks_that_give_up_hold_up_nobody,
                 a_task_that_gives_up_leaves_its_place_to_the_next,
                 reserved_fences_lie_between_the_grants_around_them;
+            linger needs nothing:
+                a_lone_task_that_lingers_sends_few_requests,
+                an_idle_hold_goes_back_while_its_caller_computes,
+                clients_that_linger_take_turns_and_never_overlap;
             loss needs nothing:
                 rule_3_loss_comes_before_the_deadline_on_any_fault,
                 rule_3_loss_comes_before_the_deadline_without_the_server,

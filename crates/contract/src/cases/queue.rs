@@ -153,15 +153,15 @@ pub(crate) async fn a_key_is_awaited_while_a_claim_stands_in_line(bench: &dyn Be
         let looking = alice.store.is_awaited(&name);
         soon("a look", looking).await.expect("the store answers")
     };
-    // A store without a line never knows that nobody waits.
+    // A store without a line need not know that nobody waits.
     let unknown = !alice.store.guarantees().has(Property::Line);
-    assert_eq!(is_awaited().await, unknown, "nobody holds");
+    assert!(unknown || !is_awaited().await, "nobody holds");
     alice.holds(&hold).await;
-    assert_eq!(is_awaited().await, unknown, "nobody waits");
+    assert!(unknown || !is_awaited().await, "nobody waits");
     bob.waits(&next).await;
     assert!(is_awaited().await, "the other client waits");
     bob.leave(&next).await;
-    assert_eq!(is_awaited().await, unknown, "it gave up");
+    assert!(unknown || !is_awaited().await, "it gave up");
     if !alice.store.guarantees().has(Property::Counting) {
         return;
     }

@@ -71,6 +71,7 @@ pub(super) struct Fleet<'a> {
     bench: &'a dyn Bench,
     seed: u64,
     ttl: Duration,
+    linger: Duration,
     notes: Notes,
     numbers: NumberFile,
     processes: usize,
@@ -78,11 +79,12 @@ pub(super) struct Fleet<'a> {
 }
 
 impl<'a> Fleet<'a> {
-    pub(super) async fn start(bench: &'a dyn Bench, plan: &Plan) -> Self {
+    pub(super) async fn start(bench: &'a dyn Bench, plan: &Plan, linger: Duration) -> Self {
         let notes = Notes { history: Arc::default(), now: watch::Sender::new(Now::default()) };
         let numbers = NumberFile::make().expect("a temporary file can be made");
         let Plan { seed, ttl, .. } = *plan;
-        let mut fleet = Self { bench, seed, ttl, notes, numbers, processes: 0, posts: Vec::new() };
+        let mut fleet =
+            Self { bench, seed, ttl, linger, notes, numbers, processes: 0, posts: Vec::new() };
         for _ in 0..plan.processes {
             let post = fleet.man(fleet.bench.link());
             fleet.posts.push(post);
@@ -103,6 +105,10 @@ impl<'a> Fleet<'a> {
         let seed = self.seed.wrapping_mul(1000).wrapping_add(process as u64);
         command.args(["toil", &self.ttl.as_millis().to_string(), &seed.to_string()]);
         command.arg(self.numbers.path());
+        // The workers of the releases take no linger.
+        if !self.linger.is_zero() {
+            command.arg(self.linger.as_millis().max(1).to_string());
+        }
         let (child, reader) = self.notes.spawn(process, command);
         let (stopped, silent, is_past_the_ttl) = (false, false, false);
         Post { link, process, child, reader, stopped, silent, is_past_the_ttl, trouble: None }

@@ -73,13 +73,23 @@ pub struct Report {
 ///
 /// If a process cannot be started or signalled, or if a temporary file cannot be made.
 pub async fn torture(bench: &dyn Bench, plan: &Plan) -> Report {
+    torture_with_linger(bench, plan, Duration::ZERO).await
+}
+
+/// Like [`torture`], with processes whose holds [linger](leasehold::ClientBuilder::linger).
+///
+/// # Panics
+///
+/// Like [`torture`], and if the linger is not shorter than the TTL.
+pub async fn torture_with_linger(bench: &dyn Bench, plan: &Plan, linger: Duration) -> Report {
+    assert!(linger < plan.ttl, "the linger must be shorter than the TTL");
     let store = bench.handle();
     let guarantees = store.guarantees();
-    let patience = plan.ttl + guarantees.lapse_delay + SLACK;
+    let patience = plan.ttl + guarantees.lapse_delay + linger + SLACK;
     let frees_at_once = guarantees.has(Property::FreesAtOnce);
     let rules = Rules { patience, grace: worker::grace(plan.ttl), frees_at_once };
     let end = clock::now() + plan.time;
-    let fleet = Fleet::start(bench, plan).await;
+    let fleet = Fleet::start(bench, plan, linger).await;
     let mut nemesis = Nemesis::new(bench, fleet, plan, patience);
     let mut round = 0;
     while round < plan.rounds || clock::now() < end {

@@ -43,7 +43,7 @@ impl Machine {
     }
 
     /// Lets this thread use the clock and the random numbers of this machine.
-    fn enter(&mut self) {
+    pub(super) fn enter(&mut self) {
         clock::simulate_from(self.began, self.random.bits());
     }
 

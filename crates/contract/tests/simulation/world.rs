@@ -79,12 +79,18 @@ impl World {
     }
 
     fn process(&mut self) -> Process {
-        let machine = Machine::new(rate(&mut self.random), self.random.bits());
+        let mut machine = Machine::new(rate(&mut self.random), self.random.bits());
+        // A client with a linger that is built outside of the simulation has a real thread.
+        machine.enter();
         let network = Network::new(self.server.runtime.handle().clone(), self.random.bits());
         network.repeat(REPEATED, TTL / 4);
         let (ends, mut served) = (Arc::new(AtomicBool::new(false)), Vec::new());
         let store = Chaos::over(Arc::new(self.store.clone()), network.clone());
-        let client = || Client::builder().store(store.clone()).ttl(TTL).build().expect("a client");
+        let builder = Client::builder().store(store).ttl(TTL);
+        let client = |linger| builder.clone().linger(linger).build().expect("a client");
+        // Half of the processes linger, for less than a quantum or for many.
+        let lingers = [Duration::ZERO, Duration::ZERO, TICK * 2, TTL / 10];
+        let linger = lingers[usize::try_from(self.below(4)).expect("small")];
         let mut worker = |client: &Client| {
             let worker = Worker {
                 client: client.clone(),
@@ -96,14 +102,14 @@ impl World {
             served.push(Arc::clone(&worker.served));
             worker
         };
-        let shared = client();
+        let shared = client(linger);
         for _ in 0..TASKS {
             machine.runtime.spawn(worker(&shared).work());
         }
         machine.runtime.spawn(worker(&shared).use_permits());
         // The tasks of one client pass a hold on for some milliseconds, while others stand in line.
         // So this task has a client of its own.
-        machine.runtime.spawn(worker(&client()).stand_in_line());
+        machine.runtime.spawn(worker(&client(Duration::ZERO)).stand_in_line());
         Process { machine, network, ends, served }
     }
 

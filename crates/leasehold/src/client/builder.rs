@@ -8,11 +8,12 @@ use leasehold_core::duration::exact;
 use leasehold_core::{Note, Terms, Timing};
 
 use super::Client;
+use crate::clock;
 use crate::error::{Error, ErrorKind, Result};
 use crate::limiter::Limiters;
 use crate::metrics::KeyGroups;
 use crate::property::Properties;
-use crate::session::{Handle, Settings};
+use crate::session::{Background, Handle, Settings};
 use crate::store::Store;
 use crate::stores;
 use crate::why::name_inside;
@@ -29,6 +30,7 @@ pub struct ClientBuilder {
     grace: Option<Duration>,
     max_hold: Option<Duration>,
     quantum: Option<Duration>,
+    linger: Duration,
     owner: Option<String>,
     detached: bool,
     demand: Properties,
@@ -121,6 +123,20 @@ impl ClientBuilder {
         self
     }
 
+    /// How long a released hold stays in this client if none of its tasks waits for it. It must be
+    /// shorter than the TTL. Default: zero, so the hold goes back to the store at once.
+    ///
+    /// The next lock of this client takes the hold without a message to the store, and with a new
+    /// fence. For other clients the key stays held meanwhile: a try is refused, and a wait takes up
+    /// to this time longer. [The guide](crate::guide::linger) has the whole price.
+    ///
+    /// No hold lingers that could not be passed on (see [`quantum`](Self::quantum)), and no hold of
+    /// an election or a job.
+    pub const fn linger(mut self, linger: Duration) -> Self {
+        self.linger = linger;
+        self
+    }
+
     /// The environment variable with the name of the `leasehold run` around this process.
     pub const OUTER_HOLDER: &str = "LEASEHOLD_HOLDER";
 
@@ -176,7 +192,8 @@ impl ClientBuilder {
     /// [`ErrorKind::Invalid`] for durations that do not fit each other or the store, and for an
     /// invalid URL or owner. [`ErrorKind::Unsupported`] for a store that this build does not
     /// contain, and for a store without a [demanded](Self::demand) property. The error names all
-    /// missing properties and the stores that have them.
+    /// missing properties and the stores that have them. [`ErrorKind::Unavailable`] if the thread
+    /// for a [`linger`](Self::linger) cannot be started.
     pub fn build(self) -> Result<Client> {
         let store = match (self.store, &self.url) {
             (Some(_), Some(_)) => {
@@ -201,14 +218,29 @@ impl ClientBuilder {
                 exact(grace)
             )));
         }
+        if self.linger >= ttl {
+            return Err(invalid(format!(
+                "a linger of {} is not shorter than the TTL of {}, so a released lock would block \
+                 others for longer than a dead holder; some milliseconds are usually enough",
+                exact(self.linger),
+                exact(ttl)
+            )));
+        }
         let owner = self.owner.unwrap_or_else(this_process);
         let owner = Note::new(&owner).map_err(|error| invalid(format!("the owner: {error}")))?;
         let terms = Terms { ttl, owner, detached: self.detached };
+        let background = background(self.linger).map_err(|error| error.at(&store))?;
+        let store = match &background {
+            Some(background) => background.host(store),
+            None => store,
+        };
         let settings = Settings {
             timing: Arc::new(timing),
             terms,
             max_hold: self.max_hold,
             quantum: self.quantum.unwrap_or(Self::DEFAULT_QUANTUM),
+            linger: self.linger,
+            background,
             demand: self.demand,
             groups: self.groups.clone(),
         };
@@ -234,11 +266,23 @@ impl fmt::Debug for ClientBuilder {
             .field("grace", &self.grace)
             .field("max_hold", &self.max_hold)
             .field("quantum", &self.quantum)
+            .field("linger", &self.linger)
             .field("owner", &self.owner)
             .field("detached", &self.detached)
             .field("demand", &self.demand)
             .finish_non_exhaustive()
     }
+}
+
+/// The thread that gives idle holds back, if the client needs it.
+fn background(linger: Duration) -> Result<Option<Background>> {
+    if linger.is_zero() || clock::is_simulated() {
+        return Ok(None);
+    }
+    Background::get().map(Some).map_err(|error| {
+        let detail = "the thread that gives idle holds back could not be started";
+        Error::new(ErrorKind::Unavailable, "build the client", detail).because(error)
+    })
 }
 
 /// Fails if the store lacks a demanded property. The error names the stores that have it, an option

@@ -14,7 +14,7 @@ use super::pending::{Pending, report};
 use super::pursuit::setback;
 use super::queues::{Seat, Served, WaitingTask};
 use super::request::{Observer, Request, Wait, Wanted};
-use super::{Acquired, Handle, Hold};
+use super::{Acquired, Background, Handle, Hold};
 use crate::error::{Error, ErrorKind, Result};
 use crate::random;
 
@@ -30,6 +30,13 @@ pub(crate) fn acquire(
     request: &Request<'_>,
 ) -> impl Future<Output = Result<Acquired>> {
     in_one_step(async move {
+        if handle.queues.lingers()
+            && let Some(idle) = take_idle(handle, request)?
+            // This is on the heap, so that the futures of clients without a linger stay small.
+            && let Ok(hold) = Box::pin(idle.renumber()).await
+        {
+            return Ok(Acquired::Held(vec![hold]));
+        }
         let wanted = match request.wanted {
             [wanted] if request.enter != Enter::Try => wanted,
             tried => {
@@ -60,6 +67,21 @@ pub(crate) fn acquire(
         }
         acquiring.await
     })
+}
+
+/// The idle hold of the key, if the task may have it. Other idle holds of the wanted keys go back
+/// to the store.
+fn take_idle(handle: &Arc<Handle>, request: &Request<'_>) -> Result<Option<Hold>> {
+    handle.ensure_task()?;
+    // The parent process has the same idle holds.
+    if handle.settings().background.as_ref().is_some_and(Background::is_forked) {
+        let detail = "this process was forked from the one that made the client; make a new client \
+                      in the child";
+        return Err(handle.error(ErrorKind::Unsupported, "use the client", detail));
+    }
+    let may_take = request.takes_over && request.wanted.len() == 1;
+    let idle = request.wanted.iter().find_map(|wanted| handle.queues.take_idle(wanted, may_take));
+    Ok(idle.map(|(seat, claim)| Hold::of(handle, seat, claim)))
 }
 
 fn silence(handle: &Handle) -> Error {

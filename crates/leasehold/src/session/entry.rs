@@ -60,6 +60,8 @@ enum ClaimStage {
 struct Owner {
     task: Option<tokio::task::Id>,
     is_lost: bool,
+    /// Whether the hold lingers without a task.
+    is_idle: bool,
     /// Tells the task of the loss. It is made when somebody first waits for the loss, because most
     /// holders only check their hold, and a process may have 100,000 holds.
     signal: Option<CancellationToken>,
@@ -220,6 +222,12 @@ impl Entry {
         !self.is_lost() && now < self.lost_at()
     }
 
+    /// Whether another task may get the hold at `now`. It needs time to work.
+    pub(super) fn may_pass(&self, now: Moment) -> bool {
+        let lasts = self.lost_at() >= now + self.timing.renew_every();
+        lasts && self.is_good(now) && !self.is_pinned() && !self.is_suspect()
+    }
+
     /// Whether the loss was signalled to the task that has the claim now.
     pub(crate) fn is_lost(&self) -> bool {
         self.owner.lock().is_lost
@@ -265,6 +273,16 @@ impl Entry {
         }
     }
 
+    /// Takes the hold from its task, until [`Entry::belongs_here`].
+    pub(super) fn set_idle(&self) {
+        self.change_owner();
+        self.owner.lock().is_idle = true;
+    }
+
+    pub(super) fn is_idle(&self) -> bool {
+        self.owner.lock().is_idle
+    }
+
     /// Begins the span of the present task's hold. It ends with this entry, or when another task
     /// gets the claim.
     pub(super) fn trace(&self, fence: Fence) {
@@ -291,7 +309,8 @@ impl Entry {
 
     /// Records that the present task has the claim.
     pub(super) fn belongs_here(&self) {
-        self.owner.lock().task = tokio::task::try_id();
+        let mut owner = self.owner.lock();
+        (owner.task, owner.is_idle) = (tokio::task::try_id(), false);
     }
 }
 

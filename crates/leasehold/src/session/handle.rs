@@ -26,6 +26,9 @@ use crate::store::{LeaseScope, Store};
 /// The task says within this time how long it needs to release everything.
 const CLOSING: Duration = Duration::from_secs(5);
 
+/// How long the drop of a client waits for the release of its idle holds.
+const RETURNING: Duration = Duration::from_secs(1);
+
 /// A client's access to one store.
 pub(crate) struct Handle {
     pub(crate) shared: Arc<Shared>,
@@ -45,9 +48,10 @@ impl Handle {
         let passes =
             store.guarantees().reserves && settings.max_hold.is_none() && !settings.terms.detached;
         let quantum = if passes { settings.quantum } else { Duration::ZERO };
+        let shared = Arc::new(Shared::new(store, settings));
         Arc::new(Self {
-            queues: Queues::new(quantum, settings.terms.owner.clone(), Arc::clone(&store)),
-            shared: Arc::new(Shared::new(store, settings)),
+            queues: Queues::new(quantum, Arc::clone(&shared), orders.downgrade()),
+            shared,
             orders,
             unspawned: Mutex::new(Some(receiver)),
             opening: Flights::default(),
@@ -124,9 +128,10 @@ impl Handle {
             let detail = "there is no tokio runtime; use leasehold::blocking outside of one";
             return Err(self.error(ErrorKind::Invalid, "use the client", detail));
         };
-        self.queues.run_on(&runtime);
+        let runtime = self.settings().background.as_ref().map_or(&runtime, |own| &own.runtime);
+        self.queues.run_on(runtime);
         if let Some(orders) = self.unspawned.lock().take() {
-            let awake = awake::keep(&runtime, self.settings().timing.ttl() / 10);
+            let awake = awake::keep(runtime, self.settings().timing.ttl() / 10);
             let renewals = renewals::run(Arc::clone(&self.shared), orders);
             let shared = Arc::clone(&self.shared);
             runtime.spawn(async move {
@@ -148,16 +153,7 @@ impl Handle {
 
     /// Gives up a claim in the background.
     pub(super) fn give_up(&self, entry: &Arc<Entry>, end: ClaimEnd) {
-        let mut state = self.shared.state.lock();
-        state.entries.remove(&entry.claim.id);
-        if matches!(end, ClaimEnd::AtDeadline) {
-            state.lapses_until = state.lapses_until.max(entry.deadline());
-        } else {
-            // If the task of the session ends, nobody waits for the answer any more.
-            self.shared.given_up.add(&entry.claim, self.shared.ended.child_token());
-        }
-        drop(state);
-        self.order(TaskOrder::GiveUp(Arc::clone(entry), end));
+        self.shared.give_up(&self.orders, entry, end);
     }
 
     /// Removes a claim from the renewals without leaving it. It lasts for its TTL.
@@ -370,6 +366,13 @@ impl Drop for Handle {
     fn drop(&mut self) {
         if self.unspawned.lock().is_some() {
             self.shared.ended.cancel();
+        } else if let Some(background) = &self.settings().background
+            && (self.queues.is_in_use() || !self.shared.given_up.is_empty())
+            && !background.is_forked()
+        {
+            // The caller has released its holds, and may end the process next.
+            self.order(TaskOrder::Close);
+            background.wait_for(self.ended(), RETURNING);
         }
     }
 }

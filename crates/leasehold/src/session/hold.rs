@@ -7,7 +7,7 @@ use std::sync::Arc;
 use leasehold_core::{Ahead, Fence, Fences};
 use parking_lot::Mutex;
 
-use super::queues::{PassedHold, Seat, Served};
+use super::queues::{NumberedClaim, PassedHold, Seat, Served};
 use super::request::Request;
 use super::{ClaimEnd, Entry, Handle};
 use crate::clock;
@@ -19,6 +19,9 @@ use crate::metrics::{HoldMetrics, WaitOutcome};
 /// fences are skipped.
 const FENCES: u32 = 16;
 const MOST_FENCES: u32 = 8192;
+/// The same with a linger. A lone task waits for each request, and leaves no queue behind that
+/// knows how many fences its last hold needed.
+const LINGER_FENCES: u32 = 1024;
 
 /// The result of a request.
 #[derive(Debug)]
@@ -43,7 +46,7 @@ impl Acquired {
             Ok(Self::Apart) => (WaitOutcome::Continued, None),
             Err(_) => (WaitOutcome::Failed, None),
         };
-        request.ended(outcome, hold.map(|hold| (&hold.entry.claim, hold.fence)));
+        request.ended(outcome, hold.map(|hold| (&hold.entry().claim, hold.fence())));
         acquired
     }
 }
@@ -52,24 +55,21 @@ impl Acquired {
 /// same share, or back to the store in the background.
 pub(crate) struct Hold {
     handle: Arc<Handle>,
-    entry: Arc<Entry>,
-    fence: Fence,
+    claim: NumberedClaim,
     /// The place in the client's queue. `None` after the hold was passed on, or if nothing has to
     /// be released.
     seat: Option<Seat>,
     /// How the hold ends if this value is dropped.
     end: Mutex<ClaimEnd>,
-    /// How many fences after `fence` are reserved for later tasks.
-    spare: u32,
-    /// How many fences were reserved the last time.
-    reserved: u32,
+    /// Whether the hold may stay in the client after this task.
+    lingers: bool,
     _measured: HoldMetrics,
 }
 
 impl fmt::Debug for Hold {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let (store, key) = (self.handle.store(), &self.entry.claim.key);
-        write!(f, "{key:?} at {store} with fence {}", self.fence)
+        let (store, key) = (self.handle.store(), &self.entry().claim.key);
+        write!(f, "{key:?} at {store} with fence {}", self.fence())
     }
 }
 
@@ -77,23 +77,20 @@ impl Hold {
     /// A hold that the store granted.
     pub(super) fn new(handle: &Arc<Handle>, entry: Arc<Entry>, fence: Fence, seat: Seat) -> Self {
         entry.trace(fence);
-        Self {
-            _measured: HoldMetrics::begin(&handle.settings().groups, &entry.claim.key),
-            handle: Arc::clone(handle),
-            entry,
-            fence,
-            seat: Some(seat),
-            end: Mutex::default(),
-            spare: 0,
-            reserved: 0,
-        }
+        Self::of(handle, seat, NumberedClaim { entry, fence, spare: None, reserved: 0 })
+    }
+
+    /// The hold of a task that begins now.
+    pub(super) fn of(handle: &Arc<Handle>, seat: Seat, claim: NumberedClaim) -> Self {
+        let measured = HoldMetrics::begin(&handle.settings().groups, &claim.entry.claim.key);
+        Self::passed(handle, PassedHold { seat, claim, measured })
     }
 
     /// A hold that another task passed on. It needs [a fence of its own](Hold::renumber).
     pub(super) fn passed(handle: &Arc<Handle>, passed: PassedHold) -> Self {
-        let PassedHold { seat, entry, fence, spare, reserved, measured } = passed;
+        let PassedHold { seat, claim, measured } = passed;
         let (handle, seat, end) = (Arc::clone(handle), Some(seat), Mutex::default());
-        Self { handle, entry, fence, seat, end, spare, reserved, _measured: measured }
+        Self { handle, claim, seat, end, lingers: false, _measured: measured }
     }
 
     pub(crate) const fn handle(&self) -> &Arc<Handle> {
@@ -101,21 +98,21 @@ impl Hold {
     }
 
     pub(crate) const fn entry(&self) -> &Arc<Entry> {
-        &self.entry
+        &self.claim.entry
     }
 
     pub(crate) const fn fence(&self) -> Fence {
-        self.fence
+        self.claim.fence
     }
 
     /// Whether another task of this client had the hold before.
     pub(crate) const fn was_passed_on(&self) -> bool {
-        self.reserved > 0
+        self.claim.reserved > 0
     }
 
     /// Whether the holder may still act.
     pub(crate) fn is_good(&self) -> bool {
-        self.entry.is_good(clock::now())
+        self.entry().is_good(clock::now())
     }
 
     /// Marks the hold as ended: the store has ended it, or somebody else will.
@@ -126,7 +123,7 @@ impl Hold {
     /// Keeps the hold with this task until it goes back to the store: a request for its claim may
     /// still be pending, or others know the claim by its id. Both would then affect the next task.
     pub(crate) fn keep(&self) {
-        self.entry.pin();
+        self.entry().pin();
         if let Some(seat) = &self.seat {
             seat.keeps();
         }
@@ -138,34 +135,40 @@ impl Hold {
         *self.end.lock() = end;
     }
 
-    /// Passes the hold on to the next task of this client that waits for the same share. Returns
-    /// `false`, without an effect, if the hold has to go back to the store.
+    /// Lets the hold linger after its task, if the client has a linger.
+    pub(crate) fn allow_linger(&mut self) {
+        self.lingers = self.handle.queues.lingers();
+    }
+
+    /// Passes the hold on to the next task of this client that waits for the same share, or lets it
+    /// linger. Returns `false`, without an effect, if the hold has to go back to the store.
     pub(crate) fn pass_on(&mut self) -> bool {
-        let entry = &self.entry;
-        // The next task needs time to work.
-        let lasts = entry.lost_at() >= clock::now() + entry.timing().renew_every();
-        if !self.is_good() || !lasts || entry.is_pinned() || entry.is_suspect() {
+        let entry = &self.claim.entry;
+        if !entry.may_pass(clock::now()) {
             return false;
         }
         let Some(seat) = self.seat.take() else { return false };
         let passed = seat.pass(entry, |seat| {
             entry.change_owner();
-            Served::Held(PassedHold {
-                seat,
-                entry: Arc::clone(entry),
-                fence: self.fence,
-                spare: self.spare,
-                reserved: self.reserved,
-                measured: HoldMetrics::begin(&self.handle.settings().groups, &entry.claim.key),
-            })
+            let measured = HoldMetrics::begin(&self.handle.settings().groups, &entry.claim.key);
+            Served::Held(PassedHold { seat, claim: self.claim.clone(), measured })
         });
         match passed {
             // The next task is gone. Its hold goes to another task, or back to the store.
             Ok(Some(Served::Held(unread))) => drop(Self::passed(&self.handle, unread)),
             Ok(_) => {}
+            Err(seat) if self.lingers && seat.linger(self.claim.clone()) => {}
             Err(seat) => self.seat = Some(seat),
         }
         self.seat.is_none()
+    }
+
+    /// Whether the hold is good and about to linger, and has no fence for the next task.
+    pub(crate) fn lacks_fences_to_linger(&self) -> bool {
+        self.lingers
+            && self.claim.spare.is_none()
+            && self.entry().may_pass(clock::now())
+            && self.seat.as_ref().is_some_and(Seat::may_linger)
     }
 
     /// Takes the next fence for the task that now has the hold.
@@ -173,38 +176,43 @@ impl Hold {
     /// Returns `Err` with the place in the queue if the hold is lost or the store reserved no
     /// fences. The hold is then released, and the task asks the store itself.
     pub(super) async fn renumber(mut self) -> Result<Self, Option<Seat>> {
-        self.entry.belongs_here();
-        if self.spare == 0 {
-            let expected = || self.seat.as_ref().map_or(0, Seat::expected_tasks);
-            let count = fences_to_reserve(self.reserved, expected);
-            match self.reserve(count).await {
-                // A server that came back with old data may offer fences again.
-                Ok(Some(Fences { first, count })) if first > self.fence => {
-                    (self.fence, self.spare, self.reserved) = (first, count.get(), count.get());
-                }
-                refused => {
-                    tracing::debug!(?refused, "a hold that was passed on got no fence");
-                    return Err(self.give_up());
-                }
-            }
-        } else {
-            self.fence = Fence::new(self.fence.get() + 1);
+        self.entry().belongs_here();
+        if self.claim.spare.is_none() {
+            self.reserve().await;
         }
-        self.spare -= 1;
-        self.entry.trace(self.fence);
+        let Some(Fences { first, count }) = self.claim.spare else { return Err(self.give_up()) };
+        let rest = NonZeroU32::new(count.get() - 1);
+        self.claim.fence = first;
+        self.claim.spare = rest.map(|count| Fences { first: Fence::new(first.get() + 1), count });
+        self.entry().trace(first);
         if self.is_good() { Ok(self) } else { Err(self.give_up()) }
     }
 
-    async fn reserve(&self, count: u32) -> Result<Option<Fences>> {
+    /// Asks the store for the fences of the next tasks. Returns whether it gave any.
+    pub(crate) async fn reserve(&mut self) -> bool {
+        let expected = || self.seat.as_ref().map_or(0, Seat::expected_tasks);
+        let least = if self.handle.queues.lingers() { LINGER_FENCES } else { FENCES };
+        let count = fences_to_reserve(self.claim.reserved, expected).max(least);
         let count = NonZeroU32::new(count).unwrap_or(NonZeroU32::MIN);
-        let reserving = self.handle.store().reserve(&self.entry.session, &self.entry.claim, count);
-        self.handle.shared.answered_soon("reserve fences for", reserving).await
+        let entry = self.entry();
+        let reserving = self.handle.store().reserve(&entry.session, &entry.claim, count);
+        match self.handle.shared.answered_soon("reserve fences for", reserving).await {
+            // A server that came back with old data may offer fences again.
+            Ok(Some(fences)) if fences.first > self.claim.fence => {
+                (self.claim.spare, self.claim.reserved) = (Some(fences), fences.count.get());
+                true
+            }
+            refused => {
+                tracing::debug!(?refused, "a hold got no fence for its next task");
+                false
+            }
+        }
     }
 
     /// Releases the hold to the store and keeps the place in the queue.
     fn give_up(mut self) -> Option<Seat> {
         let seat = self.seat.take();
-        self.handle.give_up(&self.entry, ClaimEnd::Now);
+        self.handle.give_up(self.entry(), ClaimEnd::Now);
         seat.inspect(|seat| seat.asks_again(None))
     }
 }
@@ -216,7 +224,7 @@ impl Drop for Hold {
         }
         match std::mem::take(self.end.get_mut()) {
             ClaimEnd::Now if self.pass_on() => {}
-            end => self.handle.give_up(&self.entry, end),
+            end => self.handle.give_up(self.entry(), end),
         }
     }
 }

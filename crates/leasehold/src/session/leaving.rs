@@ -60,6 +60,10 @@ impl GivenUpClaims {
         }
     }
 
+    pub(super) fn is_empty(&self) -> bool {
+        self.by_key.lock().is_empty()
+    }
+
     /// Whether there is such a claim on `key`.
     pub(super) fn has(&self, key: &Key) -> bool {
         self.by_key.lock().contains_key(key)

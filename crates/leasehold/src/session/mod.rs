@@ -14,6 +14,7 @@
 
 mod acquire;
 mod awake;
+mod background;
 mod concurrency;
 mod entries;
 mod entry;
@@ -36,6 +37,7 @@ use futures::FutureExt as _;
 use leasehold_core::advice::Experience;
 use leasehold_core::{Ahead, Moment, Record, SessionId, Terms, Timing};
 use parking_lot::Mutex;
+use tokio::sync::mpsc::UnboundedSender;
 use tokio::sync::oneshot;
 use tokio_util::sync::CancellationToken;
 
@@ -46,6 +48,7 @@ use crate::property::Properties;
 use crate::random::ClaimIds;
 use crate::store::{LeaseScope, Store};
 pub(crate) use acquire::{acquire, outlast};
+pub(crate) use background::Background;
 use concurrency::ConcurrencyLimit;
 use entries::Entries;
 pub(crate) use entry::Entry;
@@ -70,6 +73,10 @@ pub(crate) struct Settings {
     pub(crate) max_hold: Option<Duration>,
     /// How long after its grant a hold may be passed on within this process.
     pub(crate) quantum: Duration,
+    /// How long a released hold stays for the next task of this process.
+    pub(crate) linger: Duration,
+    /// The thread of the session, if this is not the runtime of the first caller.
+    pub(crate) background: Option<Background>,
     /// The properties that the store must have.
     pub(crate) demand: Properties,
     /// The keys that the metrics distinguish.
@@ -185,6 +192,21 @@ impl Shared {
         let whose = if detached { " for detached holds" } else { "" };
         let detail = format!("the store lacks what is demanded{whose}: {missing}");
         Err(Error::new(ErrorKind::Unsupported, attempt, detail).at(&self.store))
+    }
+
+    /// Gives up a claim in the background.
+    fn give_up(&self, orders: &UnboundedSender<TaskOrder>, entry: &Arc<Entry>, end: ClaimEnd) {
+        let mut state = self.state.lock();
+        state.entries.remove(&entry.claim.id);
+        if matches!(end, ClaimEnd::AtDeadline) {
+            state.lapses_until = state.lapses_until.max(entry.deadline());
+        } else {
+            // If the task of the session ends, nobody waits for the answer any more.
+            self.given_up.add(&entry.claim, self.ended.child_token());
+        }
+        drop(state);
+        // Without the task, the TTL ends the claim.
+        let _ = orders.send(TaskOrder::GiveUp(Arc::clone(entry), end));
     }
 
     /// Notes that the store told of a loss.

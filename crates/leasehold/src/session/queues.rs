@@ -2,33 +2,45 @@
 //! store's line for all. The rules are those of [`leasehold_core::queue`]. This file adds the lock,
 //! the wake-ups and the timer.
 
+mod idle;
+
 use std::collections::HashMap;
 use std::collections::hash_map::Entry as Slot;
+use std::fmt;
 use std::sync::{Arc, OnceLock, Weak};
 use std::time::Duration;
 
 use leasehold_core::line::{Share, disagreement};
-use leasehold_core::queue::{Queue, Ticket};
-use leasehold_core::{Ahead, Fence, Key, Moment, Note, Party};
+use leasehold_core::queue::{LINGER_PATIENCE, Queue, Ticket};
+use leasehold_core::{Ahead, Fence, Fences, Key, Moment, Note, Party};
 use parking_lot::Mutex;
+use tokio::sync::mpsc::WeakUnboundedSender;
 use tokio::sync::oneshot;
 use tokio_util::task::AbortOnDropHandle;
 
-use super::Entry;
+use self::idle::Lingering;
+use super::{Entry, Shared, TaskOrder};
 use crate::clock;
 use crate::error::Error;
 use crate::metrics::{self, HoldMetrics};
+use crate::property::Property;
 use crate::store::Store;
 
 /// The queues of one client.
-#[derive(Debug)]
 pub(super) struct Queues {
     quantum: Duration,
-    owner: Note,
-    store: Arc<dyn Store>,
+    linger: Duration,
+    shared: Arc<Shared>,
+    orders: WeakUnboundedSender<TaskOrder>,
     by_key: Mutex<HashMap<Key, Box<KeyTasks>>>,
     /// The runtime of the timers. A guard may be dropped outside of a runtime.
     runtime: OnceLock<tokio::runtime::Handle>,
+}
+
+impl fmt::Debug for Queues {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Queues").finish_non_exhaustive()
+    }
 }
 
 /// The tasks that want or hold one key.
@@ -43,6 +55,7 @@ struct KeyTasks {
     /// How often the present hold was passed on, and the one before it.
     passed: u32,
     passed_before: u32,
+    lingering: Option<Box<Lingering>>,
 }
 
 #[derive(Debug)]
@@ -97,11 +110,20 @@ pub(super) enum Served {
 #[derive(Debug)]
 pub(super) struct PassedHold {
     pub(super) seat: Seat,
-    pub(super) entry: Arc<Entry>,
-    pub(super) fence: Fence,
-    pub(super) spare: u32,
-    pub(super) reserved: u32,
+    pub(super) claim: NumberedClaim,
     pub(super) measured: HoldMetrics,
+}
+
+/// A granted claim with its fences: the part of a hold that goes from task to task.
+#[derive(Debug, Clone)]
+pub(super) struct NumberedClaim {
+    pub(super) entry: Arc<Entry>,
+    /// The fence of the last task.
+    pub(super) fence: Fence,
+    /// The fences that are reserved for later tasks.
+    pub(super) spare: Option<Fences>,
+    /// How many fences were reserved the last time.
+    pub(super) reserved: u32,
 }
 
 /// The place of a task in the queue of a key, from the time that it asks the store to the end of
@@ -123,9 +145,18 @@ pub(super) struct WaitingTask {
 }
 
 impl Queues {
-    pub(super) fn new(quantum: Duration, owner: Note, store: Arc<dyn Store>) -> Arc<Self> {
+    pub(super) fn new(
+        quantum: Duration,
+        shared: Arc<Shared>,
+        orders: WeakUnboundedSender<TaskOrder>,
+    ) -> Arc<Self> {
+        let linger = if quantum.is_zero() { Duration::ZERO } else { shared.settings.linger };
         let (by_key, runtime) = (Mutex::default(), OnceLock::new());
-        Arc::new(Self { quantum, owner, store, by_key, runtime })
+        Arc::new(Self { quantum, linger, shared, orders, by_key, runtime })
+    }
+
+    fn owner(&self) -> &Note {
+        &self.shared.settings.terms.owner
     }
 
     /// Records the runtime of the client.
@@ -178,7 +209,7 @@ impl Queues {
     pub(super) fn ahead(&self, key: &Key) -> Option<Ahead> {
         let by_key = self.by_key.lock();
         let tasks = by_key.get(key)?;
-        tasks.ahead(&self.owner, tasks.queue.waiting().saturating_sub(1))
+        tasks.ahead(self.owner(), tasks.queue.waiting().saturating_sub(1))
     }
 
     /// The holder, if a task of this client holds and leaves no room for `share`.
@@ -194,7 +225,7 @@ impl Queues {
             && !entry.is_pinned()
             && entry.is_good(clock::now())
             && disagreement([held], share.limit).is_none();
-        if is_certain { tasks.ahead(&self.owner, tasks.queue.waiting()) } else { None }
+        if is_certain { tasks.ahead(self.owner(), tasks.queue.waiting()) } else { None }
     }
 
     /// The last news of the store for the tasks that want the key. `None` if no task does.
@@ -210,9 +241,16 @@ impl Queues {
     }
 
     /// Asks in the background whether other clients wait for the key.
-    fn look_for_others(self: &Arc<Self>, key: &Key) -> Option<AbortOnDropHandle<()>> {
-        let (queues, store) = (Arc::downgrade(self), Arc::clone(&self.store));
-        let looking = look_for_others(queues, store, key.clone(), self.quantum);
+    fn look_for_others(self: &Arc<Self>, key: &Key, now: Moment) -> Option<AbortOnDropHandle<()>> {
+        let (queues, store) = (Arc::downgrade(self), Arc::clone(&self.shared.store));
+        // Without a line, a store knows only some of the clients that want the key. So the others
+        // get a chance after each quantum, unless the user has chosen a linger.
+        if !self.lingers() && !store.guarantees().has(Property::Line) {
+            return None;
+        }
+        // A later answer is of no use.
+        let limit = if self.lingers() { self.quantum.max(LINGER_PATIENCE) } else { self.quantum };
+        let looking = look_for_others(queues, store, key.clone(), now, limit);
         Some(AbortOnDropHandle::new(self.runtime.get()?.spawn(looking)))
     }
 
@@ -231,6 +269,7 @@ impl Queues {
         };
         let tasks = slot.get_mut();
         let outcome = change(tasks, now);
+        self.tend_idle(key, tasks, now);
         let asking: Vec<_> = std::iter::from_fn(|| tasks.queue.next(now)).collect();
         let look_at = tasks.queue.look_at().filter(|_| tasks.timer.is_none());
         if tasks.queue.is_empty() {
@@ -249,14 +288,20 @@ impl Queues {
 }
 
 /// Asks the store whether other clients wait for the key. If nobody does, a new quantum begins.
-async fn look_for_others(queues: Weak<Queues>, store: Arc<dyn Store>, key: Key, limit: Duration) {
-    let asked = clock::now();
+async fn look_for_others(
+    queues: Weak<Queues>,
+    store: Arc<dyn Store>,
+    key: Key,
+    asked: Moment,
+    limit: Duration,
+) {
     let answer = metrics::request("look for waiters of", store.is_awaited(&key));
-    // After a quantum, the answer is of no use.
     let answer = tokio::time::timeout(limit, answer).await;
-    if let (Ok(Ok(false)), Some(queues)) = (answer, queues.upgrade()) {
-        queues.change(&key, |tasks, now| tasks.queue.nobody_waited(asked, now));
-    }
+    let Some(queues) = queues.upgrade() else { return };
+    queues.change(&key, |tasks, now| match answer {
+        Ok(Ok(false)) => tasks.queue.nobody_waited(asked, now),
+        _ => tasks.queue.others_wait(),
+    });
 }
 
 /// Looks at a queue when a quantum ends.
@@ -277,7 +322,22 @@ impl Waiter {
 impl KeyTasks {
     const fn new(quantum: Duration) -> Self {
         let queue = Queue::new(quantum);
-        Self { queue, news: KeyNews::Nothing, timer: None, look: None, passed: 0, passed_before: 0 }
+        Self {
+            queue,
+            news: KeyNews::Nothing,
+            timer: None,
+            look: None,
+            passed: 0,
+            passed_before: 0,
+            lingering: None,
+        }
+    }
+
+    /// Records that this task holds no more.
+    fn forget_holder(&mut self, ticket: Ticket) {
+        if matches!(&self.news, KeyNews::Ours(holder, _) if *holder == ticket) {
+            self.news = KeyNews::Answer;
+        }
     }
 
     /// The claims ahead of a task, if `before` other tasks wait here before it.
@@ -357,7 +417,7 @@ impl Seat {
             let now = clock::now();
             let (ticket, waiter) = tasks.queue.pass(self.ticket, now, suits)?;
             if tasks.queue.is_time_to_look(now) {
-                tasks.look = self.queues.look_for_others(&self.key);
+                tasks.look = self.queues.look_for_others(&self.key, now);
             }
             tasks.passed = tasks.passed.saturating_add(1);
             // The news may be about another hold of this client.
@@ -394,9 +454,7 @@ impl Drop for Seat {
     fn drop(&mut self) {
         self.change(|tasks, ticket| {
             tasks.queue.end(ticket);
-            if matches!(&tasks.news, KeyNews::Ours(holder, _) if *holder == ticket) {
-                tasks.news = KeyNews::Answer;
-            }
+            tasks.forget_holder(ticket);
         });
     }
 }

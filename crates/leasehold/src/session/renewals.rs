@@ -539,10 +539,12 @@ impl SessionTask {
 }
 
 /// Logs and counts the loss of a hold. The loss of a place in line concerns only the waiter, who
-/// asks again.
+/// asks again. The loss of an idle hold concerns nobody.
 pub(super) fn tell_loss(shared: &Shared, entry: &Entry, cause: &'static str) {
     let key = &entry.claim.key;
-    if entry.is_held() {
+    if entry.is_idle() {
+        tracing::debug!(?key, cause, "lost an idle hold");
+    } else if entry.is_held() {
         tracing::warn!(?key, cause, "lost");
         entry.trace_loss(cause);
         metrics::lost(&shared.settings.groups, key, cause);

@@ -24,7 +24,8 @@ fn settings() -> Settings {
     let timing = Arc::new(Timing::new(TTL).unwrap());
     let terms = Terms { ttl: TTL, owner: Note::default(), detached: false };
     let (quantum, demand) = (Duration::ZERO, Properties::NONE);
-    Settings { timing, terms, max_hold: None, quantum, demand, groups: KeyGroups::default() }
+    let (linger, background, groups) = (Duration::ZERO, None, KeyGroups::default());
+    Settings { timing, terms, max_hold: None, quantum, linger, background, demand, groups }
 }
 
 /// A task with one session, which was opened at `sent`.

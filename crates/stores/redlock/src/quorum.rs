@@ -128,6 +128,21 @@ impl Quorum {
         self.decide("reserve fences for", answers).await
     }
 
+    /// Whether any server knows a claim that waits for the key. A majority is not enough for a no,
+    /// because only the servers that refused a claim remember it.
+    pub(super) async fn is_awaited(&self, key: &Key) -> Result<bool> {
+        let mut answers = self.ask(self.config.common().timeout, |server| {
+            let key = key.clone();
+            async move { server.is_awaited(&key).await }
+        });
+        while let Some((_, answer)) = answers.next().await {
+            if matches!(answer, Ok(true)) {
+                return Ok(true);
+            }
+        }
+        answers.are_enough("inspect", self).map(|()| false)
+    }
+
     /// Waits until a majority has decided a question.
     async fn decide(&self, attempt: &'static str, mut answers: Answers<bool>) -> Result<bool> {
         let mut ballot = Ballot::new(self.servers.len());

@@ -250,6 +250,10 @@ impl Store for Redlock {
         }
     }
 
+    async fn is_awaited(&self, key: &Key) -> Result<bool> {
+        self.quorum.is_awaited(key).await.map_err(|error| error.about(key))
+    }
+
     async fn keys(&self, prefix: &str) -> Result<Vec<Key>> {
         const ATTEMPT: &str = "list the keys";
         let patience = self.quorum.config.common().timeout;

@@ -35,6 +35,7 @@ static RAISE: LazyLock<Script> = script!("common", "raise");
 static RESERVE: LazyLock<Script> = script!("common", "reserve");
 static EXTEND: LazyLock<Script> = script!("common", "extend");
 static RELEASE: LazyLock<Script> = script!("release", "common", "release_contended");
+static AWAITED: LazyLock<Script> = script!("awaited");
 static INSPECT: LazyLock<Script> = script!("common", "inspect");
 
 /// The number of bytes before the grant in the record of a vote.
@@ -258,6 +259,12 @@ impl Server {
         let ended =
             self.connection.request(async |live| live.wire.run(&RELEASE, names, arguments).await);
         decode(ended.await?)
+    }
+
+    /// Whether this server knows a claim that waits for the key.
+    pub(super) async fn is_awaited(&self, key: &Key) -> Result<bool, Failure> {
+        let [.., waiters] = names_with_waiters(key);
+        decode(self.run(&AWAITED, &[waiters], &[""; 0]).await?)
     }
 
     /// The holder of each key at this server.

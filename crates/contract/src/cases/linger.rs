@@ -1,0 +1,85 @@
+//! Clients whose released holds stay for their next task.
+
+use std::sync::Arc;
+use std::sync::mpsc::channel;
+use std::time::Duration;
+
+use leasehold::store::Store;
+use leasehold::{Client, ClientBuilder};
+use tokio::task::JoinSet;
+
+use super::queue::take_turns;
+use crate::Bench;
+use crate::actor::{Actor, PATIENT, soon};
+use crate::chaos::{Call, Chaos};
+use crate::history;
+
+/// No linger of this length ends during a case.
+const LONG: Duration = Duration::from_mins(10);
+
+fn lingering(store: Arc<dyn Store>, linger: Duration) -> ClientBuilder {
+    Client::builder().shared_store(store).ttl(PATIENT).linger(linger)
+}
+
+pub(crate) async fn a_lone_task_that_lingers_sends_few_requests(bench: &dyn Bench) {
+    // More than a store with a fixed block has fences for one hold.
+    const TURNS: usize = 600;
+    let chaos = Chaos::new(bench.handle());
+    if !chaos.guarantees().reserves {
+        return;
+    }
+    let alice = lingering(Arc::new(chaos.clone()), LONG).quantum(LONG).build().expect("a client");
+    let holds = soon("the turns", take_turns(alice.mutex("k").expect("a mutex"), TURNS)).await;
+    assert!(holds.is_sorted_by(|one, next| one.fence < next.fence), "a fence did not grow");
+    let sent = [Call::Enter, Call::Reserve, Call::Leave, Call::Inspect].map(|it| chaos.count(it));
+    assert!(sent.iter().sum::<usize>() <= TURNS / 10, "{sent:?} requests for {TURNS} turns");
+    alice.close().await.expect("closes");
+    let (_, fence) = Actor::patient(bench).await.until_free("k").await;
+    assert!(holds.iter().all(|hold| hold.fence < fence), "the next client got {fence}");
+}
+
+/// The runtime of the caller has one thread, and never runs again after the release.
+pub(crate) async fn an_idle_hold_goes_back_while_its_caller_computes(bench: &dyn Bench) {
+    let builder = lingering(bench.handle(), Duration::from_millis(50)).quantum(LONG);
+    let ((released, release), (_goes_on, end)) = (tokio::sync::oneshot::channel(), channel::<()>());
+    std::thread::spawn(move || {
+        let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
+        runtime.expect("a runtime").block_on(async {
+            let mutex = builder.build().expect("a client").mutex("k").expect("a mutex");
+            let _ = released.send(take_turns(mutex.clone(), 2).await);
+            let _ = end.recv();
+        });
+    });
+    let holds = soon("the release", release).await.expect("the thread locks");
+    let (_, fence) = Actor::patient(bench).await.until_free("k").await;
+    assert!(holds.iter().all(|hold| hold.fence < fence), "the next client got {fence}");
+}
+
+/// Each client locks without a pause until all of them have had the key in three separate turns.
+pub(crate) async fn clients_that_linger_take_turns_and_never_overlap(bench: &dyn Bench) {
+    const CLIENTS: usize = 3;
+    let turns = Arc::new(tokio::sync::Mutex::new(Vec::new()));
+    let mut tasks = JoinSet::new();
+    for number in 0..CLIENTS {
+        let client = lingering(bench.handle(), LONG).build().expect("a client");
+        let turns = Arc::clone(&turns);
+        tasks.spawn(async move {
+            let (mutex, mut holds) = (client.mutex("k").expect("a mutex"), Vec::new());
+            loop {
+                holds.extend(take_turns(mutex.clone(), 1).await);
+                // sleep: only the linger keeps the key in this pause.
+                tokio::time::sleep(Duration::from_millis(1)).await;
+                let mut turns = turns.lock().await;
+                turns.push(number);
+                turns.dedup();
+                if (0..CLIENTS).all(|one| turns.iter().filter(|of| **of == one).count() >= 3) {
+                    break;
+                }
+            }
+            client.close().await.expect("closes");
+            holds
+        });
+    }
+    let holds = soon("the clients", tasks.join_all()).await.into_iter().flatten().collect();
+    history::check(holds).unwrap_or_else(|violation| panic!("{violation}"));
+}

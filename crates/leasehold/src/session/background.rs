@@ -1,0 +1,222 @@
+//! The thread on which the clients with a linger have their sessions and their connections.
+//!
+//! After `release`, a caller may compute for a long time, and its runtime may have no other thread.
+//! The idle hold has to go back meanwhile. A timer on another thread is not enough for this,
+//! because a connection works only while the runtime runs on which it was made. So each request of
+//! such a client is polled in the context of this thread's runtime, which thereby gets the sockets
+//! and the tasks of the store.
+
+use std::fmt;
+use std::future::{pending, poll_fn};
+use std::num::NonZeroU32;
+use std::os::fd::OwnedFd;
+use std::sync::{Arc, mpsc};
+use std::time::Duration;
+use std::{io, process, thread};
+
+use async_trait::async_trait;
+use futures::future::BoxFuture;
+use leasehold_core::{Fences, Key, Line, LineHead};
+use parking_lot::Mutex;
+use tokio::runtime::{Builder, Handle};
+use tokio_util::sync::CancellationToken;
+
+use crate::error::Result;
+use crate::findings::Examination;
+use crate::store::{
+    Claim, ClaimId, Enter, Examine, Guarantees, Left, Order, Place, Provided, Reading, Record,
+    Renewed, SessionId, Store, Taken, Terms, Together,
+};
+
+/// The thread of this process. It never ends, because several clients may share a store, and with
+/// it a connection.
+static THREAD: Mutex<Option<Background>> = Mutex::new(None);
+
+/// The runtime of the thread.
+#[derive(Debug, Clone)]
+pub(crate) struct Background {
+    pub(super) runtime: Handle,
+    process: u32,
+}
+
+impl Background {
+    /// The thread of this process. The first call starts it.
+    pub(crate) fn get() -> io::Result<Self> {
+        let mut known = THREAD.lock();
+        if let Some(background) = known.as_ref().filter(|known| !known.is_forked()) {
+            return Ok(background.clone());
+        }
+        let (started, start) = mpsc::channel();
+        // The thread builds the runtime, because the caller's runtime forbids to drop another one.
+        thread::Builder::new().name("leasehold".to_owned()).spawn(move || {
+            match Builder::new_current_thread().thread_name("leasehold").enable_all().build() {
+                Ok(runtime) => {
+                    let _ = started.send(Ok(runtime.handle().clone()));
+                    runtime.block_on(pending::<()>());
+                }
+                Err(error) => drop(started.send(Err(error))),
+            }
+        })?;
+        let runtime = start.recv().map_err(io::Error::other)??;
+        Ok(known.insert(Self { runtime, process: process::id() }).clone())
+    }
+
+    /// Whether this process is a forked child of the process that has the thread.
+    pub(super) fn is_forked(&self) -> bool {
+        self.process != process::id()
+    }
+
+    /// Blocks the caller until `ended` is cancelled, or for `limit`.
+    pub(super) fn wait_for(&self, ended: CancellationToken, limit: Duration) {
+        let (done, wait) = mpsc::channel();
+        self.runtime.spawn(async move {
+            ended.cancelled().await;
+            let _ = done.send(());
+        });
+        let _ = wait.recv_timeout(limit);
+    }
+
+    /// The same store, with its connections on this thread.
+    pub(crate) fn host(&self, store: Arc<dyn Store>) -> Arc<dyn Store> {
+        Arc::new(Hosted { store, background: self.clone() })
+    }
+}
+
+struct Hosted {
+    store: Arc<dyn Store>,
+    background: Background,
+}
+
+impl Hosted {
+    async fn there<T>(&self, mut request: BoxFuture<'_, T>) -> T {
+        poll_fn(|context| {
+            let _entered = self.background.runtime.enter();
+            request.as_mut().poll(context)
+        })
+        .await
+    }
+}
+
+#[async_trait]
+#[deny(clippy::missing_trait_methods)]
+impl Store for Hosted {
+    fn guarantees(&self) -> Guarantees {
+        self.store.guarantees()
+    }
+
+    fn shards(&self) -> Vec<Arc<dyn Store>> {
+        self.store.shards().into_iter().map(|shard| self.background.host(shard)).collect()
+    }
+
+    fn shard_of(&self, key: &Key) -> usize {
+        self.store.shard_of(key)
+    }
+
+    async fn open(&self, terms: &Terms) -> Result<SessionId> {
+        self.there(self.store.open(terms)).await
+    }
+
+    async fn renew(&self, session: &SessionId, roll: &[Claim]) -> Result<Renewed> {
+        self.there(self.store.renew(session, roll)).await
+    }
+
+    async fn renew_hold(&self, session: &SessionId, claim: &Claim) -> Result<bool> {
+        self.there(self.store.renew_hold(session, claim)).await
+    }
+
+    async fn close(&self, session: &SessionId) -> Result<()> {
+        self.there(self.store.close(session)).await
+    }
+
+    async fn enter(&self, session: &SessionId, claim: &Claim, enter: Enter) -> Result<Place> {
+        self.there(self.store.enter(session, claim, enter)).await
+    }
+
+    async fn enter_all(&self, session: &SessionId, claims: &[Claim]) -> Result<Together> {
+        self.there(self.store.enter_all(session, claims)).await
+    }
+
+    async fn changed(&self, session: &SessionId, claim: &Claim) -> Result<Option<Place>> {
+        self.there(self.store.changed(session, claim)).await
+    }
+
+    async fn disturbed(&self, session: &SessionId) {
+        self.there(self.store.disturbed(session)).await;
+    }
+
+    async fn lifeline(&self) -> Result<Option<OwnedFd>> {
+        self.there(self.store.lifeline()).await
+    }
+
+    async fn leave(&self, session: &SessionId, claim: &Claim) -> Result<Left> {
+        self.there(self.store.leave(session, claim)).await
+    }
+
+    async fn amend(&self, session: &SessionId, claim: &Claim) -> Result<bool> {
+        self.there(self.store.amend(session, claim)).await
+    }
+
+    async fn reserve(
+        &self,
+        session: &SessionId,
+        claim: &Claim,
+        count: NonZeroU32,
+    ) -> Result<Option<Fences>> {
+        self.there(self.store.reserve(session, claim, count)).await
+    }
+
+    async fn read(&self, key: &Key) -> Result<Reading> {
+        self.there(self.store.read(key)).await
+    }
+
+    async fn write(&self, key: &Key, provided: Provided<'_>, record: &Record) -> Result<bool> {
+        self.there(self.store.write(key, provided, record)).await
+    }
+
+    async fn take(&self, key: &Key, order: &Order) -> Result<Taken> {
+        self.there(self.store.take(key, order)).await
+    }
+
+    async fn revoke(&self, key: &Key, claim: &ClaimId) -> Result<bool> {
+        self.there(self.store.revoke(key, claim)).await
+    }
+
+    async fn inspect(&self, key: &Key) -> Result<Line> {
+        self.there(self.store.inspect(key)).await
+    }
+
+    async fn head(&self, key: &Key, most: usize) -> Result<LineHead> {
+        self.there(self.store.head(key, most)).await
+    }
+
+    async fn is_awaited(&self, key: &Key) -> Result<bool> {
+        self.there(self.store.is_awaited(key)).await
+    }
+
+    async fn keys(&self, prefix: &str) -> Result<Vec<Key>> {
+        self.there(self.store.keys(prefix)).await
+    }
+
+    async fn awaited(&self, prefix: &str) -> Result<Vec<Key>> {
+        self.there(self.store.awaited(prefix)).await
+    }
+}
+
+#[async_trait]
+impl Examine for Hosted {
+    async fn examine(&self, ttl: Duration) -> Result<Examination> {
+        self.there(self.store.examine(ttl)).await
+    }
+}
+
+impl fmt::Display for Hosted {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        fmt::Display::fmt(&self.store, f)
+    }
+}
+
+impl fmt::Debug for Hosted {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        fmt::Debug::fmt(&self.store, f)
+    }
+}
