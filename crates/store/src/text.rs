@@ -33,8 +33,11 @@ pub fn line(text: &str) -> Result<&str> {
 /// follows, and it is not in the value of an option.
 #[must_use]
 pub fn is_rest_of_password(query: &str) -> bool {
-    let is_name =
-        |name: &str| name.len() > 1 && name.bytes().all(|c| c.is_ascii_lowercase() || c == b'_');
+    let is_name = |name: &str| {
+        name.len() > 1
+            && name.starts_with(|first: char| first.is_ascii_lowercase())
+            && name.bytes().all(|c| c.is_ascii_alphabetic() || b"_-".contains(&c))
+    };
     let is_option = |pair: &str| pair.split_once('=').is_some_and(|(name, _)| is_name(name));
     query.contains('@') && !query.split('&').filter(|pair| !pair.is_empty()).all(is_option)
 }

@@ -120,6 +120,26 @@ impl<'a> StoreUrl<'a> {
         known: &[&'static str],
         former: &[&'static str],
     ) -> Result<Options> {
+        self.options_by(known, former, |ours, given| ours == given)
+    }
+
+    /// The same for a store whose URLs are written for many clients, so that `ssl-mode`, `ssl_mode`
+    /// and `sslMode` are one option. No error lists the names in `unlisted`.
+    pub fn options_in_any_spelling(
+        &self,
+        known: &[&'static str],
+        unlisted: &[&'static str],
+    ) -> Result<Options> {
+        let plain = |name: &str| name.to_ascii_lowercase().replace(['_', '-'], "");
+        self.options_by(known, unlisted, |ours, given| plain(ours) == plain(given))
+    }
+
+    fn options_by(
+        &self,
+        known: &[&'static str],
+        unlisted: &[&'static str],
+        is_same: impl Fn(&str, &str) -> bool,
+    ) -> Result<Options> {
         let mut options = Options::of(self.scheme, self.secure);
         for (at, pair) in self.query.split('&').enumerate() {
             if pair.is_empty() {
@@ -127,7 +147,7 @@ impl<'a> StoreUrl<'a> {
             }
             let (name, value) = pair.split_once('=').unwrap_or((pair, ""));
             let name =
-                known.iter().chain(former).find(|known| **known == name).ok_or_else(|| {
+                known.iter().chain(unlisted).find(|ours| is_same(ours, name)).ok_or_else(|| {
                     let hint = hint::instead_of(name, self, known)
                         .or_else(|| self.query.contains('@').then(|| ENCODE.to_owned()));
                     let hint = hint.map(|hint| format!("; {hint}")).unwrap_or_default();
@@ -145,7 +165,10 @@ impl<'a> StoreUrl<'a> {
 /// Whether the URL has a password in it. A URL that cannot be read may have one before an `@`.
 #[must_use]
 pub fn has_password(text: &str) -> bool {
-    let is_secret = |name: &str| name.contains("password") && !name.ends_with("_file");
+    let is_secret = |name: &str| {
+        let name = name.to_ascii_lowercase().replace(['_', '-'], "");
+        name.contains("password") && !name.ends_with("file")
+    };
     let secret = |pair: &str| pair.split('=').next().is_some_and(is_secret);
     match StoreUrl::parse(text) {
         Ok(url) => url.password.is_some() || url.query.split('&').any(secret),
