@@ -84,10 +84,11 @@ pub(crate) struct FenceWrite {
 ///
 /// Run it once, as a migration. Then check the fence first in the transaction of each write, also
 /// before you read. In PostgreSQL: SELECT public.leasehold_fence('jobs/42', 34), which fails with
-/// SQLSTATE LHF01 if the fence is stale. In SQLite: INSERT INTO leasehold_fence (resource, token)
-/// VALUES ('jobs/42', 34), with `sqlite3 -bail`, which ends at the first error. With --table, a
-/// trigger checks the writes to that table. With --column, an UPDATE that does not change the
-/// column is accepted from anybody.
+/// SQLSTATE LHF01 if the fence is stale. In MySQL and MariaDB: CALL leasehold_fence('jobs/42', 34),
+/// which fails in the same way. In SQLite: INSERT INTO leasehold_fence (resource, token) VALUES
+/// ('jobs/42', 34), with `sqlite3 -bail`, which ends at the first error. With --table, a trigger
+/// checks the writes to that table. With --column, an UPDATE that does not change the column is
+/// accepted from anybody.
 #[derive(Debug, Group)]
 pub(crate) struct FenceSql {
     /// The dialect of the SQL
@@ -112,5 +113,7 @@ pub(crate) struct FenceSql {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 pub(crate) enum Dialect {
     Postgres,
+    #[value(alias = "mariadb")]
+    Mysql,
     Sqlite,
 }

@@ -127,11 +127,13 @@ fn text(args: &FenceSql) -> Result<String, Failure> {
     });
     let mut text = match args.dialect {
         Dialect::Postgres => sql::postgres(&args.schema)?,
+        Dialect::Mysql => sql::MYSQL.to_owned(),
         Dialect::Sqlite => sql::SQLITE.to_owned(),
     };
     if let Some(table) = table {
         text += &match args.dialect {
             Dialect::Postgres => sql::postgres_table(&args.schema, &table)?,
+            Dialect::Mysql => sql::mysql_table(&table)?,
             Dialect::Sqlite => sql::sqlite_table(&table)?,
         };
     }

@@ -1,4 +1,4 @@
-//! PostgreSQL and `SQLite`: the transaction of the write checks and updates the fence.
+//! PostgreSQL, MySQL and `SQLite`: the transaction of the write checks and updates the fence.
 //!
 //! The texts are plain SQL, which `leasehold fence sql` prints. Run them once, as a migration.
 //!
@@ -46,6 +46,18 @@
 //! so that of a stale writer is accepted. If this is not enough, name no column. Writers without a
 //! fence are then refused (SQLSTATE LHF02).
 //!
+//! **MySQL** and MariaDB have a procedure in place of the function ([`MYSQL`]). The rules above
+//! apply, but the transaction stays open after a refusal: roll it back and never commit it.
+//!
+//! ```sql
+//! START TRANSACTION;
+//! CALL leasehold_fence('jobs/42', 34);  -- or fails with SQLSTATE LHF01
+//! UPDATE jobs SET state = 'done' WHERE id = 42;
+//! COMMIT;
+//! ```
+//!
+//! [`mysql_table`] checks the inserts and updates of a table by a column.
+//!
 //! **`SQLite`** has neither functions in SQL nor variables of a transaction. A view with a trigger
 //! takes the place of the function:
 //!
@@ -62,7 +74,7 @@
 //! even if the program ignores the error. As in PostgreSQL, a stale `UPDATE` that does not change
 //! the column is accepted.
 //!
-//! A fence is a `u64`, but both databases count only to 2^63 − 1. The fences of all stores stay far
+//! A fence is a `u64`, but the databases count only to 2^63 − 1. The fences of all stores stay far
 //! below this. Greater ones are refused and do not wrap.
 //!
 //! ```
@@ -81,10 +93,10 @@ use leasehold_core::StaleFence;
 
 use crate::error::{Error, ErrorKind, Result};
 
-/// The SQLSTATE of a refusal in PostgreSQL.
+/// The SQLSTATE of a refusal in PostgreSQL and MySQL.
 pub const STALE: &str = "LHF01";
 
-/// The SQLSTATE of a write without a fence in PostgreSQL.
+/// The SQLSTATE of a write without a fence in PostgreSQL and MySQL.
 pub const MISSING: &str = "LHF02";
 
 /// A table whose writes are fenced.
@@ -125,6 +137,44 @@ pub fn postgres_table(schema: &str, table: &Table<'_>) -> Result<String> {
     Ok(fill(include_str!("postgres_table.sql"), &values))
 }
 
+/// The SQL for a database of MySQL 8.0.29 or later, or of MariaDB: a table, and the procedure
+/// `leasehold_fence`. It has the command `DELIMITER` of the program `mysql`.
+pub const MYSQL: &str = include_str!("mysql.sql");
+
+/// The SQL that protects a table there. Run [`MYSQL`] first, in the same database.
+///
+/// # Errors
+///
+/// [`ErrorKind::Invalid`] without a column for the fence, and for a name that cannot be written
+/// into the SQL.
+pub fn mysql_table(table: &Table<'_>) -> Result<String> {
+    let Some(column) = table.column else {
+        return Err(invalid("a MySQL table needs a column for the fence: name it"));
+    };
+    // The meaning of a backslash in a literal depends on `sql_mode`.
+    if table.name.contains('\\') {
+        return Err(invalid("the name of a MySQL table contains a backslash"));
+    }
+    let quoted = |name: &str| identifier(name).map(|_| format!("`{}`", name.replace('`', "``")));
+    let resource = |row: &str| -> Result<String> {
+        Ok(match table.key {
+            None => literal(table.name),
+            Some(key) => {
+                format!("CONCAT({}, {row}.{})", literal(&format!("{}/", table.name)), quoted(key)?)
+            }
+        })
+    };
+    let values = [
+        ("table", quoted(table.name)?),
+        ("column", quoted(column)?),
+        ("insert_trigger", quoted(&format!("leasehold_fence_insert_{}", table.name))?),
+        ("update_trigger", quoted(&format!("leasehold_fence_update_{}", table.name))?),
+        ("new_resource", resource("NEW")?),
+        ("old_resource", resource("OLD")?),
+    ];
+    Ok(fill(include_str!("mysql_table.sql"), &values))
+}
+
 /// The SQL for a `SQLite` database.
 pub const SQLITE: &str = include_str!("sqlite.sql");
 
@@ -158,8 +208,8 @@ pub fn sqlite_table(table: &Table<'_>) -> Result<String> {
     Ok(fill(include_str!("sqlite_table.sql"), &values))
 }
 
-/// Reads a refusal of PostgreSQL from the SQLSTATE and the detail of an error; `None` for other
-/// errors.
+/// Reads a refusal of PostgreSQL from the SQLSTATE and the detail of an error, or a refusal of
+/// MySQL from the SQLSTATE and the message. `None` for other errors.
 #[must_use]
 pub fn refusal(resource: &str, sqlstate: &str, detail: &str) -> Option<StaleFence> {
     if sqlstate == STALE { StaleFence::parse(resource, detail) } else { None }
@@ -226,7 +276,11 @@ mod tests {
         assert!(text.contains(r#""s""".leasehold_fence_write('a"b''c', 'k''', 'f"')"#), "{text}");
         let text = sqlite_table(&table).unwrap();
         assert!(text.contains(r#"VALUES ('a"b''c/' || NEW."k'", NEW."f""");"#), "{text}");
+        let text = mysql_table(&Table { name: "a`b'c", ..table }).unwrap();
+        assert!(text.contains("ON `a``b'c`") && text.contains("('a`b''c/', NEW.`k'`)"), "{text}");
+        assert!(mysql_table(&Table { name: "a\\", ..table }).is_err());
         for bad in ["", "a\nb", "$$"] {
+            assert!(mysql_table(&Table { name: bad, ..table }).is_err(), "{bad:?}");
             assert!(postgres(bad).is_err(), "{bad:?}");
             assert!(postgres_table("public", &Table { name: bad, ..table }).is_err(), "{bad:?}");
             assert!(sqlite_table(&Table { name: bad, ..table }).is_err(), "{bad:?}");
@@ -244,6 +298,7 @@ mod tests {
         for text in [
             postgres("public").unwrap(),
             postgres_table("public", &table).unwrap(),
+            mysql_table(&table).unwrap(),
             sqlite_table(&table).unwrap(),
         ] {
             for name in ["schema", "table", "resource", "key", "column", "new_resource"] {
