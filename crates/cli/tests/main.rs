@@ -16,6 +16,8 @@ mod limit;
 mod loss;
 #[cfg(all(feature = "serve", feature = "sqlite", feature = "redis"))]
 mod metrics;
+#[cfg(feature = "mysql")]
+mod mysql;
 mod once;
 #[cfg(feature = "otel")]
 mod otel;

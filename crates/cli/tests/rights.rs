@@ -183,3 +183,31 @@ fn the_listed_rights_of_zookeeper_suffice_for_every_verb() {
     limited.locks();
     limited.more();
 }
+
+#[test]
+#[cfg(feature = "mysql")]
+fn the_listed_rights_of_mysql_suffice_for_every_verb() {
+    use leasehold_testbed::Mysql;
+
+    for options in [Mysql::mariadb(), Mysql::version_9()] {
+        let server = options.start();
+        for command in commands(include_str!("../../stores/mysql/README.md"), "$ mysql -e ") {
+            server.sql(command.trim_matches('"'));
+        }
+        let limited = Limited(Lab::at(server.url_as("app", "secret")));
+        limited.locks();
+        limited.more();
+    }
+}
+
+#[test]
+#[cfg(feature = "mongodb")]
+fn the_listed_rights_of_mongodb_suffice_for_every_verb() {
+    let server = leasehold_testbed::Mongodb::start();
+    server.follow(include_str!("../../stores/mongodb/README.md"), "Permissions");
+    server.demand_logins();
+    // The login takes long in a build without optimisation.
+    let limited = Limited(Lab::at(server.url_as("app", "secret") + "?timeout=10s"));
+    limited.locks();
+    limited.more();
+}

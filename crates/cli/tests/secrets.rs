@@ -16,6 +16,8 @@ const URLS: &[&str] = &[
     "postgres://u:{}@127.0.0.1:1/db",
     "etcd://u:{}@127.0.0.1:1?timeout=50ms",
     "zookeeper://u:{}@127.0.0.1:1",
+    "mysql://u:{}@127.0.0.1:1/db",
+    "mongodb://u:{}@127.0.0.1:1/db?timeout=100ms",
     "nosuch://u:{}@h",
     "u:{}@h",
 ];

@@ -278,3 +278,34 @@ fn the_soak_test_runs() {
     let picture = std::fs::read_to_string(lab.path("soak.svg")).unwrap();
     assert!(picture.contains("<polyline"), "{picture}");
 }
+
+/// The test passes although this server of the store is killed and started again meanwhile.
+#[cfg(any(feature = "mysql", feature = "mongodb"))]
+fn passes_with_a_restart(url: String, server: &leasehold_testbed::Server) {
+    let lab = Lab::at(url);
+    let script = "echo > asked; until test -e restarted; do sleep 0.05; done";
+    let options = ["--disturb", script, "--faults", "disturb", "--for", "4s", "--workers", "3"];
+    let running = lab.start(&[&["torture", "--json"], &options[..]].concat());
+    lab.wait_for("asked");
+    server.kill();
+    server.start_again();
+    std::fs::write(lab.path("restarted"), "").unwrap();
+    let done = running.finish_slowly();
+    let report = done.json();
+    assert_eq!((done.code, &report["broken"]), (Some(0), &Value::Null), "{done:?}");
+    assert!(report["holds"].as_u64() > Some(0), "{done:?}");
+}
+
+#[test]
+#[cfg(feature = "mongodb")]
+fn mongodb_passes_with_a_server_that_is_killed() {
+    let server = leasehold_testbed::Mongodb::start();
+    passes_with_a_restart(server.url(), &server.members()[0]);
+}
+
+#[test]
+#[cfg(feature = "mysql")]
+fn mysql_passes_with_a_server_that_is_killed() {
+    let server = leasehold_testbed::Mysql::mariadb().start();
+    passes_with_a_restart(server.url(), server.server());
+}

@@ -32,10 +32,14 @@ const URLS: &[&str] = &[
     "etcds://u:{}@h?timeout=x",
     "zookeeper://u:{}@h,i/root",
     "zookeepers://u:{}@h/?dialect=x",
+    "mysql://u:{}@h/db?ssl-mode=REQUIRED",
+    "mariadb://h/db?user=u&password={}&useSSL=true",
+    "mongodb://u:{}@h,i/db?authSource=admin",
+    "mongodb+srv://u:{}@h/?w=majority",
     "shard:redis://u:{}@h,redis://u:{}@i?prefix=x",
     "shard:postgres://u:{}@h,redis://u:{}@i",
     // Slips of the pen.
-    "mysql://u:{}@h",
+    "nosuch://u:{}@h",
     "redis:u:{}@h",
     "redis:/u:{}@h",
     "sqlite://u:{}@h/file",
@@ -55,6 +59,10 @@ const UNREACHABLE: &[&str] = &[
     "postgres://u:{}@127.0.0.1:1/db",
     "etcd://u:{}@127.0.0.1:1?timeout=100ms",
     "zookeeper://u:{}@127.0.0.1:1",
+    #[cfg(feature = "mysql")]
+    "mysql://u:{}@127.0.0.1:1/db",
+    #[cfg(feature = "mongodb")]
+    "mongodb://u:{}@127.0.0.1:1/db?timeout=100ms",
 ];
 
 /// Every delimiter of a URL, digits that pass for a port, other scripts, and ends of lines. Letters
@@ -211,7 +219,7 @@ fn a_promise_that_needs_a_process_is_none_for_detached_holds() {
     };
     let file = "sqlite:/nowhere/locks.db";
     let (survives, frees) = (Property::SurvivesCrash, Property::FreesAtOnce);
-    let keep_it = "survives-crash (SQLite, PostgreSQL, etcd, ZooKeeper); this store";
+    let keep_it = "survives-crash (SQLite, PostgreSQL, etcd, ZooKeeper";
     for (url, demand, others) in [
         ("redis://h?quarantine=30s", survives, keep_it),
         ("shard:redis://a?quarantine=30s,redis://b?quarantine=30s", survives, keep_it),

@@ -15,6 +15,7 @@ pub mod load;
 pub mod node;
 pub mod pace;
 pub mod redis;
+pub mod registers;
 pub mod service;
 pub mod turns;
 pub mod writers;

@@ -78,3 +78,19 @@ impl<S: Service> Bench for ServiceBench<S> {
         Some(PASSWORD)
     }
 }
+
+/// [`Service::sever`] for a store that keeps the whole line in one value, where an administrator
+/// has no other tool than leasehold.
+pub fn revoke_holders(url: &str, key: &Key) {
+    let revoke = async {
+        let store = stores::connect(url).expect("a URL");
+        let holders = store.inspect(key).await.expect("inspects").holders;
+        assert!(!holders.is_empty(), "a holder");
+        for claim in holders.iter().filter_map(|holder| holder.claim.as_ref()) {
+            store.revoke(key, claim).await.expect("revokes");
+        }
+    };
+    // The caller runs in a runtime.
+    let run = || tokio::runtime::Runtime::new().expect("a runtime").block_on(revoke);
+    std::thread::scope(|scope| drop(scope.spawn(run)));
+}

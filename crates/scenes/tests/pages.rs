@@ -10,7 +10,7 @@ use std::process::Command;
 use std::time::Duration;
 
 use leasehold::Client;
-use leasehold_testbed::{Etcd, Postgres, Redis, ZooKeeper};
+use leasehold_testbed::{Etcd, Mongodb, Mysql, Postgres, Redis, ZooKeeper};
 use tempfile::TempDir;
 
 const PATIENCE: Duration = Duration::from_mins(1);
@@ -112,6 +112,10 @@ fn expectations_are_compared() {
 
 /// Runs the commands of the page while alice holds `jobs/42` and bob waits for it.
 async fn look(shell: &Shell, store: &str, url: &str) {
+    while_locked(url, || shell.follow(&page(store), "Looking at the locks")).await;
+}
+
+async fn while_locked(url: &str, follow: impl FnOnce()) {
     let client = |owner: &str| Client::builder().url(url).owner(owner).build().unwrap();
     let (alice, bob) = (client("alice"), client("bob"));
     let mutex = alice.mutex("jobs/42").unwrap().note("nightly").unwrap();
@@ -124,8 +128,7 @@ async fn look(shell: &Shell, store: &str, url: &str) {
         }
     };
     tokio::time::timeout(PATIENCE, waited).await.expect("bob waits");
-    let page = page(store);
-    tokio::task::block_in_place(|| shell.follow(&page, "Looking at the locks"));
+    tokio::task::block_in_place(follow);
     guard.release().await.unwrap();
     tokio::time::timeout(PATIENCE, waiting)
         .await
@@ -207,6 +210,25 @@ async fn postgres() {
     }
     shell.follow(&page("postgres"), "Permissions");
     look(&shell, "postgres", &server.url()).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn mysql() {
+    let (server, shell) = (Mysql::mariadb().start(), Shell::new());
+    shell.tool("mysql", &server.client());
+    shell.follow(&page("mysql"), "Permissions");
+    look(&shell, "mysql", &server.url_as("app", "secret")).await;
+}
+
+/// The tests of the program run the commands under "Permissions".
+#[tokio::test(flavor = "multi_thread")]
+async fn mongodb() {
+    let server = Mongodb::start();
+    let follow = || {
+        let said = server.follow(&page("mongodb"), "Looking at the locks");
+        assert!(is_like(&said, "…alice…bob…"), "{said}");
+    };
+    while_locked(&server.url(), follow).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]

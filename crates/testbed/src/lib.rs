@@ -6,6 +6,8 @@
 //! - [`RedisSentinel`]: two Redis servers, and the sentinels that change their roles.
 //! - [`RedisCluster`]: six Redis servers, of which three primaries share the keys.
 //! - [`Postgres`]: a PostgreSQL server, and [`PgBouncer`] in front of it.
+//! - [`Mysql`]: a MySQL or MariaDB server.
+//! - [`Mongodb`]: a MongoDB server or replica set.
 //! - [`ZooKeeper`]: one or three ZooKeeper servers, with TLS.
 //! - [`Etcd`]: an etcd cluster with one or more members.
 //! - [`Port`]: a port that a server keeps while it is down.
@@ -30,6 +32,8 @@ mod cluster;
 mod etcd;
 mod kept;
 mod missing;
+mod mongodb;
+mod mysql;
 pub mod peer;
 pub mod pgbouncer;
 mod port;
@@ -47,6 +51,8 @@ pub use cluster::RedisCluster;
 pub use etcd::{Etcd, EtcdOptions};
 pub use leasehold_proxy::{self as proxy, Proxy};
 pub use missing::{conda, require};
+pub use mongodb::Mongodb;
+pub use mysql::{Mysql, MysqlOptions};
 pub use peer::Peer;
 pub use pgbouncer::PgBouncer;
 pub use port::Port;

@@ -26,7 +26,8 @@ mod tree;
 mod words;
 
 /// The drivers. Only the wire of a store uses one.
-const DRIVERS: &[&str] = &["redis::", "rusqlite::", "tokio_postgres::", "tonic::"];
+const DRIVERS: &[&str] =
+    &["redis::", "rusqlite::", "tokio_postgres::", "tonic::", "mysql_async::", "mongodb::"];
 
 const LONGEST_FILE: usize = 600;
 
@@ -185,10 +186,19 @@ fn the_stores_with_a_server_or_a_file_are_alike() {
         ("store.rs", &["\nimpl Store for "]),
         ("examine.rs", &["\nimpl Examine for "]),
     ];
+    // The crate leasehold-register is the `Store` of these.
+    let parts_of_a_register: &[(&str, &[&str])] = &[
+        ("lib.rs", &["\npub const DESCRIPTOR: ", "RegisterStore"]),
+        ("config.rs", &["\npub"]),
+        ("store.rs", &["\nimpl Register for "]),
+        ("examine.rs", &["\nimpl Examine for "]),
+    ];
     let mut breaches = Vec::new();
     for store in crates::all().into_iter().filter(|name| name.starts_with("stores/")) {
         let folder = root().join("crates").join(&store).join("src");
-        for (file, must_have) in parts {
+        let manifest = fs::read_to_string(folder.with_file_name("Cargo.toml"));
+        let is_register = manifest.is_ok_and(|text| text.contains("\nleasehold-register"));
+        for (file, must_have) in if is_register { parts_of_a_register } else { parts } {
             let text = fs::read_to_string(folder.join(file)).unwrap_or_default();
             let missing = must_have.iter().filter(|part| !text.contains(**part));
             breaches.extend(missing.map(|part| format!("{store}/{file} lacks {:?}", part.trim())));

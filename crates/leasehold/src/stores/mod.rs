@@ -37,6 +37,8 @@ built_in! {
     "postgres": postgres = leasehold_postgres::Postgres;
     "etcd": etcd = leasehold_etcd::Etcd;
     "zookeeper": zookeeper = leasehold_zookeeper::ZooKeeper;
+    "mysql": mysql = leasehold_mysql::Mysql;
+    "mongodb": mongodb = leasehold_mongodb::Mongodb;
 }
 
 /// The kinds of stores that the program has added.

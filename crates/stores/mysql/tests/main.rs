@@ -1,1 +1,35 @@
-//! The tests of this crate.
+//! Tests of the MySQL store against a real MariaDB and a real MySQL. The suite in
+//! `leasehold-contract` runs on both as well.
+
+mod access;
+mod contract;
+mod resource;
+mod settings;
+mod statements;
+
+use std::time::Duration;
+
+use leasehold::{Client, Fence, Result};
+use leasehold_testbed::{Mysql, MysqlOptions};
+
+leasehold_contract::suite!(mariadb, contract::mariadb);
+leasehold_contract::suite!(mysql_9, contract::mysql_9);
+leasehold_contract::worker!(leasehold::stores::connect);
+
+fn both() -> [MysqlOptions; 2] {
+    [Mysql::mariadb(), Mysql::version_9()]
+}
+
+/// A client that sends no renewal during a test, and bears a busy machine.
+fn client(url: &str) -> Client {
+    let url = format!("{url}{}timeout=30s", if url.contains('?') { '&' } else { '?' });
+    Client::builder().url(&url).ttl(Duration::from_mins(10)).build().unwrap()
+}
+
+/// Takes and releases a free key with a new client.
+async fn pair(url: &str) -> Result<Fence> {
+    let guard = client(url).mutex("k")?.try_lock().await?.expect("it is free");
+    let fence = guard.fence();
+    guard.release().await?;
+    Ok(fence)
+}

@@ -1,0 +1,232 @@
+//! The connection string of MongoDB.
+
+use std::fmt;
+use std::path::PathBuf;
+use std::time::Duration;
+
+use leasehold_register::{read_skew, read_timeout};
+use leasehold_store::error::Result;
+use leasehold_store::url::{self, Member, Options, Password, StoreUrl, invalid};
+
+const OPTIONS: &[&str] = &[
+    "replicaSet",
+    "directConnection",
+    "loadBalanced",
+    "authSource",
+    "authMechanism",
+    "tls",
+    "tlsCAFile",
+    "tlsCertificateKeyFile",
+    "appName",
+    "password_file",
+    "timeout",
+    "skew",
+];
+
+/// Options of the drivers that have no effect here. The store chooses the concerns of its reads and
+/// writes, the server that it asks, and its limits.
+const IGNORED: &str = "compressors connectTimeoutMS heartbeatFrequencyMS journal localThresholdMS \
+    maxConnecting maxIdleTimeMS maxPoolSize maxStalenessSeconds minPoolSize readConcernLevel \
+    readPreference readPreferenceTags retryReads retryWrites serverSelectionTimeoutMS \
+    socketTimeoutMS timeoutMS uuidRepresentation w waitQueueTimeoutMS wtimeoutMS \
+    zlibCompressionLevel";
+
+const INSECURE: [&str; 3] =
+    ["tlsInsecure", "tlsAllowInvalidCertificates", "tlsAllowInvalidHostnames"];
+
+/// The way to prove who the user is.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Mechanism {
+    /// The best kind of SCRAM that the server has for the user.
+    Negotiated,
+    ScramSha1,
+    ScramSha256,
+    X509,
+}
+
+#[derive(Debug, Clone)]
+pub(crate) enum Servers {
+    Listed(Vec<Member>),
+    /// The name of the SRV records that list the servers.
+    Srv(String),
+}
+
+#[derive(Debug, Default, PartialEq, Eq)]
+pub(crate) struct TlsFiles {
+    pub(crate) ca: Option<PathBuf>,
+    /// The certificate of the client, and its key.
+    pub(crate) identity: Option<PathBuf>,
+}
+
+#[derive(Debug)]
+pub(crate) struct Config {
+    pub(crate) servers: Servers,
+    /// The database in the URL, which also has the user unless `auth_source` names another one.
+    pub(crate) named: Option<String>,
+    pub(crate) user: Option<String>,
+    pub(crate) password: Option<Password>,
+    pub(crate) auth_source: Option<String>,
+    pub(crate) mechanism: Mechanism,
+    pub(crate) replica_set: Option<String>,
+    pub(crate) direct: Option<bool>,
+    pub(crate) load_balanced: Option<bool>,
+    pub(crate) tls: Option<TlsFiles>,
+    pub(crate) app_name: Option<String>,
+    pub(crate) timeout: Duration,
+    pub(crate) skew: Duration,
+}
+
+impl Config {
+    pub(crate) fn parse(text: &str) -> Result<Self> {
+        let url = StoreUrl::parse(text)?;
+        let servers = match (url.scheme, url.members(27017)?) {
+            ("mongodb", members) => Servers::Listed(members),
+            ("mongodb+srv", mut members) if !url.hosts.contains([',', ':']) => {
+                Servers::Srv(members.remove(0).host)
+            }
+            ("mongodb+srv", _) => return Err(invalid("mongodb+srv:// has one host and no port")),
+            _ => {
+                return Err(invalid("the URL of MongoDB begins with mongodb:// or mongodb+srv://"));
+            }
+        };
+        let unlisted: Vec<_> = IGNORED.split(' ').chain(INSECURE).chain(["ssl"]).collect();
+        let mut options = url.options_in_any_spelling(OPTIONS, &unlisted)?;
+        let mechanism = mechanism(&mut options)?;
+        let (user, password) = match mechanism {
+            Mechanism::X509 => (url.user.clone(), None),
+            _ => url.login(&mut options)?.map(|login| (login.user, login.password)).unzip(),
+        };
+        Ok(Self {
+            tls: tls(&mut options, matches!(servers, Servers::Srv(_)))?,
+            servers,
+            named: database(&url.path)?,
+            user,
+            password,
+            auth_source: options.text("authSource")?,
+            mechanism,
+            replica_set: options.text("replicaSet")?,
+            direct: switch(&mut options, "directConnection")?,
+            load_balanced: switch(&mut options, "loadBalanced")?,
+            app_name: options.optional("appName"),
+            timeout: read_timeout(&mut options, Duration::from_secs(3))?,
+            skew: read_skew(&mut options, Duration::from_secs(1))?,
+        })
+    }
+
+    /// The database of the locks. Providers name `admin` only because it has the user.
+    pub(crate) fn database(&self) -> &str {
+        self.named.as_deref().filter(|name| *name != "admin").unwrap_or("leasehold")
+    }
+
+    /// The servers, as the URL names them.
+    pub(crate) fn hosts(&self) -> String {
+        match &self.servers {
+            Servers::Listed(all) => all.iter().map(Member::to_string).collect::<Vec<_>>().join(","),
+            Servers::Srv(name) => name.clone(),
+        }
+    }
+}
+
+fn database(path: &str) -> Result<Option<String>> {
+    match path.strip_prefix('/').unwrap_or_default() {
+        "" => Ok(None),
+        "local" | "config" => {
+            Err(invalid("the databases `local` and `config` belong to the server; name another"))
+        }
+        name if name.len() > 63 || name.contains(['/', '\\', '.', ' ', '"', '$']) => Err(invalid(
+            "the path of the URL is one database: up to 63 bytes, without a blank or any of /\\.\"$",
+        )),
+        name => Ok(Some(name.to_owned())),
+    }
+}
+
+fn switch(options: &mut Options, name: &str) -> Result<Option<bool>> {
+    options.read(name, "true or false", |text| text.to_ascii_lowercase().parse().ok())
+}
+
+fn mechanism(options: &mut Options) -> Result<Mechanism> {
+    let expected = "SCRAM-SHA-256, SCRAM-SHA-1 or MONGODB-X509; leasehold has no other";
+    let mechanism = options.read("authMechanism", expected, |text| match text {
+        "DEFAULT" => Some(Mechanism::Negotiated),
+        "SCRAM-SHA-1" => Some(Mechanism::ScramSha1),
+        "SCRAM-SHA-256" => Some(Mechanism::ScramSha256),
+        "MONGODB-X509" => Some(Mechanism::X509),
+        _ => None,
+    });
+    Ok(mechanism?.unwrap_or(Mechanism::Negotiated))
+}
+
+fn tls(options: &mut Options, by_default: bool) -> Result<Option<TlsFiles>> {
+    for name in INSECURE {
+        if switch(options, name)? == Some(true) {
+            return Err(invalid(format!(
+                "a certificate is always checked; remove `{name}`, and name the file of its \
+                 authority with `tlsCAFile=`"
+            )));
+        }
+    }
+    let files = TlsFiles {
+        ca: options.text("tlsCAFile")?.map(PathBuf::from),
+        identity: options.text("tlsCertificateKeyFile")?.map(PathBuf::from),
+    };
+    let chosen = switch(options, "tls")?.max(switch(options, "ssl")?);
+    Ok((chosen.unwrap_or(by_default) || files != TlsFiles::default()).then_some(files))
+}
+
+/// The URL without its password and its options.
+impl fmt::Display for Config {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let scheme =
+            if matches!(self.servers, Servers::Srv(_)) { "mongodb+srv" } else { "mongodb" };
+        let servers = url::show(scheme, self.user.as_deref(), [self.hosts()]);
+        write!(f, "{servers}/{}", url::encode(self.database()))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_urls_of_providers_are_read() {
+        for (url, shown, has_tls) in [
+            (
+                "mongodb+srv://u:p@c.x.test/?retryWrites=true&w=majority&appName=Cluster0",
+                "mongodb+srv://u@c.x.test/leasehold",
+                true,
+            ),
+            (
+                "mongodb+srv://u:p@c.x.test/admin?tls=true&authSource=admin&replicaSet=r",
+                "mongodb+srv://u@c.x.test/leasehold",
+                true,
+            ),
+            (
+                "mongodb://u:p@a:1/?ssl=true&retrywrites=false&maxIdleTimeMS=120000&appName=@a@",
+                "mongodb://u@a:1/leasehold",
+                true,
+            ),
+            ("mongodb://a,b:1/db?readPreference=secondary&w=1", "mongodb://a:27017,b:1/db", false),
+            ("mongodb://a/db?tls=false&tlsCAFile=/ca.pem", "mongodb://a:27017/db", true),
+        ] {
+            let config = Config::parse(url).unwrap_or_else(|error| panic!("{url}: {error}"));
+            assert_eq!((&*config.to_string(), config.tls.is_some()), (shown, has_tls), "{url}");
+        }
+    }
+
+    #[test]
+    fn a_wrong_url_is_explained_and_not_shown() {
+        for (url, says) in [
+            ("mongodb+srv://a.b.test:1", "one host and no port"),
+            ("mongodb://h/local", "belong to the server"),
+            ("mongodb://h/a.SECRET", "one database"),
+            ("mongodb://h/?tlsAllowInvalidCertificates=true", "always checked"),
+            ("mongodb://u:SECRET@h/?authMechanism=MONGODB-AWS", "has no other"),
+            ("mongodb://u@h", "a user and no password"),
+            ("mongodb://h/?SECRET=1", "option 1 of the URL is unknown"),
+            ("redis://h", "begins with mongodb://"),
+        ] {
+            let said = Config::parse(url).unwrap_err().to_string();
+            assert!(said.contains(says) && !said.contains("SECRET"), "{url}: {said}");
+        }
+    }
+}

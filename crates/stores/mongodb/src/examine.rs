@@ -1,0 +1,94 @@
+//! Judges the deployment by the answer to `hello`, which needs no rights.
+
+use std::time::Duration;
+
+use async_trait::async_trait;
+use leasehold_store::error::Result;
+use leasehold_store::failure::Failure;
+use leasehold_store::findings::{Examination, Examine, Examined, Finding};
+
+use crate::store::Collection;
+use crate::wire::{Document, doc};
+
+#[async_trait]
+impl Examine for Collection {
+    async fn examine(&self, _ttl: Duration) -> Result<Examination> {
+        self.findings().await.map_err(|failure| failure.during("examine the server", self, None))
+    }
+}
+
+impl Collection {
+    async fn findings(&self) -> Result<Examination, Failure> {
+        let (role, members) = members(&self.wire.ask(doc! { "hello": 1 }).await?);
+        let build = self.wire.ask(doc! { "buildInfo": 1 }).await.unwrap_or_default();
+        let mut server = Examined::new(self.wire.config.hosts());
+        server.version = build.get_str("version").ok().map(str::to_owned);
+        server.role = Some(role.to_owned());
+        // A secondary refuses the reads of the measurement.
+        let (server, mut findings) = if role == "secondary" {
+            (server, Vec::new())
+        } else {
+            leasehold_register::examine(self, server).await?
+        };
+        let says = "Each write asks for a majority and for the journal, whatever the URL says.";
+        findings.extend([members, Finding::fine("durability", says)]);
+        let mut found = Examination::default();
+        found.add_server(server, findings);
+        Ok(found)
+    }
+}
+
+/// The role of the server, and the judgement of its deployment.
+fn members(hello: &Document) -> (&'static str, Finding) {
+    const TOPIC: &str = "members";
+    let count = |field| hello.get_array(field).map_or(0, Vec::len);
+    let (with_data, arbiters) = (count("hosts") + count("passives"), count("arbiters"));
+    if hello.get_str("msg") == Ok("isdbgrid") {
+        let says = "The server is a router. The clocks of all routers and of the shard must agree \
+                    within the option `skew`.";
+        ("router", Finding::note(TOPIC, says))
+    } else if hello.get_bool("isWritablePrimary") != Ok(true) {
+        let finding = Finding::danger(TOPIC, "The server is no primary. Locks need writes.");
+        ("secondary", finding.change("Remove `directConnection` from the URL."))
+    } else if !hello.contains_key("setName") {
+        let says = "The server is alone. Nothing is granted or renewed while it is down, and its \
+                    disk has the only copy of the locks.";
+        ("standalone", Finding::note(TOPIC, says))
+    } else if with_data >= 3 && with_data > arbiters + 1 {
+        let says = format!("{with_data} members have the locks, so a failover forgets no grant.");
+        ("primary", Finding::fine(TOPIC, says))
+    } else if with_data == 1 {
+        ("primary", Finding::note(TOPIC, "Only one member of the replica set has the locks."))
+    } else {
+        let says = format!(
+            "Only {with_data} members have data. If one of them is down, no write reaches a \
+             majority, and all holds are lost at their deadlines."
+        );
+        ("primary", Finding::warning(TOPIC, says).change("rs.add(\"HOST:PORT\")"))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use leasehold_store::findings::Severity::{Danger, Fine, Note, Warning};
+
+    use super::*;
+
+    #[test]
+    fn a_deployment_is_judged_by_its_members_with_data() {
+        let set = |hosts: &[&str], arbiters: &[&str]| {
+            doc! { "isWritablePrimary": true, "setName": "s", "hosts": hosts, "arbiters": arbiters }
+        };
+        for (hello, role, severity) in [
+            (doc! { "isWritablePrimary": true }, "standalone", Note),
+            (doc! { "isWritablePrimary": true, "msg": "isdbgrid" }, "router", Note),
+            (doc! { "isWritablePrimary": false, "setName": "s" }, "secondary", Danger),
+            (set(&["a"], &[]), "primary", Note),
+            (set(&["a", "b"], &["c"]), "primary", Warning),
+            (set(&["a", "b", "c"], &[]), "primary", Fine),
+        ] {
+            let (found, finding) = members(&hello);
+            assert_eq!((found, finding.severity), (role, severity), "{hello}");
+        }
+    }
+}

@@ -1,0 +1,187 @@
+//! The register in the terms of MongoDB: a document for each key.
+
+use std::fmt;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::Duration;
+
+use async_trait::async_trait;
+use leasehold_core::Key;
+use leasehold_register::{Listed, Loaded, Profile, Register, ServerTime, Stored, Swapped, Value};
+use leasehold_store::failure::Failure;
+use leasehold_store::property::{Properties, Property};
+use leasehold_store::{ErrorKind, random};
+
+use crate::config::Config;
+use crate::wire::{COLLECTION, Concern, DateTime, Document, Wire, doc};
+
+/// The properties of this store. The page has their conditions.
+pub(crate) const PROPERTIES: Properties = Properties::of(&[
+    Property::Processes,
+    Property::Machines,
+    Property::Line,
+    Property::Counting,
+    Property::Records,
+    Property::SurvivesCrash,
+    Property::SurvivesPowerLoss,
+    Property::SurvivesMemberLoss,
+    Property::SurvivesFailover,
+    Property::FencesSurviveCrash,
+    Property::FencesSurviveFailover,
+]);
+
+/// The collection of the locks in one database.
+pub struct Collection {
+    pub(crate) wire: Wire,
+    has_index: AtomicBool,
+}
+
+impl Collection {
+    /// The collection in `url`. This only parses and checks; no IO happens before it is used.
+    ///
+    /// # Errors
+    ///
+    /// [`ErrorKind::Invalid`] for a URL that cannot be read.
+    pub fn new(url: &str) -> leasehold_store::Result<Self> {
+        Ok(Self { wire: Wire::new(Config::parse(url)?), has_index: false.into() })
+    }
+
+    /// The documents that match, each with the time of the server.
+    async fn find(&self, filter: Document, concern: Concern) -> Result<Vec<Document>, Failure> {
+        let fields = doc! { "version": 1, "value": 1, "now": "$$NOW" };
+        let command = doc! { "find": COLLECTION, "filter": filter, "projection": fields };
+        self.wire.find(command, concern).await
+    }
+
+    /// Sends a `findAndModify`. Returns the time of the last write of the document that matched.
+    async fn modify(&self, query: Document, how: Document) -> Result<Option<ServerTime>, Failure> {
+        let mut command =
+            doc! { "findAndModify": COLLECTION, "query": query, "fields": { "written": 1 } };
+        command.extend(how);
+        let answer = self.wire.write(command).await?;
+        let found = answer.as_ref().and_then(|answer| answer.get_document("value").ok());
+        found.map(|found| time(found, "written").map_err(Failure::outcome_unknown)).transpose()
+    }
+}
+
+#[async_trait]
+impl Register for Collection {
+    /// 128 random bits, as hexadecimal digits.
+    type Version = String;
+
+    fn profile(&self) -> Profile {
+        let mut profile = Profile::new(PROPERTIES, Duration::from_millis(1));
+        profile.skew = self.wire.config.skew;
+        // In a replica set, each read writes an empty entry to the oplog.
+        profile.poll = Duration::from_millis(250);
+        profile
+    }
+
+    async fn read(&self, key: &Key) -> Result<Loaded<String>, Failure> {
+        match self.find(doc! { "_id": key.as_str() }, Concern::Latest).await?.pop() {
+            Some(found) if key_in(&found).as_ref() == Some(key) => loaded(&found),
+            Some(_) => {
+                let detail = "the collection leasehold_locks has a collation, which takes \
+                              different keys for the same key; drop the collection";
+                Err(Failure::new(ErrorKind::Corrupt, detail))
+            }
+            None => {
+                let hello = self.wire.ask(doc! { "hello": 1 }).await?;
+                Ok(Loaded { stored: None, time: time(&hello, "localTime")? })
+            }
+        }
+    }
+
+    async fn swap(
+        &self,
+        key: &Key,
+        expected: Option<&String>,
+        value: Value<'_>,
+    ) -> Result<Swapped<String>, Failure> {
+        let version = random::token().map_err(|error| {
+            Failure::new(ErrorKind::Unavailable, "no version can be drawn").because(error)
+        })?;
+        let query = match expected {
+            Some(old) => doc! { "_id": key.as_str(), "version": old },
+            // A document that exists does not match, and its `_id` then refuses the insertion.
+            None => doc! { "_id": key.as_str(), "version": { "$exists": false } },
+        };
+        let needed_until = date(value.needed_until.0);
+        let update = doc! {
+            "$set": { "version": &version, "value": value.text, "needed_until": needed_until },
+            "$currentDate": { "written": true },
+        };
+        let how = doc! { "update": update, "upsert": expected.is_none(), "new": true };
+        Ok(match self.modify(query, how).await? {
+            Some(time) => Swapped::Written { version, time },
+            None => Swapped::Conflict,
+        })
+    }
+
+    async fn list(&self, prefix: &str) -> Result<Vec<Listed<String>>, Failure> {
+        let last = format!("{prefix}{}", char::MAX.to_string().repeat(Key::MAX_BYTES / 4));
+        let range = doc! { "_id": { "$gte": prefix, "$lte": last } };
+        let found = self.find(range, Concern::Committed).await?;
+        // The store reads a damaged document again, and can then name its key.
+        let listed = |found| Some(Listed { key: key_in(found)?, loaded: loaded(found).ok() });
+        Ok(found.iter().filter_map(listed).collect())
+    }
+
+    async fn idle(&self, before: u64, most: usize) -> Result<Vec<Key>, Failure> {
+        if !self.has_index.swap(true, Ordering::Relaxed) {
+            let index = doc! { "key": { "needed_until": 1 }, "name": "needed_until" };
+            // Without the index, the search is only slower.
+            let _ = self.wire.write(doc! { "createIndexes": COLLECTION, "indexes": [index] }).await;
+        }
+        let search = doc! {
+            "find": COLLECTION,
+            "filter": { "needed_until": { "$lt": date(before) } },
+            "projection": { "_id": 1 },
+            // The latest come first, so documents that cannot be deleted crowd out no others.
+            "sort": { "needed_until": -1 },
+            "limit": i64::try_from(most).unwrap_or(i64::MAX),
+        };
+        Ok(self.wire.find(search, Concern::Committed).await?.iter().filter_map(key_in).collect())
+    }
+
+    async fn delete(&self, key: &Key, expected: &String) -> Result<bool, Failure> {
+        let query = doc! { "_id": key.as_str(), "version": expected };
+        Ok(self.modify(query, doc! { "remove": true }).await?.is_some())
+    }
+}
+
+impl fmt::Display for Collection {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.wire.config.fmt(f)
+    }
+}
+
+impl fmt::Debug for Collection {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "Collection({self})")
+    }
+}
+
+/// `None` for a name that leasehold cannot have written.
+fn key_in(found: &Document) -> Option<Key> {
+    Key::new(found.get_str("_id").ok()?).ok()
+}
+
+fn loaded(found: &Document) -> Result<Loaded<String>, Failure> {
+    let text = |field| found.get_str(field).map(str::to_owned).map_err(|_| damaged());
+    let stored = Stored { text: text("value")?, version: text("version")?, shown: None };
+    Ok(Loaded { stored: Some(stored), time: time(found, "now")? })
+}
+
+fn time(found: &Document, field: &str) -> Result<ServerTime, Failure> {
+    let millis = found.get_datetime(field).map_err(|_| damaged())?.timestamp_millis();
+    Ok(ServerTime(u64::try_from(millis).map_err(|_| damaged())?.saturating_mul(1000)))
+}
+
+fn date(micros: u64) -> DateTime {
+    DateTime::from_millis((micros / 1000).cast_signed())
+}
+
+fn damaged() -> Failure {
+    let detail = "leasehold did not write its document of leasehold_locks; delete the document";
+    Failure::new(ErrorKind::Corrupt, detail)
+}

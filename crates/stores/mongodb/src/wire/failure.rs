@@ -1,0 +1,90 @@
+//! The errors of the driver and of the server, and their cures.
+//!
+//! The text of the driver's error is a dump of its fields, so a failure gets only its kind.
+
+use leasehold_store::failure::{Failure, NO_CONNECTION};
+use leasehold_store::{ErrorKind, tls};
+use mongodb::error::{Error, ErrorKind as Kind};
+
+use crate::config::Config;
+
+pub(crate) const COLLECTION: &str = "leasehold_locks";
+
+/// The code of the server, if the server refused the command.
+pub(super) fn code(error: &Error) -> Option<i32> {
+    if let Kind::Command(said) = &*error.kind { Some(said.code) } else { None }
+}
+
+/// `last` is the failure of the last connection to a member.
+pub(super) fn explain(
+    error: &Error,
+    last: Option<Error>,
+    writes: bool,
+    config: &Config,
+) -> Failure {
+    let unavailable = |detail| Failure::new(ErrorKind::Unavailable, detail);
+    let after_sending = |failure: Failure| if writes { failure.outcome_unknown() } else { failure };
+    match &*error.kind {
+        Kind::ServerSelection { .. } => match last {
+            Some(last) => explain(&last, None, false, config),
+            None => unavailable(
+                "no primary answers; check the hosts, `replicaSet`, that most members run, and \
+                 that this machine reaches them by the names in `rs.conf()`",
+            ),
+        },
+        Kind::Io(cause) => match tls::refused_certificate(&**cause, "tlsCAFile") {
+            Some(detail) => Failure::new(ErrorKind::Denied, detail),
+            None if cause.kind() == std::io::ErrorKind::ConnectionRefused => {
+                unavailable(NO_CONNECTION).because(cause.clone())
+            }
+            None => after_sending(
+                unavailable("the connection failed; check the server, and the option `tls`")
+                    .because(cause.clone()),
+            ),
+        },
+        Kind::Authentication { message, .. } => {
+            let detail = "the login was refused; check the user, the password, and `authSource`, \
+                          which names the database of the user (often `admin`)";
+            let failure = Failure::new(ErrorKind::Denied, detail).because(message.clone());
+            match &config.password {
+                Some(password) => password.explain(failure),
+                None => failure,
+            }
+        }
+        Kind::Command(said) => match said.code {
+            // The message repeats the command, which has the tokens of holds.
+            13 => Failure::new(ErrorKind::Denied, lacks_rights(config)),
+            10107 | 13435 => unavailable(
+                "the server is not the primary; remove `directConnection`, or wait for the election",
+            ),
+            14031 => after_sending(Failure::new(ErrorKind::Full, "the server has no space left")),
+            _ => after_sending(unavailable("the server failed").because(said.message.clone())),
+        },
+        Kind::DnsResolve { message, .. } => {
+            unavailable("the DNS names no servers; check the host").because(message.clone())
+        }
+        Kind::InvalidArgument { message, .. } | Kind::InvalidTlsConfig { message, .. } => {
+            Failure::new(ErrorKind::Invalid, "the URL cannot be used").because(message.clone())
+        }
+        Kind::IncompatibleServer { message, .. } => {
+            Failure::new(ErrorKind::Unsupported, "the server is too old").because(message.clone())
+        }
+        Kind::ConnectionPoolCleared { .. } => after_sending(unavailable("the connection failed")),
+        other => after_sending(unavailable("the request failed").because(other.to_string())),
+    }
+}
+
+fn lacks_rights(config: &Config) -> String {
+    let database = config.database();
+    match &config.user {
+        None if config.tls.is_none() => {
+            "the server demands a login, which stands before the host: USER:PASSWORD@HOST".into()
+        }
+        user => format!(
+            "the user lacks a right: it needs find, insert, update, remove and createIndex on \
+             {database}.{COLLECTION}; an administrator gives them in the database of the user with \
+             db.grantRolesToUser({:?}, [{{role: \"readWrite\", db: \"{database}\"}}])",
+            user.as_deref().unwrap_or("USER")
+        ),
+    }
+}

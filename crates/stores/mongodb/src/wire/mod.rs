@@ -1,0 +1,131 @@
+//! The client of the deployment. Only this module knows the driver.
+
+mod connect;
+mod failure;
+
+use std::sync::Arc;
+use std::sync::atomic::Ordering;
+
+use futures::TryStreamExt as _;
+use leasehold_store::ErrorKind;
+use leasehold_store::failure::Failure;
+pub(crate) use mongodb::bson::{DateTime, Document, doc};
+use mongodb::error::Error;
+use parking_lot::Mutex;
+use tokio::sync::OnceCell;
+use tokio::time::timeout;
+
+use self::connect::Link;
+pub(crate) use self::failure::COLLECTION;
+use crate::config::Config;
+
+/// The code of the server for a second document with the same `_id`.
+const DUPLICATE_KEY: i32 = 11000;
+
+/// The code of a standalone server for a linearizable read. All its reads are the latest.
+const NO_REPLICA_SET: i32 = 123;
+
+/// The demand on a read.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Concern {
+    /// It has all acknowledged writes. A primary that was replaced gives no answer.
+    Latest,
+    /// It has only writes that no failover undoes.
+    Committed,
+}
+
+pub(crate) struct Wire {
+    pub(crate) config: Config,
+    /// The first request fills the cell, because the driver starts tasks and asks the DNS.
+    link: Mutex<Arc<OnceCell<Link>>>,
+}
+
+impl Wire {
+    pub(crate) fn new(config: Config) -> Self {
+        Self { config, link: Mutex::default() }
+    }
+
+    /// The answer of the primary to a command that changes nothing.
+    pub(crate) async fn ask(&self, command: Document) -> Result<Document, Failure> {
+        self.run(false, |link| async move { link.database.run_command(command).await }).await
+    }
+
+    /// The documents of a command `find`.
+    pub(crate) async fn find(
+        &self,
+        mut command: Document,
+        concern: Concern,
+    ) -> Result<Vec<Document>, Failure> {
+        command.insert("maxTimeMS", self.millis());
+        let find = |link: Link| async move {
+            loop {
+                let is_alone = link.is_alone.load(Ordering::Relaxed);
+                let is_confirmed = concern == Concern::Latest && !is_alone;
+                let level = if is_confirmed { "linearizable" } else { "majority" };
+                command.insert("readConcern", doc! { "level": level });
+                match link.database.run_cursor_command(command.clone()).await {
+                    Err(error) if is_confirmed && failure::code(&error) == Some(NO_REPLICA_SET) => {
+                        link.is_alone.store(true, Ordering::Relaxed);
+                    }
+                    cursor => return cursor?.try_collect().await,
+                }
+            }
+        };
+        self.run(false, find).await
+    }
+
+    /// Sends a write once. An `Ok` means that a majority has it on their disks. `None` if another
+    /// document has the same `_id`.
+    pub(crate) async fn write(&self, mut command: Document) -> Result<Option<Document>, Failure> {
+        command.insert("writeConcern", doc! { "w": "majority", "j": true });
+        command.insert("maxTimeMS", self.millis());
+        let write = |link: Link| async move {
+            match link.database.run_command(command).await {
+                Err(error) if failure::code(&error) == Some(DUPLICATE_KEY) => Ok(None),
+                outcome => outcome.map(Some),
+            }
+        };
+        let answer = self.run(true, write).await?;
+        // The server calls such a write a success, although it may be rolled back.
+        match answer.as_ref().and_then(|answer| answer.get_document("writeConcernError").ok()) {
+            None => Ok(answer),
+            Some(error) => {
+                let detail = "no majority of the members confirmed the write; see `rs.status()`";
+                let cause = error.get_str("errmsg").unwrap_or_default().to_owned();
+                Err(Failure::new(ErrorKind::Unavailable, detail).because(cause).outcome_unknown())
+            }
+        }
+    }
+
+    /// The server gives up when the client does.
+    fn millis(&self) -> i64 {
+        i64::try_from(self.config.timeout.as_millis()).unwrap_or(i64::MAX)
+    }
+
+    async fn run<T, F>(&self, writes: bool, request: impl FnOnce(Link) -> F) -> Result<T, Failure>
+    where
+        F: Future<Output = Result<T, Error>>,
+    {
+        let (cell, config) = (Arc::clone(&self.link.lock()), &self.config);
+        let attempt = async {
+            let link = cell.get_or_try_init(|| Link::new(config)).await?;
+            let outcome = request(link.clone()).await;
+            outcome.map_err(|error| failure::explain(&error, link.last_failure(), writes, config))
+        };
+        let (failure, is_silent) = match timeout(config.timeout, Box::pin(attempt)).await {
+            Ok(Ok(answer)) => return Ok(answer),
+            Ok(Err(failure)) => (failure, false),
+            Err(_) if writes => (Failure::unanswered(config.timeout).outcome_unknown(), true),
+            Err(_) => (Failure::unanswered(config.timeout), true),
+        };
+        // The driver would go on asking a silent primary for more than ten seconds. A new client
+        // also reads the files of the password and of the certificates again.
+        if is_silent || failure.kind == ErrorKind::Denied {
+            let mut present = self.link.lock();
+            if Arc::ptr_eq(&present, &cell) {
+                *present = Arc::default();
+            }
+        }
+        Err(failure)
+    }
+}

@@ -1,0 +1,44 @@
+//! Logins, rights and TLS.
+
+use leasehold::ErrorKind;
+use leasehold_testbed::Mongodb;
+
+use crate::pair;
+
+async fn refusal(url: &str, kind: ErrorKind, says: &str) {
+    let error = pair(url).await.expect_err(url);
+    let said = format!("{error:?}");
+    assert!(error.kind() == kind && said.contains(says), "{url}: {:?} {said}", error.kind());
+    assert!(!said.contains("secret") && !said.contains("findAndModify"), "{said}");
+}
+
+#[tokio::test]
+async fn a_refusal_names_the_login_or_the_role() {
+    let server = Mongodb::start();
+    for (user, role) in [("reader", "read"), ("writer", "readWrite")] {
+        let user = format!(r#"{{"createUser": "{user}", "pwd": "secret", "roles": ["{role}"]}}"#);
+        server.command("locks", &user);
+    }
+    server.demand_logins();
+    let patient = |url: String| url + "?timeout=30s";
+    let cure = r#"db.grantRolesToUser("reader", [{role: "readWrite", db: "locks"}])"#;
+    refusal(&patient(server.url_as("reader", "secret")), ErrorKind::Denied, cure).await;
+    refusal(&patient(server.url_as("writer", "secret-2")), ErrorKind::Denied, "authSource").await;
+    refusal(&patient(server.url()), ErrorKind::Denied, "USER:PASSWORD@HOST").await;
+    let file = tempfile::NamedTempFile::new().unwrap();
+    std::fs::write(&file, "secret\n").unwrap();
+    let url = patient(server.url_as("writer", "").replace(":@", "@"));
+    pair(&format!("{url}&password_file={}", file.path().display())).await.unwrap();
+}
+
+#[tokio::test]
+async fn tls_checks_the_server_and_shows_the_client() {
+    let directory = tempfile::tempdir().unwrap();
+    let (server, files) = Mongodb::with_tls(directory.path());
+    let own = format!("tlsCertificateKeyFile={}", Mongodb::identity(&files).display());
+    let url = |options: String| format!("{}?{own}&{options}", server.url());
+    pair(&url(format!("tlsCAFile={}&timeout=30s", files.ca().display()))).await.unwrap();
+    let wrong = url(format!("tlsCAFile={}&timeout=5s", files.wrong_ca().display()));
+    refusal(&wrong, ErrorKind::Denied, "is not trusted").await;
+    refusal(&url("tlsCAFile=/nowhere.pem".into()), ErrorKind::Invalid, "/nowhere.pem").await;
+}

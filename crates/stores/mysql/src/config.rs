@@ -1,0 +1,262 @@
+//! The URL of a server, as leasehold, providers and other clients write it.
+
+use std::fmt;
+use std::path::PathBuf;
+use std::time::Duration;
+
+use leasehold_register::{read_skew, read_timeout};
+use leasehold_store::error::Result;
+use leasehold_store::url::{self, Member, Options, Password, StoreUrl, Tls, invalid};
+use secrecy::SecretString;
+
+pub(crate) const OPTIONS: &[&str] =
+    &["ssl-mode", "ssl-ca", "ssl-cert", "ssl-key", "socket", "password_file", "timeout", "skew"];
+
+/// The database of a URL that names none.
+pub(crate) const DEFAULT_DATABASE: &str = "leasehold";
+
+/// The options by which other clients choose TLS, and each value with its meaning.
+const TLS_CHOICES: &[(&str, &[(&str, SslMode)])] = {
+    use SslMode::{Disabled, Preferred, Required, Verified};
+    &[
+        (
+            "ssl-mode",
+            &[
+                ("disabled", Disabled),
+                ("preferred", Preferred),
+                ("required", Required),
+                ("verify_ca", Verified),
+                ("verify_identity", Verified),
+                ("disable", Disabled),
+                ("none", Disabled),
+                ("prefer", Preferred),
+                ("require", Required),
+                ("trust", Required),
+                ("verify-ca", Verified),
+                ("verify-full", Verified),
+            ],
+        ),
+        ("sslaccept", &[("strict", Verified), ("accept_invalid_certs", Required)]),
+        (
+            "tls",
+            &[
+                ("true", Verified),
+                ("skip-verify", Required),
+                ("preferred", Preferred),
+                ("false", Disabled),
+            ],
+        ),
+        (
+            "ssl",
+            &[
+                ("true", Verified),
+                ("false", Disabled),
+                (r#"{"rejectUnauthorized":true}"#, Verified),
+                (r#"{"rejectUnauthorized":false}"#, Required),
+            ],
+        ),
+        ("useSSL", &[("true", Required), ("false", Disabled)]),
+        ("requireSSL", &[("true", Required), ("false", Disabled)]),
+        ("verifyServerCertificate", &[("true", Verified), ("false", Disabled)]),
+        ("ssl_verify_cert", &[("true", Verified), ("false", Disabled)]),
+        ("ssl_verify_identity", &[("true", Verified), ("false", Disabled)]),
+    ]
+};
+
+/// The names of the option for a Unix socket.
+const SOCKET: [&str; 3] = ["socket", "unix_socket", "socketPath"];
+
+/// Options of other clients that have no effect here. The store sets up its sessions itself.
+const IGNORED: &str = "allowMultiQueries allowNativePasswords allowPublicKeyRetrieval autocommit \
+    autoReconnect characterEncoding charset collation connect_timeout connection_limit \
+    connectionTimeZone encoding interpolateParams loc multiStatements parseTime pool pool_timeout \
+    readTimeout reconnect rewriteBatchedStatements serverTimezone serverVersion socket_timeout \
+    sql_mode timezone useUnicode writeTimeout";
+
+/// The demand for TLS, from the weakest to the strongest.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum SslMode {
+    Disabled,
+    /// TLS if the server has it.
+    Preferred,
+    /// TLS with any certificate.
+    Required,
+    /// TLS with a certificate of a trusted authority, for the name of the host.
+    Verified,
+}
+
+/// The place of the server.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) enum Address {
+    Tcp(Member),
+    Socket(String),
+}
+
+impl fmt::Display for Address {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Tcp(member) => member.fmt(f),
+            Self::Socket(path) => f.write_str(&url::encode(path)),
+        }
+    }
+}
+
+#[derive(Debug)]
+pub(crate) struct Config {
+    pub(crate) address: Address,
+    pub(crate) user: Option<String>,
+    pub(crate) password: Option<Password>,
+    /// `None` stands for [`DEFAULT_DATABASE`], which the store may create.
+    pub(crate) database: Option<String>,
+    pub(crate) ssl_mode: SslMode,
+    pub(crate) tls: Tls,
+    pub(crate) timeout: Duration,
+    pub(crate) skew: Duration,
+}
+
+impl Config {
+    pub(crate) fn parse(text: &str) -> Result<Self> {
+        let mut url = StoreUrl::parse(text)?;
+        if !url.scheme.starts_with("mysql") && !url.scheme.starts_with("mariadb") {
+            return Err(invalid("the URL of MySQL begins with mysql:// or mariadb://"));
+        }
+        // The driver for Go writes `tcp(HOST:PORT)`.
+        let within = url.hosts.strip_prefix("tcp(").and_then(|rest| rest.strip_suffix(')'));
+        url.hosts = within.unwrap_or(url.hosts);
+        let choices = TLS_CHOICES.iter().map(|(name, _)| *name);
+        let unlisted = choices.chain(SOCKET).chain(["user", "password"]).chain(IGNORED.split(' '));
+        let mut options = url.options_in_any_spelling(OPTIONS, &unlisted.collect::<Vec<_>>())?;
+        let address = address(&url, &mut options)?;
+        let tls = Tls {
+            ca: options.text("ssl-ca")?.map(PathBuf::from),
+            identity: options.identity("ssl-cert", "ssl-key")?,
+        };
+        let password = options.text("password")?.map(SecretString::from);
+        let password = one_of("password", url.password, password)?;
+        let database = url.path.strip_prefix('/').filter(|name| !name.is_empty());
+        if database.is_some_and(|name| name.contains('/') || name.chars().count() > 64) {
+            return Err(invalid("the path of the URL is one database, of up to 64 characters"));
+        }
+        Ok(Self {
+            ssl_mode: ssl_mode(&address, &tls, &mut options)?,
+            address,
+            user: one_of("user", url.user, options.text("user")?)?,
+            password: options.password(password, "password_file")?,
+            database: database.map(str::to_owned),
+            tls,
+            timeout: read_timeout(&mut options, Duration::from_secs(3))?,
+            skew: read_skew(&mut options, Duration::ZERO)?,
+        })
+    }
+
+    pub(crate) fn database(&self) -> &str {
+        self.database.as_deref().unwrap_or(DEFAULT_DATABASE)
+    }
+}
+
+fn one_of<T>(name: &str, first: Option<T>, second: Option<T>) -> Result<Option<T>> {
+    match (first, second) {
+        (Some(_), Some(_)) => Err(invalid(format!("the URL names its {name} twice"))),
+        (first, second) => Ok(first.or(second)),
+    }
+}
+
+fn address(url: &StoreUrl<'_>, options: &mut Options) -> Result<Address> {
+    if url.hosts.contains(',') {
+        return Err(invalid(
+            "the URL names several servers, whose locks would not exclude each other; name the \
+             one that takes the writes, or a router in front of it",
+        ));
+    }
+    let (host, _) = url::host_and_port(url.hosts)?;
+    let mut socket = host.starts_with('/').then_some(host);
+    for name in SOCKET {
+        socket = one_of("socket", socket, options.text(name)?)?;
+    }
+    Ok(match socket {
+        Some(path) => Address::Socket(path),
+        None => Address::Tcp(url.members(3306)?.remove(0)),
+    })
+}
+
+/// Of several options, the strongest counts. A file for TLS is never ignored.
+fn ssl_mode(address: &Address, tls: &Tls, options: &mut Options) -> Result<SslMode> {
+    let mut chosen = None;
+    for (name, values) in TLS_CHOICES {
+        let expected: Vec<_> = values.iter().take(5).map(|(value, _)| *value).collect();
+        let expected = format!("one of {}", expected.join(", "));
+        chosen = chosen.max(options.read(name, &expected, |given| {
+            values.iter().find(|(value, _)| value.eq_ignore_ascii_case(given)).map(|found| found.1)
+        })?);
+    }
+    let of_files = if tls.ca.is_some() {
+        Some(SslMode::Verified)
+    } else {
+        tls.identity.as_ref().map(|_| SslMode::Required)
+    };
+    match (address, chosen.max(of_files)) {
+        (Address::Socket(_), Some(SslMode::Required | SslMode::Verified)) => {
+            Err(invalid("a Unix socket has no TLS; remove the options for TLS"))
+        }
+        (Address::Socket(_), _) => Ok(SslMode::Disabled),
+        (Address::Tcp(_), mode) => Ok(mode.unwrap_or(SslMode::Preferred)),
+    }
+}
+
+/// The URL without its password and its options.
+impl fmt::Display for Config {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let server = url::show("mysql", self.user.as_deref(), [&self.address]);
+        write!(f, "{server}/{}", url::encode(self.database()))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::SslMode::{Disabled, Preferred, Required, Verified};
+    use super::*;
+
+    #[test]
+    fn the_urls_of_providers_and_other_clients_are_read() {
+        for (url, mode) in [
+            ("mariadb://u:p@h/db", Preferred),
+            ("mysql://u:p@h:3306/db?ssl-mode=REQUIRED", Required),
+            ("mysql://u:p@h/db?sslMode=VERIFY_IDENTITY", Verified),
+            ("mysql://u:p@h/db?sslaccept=strict&connection_limit=5", Verified),
+            (r#"mysql://u:p@h/db?ssl={"rejectUnauthorized":true}"#, Verified),
+            ("mysql://h/db?user=u&password=p&useSSL=false&serverTimezone=UTC", Disabled),
+            ("mysql://u:p@h/db?useSSL=true&requireSSL=false", Required),
+            ("mysql://u:p@tcp(h:3306)/db?charset=utf8mb4&parseTime=True&tls=true", Verified),
+            ("mysql2://u:p@h/db?reconnect=true&autocommit=false", Preferred),
+            ("mysql+pymysql://u:p@h/db?ssl_ca=/a@b.pem", Verified),
+            ("mysql://u:p@h/db?ssl-mode=DISABLED&ssl-ca=/ca.pem", Verified),
+        ] {
+            let config = Config::parse(url).unwrap_or_else(|error| panic!("{url}: {error}"));
+            assert_eq!((&*config.to_string(), config.ssl_mode), ("mysql://u@h:3306/db", mode));
+            assert!(config.password.is_some() && url::has_password(url), "{url}");
+        }
+        assert!(url::has_password("mysql://h/db?Password=p"));
+        for url in ["mysql://u@%2Fs", "mysql://u@localhost?socket=/s", "mysql://u@/?unix_socket=/s"]
+        {
+            assert_eq!(Config::parse(url).unwrap().to_string(), "mysql://u@%2Fs/leasehold");
+        }
+    }
+
+    #[test]
+    fn a_wrong_url_is_explained_and_not_shown() {
+        for (url, says) in [
+            ("mysql://a,b/db", "several servers"),
+            ("mysql:///db", "lacks the name of a host"),
+            ("mysql://h/a/SECRET", "one database"),
+            ("mysql://h?ssl-mode=SECRET", "disabled, preferred, required, verify_ca"),
+            ("mysql://h?ssl-mode=required&sslMode=disabled", "given twice"),
+            ("mysql://u:SECRET@h?password=SECRET", "its password twice"),
+            ("mysql://h?socket=/s&tls=true", "a Unix socket has no TLS"),
+            ("mysql://h?SECRET=1", "option 1 of the URL is unknown"),
+            ("redis://h", "begins with mysql://"),
+        ] {
+            let said = Config::parse(url).unwrap_err().to_string();
+            assert!(said.contains(says) && !said.contains("SECRET"), "{url}: {said}");
+        }
+    }
+}

@@ -1,0 +1,156 @@
+//! Judges the settings of the server, and the table.
+
+use std::time::Duration;
+
+use async_trait::async_trait;
+use leasehold_store::error::Result;
+use leasehold_store::failure::Failure;
+use leasehold_store::findings::{Examination, Examine, Examined, Finding};
+use leasehold_store::property::Property;
+
+use crate::settings::Settings;
+use crate::store::{Table, literal, plain};
+use crate::wire::{Refusal, TABLE, Trouble};
+
+#[async_trait]
+impl Examine for Table {
+    async fn examine(&self, _ttl: Duration) -> Result<Examination> {
+        self.findings().await.map_err(|trouble| trouble.during("examine the server", self, None))
+    }
+}
+
+impl Table {
+    async fn findings(&self) -> Result<Examination, Failure> {
+        let settings = Settings::read(&self.wire).await.map_err(plain)?;
+        let sources = self.wire.read("SHOW REPLICA STATUS").await.ok();
+        let is_replica = sources.map(|sources| !sources.is_empty());
+        let mut server = Examined::new(self.wire.config.address.to_string());
+        server.version = settings.0.get("version").cloned();
+        server.role = is_replica.map(|is| if is { "replica" } else { "primary" }.to_owned());
+        let (server, mut findings) = leasehold_register::examine(self, server).await?;
+        findings.extend([durability(&settings), writers(&settings, is_replica)]);
+        findings.extend(self.shape().await.map_err(plain)?);
+        findings.push(Finding::note(
+            "failover",
+            "A replica that takes over may lack the last grants, unless the replication is \
+             synchronous. Two clients may then hold a lock for up to a TTL. Check the fence.",
+        ));
+        let mut found = Examination::default();
+        found.add_server(server, findings);
+        Ok(found)
+    }
+
+    /// Judges a table that an administrator may have made. `None` if the user sees no table.
+    async fn shape(&self) -> Result<Option<Finding>, Trouble> {
+        let database = literal(self.wire.config.database());
+        let ours =
+            format!("table_schema = CONVERT({database} USING utf8mb4) AND table_name = '{TABLE}'");
+        let sql = format!(
+            "SELECT engine, (SELECT data_type FROM information_schema.columns \
+             WHERE {ours} AND column_name = 'name') FROM information_schema.tables WHERE {ours}"
+        );
+        let row = match self.wire.read(&sql).await {
+            Ok(mut rows) => rows.pop(),
+            Err(trouble) if trouble.sign == Refusal::None => return Err(trouble),
+            Err(_) => return Ok(Some(Finding::unknown("table", "The table cannot be judged."))),
+        };
+        Ok(row.map(|row| match &row[..] {
+            [engine, _] if engine != b"InnoDB" => {
+                Finding::danger("table", "The table is not in InnoDB, so a crash may lose grants.")
+                    .change(format!("ALTER TABLE {TABLE} ENGINE = InnoDB;"))
+            }
+            [_, name] if name != b"varbinary" => {
+                Finding::danger("table", "The table takes different keys for the same key.")
+                    .change(format!("ALTER TABLE {TABLE} MODIFY name VARBINARY(512) NOT NULL;"))
+            }
+            _ => Finding::fine("table", "The table is in InnoDB, and compares the bytes of keys."),
+        }))
+    }
+}
+
+fn durability(settings: &Settings) -> Finding {
+    const TOPIC: &str = "durability";
+    let (flush, lacking) = (settings.get("innodb_flush_log_at_trx_commit"), settings.lacking());
+    if flush.is_empty() {
+        return Finding::unknown(TOPIC, "The server does not say whether it syncs its commits.");
+    }
+    if lacking.is_empty() {
+        return Finding::fine(TOPIC, "Each grant is on the disk before it is answered.");
+    }
+    let event =
+        if lacking.contains(Property::SurvivesCrash) { "A crash" } else { "A loss of power" };
+    let says = format!(
+        "{event} of the server forgets the last grants (innodb_flush_log_at_trx_commit is {flush}, \
+         sync_binlog is {}). Two clients may then hold a lock, and a job may run again.",
+        settings.get("sync_binlog")
+    );
+    Finding::warning(TOPIC, says).change("innodb_flush_log_at_trx_commit = 1\nsync_binlog = 1")
+}
+
+/// `is_replica` is `None` if the user may not ask.
+fn writers(settings: &Settings, is_replica: Option<bool>) -> Finding {
+    const TOPIC: &str = "writers";
+    const SEVERAL: &str = "Each member takes writes, and may answer with old data. Two clients at \
+                           different members may hold the same lock.";
+    let is_grouped = settings.is_on("group_replication_group_name");
+    if settings.is_on("read_only") || settings.is_on("innodb_read_only") {
+        Finding::danger(TOPIC, "The server is read-only, as a replica is. Locks need writes.")
+            .change("Name the primary in the URL.")
+    } else if settings.is_on("wsrep_on") {
+        Finding::danger(TOPIC, format!("The server is a member of a Galera cluster. {SEVERAL}"))
+            .change("Use a server outside of the cluster, or send all clients to one member.")
+    } else if is_grouped && !settings.is_on("group_replication_single_primary_mode") {
+        Finding::danger(TOPIC, format!("The group has several primaries. {SEVERAL}"))
+            .change("SELECT group_replication_switch_to_single_primary_mode();")
+    } else if is_replica == Some(true) {
+        let says = "The server is a replica and takes writes. Its locks do not exclude those at \
+                    its source.";
+        Finding::danger(TOPIC, says).change("Name the primary in the URL of all clients.")
+    } else if is_replica.is_none() {
+        let says = "The server takes writes, and is in no cluster with several writers. The user \
+                    may not ask whether it is a replica: all clients must name the primary.";
+        Finding::note(TOPIC, says)
+    } else {
+        Finding::fine(TOPIC, "The server takes writes, and copies those of no other server.")
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use leasehold_store::findings::Severity::{Danger, Fine, Note, Unknown, Warning};
+
+    use super::*;
+
+    fn settings(text: &str) -> Settings {
+        let pairs = text.split(' ').filter_map(|pair| pair.split_once('='));
+        Settings(pairs.map(|(name, value)| (name.to_owned(), value.to_owned())).collect())
+    }
+
+    #[test]
+    fn more_than_one_writer_is_a_danger() {
+        let group = "group_replication_group_name=a group_replication_single_primary_mode";
+        for (text, is_replica, severity) in [
+            ("read_only=OFF wsrep_on=OFF", Some(false), Fine),
+            ("read_only=OFF", None, Note),
+            ("read_only=OFF", Some(true), Danger),
+            ("read_only=NO_LOCK", None, Danger),
+            ("wsrep_on=ON", Some(false), Danger),
+            (&format!("{group}=OFF"), Some(false), Danger),
+            (&format!("{group}=ON"), Some(false), Fine),
+        ] {
+            assert_eq!(writers(&settings(text), is_replica).severity, severity, "{text}");
+        }
+    }
+
+    #[test]
+    fn a_commit_that_is_not_synced_is_a_warning() {
+        for (text, severity) in [
+            ("innodb_flush_log_at_trx_commit=1 log_bin=OFF sync_binlog=0", Fine),
+            ("innodb_flush_log_at_trx_commit=1 log_bin=ON sync_binlog=0", Warning),
+            ("innodb_flush_log_at_trx_commit=2", Warning),
+            ("", Unknown),
+        ] {
+            assert_eq!(durability(&settings(text)).severity, severity, "{text}");
+        }
+    }
+}

@@ -1,0 +1,136 @@
+//! The errors of the driver and of the server, and their cures.
+
+use leasehold_store::failure::{Failure, NO_CONNECTION, Sign};
+use leasehold_store::{ErrorKind, tls};
+use mysql_async::prelude::Queryable as _;
+use mysql_async::{Conn, DriverError, Error, IoError, ServerError};
+
+use crate::config::Config;
+
+pub(crate) const TABLE: &str = "leasehold_locks";
+
+pub(super) const LOGIN_METHOD: &str = "the user has a method of login that leasehold lacks; give \
+    the user caching_sha2_password or mysql_native_password";
+
+/// The reason why the server did not carry out a statement.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub(crate) enum Refusal {
+    /// The server did not refuse it, so it may have been carried out.
+    #[default]
+    None,
+    /// Another transaction wrote the row.
+    Conflict,
+    /// The table is missing, or its database.
+    NoTable,
+    Other,
+}
+
+impl Sign for Refusal {}
+
+pub(crate) type Trouble = Failure<Refusal>;
+
+/// The codes are those of the reference manuals of MySQL and MariaDB.
+pub(super) async fn of_statement(error: Error, conn: &mut Conn, config: &Config) -> Trouble {
+    let Error::Server(said) = error else { return of_driver(error, "the connection broke") };
+    let refused = |kind, detail: &str| Failure::new(kind, detail).with(Refusal::Other);
+    let failure = match said.code {
+        // A duplicate key, a row that has changed, a deadlock, and a rollback by a cluster.
+        1062 | 1020 | 1213 | 3101 => {
+            refused(ErrorKind::Unavailable, "another client was first").with(Refusal::Conflict)
+        }
+        1146 | 1049 => {
+            refused(ErrorKind::Unavailable, "the table is missing").with(Refusal::NoTable)
+        }
+        1044 | 1142 | 1143 => {
+            let account = conn.query_first::<Vec<u8>, _>("SELECT CURRENT_USER()").await;
+            // The caller keeps the connection, so it must still work.
+            let account = match account {
+                Ok(account) => String::from_utf8_lossy(&account.unwrap_or_default()).into_owned(),
+                Err(error) => return of_driver(error, "the connection broke"),
+            };
+            let (user, host) = account.rsplit_once('@').unwrap_or((&account, "%"));
+            lacks_rights(&format!("'{}'@'{host}'", user.replace('\'', "''")), config)
+        }
+        1290 | 1792 | 1836 => refused(
+            ErrorKind::Full,
+            "the server is read-only; name the primary, or wait for the end of the failover",
+        ),
+        1021 | 1114 => refused(ErrorKind::Full, "the server has no space left; free some"),
+        1205 => refused(
+            ErrorKind::Unavailable,
+            "a transaction of another program locks the table; find it with SHOW PROCESSLIST",
+        ),
+        1054 | 1364 | 1366 | 1406 => refused(
+            ErrorKind::Corrupt,
+            "the table leasehold_locks has other columns than those on the page of the store; \
+             use another database",
+        ),
+        _ => Failure::new(ErrorKind::Unavailable, "the server failed"),
+    };
+    failure.because(said)
+}
+
+pub(super) fn of_login(error: Error, config: &Config) -> Trouble {
+    let Error::Server(said) = error else { return of_driver(error, NO_CONNECTION) };
+    let ServerError { code, message, .. } = &said;
+    let denied = |detail| Failure::new(ErrorKind::Denied, detail);
+    let failure = match code {
+        1044 => {
+            let account = message.find('\'').zip(message.rfind(" to database"));
+            let account = account.and_then(|(start, end)| message.get(start..end));
+            lacks_rights(account.unwrap_or("USER"), config)
+        }
+        1045 | 1698 => denied(
+            "the login was refused; check the user, the password, and whether the user may come \
+             from this host or needs a certificate",
+        ),
+        1130 | 1820 | 1862 | 3118 | 4151 => denied("the login was refused; see the account"),
+        3159 => denied("the server demands TLS; add `ssl-mode=REQUIRED` to the URL"),
+        1049 => Failure::new(
+            ErrorKind::Invalid,
+            "the database does not exist; correct the URL, or run CREATE DATABASE",
+        ),
+        _ => Failure::new(ErrorKind::Unavailable, "the server refused the connection"),
+    };
+    let failure = failure.because(said);
+    match &config.password {
+        Some(password) => password.explain(failure),
+        None => failure,
+    }
+}
+
+fn lacks_rights(account: &str, config: &Config) -> Trouble {
+    let database = config.database().replace('`', "``");
+    // The right for a table does not allow to create its database.
+    let table = if config.database.is_some() { TABLE } else { "*" };
+    let detail = format!(
+        "the user lacks a right; an administrator gives it with \"GRANT SELECT, INSERT, UPDATE, \
+         DELETE, CREATE ON `{database}`.{table} TO {account}\""
+    );
+    Failure::new(ErrorKind::Denied, detail).with(Refusal::Other)
+}
+
+fn of_driver(error: Error, otherwise: &str) -> Trouble {
+    if let Some(detail) = tls::refused_certificate(&error, "ssl-ca") {
+        return Failure::new(ErrorKind::Denied, detail);
+    }
+    match error {
+        Error::Io(IoError::Io(error)) => {
+            Failure::new(ErrorKind::Unavailable, otherwise).because(error)
+        }
+        Error::Driver(DriverError::NoClientSslFlagFromServer) => Failure::new(
+            ErrorKind::Denied,
+            "the URL demands TLS, and the server has none; give the server a certificate",
+        ),
+        Error::Io(IoError::Tls(_)) | Error::Driver(DriverError::NoKeyFound) => {
+            let detail = "TLS cannot be set up; check the files of `ssl-cert` and `ssl-key`";
+            Failure::new(ErrorKind::Invalid, detail).because(error)
+        }
+        Error::Driver(
+            DriverError::UnknownAuthPlugin { .. }
+            | DriverError::CleartextPluginDisabled
+            | DriverError::MysqlOldPasswordDisabled,
+        ) => Failure::new(ErrorKind::Denied, LOGIN_METHOD),
+        error => Failure::new(ErrorKind::Unavailable, otherwise).because(error),
+    }
+}

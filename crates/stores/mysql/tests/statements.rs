@@ -1,0 +1,76 @@
+//! The statements of the store: their conditions, their number, and their fate in a broken network.
+
+use leasehold::{Effect, Key};
+use leasehold_mysql::Table;
+use leasehold_register::{Register as _, ServerTime, Swapped, Value};
+use leasehold_scenes::registers::a_write_needs_the_last_version;
+use leasehold_testbed::{Mysql, Proxy};
+
+use crate::{both, client, pair};
+
+#[tokio::test]
+async fn a_write_excludes_all_others_of_its_version() {
+    for options in both() {
+        let server = options.start();
+        let table = Table::new(&format!("{}?timeout=30s", server.url())).unwrap();
+        a_write_needs_the_last_version(&table).await;
+    }
+}
+
+#[tokio::test]
+async fn a_pair_is_two_statements_and_each_is_synced() {
+    for options in both() {
+        let server = options.start();
+        let counts = || {
+            ["Com_update", "Com_insert", "Innodb_data_fsyncs"].map(|name| {
+                let row = server.sql(&format!("SHOW GLOBAL STATUS LIKE '{name}'"));
+                row.split_once('\t').unwrap().1.parse::<u64>().unwrap()
+            })
+        };
+        let lock = client(&server.url()).mutex("k").unwrap();
+        lock.lock().await.unwrap().release().await.unwrap();
+        server.sql("SET GLOBAL log_output = 'TABLE', general_log = ON");
+        let before = counts();
+        for _ in 0..20 {
+            lock.lock().await.unwrap().release().await.unwrap();
+        }
+        let after = counts();
+        assert_eq!((after[0] - before[0], after[1] - before[1]), (40, 0));
+        assert!(after[2] - before[2] >= 40, "{before:?} {after:?}");
+        let reads = "SELECT COUNT(*) FROM mysql.general_log WHERE argument LIKE 'SELECT TIMES%'";
+        assert_eq!(server.sql(reads), "0");
+    }
+}
+
+#[tokio::test]
+async fn a_write_without_an_answer_is_not_sent_again() {
+    let server = Mysql::mariadb().start();
+    let proxy = Proxy::before(server.port());
+    let table = Table::new(&format!("{}?timeout=30s", server.url_on(proxy.port()))).unwrap();
+    let (key, value) = (Key::new("k").unwrap(), Value::new("{}", ServerTime(1)));
+    let Ok(Swapped::Written { version, .. }) = table.swap(&key, None, value).await else {
+        panic!("it is new")
+    };
+    proxy.drop_reply_to(b"UPDATE");
+    let failure = table.swap(&key, Some(&version), value).await.unwrap_err();
+    assert_eq!(failure.effect, Effect::Unknown, "{failure}");
+    assert_ne!(table.read(&key).await.unwrap().stored.unwrap().version, version);
+    // A read does not suffer from a connection that ended while it was unused.
+    proxy.cut();
+    table.read(&key).await.unwrap();
+}
+
+#[tokio::test]
+async fn fences_grow_without_the_table_and_at_another_server() {
+    let (server, next) = (Mysql::mariadb().start(), Mysql::mariadb().start());
+    let lock = client(&server.url()).mutex("k").unwrap();
+    let mut fences = Vec::new();
+    for _ in 0..2 {
+        let guard = lock.lock().await.unwrap();
+        fences.push(guard.fence());
+        guard.release().await.unwrap();
+        server.sql("DROP TABLE locks.leasehold_locks");
+    }
+    fences.push(pair(&next.url()).await.unwrap());
+    assert!(fences.is_sorted_by(|earlier, later| earlier < later), "{fences:?}");
+}
