@@ -23,6 +23,8 @@ pub(crate) mod run;
 pub(crate) mod schema;
 #[cfg(feature = "serve")]
 pub(crate) mod serve;
+#[cfg(feature = "serve")]
+pub(crate) mod sidecar;
 pub(crate) mod slots;
 pub(crate) mod torture;
 pub(crate) mod watch;

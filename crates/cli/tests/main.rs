@@ -35,6 +35,8 @@ mod serve;
 mod settings;
 mod shard;
 mod shares;
+#[cfg(all(feature = "serve", feature = "sqlite", feature = "redis"))]
+mod sidecar;
 mod sqlite;
 mod terminal;
 mod torture;

@@ -29,6 +29,7 @@ mod problem;
 mod reading;
 mod selection;
 mod sessions;
+mod sidecar;
 mod survey;
 mod sweep;
 mod tls;
@@ -66,6 +67,7 @@ use feeds::Feeds;
 pub use hold_log::{HoldEvent, HoldEvents};
 use problem::{Kind, Problem};
 use sessions::Sessions;
+pub use sidecar::Sidecar;
 pub use tls::Tls;
 use trouble::StoreTrouble;
 

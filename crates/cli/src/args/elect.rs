@@ -16,14 +16,27 @@ use crate::exit;
 ///
 /// Others learn who leads by `leasehold leader NAME`. CMD finds its term in LEASEHOLD_FENCE.
 /// Programs that take orders from CMD should refuse a smaller term than they have seen.
+///
+/// With --listen it is a sidecar, and runs no command. GET / has the status 200 while this node
+/// leads, and otherwise 503, with {"name", "leads", "fence", "valid_ms", "leader"}. The caller may
+/// act for `valid_ms` from its request on: at most a second, or what it asks for by ?valid_ms=N.
+/// GET /fence has only the fence, and /healthz is always 200. After a loss the sidecar campaigns
+/// again. On TERM it resigns as soon as its answers have expired, and exits with 0.
 #[derive(Debug, Group)]
 #[command(after_long_help = exit::some_help(exit::OF_A_COMMAND))]
+#[command(override_usage = "leasehold elect [OPTIONS] <NAME> -- <CMD>...\n       \
+                            leasehold elect [OPTIONS] <NAME> --listen <ADDRESS>")]
 pub(crate) struct ElectArgs {
     /// The office: 1 to 512 bytes of UTF-8
     pub(crate) name: Key,
     /// The text that followers read about the leader, usually an address; the same as --note
     #[arg(long = "as", value_name = "ADDRESS", conflicts_with = "note")]
     pub(crate) address: Option<String>,
+    /// In place of CMD, tell over HTTP whether this node leads, as in 127.0.0.1:7601
+    #[cfg(feature = "serve")]
+    #[arg(long, value_name = "ADDRESS", value_parser = super::serve::address)]
+    #[arg(conflicts_with_all = ["command", "wait", "no_wait", "metrics_file", "ping", "on_lost"])]
+    pub(crate) listen: Option<std::net::SocketAddr>,
     #[command(flatten)]
     pub(crate) wait: WaitArgs,
     #[command(flatten)]

@@ -85,7 +85,7 @@ pub(crate) struct ServeArgs {
     pub(crate) probe: bool,
 }
 
-fn address(text: &str) -> Result<SocketAddr, &'static str> {
+pub(super) fn address(text: &str) -> Result<SocketAddr, &'static str> {
     let local = text.strip_prefix("localhost:").map(|port| format!("127.0.0.1:{port}"));
     let address = local.as_deref().unwrap_or(text);
     address.parse().map_err(|_| "it is an IP address and a port, as in 127.0.0.1:7600")

@@ -7,10 +7,16 @@ use crate::output::Output;
 use crate::settings::Flags;
 
 pub(crate) async fn elect(args: ElectArgs, common: &Common, output: Output) -> exit::Result {
-    let ElectArgs { name, address, wait, mut lock, command } = args;
+    let ElectArgs { name, address, wait, mut lock, command, .. } = args;
     lock.note = address.or(lock.note);
     let office = CommandClaim::Office(&name);
     let flags = Flags::of_a_lock(&lock, wait.patience());
+    #[cfg(feature = "serve")]
+    if let Some(at) = args.listen {
+        let flags = Flags { grace: command.grace, max_hold: command.max_hold, ..flags };
+        let outcome = super::sidecar::sidecar(name, at, flags, common, output).await;
+        return outcome.map_err(|failure| lock.codes.apply(failure));
+    }
     let outcome = claimed::run(office, flags, &command, common, output).await;
     outcome.map_err(|failure| lock.codes.apply(failure))
 }

@@ -1,0 +1,63 @@
+//! `leasehold elect --listen`: a candidate that tells over HTTP whether it leads.
+
+use std::net::SocketAddr;
+
+use leasehold::Key;
+use leasehold_gateway::Sidecar;
+use tokio::net::TcpListener;
+
+use crate::args::Common;
+use crate::exit::{self, Failure, Outcome};
+use crate::output::Output;
+use crate::settings::{Flags, Settings};
+use crate::signals::Signals;
+use crate::{log, waiting};
+
+pub(crate) async fn sidecar(
+    name: Key,
+    address: SocketAddr,
+    flags: Flags,
+    common: &Common,
+    output: Output,
+) -> exit::Result {
+    let settings = Settings::checked(common, flags)?;
+    let client = settings.client(|client| {
+        let client = client.grace(settings.grace.value).demand(settings.demanded());
+        match &settings.max_hold {
+            Some(max_hold) => client.max_hold(max_hold.value),
+            None => client,
+        }
+    })?;
+    let sidecar = Sidecar::new(&client, name)?;
+    let mut signals = Signals::listen()?;
+    let listener = TcpListener::bind(address).await.map_err(|error| {
+        let message = format!("cannot listen at {address}: {error}; choose another with --listen");
+        Failure::new(exit::UNAVAILABLE, message)
+    })?;
+    output.note(format_args!("campaigning, and answering at http://{}", listener.local_addr()?));
+    let campaigns = async {
+        loop {
+            match sidecar.campaign(&settings.note).await {
+                Ok(fence) => output.note(format_args!("this node leads, with the fence {fence}")),
+                Err(error) => return error,
+            }
+            sidecar.lost().await;
+            let cause = log::cause_of_loss();
+            output.warn_anyway(format_args!("the office is lost: {cause}; campaigning again"));
+            sidecar.resign().await;
+        }
+    };
+    let until_the_end = async {
+        let outcome = tokio::select! {
+            error = campaigns => Err(Failure::from(error)),
+            _ = signals.end() => Ok(Outcome::OK),
+        };
+        signals.last(sidecar.resign()).await;
+        signals.last(waiting::close(client)).await;
+        outcome
+    };
+    tokio::select! {
+        outcome = until_the_end => outcome,
+        () = sidecar.serve(listener) => Err(Failure::new(exit::INTERNAL, "the server ended")),
+    }
+}
