@@ -22,6 +22,7 @@ mod holds;
 mod http;
 mod keys;
 mod killed;
+mod leases;
 mod line;
 mod linger;
 mod node;
@@ -139,6 +140,9 @@ fn main() {
         report.add(&mut subjects, effort, holds::measure_more).await;
         report.add(&mut subjects, effort, server_time::measure).await;
         report.add(&mut subjects, effort, crowd::measure).await;
+        if stores.is_empty() {
+            report.add_alone(leases::NAME, leases::measure(effort)).await;
+        }
     });
     assert!(!report.has_gaps, "a store could not do everything: see its rows");
 }

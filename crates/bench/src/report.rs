@@ -87,6 +87,17 @@ impl Report {
         self.show(&table);
     }
 
+    /// Shows a table that starts its own servers.
+    pub(crate) async fn add_alone<const N: usize>(
+        &mut self,
+        name: &str,
+        measure: impl Future<Output = Table<N>>,
+    ) {
+        if self.wanted.is_empty() || self.wanted.iter().any(|wanted| wanted == name) {
+            self.show(&measure.boxed_local().await);
+        }
+    }
+
     fn show<const N: usize>(&mut self, table: &Table<N>) {
         let Table { name, title, .. } = table;
         if table.rows.is_empty() {

@@ -43,7 +43,10 @@ pub(crate) fn look() -> io::Result<Child> {
 /// first process of a container has other children too: nobody else reaps the processes that lose
 /// their parent.
 pub(crate) fn reap() {
-    while let Ok(Some((pid, status))) = rustix::process::wait(WaitOptions::NOHANG) {
+    // `__WNOTHREAD` of wait(2): another thread waits for the login plugin of a kubeconfig.
+    let of_this_thread = if cfg!(target_os = "linux") { 0x2000_0000 } else { 0 };
+    let options = WaitOptions::NOHANG | WaitOptions::from_bits_retain(of_this_thread);
+    while let Ok(Some((pid, status))) = rustix::process::wait(options) {
         if let Some(awaited) = AWAITED.lock().iter_mut().find(|awaited| awaited.0 == pid) {
             awaited.1 = Some(status);
         }

@@ -11,6 +11,9 @@ mod files;
 mod guide;
 mod help;
 mod hooks;
+#[cfg(all(feature = "kubernetes", feature = "cron"))]
+#[cfg(all(feature = "serve", feature = "sqlite", feature = "redis"))]
+mod kubernetes;
 mod lab;
 mod limit;
 mod loss;

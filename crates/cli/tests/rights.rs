@@ -8,14 +8,14 @@ use leasehold_testbed::{Etcd, Postgres, Redis, ZooKeeper};
 use serde_json::{Value, json};
 
 /// The lines behind `prompt` in the section about permissions of a store's page.
-fn commands<'a>(page: &'a str, prompt: &'a str) -> impl Iterator<Item = &'a str> {
+pub(crate) fn commands<'a>(page: &'a str, prompt: &'a str) -> impl Iterator<Item = &'a str> {
     let (_, rest) = page.split_once("# Permissions\n").expect("the section");
     let section = rest.split("\n# ").next().expect("its text");
     section.lines().filter_map(move |line| line.strip_prefix(prompt))
 }
 
 /// Splits a command into words like a shell. The pages use single quotes only.
-fn words(command: &str) -> Vec<&str> {
+pub(crate) fn words(command: &str) -> Vec<&str> {
     let mut words = Vec::new();
     for (number, part) in command.split('\'').enumerate() {
         if number % 2 == 1 {
@@ -28,7 +28,7 @@ fn words(command: &str) -> Vec<&str> {
 }
 
 /// A store that is used with the rights of one user.
-struct Limited(Lab);
+pub(crate) struct Limited(pub(crate) Lab);
 
 impl Limited {
     fn run(&self, verb: &str) -> Finished {
@@ -42,7 +42,7 @@ impl Limited {
     }
 
     /// Runs the verbs that work on every store.
-    fn locks(&self) {
+    pub(crate) fn locks(&self) {
         self.expect(0, "run jobs/a --and jobs/b -- true");
         let grant = self.expect(0, "acquire jobs/a --note x").json();
         let token = grant["token"].as_str().unwrap();
@@ -81,7 +81,7 @@ impl Limited {
     }
 
     /// Runs the verbs that need records and shares.
-    fn more(&self) {
+    pub(crate) fn more(&self) {
         // It is not a danger that a user may use only some keys.
         let told = self.run("doctor");
         assert!(matches!(told.code, Some(0 | 1)), "{told:?}");

@@ -121,7 +121,8 @@ fn every_store_is_built_in_and_runs_the_suite() {
     assert_eq!(folders, modules.filter(|module| module != "memory").collect());
     for store in folders {
         let code = code(&crates().join("stores").join(&store).join("tests"));
-        assert!(code.contains("suite!("), "the tests of {store} do not call suite!");
+        let runs_it = code.contains("suite!(") || code.contains("run_each(");
+        assert!(runs_it, "the tests of {store} call neither suite! nor run_each");
     }
 }
 

@@ -248,6 +248,17 @@ async fn etcd() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn kubernetes() {
+    let (cluster, shell) = (leasehold_testbed::Kubernetes::start(), Shell::new());
+    let kubectl = cluster.kubectl_command().get_program().to_str().unwrap().to_owned();
+    let admin = format!("--kubeconfig={}", cluster.admin().display());
+    shell.tool("kubectl", &words(["env", "-i", "HOME=.", &kubectl, &admin]));
+    shell.follow(&page("kubernetes"), "Permissions");
+    let app = cluster.kubeconfig_of("default", "app");
+    look(&shell, "kubernetes", &format!("k8s://default?kubeconfig={}", app.display())).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn zookeeper() {
     let server = ZooKeeper::start();
     let shell = Shell::new();

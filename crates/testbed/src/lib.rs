@@ -10,6 +10,7 @@
 //! - [`Mongodb`]: a MongoDB server or replica set.
 //! - [`ZooKeeper`]: one or three ZooKeeper servers, with TLS.
 //! - [`Etcd`]: an etcd cluster with one or more members.
+//! - [`Kubernetes`]: an API server with its etcd, and [`Scheduler`]s that campaign there.
 //! - [`Port`]: a port that a server keeps while it is down.
 //! - [`Proxy`]: a TCP proxy that cuts, delays and swallows its traffic.
 //! - [`Worker`]: the test itself, which runs again as another process that can be killed.
@@ -31,6 +32,7 @@ mod clock;
 mod cluster;
 mod etcd;
 mod kept;
+mod kubernetes;
 mod missing;
 mod mongodb;
 mod mysql;
@@ -49,6 +51,7 @@ mod zookeeper;
 pub use certificates::Certificates;
 pub use cluster::RedisCluster;
 pub use etcd::{Etcd, EtcdOptions};
+pub use kubernetes::{Kubernetes, Scheduler};
 pub use leasehold_proxy::{self as proxy, Proxy};
 pub use missing::{conda, require};
 pub use mongodb::Mongodb;

@@ -26,8 +26,15 @@ mod tree;
 mod words;
 
 /// The drivers. Only the wire of a store uses one.
-const DRIVERS: &[&str] =
-    &["redis::", "rusqlite::", "tokio_postgres::", "tonic::", "mysql_async::", "mongodb::"];
+const DRIVERS: &[&str] = &[
+    "redis::",
+    "rusqlite::",
+    "tokio_postgres::",
+    "tonic::",
+    "mysql_async::",
+    "mongodb::",
+    "kube::",
+];
 
 const LONGEST_FILE: usize = 600;
 

@@ -39,6 +39,7 @@ built_in! {
     "zookeeper": zookeeper = leasehold_zookeeper::ZooKeeper;
     "mysql": mysql = leasehold_mysql::Mysql;
     "mongodb": mongodb = leasehold_mongodb::Mongodb;
+    "kubernetes-any-version": kubernetes = leasehold_kubernetes::Kubernetes;
 }
 
 /// The kinds of stores that the program has added.
@@ -256,6 +257,7 @@ mod tests {
                     ("//127.0.0.1:1,127.0.0.2:1,127.0.0.3:1", format!("{}.30000.", hex.repeat(2)))
                 }
                 "zookeeper" | "zookeepers" => ("//127.0.0.1:1", format!("{}-30000", hex.repeat(3))),
+                "kubernetes" => ("//default?kubeconfig=/dev/null", hex.repeat(2)),
                 _ => ("//127.0.0.1:1", hex.repeat(2)),
             };
             let (store, session) =

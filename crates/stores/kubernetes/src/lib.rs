@@ -1,1 +1,33 @@
 #![doc = include_str!("../README.md")]
+
+mod config;
+mod examine;
+mod lease;
+mod names;
+mod store;
+mod wire;
+
+use std::sync::Arc;
+
+use leasehold_register::RegisterStore;
+use leasehold_store::Descriptor;
+
+pub use self::lease::Lease;
+pub use self::store::Leases;
+
+/// This kind of store: its URLs, and how to open them.
+pub const DESCRIPTOR: Descriptor = {
+    let mut kind = Descriptor::new("Kubernetes", &["kubernetes"], |url| {
+        Ok(Arc::new(Kubernetes::new(Leases::new(url)?)))
+    });
+    kind.aliases = &["k8s"];
+    kind.properties = store::PROPERTIES;
+    kind.help = &[("kubernetes://[NAMESPACE]", "Leases, by the pod's account or the kubeconfig")];
+    kind.options = config::OPTIONS;
+    kind.examples = &["kubernetes://default"];
+    kind
+};
+
+/// A handle to the Leases of a namespace: `Kubernetes::new(Leases::new(url)?)`. See the
+/// [module's documentation](self).
+pub type Kubernetes = RegisterStore<Leases>;

@@ -1,0 +1,162 @@
+//! The program and the manifests on a real API server. Its start is slow, so one test has all.
+
+use std::fs;
+use std::process::Command;
+
+use leasehold_testbed::Kubernetes;
+use serde_json::Value;
+
+use crate::lab::{LEASEHOLD, Lab, Process, eventually};
+use crate::rights::{Limited, commands, words};
+use crate::sidecar::Listening;
+
+const MANIFESTS: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/kubernetes");
+
+/// Gives a command the files of a service account, where a pod has them.
+const AS_A_POD: &str = r#"
+mount -t tmpfs pod /var/run
+mkdir -p /var/run/secrets/kubernetes.io
+ln -s "$PWD/account" /var/run/secrets/kubernetes.io/serviceaccount
+exec "$@"
+"#;
+
+#[test]
+#[ignore = "needs root"]
+fn the_verbs_the_manifests_and_a_torture_work_in_kubernetes() {
+    let cluster = Kubernetes::start();
+    let page = include_str!("../../stores/kubernetes/README.md");
+    for command in commands(page, "$ kubectl ") {
+        cluster.kubectl(&words(command));
+    }
+    let namespace = apply_the_manifests(&cluster);
+    let url = Kubernetes::url_by("default", &cluster.kubeconfig_of("default", "app"));
+    let limited = Limited(Lab::at(&url));
+    limited.locks();
+    limited.more();
+    a_plugin_gives_the_token(&cluster);
+    the_commands_of_the_pods_work(&cluster, &namespace);
+    the_servers_of_the_pods_work(&cluster, &namespace);
+    a_torture_outlasts_the_server(&cluster, &Lab::at(url));
+}
+
+/// Returns their namespace. The server refuses an unknown field, and warns of a pod with more rights.
+fn apply_the_manifests(cluster: &Kubernetes) -> String {
+    let namespace = cluster.namespace();
+    cluster.kubectl(&[
+        "label",
+        "namespace",
+        &namespace,
+        "pod-security.kubernetes.io/warn=restricted",
+    ]);
+    let apply = ["apply", "--validate=strict", "--warnings-as-errors", "-f", MANIFESTS];
+    let said = cluster.kubectl_says(&[&["-n", &namespace], &apply[..]].concat());
+    assert!(said.contains("flowschema") && said.contains("cronjob"), "{said}");
+    namespace
+}
+
+/// The clouds log in by a plugin. It is a child of the program, which reaps its children.
+fn a_plugin_gives_the_token(cluster: &Kubernetes) {
+    let lab = Lab::at("k8s://");
+    let token = format!(r#"{{"status":{{"token":"{}"}}}}"#, Kubernetes::TOKEN);
+    fs::write(lab.path("token"), token).unwrap();
+    // Its output stays open after its end, so the program hears of the end before the driver.
+    let plugin = "exec: {command: sh, args: [-c, 'cat token; sleep 0.3 &']}";
+    let mut run = lab.leasehold(&["-vvv", "run", "plugin", "--", "true"]);
+    let done =
+        Process::of(run.env("KUBECONFIG", cluster.kubeconfig(cluster.port(), plugin))).finish();
+    assert_eq!(done.code, Some(0), "{done:?}");
+    assert!(!done.stderr.contains(Kubernetes::TOKEN), "{done:?}");
+}
+
+/// The container with leasehold in a manifest, as a command with its service account. It listens on
+/// loopback, and runs a script in place of the program of the user.
+fn pod(cluster: &Kubernetes, namespace: &str, workload: &str) -> (Lab, Command) {
+    let lab = Lab::at("");
+    let object = cluster.kubectl_says(&["-n", namespace, "get", workload, "-o=json"]);
+    let spec = &serde_json::from_str::<Value>(&object).unwrap()["spec"];
+    let spec = &spec.pointer("/jobTemplate/spec").unwrap_or(spec)["template"]["spec"];
+    let container = &spec.get("initContainers").unwrap_or(&spec["containers"])[0];
+    fs::create_dir(lab.path("account")).unwrap();
+    let token = cluster.token_of(namespace, spec["serviceAccountName"].as_str().unwrap());
+    fs::write(lab.path("account/token"), token).unwrap();
+    fs::write(lab.path("account/namespace"), namespace).unwrap();
+    fs::copy(cluster.certificates().ca(), lab.path("account/ca.crt")).unwrap();
+    fs::write(
+        lab.path("tokens.toml"),
+        format!("[[token]]\nname = 'a'\nsha256 = '{:064}'\nallow = []", 0),
+    )
+    .unwrap();
+
+    let mut command = Command::new("setpriv");
+    command.args([
+        "--pdeathsig",
+        "KILL",
+        "setsid",
+        "unshare",
+        "--mount",
+        "env",
+        "--default-signal",
+    ]);
+    lab.prepare(command.args(["sh", "-ec", AS_A_POD, "pod", LEASEHOLD]));
+    command.env_remove("KUBECONFIG").env("KUBERNETES_SERVICE_HOST", "127.0.0.1");
+    command.env("KUBERNETES_SERVICE_PORT", cluster.port().to_string());
+    let list = |field: &str| container[field].as_array().into_iter().flatten();
+    for variable in list("env") {
+        command.env(variable["name"].as_str().unwrap(), variable["value"].as_str().unwrap_or(""));
+    }
+    for word in list("command").skip(1).chain(list("args")).map(|word| word.as_str().unwrap()) {
+        match word {
+            _ if word.starts_with("/app/") => command.args(["sh", "-c", "echo $LEASEHOLD_FENCE"]),
+            _ if word.starts_with("0.0.0.0:") => command.arg("127.0.0.1:0"),
+            _ => command.arg(word.trim_start_matches("/etc/leasehold/")),
+        };
+    }
+    (lab, command)
+}
+
+fn the_commands_of_the_pods_work(cluster: &Kubernetes, namespace: &str) {
+    for (workload, runs) in
+        [("deployment/scheduler", [true, true]), ("cronjob/report", [true, false])]
+    {
+        let (_lab, mut command) = pod(cluster, namespace, workload);
+        for is_run in runs {
+            let done = Process::of(&mut command).finish();
+            assert_eq!(done.code, Some(0), "{workload}: {done:?}");
+            assert_eq!(done.stdout.trim().parse::<u64>().is_ok(), is_run, "{workload}: {done:?}");
+            assert!(!done.stderr.contains("lacks the verb"), "{workload}: {done:?}");
+        }
+    }
+}
+
+fn the_servers_of_the_pods_work(cluster: &Kubernetes, namespace: &str) {
+    let (lab, mut command) = pod(cluster, namespace, "deployment/controller");
+    let first = Listening::start(&lab, "first", &mut command);
+    let fence = first.leads()["fence"].as_u64().unwrap();
+    let second = Listening::start(&lab, "second", &mut command);
+    eventually("the leader's name", || {
+        (second.get("/").1["leader"]["fence"] == fence).then_some(())
+    });
+    let table = cluster.kubectl_says(&["-n", namespace, "get", "lease", "controller"]);
+    assert!(table.contains(&format!("#{fence}")), "{table}");
+    first.process.signal("TERM");
+    assert!(second.leads()["fence"].as_u64().unwrap() > fence);
+    assert!(!lab.wait_for("second").contains("lacks the verb"), "{}", lab.wait_for("second"));
+
+    let (lab, mut command) = pod(cluster, namespace, "deployment/leasehold-gateway");
+    let gateway = Listening::start(&lab, "gateway", &mut command);
+    eventually("a ready gateway", || (gateway.get("/readyz").0 == 200).then_some(()));
+}
+
+fn a_torture_outlasts_the_server(cluster: &Kubernetes, lab: &Lab) {
+    let script = "echo > asked; until test -e started; do sleep 0.1; done";
+    let options = ["--faults=disturb", "--disturb", script, "--for=1s", "--workers=3"];
+    let running = lab.start(&[&["torture", "--json"], &options[..]].concat());
+    lab.wait_for("asked");
+    cluster.server().kill();
+    cluster.server().start_again();
+    fs::write(lab.path("started"), "").unwrap();
+    let done = running.finish_slowly();
+    let report = done.json();
+    assert_eq!((done.code, &report["broken"]), (Some(0), &Value::Null), "{done:?}");
+    assert!(report["holds"].as_u64() > Some(0), "{done:?}");
+}

@@ -1,0 +1,110 @@
+//! The URL and its options.
+
+use std::fmt;
+use std::time::Duration;
+
+use leasehold_register::{read_skew, read_timeout};
+use leasehold_store::error::Result;
+use leasehold_store::url::{self, StoreUrl, invalid};
+
+use crate::names;
+
+const TIMEOUT: Duration = Duration::from_secs(5);
+const SKEW: Duration = Duration::from_secs(5);
+pub(crate) const OPTIONS: &[&str] = &["kubeconfig", "context", "timeout", "skew"];
+
+/// Where the Leases are, and how to speak to their cluster.
+#[derive(Debug, Clone)]
+pub(crate) struct Config {
+    /// `None` for the namespace of the pod or of the context.
+    pub(crate) namespace: Option<String>,
+    pub(crate) kubeconfig: Option<String>,
+    pub(crate) context: Option<String>,
+    /// How long one request may take.
+    pub(crate) timeout: Duration,
+    /// The greatest difference between the clocks of the API servers and their proxies.
+    pub(crate) skew: Duration,
+}
+
+impl Config {
+    /// Reads a URL. Does no IO: the files are read at the first use.
+    pub(crate) fn parse(text: &str) -> Result<Self> {
+        let url = StoreUrl::parse(text)?;
+        if !matches!(url.scheme, "kubernetes" | "k8s") {
+            return Err(invalid("a Kubernetes URL begins with kubernetes:// or k8s://"));
+        }
+        if url.user.is_some() || url.has_colon {
+            return Err(invalid(
+                "a Kubernetes URL has no login; the service account of the pod or the kubeconfig \
+                 has it: kubernetes://NAMESPACE?kubeconfig=FILE",
+            ));
+        }
+        if !matches!(&*url.path, "" | "/") {
+            return Err(invalid(
+                "a Kubernetes URL has no path; each key is a Lease, and ?prefix=app- puts a text \
+                 before each key",
+            ));
+        }
+        if !url.hosts.is_empty() && !names::is_namespace(url.hosts) {
+            return Err(invalid(
+                "a Kubernetes URL names a namespace and no server, as in kubernetes://default; a \
+                 namespace has up to 63 small letters, digits and inner hyphens",
+            ));
+        }
+        let mut options = url.options(OPTIONS)?;
+        Ok(Self {
+            namespace: Some(url.hosts.to_owned()).filter(|name| !name.is_empty()),
+            kubeconfig: options.text("kubeconfig")?,
+            context: options.text("context")?,
+            timeout: read_timeout(&mut options, TIMEOUT)?,
+            skew: read_skew(&mut options, SKEW)?,
+        })
+    }
+}
+
+/// The URL with the options that choose the cluster.
+impl fmt::Display for Config {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "kubernetes://{}", self.namespace.as_deref().unwrap_or_default())?;
+        let mut mark = '?';
+        for (name, value) in [("kubeconfig", &self.kubeconfig), ("context", &self.context)] {
+            if let Some(value) = value {
+                write!(f, "{mark}{name}={}", url::encode_path(value))?;
+                mark = '&';
+            }
+        }
+        Ok(())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_url_names_a_namespace_and_a_cluster() {
+        let url = "k8s://apps/?context=arn:aws:eks:eu:1:cluster/a&kubeconfig=/a%20b&skew=1s";
+        let config = Config::parse(url).unwrap();
+        assert_eq!(config.skew, Duration::from_secs(1));
+        let again = Config::parse(&config.to_string()).unwrap();
+        assert_eq!(again.namespace.as_deref(), Some("apps"));
+        assert_eq!(again.kubeconfig.as_deref(), Some("/a b"));
+        assert_eq!(again.context.as_deref(), Some("arn:aws:eks:eu:1:cluster/a"));
+        assert_eq!(Config::parse("kubernetes://").unwrap().namespace, None);
+    }
+
+    #[test]
+    fn a_bad_url_is_refused_with_the_remedy() {
+        for (bad, says) in [
+            ("kubernetes://127.0.0.1:6443", "a namespace and no server"),
+            ("kubernetes://Apps", "small letters"),
+            ("kubernetes://me:SECRET@apps", "has no login"),
+            ("kubernetes://apps/lease", "has no path"),
+            ("kubernetes://apps?context=", "has no value"),
+            ("kubernetes://apps?token=SECRET", "is unknown"),
+        ] {
+            let said = Config::parse(bad).expect_err(bad).to_string();
+            assert!(said.contains(says) && !said.contains("SECRET"), "{bad}: {said}");
+        }
+    }
+}

@@ -1,0 +1,177 @@
+//! A Lease object, and the place of a key's value in it.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use jiff::Timestamp;
+use leasehold_core::Key;
+use leasehold_register::{Foreign, Leading, ServerTime, Stored, Value};
+use serde_json::{Value as Json, json};
+
+use crate::names;
+
+/// The annotation with the value.
+const STATE: &str = "leasehold/state";
+/// The annotation with the key, which a hashed name does not tell.
+const KEY: &str = "leasehold/key";
+/// The label with the end of the last claim and of the record, in seconds since 1970. Only the
+/// Leases that leasehold created have it, so the clean-up finds no others.
+pub(crate) const NEEDED: &str = "leasehold/needed-until";
+/// The duration of a Lease that names none. It is the default of the Kubernetes components.
+const DURATION: u64 = 15;
+pub(crate) const MICROS: u64 = 1_000_000;
+
+/// A Lease as the server sent it. An update sends all of it back, so that the fields of other
+/// programs and of later versions of Kubernetes stay. Its `uid` keeps the update from creating a
+/// deleted Lease again, which a stale `resourceVersion` alone would do.
+#[derive(Debug, Clone)]
+pub struct Lease(Arc<Json>);
+
+impl Lease {
+    /// `None` if the object lacks the conditions of an update.
+    pub(crate) fn new(mut object: Json) -> Option<Self> {
+        let metadata = object.get_mut("metadata")?.as_object_mut()?;
+        // The server keeps this long list if an update leaves it out.
+        metadata.remove("managedFields");
+        let has = |field: &str| metadata.get(field).is_some_and(Json::is_string);
+        let is_whole = ["name", "uid", "resourceVersion"].into_iter().all(has);
+        is_whole.then(|| Self(Arc::new(object)))
+    }
+
+    /// The number of its last write, which grows. It serves only to wake waiters.
+    pub(crate) fn revision(&self) -> Option<u64> {
+        self.0["metadata"]["resourceVersion"].as_str()?.parse().ok()
+    }
+
+    /// The key that leads to this Lease, if there is one.
+    pub(crate) fn key(&self) -> Option<Key> {
+        let metadata = &self.0["metadata"];
+        let name = metadata["name"].as_str()?;
+        let texts = metadata["annotations"][KEY].as_str().into_iter().chain([name]);
+        texts.filter_map(|text| Key::new(text).ok()).find(|key| names::of(key) == name)
+    }
+
+    pub(crate) fn into_stored(self) -> Stored<Self> {
+        let text = self.0["metadata"]["annotations"][STATE].as_str().unwrap_or_default();
+        Stored { text: text.to_owned(), shown: shown(&self.0["spec"]), version: self }
+    }
+
+    /// The body of a request that deletes only this version.
+    pub(crate) fn deletion(&self) -> Json {
+        let metadata = &self.0["metadata"];
+        let (uid, version) = (&metadata["uid"], &metadata["resourceVersion"]);
+        json!({ "preconditions": { "uid": uid, "resourceVersion": version } })
+    }
+}
+
+/// The body of a request that writes `value` into the Lease `before`, or into a new Lease.
+pub(crate) fn written(key: &Key, before: Option<&Lease>, value: &Value<'_>) -> Json {
+    let new = || json!({ "metadata": { "name": names::of(key) } });
+    let mut lease = before.map_or_else(new, |lease| Json::clone(&lease.0));
+    // The items of a list lack these two.
+    lease["apiVersion"] = "coordination.k8s.io/v1".into();
+    lease["kind"] = "Lease".into();
+    let metadata = &mut lease["metadata"];
+    metadata["annotations"][KEY] = key.as_str().into();
+    metadata["annotations"][STATE] = value.text.into();
+    if before.is_none() || metadata["labels"].get(NEEDED).is_some() {
+        metadata["labels"][NEEDED] = value.needed_until.0.div_ceil(MICROS).to_string().into();
+    }
+    show(&mut lease["spec"], value.leading, value.time);
+    lease
+}
+
+fn shown(spec: &Json) -> Option<Foreign> {
+    let identity = spec["holderIdentity"].as_str().filter(|identity| !identity.is_empty())?;
+    Some(Foreign {
+        identity: identity.to_owned(),
+        beat: format!("{} {}", spec["leaseTransitions"], spec["renewTime"]).replace('"', ""),
+        ttl: Duration::from_secs(spec["leaseDurationSeconds"].as_u64().unwrap_or(DURATION)),
+    })
+}
+
+/// Writes the holder in the way of client-go.
+fn show(spec: &mut Json, leading: Leading<'_>, now: ServerTime) {
+    match leading {
+        Leading::Untouched => {}
+        Leading::Nobody => {
+            spec["holderIdentity"] = "".into();
+            spec["leaseDurationSeconds"] = 1.into();
+        }
+        Leading::Held { identity, ttl, .. } => {
+            let mut renewed = now.0;
+            if spec["holderIdentity"] == identity {
+                // client-go drops the fraction of a second, and takes a Lease that looks unchanged.
+                renewed = renewed.max(micros(&spec["renewTime"]).unwrap_or(0) + MICROS);
+            } else {
+                let transitions = spec["leaseTransitions"].as_i64().map_or(0, |count| count + 1);
+                spec["leaseTransitions"] = i32::try_from(transitions).unwrap_or(0).into();
+                spec["holderIdentity"] = identity.into();
+                spec["acquireTime"] = micro_time(now.0);
+            }
+            spec["renewTime"] = micro_time(renewed);
+            let seconds = ttl.as_secs() + u64::from(ttl.subsec_nanos() > 0);
+            spec["leaseDurationSeconds"] = seconds.into();
+        }
+    }
+}
+
+fn micros(time: &Json) -> Option<u64> {
+    time.as_str()?.parse::<Timestamp>().ok()?.as_microsecond().try_into().ok()
+}
+
+/// The server demands six digits after the point.
+fn micro_time(micros: u64) -> Json {
+    let time = i64::try_from(micros).ok().and_then(|at| Timestamp::from_microsecond(at).ok());
+    format!("{:.6}", time.unwrap_or(Timestamp::MAX)).into()
+}
+
+#[cfg(test)]
+mod tests {
+    use leasehold_core::Fence;
+
+    use super::*;
+
+    const NOW: ServerTime = ServerTime(1_000_000_000 * MICROS);
+
+    fn hold(spec: &mut Json, identity: &str) {
+        let (fence, ttl) = (Fence::new(1), Duration::from_millis(2_001));
+        show(spec, Leading::Held { identity, fence, ttl }, NOW);
+    }
+
+    #[test]
+    fn each_renewal_shows_another_whole_second() {
+        let mut spec = Json::Null;
+        for second in 40..43 {
+            hold(&mut spec, "a");
+            assert_eq!(spec["renewTime"], format!("2001-09-09T01:46:{second}.000000Z"));
+        }
+        assert_eq!(
+            (&spec["leaseDurationSeconds"], &spec["leaseTransitions"]),
+            (&3.into(), &0.into())
+        );
+        hold(&mut spec, "b");
+        assert_eq!(
+            (&spec["renewTime"], &spec["leaseTransitions"]),
+            (&spec["acquireTime"], &1.into())
+        );
+    }
+
+    #[test]
+    fn a_write_keeps_all_that_belongs_to_others() {
+        let theirs = json!({
+            "metadata": {
+                "name": "k", "uid": "u", "resourceVersion": "7",
+                "labels": { "a": "b" }, "annotations": { "c": "d" },
+            },
+            "spec": { "holderIdentity": "go", "strategy": "Later" },
+        });
+        let before = Lease::new(theirs.clone()).unwrap();
+        let after = written(&Key::new("k").unwrap(), Some(&before), &Value::new("{}", NOW));
+        assert_eq!(after["spec"], theirs["spec"]);
+        assert_eq!(after["metadata"]["annotations"]["c"], "d");
+        for field in ["uid", "resourceVersion", "labels"] {
+            assert_eq!(after["metadata"][field], theirs["metadata"][field], "{field}");
+        }
+    }
+}

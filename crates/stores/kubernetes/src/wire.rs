@@ -1,0 +1,210 @@
+//! Requests to the API server. The wire is the only user of the driver.
+
+pub(crate) mod failure;
+mod login;
+mod watch;
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use http::header::{ACCEPT, CONTENT_TYPE, DATE, RETRY_AFTER, USER_AGENT};
+use http::{HeaderMap, Method, Request, Response, StatusCode};
+use http_body_util::{BodyExt as _, Limited};
+use kube::client::Body;
+use leasehold_core::Moment;
+use leasehold_register::ServerTime;
+use leasehold_store::failure::Failure;
+use leasehold_store::{Effect, ErrorKind, clock};
+use parking_lot::Mutex;
+use serde_json::Value as Json;
+
+pub(crate) use self::login::Connection;
+use self::login::Login;
+pub(crate) use self::watch::Watches;
+use crate::config::Config;
+
+/// The longest answer. A page of the largest Leases fits.
+const LONGEST: usize = 128 << 20;
+/// A longer `Retry-After` counts as this time.
+const LONGEST_PAUSE: Duration = Duration::from_mins(1);
+
+/// The way of one handle to its cluster.
+pub(crate) struct Wire {
+    pub(crate) config: Config,
+    login: Login,
+    /// The server has asked for no requests before this moment.
+    not_before: Mutex<Moment>,
+}
+
+/// The answer to a request, whatever its status.
+pub(crate) struct Answer {
+    pub(crate) status: StatusCode,
+    /// Null if the body is not JSON.
+    pub(crate) body: Json,
+    date: Option<ServerTime>,
+}
+
+impl Answer {
+    /// The time in the header `Date`.
+    pub(crate) fn time(&self) -> Result<ServerTime, Failure> {
+        let detail = "the answer has no valid header Date, which tells when leases end; let the \
+                      proxy before the API server pass this header on";
+        self.date.ok_or_else(|| Failure::new(ErrorKind::Unsupported, detail))
+    }
+
+    /// Whether the Lease does not exist. A 404 may also be about the namespace, or from a proxy.
+    pub(crate) fn is_missing(&self) -> bool {
+        self.status == StatusCode::NOT_FOUND && self.body["details"]["kind"] == "leases"
+    }
+
+    /// Whether the condition of a write was false.
+    pub(crate) fn is_conflict(&self) -> bool {
+        self.status == StatusCode::CONFLICT || self.is_missing()
+    }
+}
+
+impl Wire {
+    pub(crate) fn new(config: Config) -> Self {
+        Self { login: Login::new(config.clone()), config, not_before: Mutex::new(Moment::ORIGIN) }
+    }
+
+    /// The present connection. The first call logs in.
+    pub(crate) async fn connection(&self) -> Result<Arc<Connection>, Failure> {
+        self.login.connection().await
+    }
+
+    /// Sends a request about the Leases of the namespace. `rest` follows their path.
+    pub(crate) async fn leases(
+        &self,
+        method: Method,
+        rest: &str,
+        body: Option<&Json>,
+    ) -> Result<Answer, Failure> {
+        self.ask(method, &self.path_of_leases(rest).await?, body).await
+    }
+
+    async fn path_of_leases(&self, rest: &str) -> Result<String, Failure> {
+        let namespace = &self.connection().await?.namespace;
+        Ok(format!("/apis/coordination.k8s.io/v1/namespaces/{namespace}/leases{rest}"))
+    }
+
+    /// Sends a request, and reads its answer.
+    pub(crate) async fn ask(
+        &self,
+        method: Method,
+        path: &str,
+        body: Option<&Json>,
+    ) -> Result<Answer, Failure> {
+        let answered = async { read(self.send(&method, path, body).await?).await };
+        let answer = self.in_time(answered).await;
+        answer.map_err(|mut failure| {
+            if method == Method::GET {
+                failure.effect = Effect::None;
+            }
+            failure
+        })
+    }
+
+    async fn in_time<T>(
+        &self,
+        request: impl Future<Output = Result<T, Failure>>,
+    ) -> Result<T, Failure> {
+        let limit = self.config.timeout;
+        tokio::time::timeout(limit, request).await.unwrap_or_else(|_| {
+            // A firewall may have forgotten the idle connections too.
+            self.login.forget();
+            Err(Failure::unanswered(limit).outcome_unknown())
+        })
+    }
+
+    /// A request is sent again only if the server has refused it before it looked at the Lease: for
+    /// an old token, or for too many requests.
+    async fn send(
+        &self,
+        method: &Method,
+        path: &str,
+        body: Option<&Json>,
+    ) -> Result<Response<Body>, Failure> {
+        // The other half of the time is for the answer.
+        let latest = clock::now() + self.config.timeout / 2;
+        let mut is_new_login = false;
+        loop {
+            let not_before = *self.not_before.lock();
+            let pause = not_before.since(clock::now());
+            if not_before > latest {
+                return Err(failure::throttled(pause));
+            } else if !pause.is_zero() {
+                tokio::time::sleep(pause).await;
+            }
+            let connection = self.connection().await?;
+            let sent = connection.client.send(request(method, path, body)?).await;
+            let response = sent.map_err(|error| failure::unsent(error, &connection));
+            let response = response.inspect_err(|failure| {
+                if failure.kind != ErrorKind::Unavailable || !failure.had_no_effect() {
+                    self.login.forget();
+                }
+            })?;
+            let is_throttled = response.status() == StatusCode::TOO_MANY_REQUESTS;
+            if is_throttled || response.headers().contains_key(RETRY_AFTER) {
+                let mut not_before = self.not_before.lock();
+                *not_before = (clock::now() + retry_after(response.headers())).max(*not_before);
+            }
+            if response.status() == StatusCode::UNAUTHORIZED && !is_new_login {
+                is_new_login = true;
+                self.login.forget();
+            } else if !is_throttled {
+                return Ok(response);
+            }
+        }
+    }
+
+    /// The answer if it is a success. `verb` is the name of the request in a Role.
+    pub(crate) async fn accepted(&self, verb: &str, answer: Answer) -> Result<Answer, Failure> {
+        if answer.status.is_success() { Ok(answer) } else { Err(self.refusal(verb, &answer).await) }
+    }
+
+    async fn refusal(&self, verb: &str, answer: &Answer) -> Failure {
+        let mut failure = match self.connection().await {
+            Ok(connection) => failure::refused(verb, answer.status, &answer.body, &connection),
+            Err(failure) => return failure.outcome_unknown(),
+        };
+        // A server that starts forbids everything until it has read the Roles.
+        if answer.status == StatusCode::FORBIDDEN && !self.is_ready().await {
+            failure.kind = ErrorKind::Unavailable;
+            failure.detail = format!("the API server is not ready; if it is: {}", failure.detail);
+        }
+        failure
+    }
+
+    /// Whether the server has started, and reaches its etcd.
+    pub(crate) async fn is_ready(&self) -> bool {
+        self.ask(Method::GET, "/readyz", None).await.is_ok_and(|Answer { status, .. }| {
+            !status.is_server_error() && status != StatusCode::FORBIDDEN
+        })
+    }
+}
+
+fn request(method: &Method, path: &str, body: Option<&Json>) -> Result<Request<Body>, Failure> {
+    let body = body.map_or_else(Body::empty, |body| body.to_string().into_bytes().into());
+    let head = Request::builder().method(method).uri(path);
+    let head = head.header(USER_AGENT, concat!("leasehold/", env!("CARGO_PKG_VERSION")));
+    let head = head.header(ACCEPT, "application/json").header(CONTENT_TYPE, "application/json");
+    let invalid = |error| Failure::new(ErrorKind::Invalid, "no request can be made").because(error);
+    head.body(body).map_err(invalid)
+}
+
+async fn read(response: Response<Body>) -> Result<Answer, Failure> {
+    let (head, body) = response.into_parts();
+    let bytes = Limited::new(body, LONGEST).collect().await.map_err(failure::broken)?.to_bytes();
+    let date = head.headers.get(DATE).and_then(|at| ServerTime::from_http_date(at.to_str().ok()?));
+    Ok(Answer {
+        status: head.status,
+        body: serde_json::from_slice(&bytes).unwrap_or_default(),
+        date,
+    })
+}
+
+fn retry_after(headers: &HeaderMap) -> Duration {
+    let seconds = headers.get(RETRY_AFTER).and_then(|value| value.to_str().ok()?.parse().ok());
+    Duration::from_secs(seconds.unwrap_or(1).max(1)).min(LONGEST_PAUSE)
+}

@@ -1,0 +1,118 @@
+//! The meaning of the driver's errors and of the server's refusals, and their remedies.
+
+use std::error::Error as StdError;
+use std::time::Duration;
+
+use http::StatusCode;
+use kube::client::AuthError;
+use leasehold_store::failure::Failure;
+use leasehold_store::input::{printable, quoted};
+use leasehold_store::{ErrorKind, tls};
+use serde_json::Value as Json;
+
+use super::login::{Connection, unusable_credentials};
+
+/// The verbs of the Role on the page.
+pub(crate) const VERBS: [&str; 6] = ["get", "create", "update", "list", "watch", "delete"];
+
+/// The commands that give `user` all that leasehold needs in the namespace.
+pub(crate) fn role(namespace: &str, user: Option<&str>) -> [String; 2] {
+    // Somebody will paste the command into a shell.
+    let is_plain = |c: char| c.is_ascii_alphanumeric() || "@:._-/".contains(c);
+    let user = user.filter(|user| user.chars().all(is_plain)).unwrap_or("USER");
+    let subject = match user.strip_prefix("system:serviceaccount:") {
+        Some(account) => format!("--serviceaccount={account}"),
+        None => format!("--user={user}"),
+    };
+    let (create, verbs) = (format!("kubectl -n {namespace} create"), VERBS.join(","));
+    [
+        format!("{create} role leasehold --verb={verbs} --resource=leases.coordination.k8s.io"),
+        format!("{create} rolebinding leasehold --role=leasehold {subject}"),
+    ]
+}
+
+/// The failure of a request that got no answer.
+pub(super) fn unsent(error: kube::Error, connection: &Connection) -> Failure {
+    let server = &connection.server;
+    let kube::Error::Service(error) = error else { return broken(error) };
+    if let Some(error) = error.downcast_ref::<AuthError>() {
+        // The plugin has worked before, so it may work again.
+        return Failure { kind: ErrorKind::Unavailable, ..unusable_credentials(error) };
+    }
+    if let Some(why) = tls::refused_certificate(&*error, "ca") {
+        let why = why.replace("`?ca=`", "`certificate-authority` in the kubeconfig");
+        return Failure::new(ErrorKind::Denied, format!("no TLS with {server}: {why}"));
+    }
+    match error.downcast::<hyper_util::client::legacy::Error>() {
+        Ok(error) if error.is_connect() => {
+            let direct = if connection.has_proxy { " (leasehold uses no proxy)" } else { "" };
+            let detail = format!(
+                "no connection to the API server {server} can be made{direct}; check that it runs, \
+                 its address, and the network between"
+            );
+            Failure::new(ErrorKind::Unavailable, detail).because(*error)
+        }
+        Ok(error) => broken(*error),
+        Err(error) => broken(error),
+    }
+}
+
+pub(super) fn broken(error: impl Into<Box<dyn StdError + Send + Sync>>) -> Failure {
+    let detail = "the connection to the API server broke";
+    Failure::new(ErrorKind::Unavailable, detail).because(error).outcome_unknown()
+}
+
+pub(super) fn throttled(pause: Duration) -> Failure {
+    let detail = format!(
+        "the API server is overloaded, and wants no request for {pause:.0?}; a FlowSchema can give \
+         the Leases the priority level `leader-election`"
+    );
+    Failure::new(ErrorKind::Unavailable, detail)
+}
+
+/// The answer is a success, and not that of an API server.
+pub(crate) fn no_lease() -> Failure {
+    let detail = "the answer is no Lease; is the server in the kubeconfig an API server?";
+    Failure::new(ErrorKind::Unavailable, detail).outcome_unknown()
+}
+
+/// The failure of a request that the server answered with `status` and the object `Status`.
+pub(super) fn refused(verb: &str, status: StatusCode, body: &Json, to: &Connection) -> Failure {
+    let Connection { namespace, server, source, .. } = to;
+    let message = body["message"].as_str().unwrap_or_default();
+    let said = printable(&message.chars().take(400).collect::<String>());
+    let user = message.split_once("User \"").and_then(|(_, rest)| rest.split_once("\" cannot "));
+    let (kind, detail) = match (status.as_u16(), user) {
+        (401, _) => {
+            let detail = format!("{server} refuses the credentials of {source}; renew them");
+            (ErrorKind::Denied, detail)
+        }
+        (403, Some((user, _))) => {
+            let cure = role(namespace, Some(user)).join(" && ");
+            let lacks = format!("{} lacks the verb `{verb}` on leases", quoted(user));
+            let detail = format!("{lacks} in the namespace {namespace}; this Role has it: {cure}");
+            (ErrorKind::Denied, detail)
+        }
+        (403, None) if message.contains("exceeded quota") => {
+            (ErrorKind::Full, format!("raise the ResourceQuota of {namespace}: {said}"))
+        }
+        (403, None) => (ErrorKind::Denied, format!("{server} forbids the request: {said}")),
+        (404, _) if body["details"]["kind"] == "namespaces" => {
+            let cure = format!("kubectl create namespace {namespace}");
+            (ErrorKind::Invalid, format!("there is no namespace {namespace}; make it: {cure}"))
+        }
+        (400 | 413 | 422, _) if body["kind"] == "Status" => {
+            (ErrorKind::Invalid, format!("{server} refuses the Lease: {said}"))
+        }
+        _ if message.contains("database space exceeded") => {
+            (ErrorKind::Full, "the etcd of the cluster is full; compact and defragment it".into())
+        }
+        _ => {
+            let said = if said.is_empty() { "is it an API server that runs?" } else { &said };
+            (ErrorKind::Unavailable, format!("{server} answers {status}: {said}"))
+        }
+    };
+    let failure = Failure::new(kind, detail);
+    let may_have_written = status.is_server_error() && !matches!(verb, "get" | "list" | "watch");
+    if may_have_written { failure.outcome_unknown() } else { failure }
+}

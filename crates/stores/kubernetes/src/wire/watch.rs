@@ -1,0 +1,120 @@
+//! Watches on the Leases that claims wait for. A watch outlives the wait that began it, because the
+//! next wait follows at once, and each new watch needs a new connection.
+
+use std::collections::HashMap;
+use std::sync::Arc;
+use std::time::Duration;
+
+use http::Method;
+use http_body_util::BodyExt as _;
+use leasehold_store::ErrorKind;
+use leasehold_store::failure::Failure;
+use parking_lot::Mutex;
+use serde_json::Value as Json;
+use tokio::sync::watch;
+use tokio::time::{sleep, timeout};
+
+use super::{Wire, failure, read};
+use crate::lease::Lease;
+
+/// The most watches of a handle. Each of them has a connection.
+const MOST: usize = 256;
+/// How long a watch goes on without a waiter.
+const LINGER: Duration = Duration::from_secs(2);
+/// The server ends a watch after this many seconds.
+const SECONDS: u32 = 600;
+/// A watch that ends sooner tells its waiters only after this time, or they would spin.
+const SHORTEST: Duration = Duration::from_secs(1);
+
+/// The latest revision that a watch has reported. It is the greatest number after its end.
+type Latest = watch::Sender<Result<u64, Failure>>;
+
+/// The watches of a handle, by the names of their Leases.
+#[derive(Clone, Default)]
+pub(crate) struct Watches(Arc<Mutex<HashMap<String, Latest>>>);
+
+impl Watches {
+    /// Resolves when the Lease may have a later revision than `seen`.
+    pub(crate) async fn changed(
+        &self,
+        wire: &Arc<Wire>,
+        name: &str,
+        seen: u64,
+    ) -> Result<(), Failure> {
+        let (latest, mut reports) = {
+            let mut watches = self.0.lock();
+            if watches.len() >= MOST && !watches.contains_key(name) {
+                let detail = format!("a client watches at most {MOST} Leases");
+                return Err(Failure::new(ErrorKind::Full, detail));
+            }
+            let latest = watches.entry(name.to_owned()).or_insert_with(|| {
+                let latest = Latest::new(Ok(0));
+                tokio::spawn(self.clone().keep(Arc::clone(wire), name.to_owned(), latest.clone()));
+                latest
+            });
+            (latest.clone(), latest.subscribe())
+        };
+        let has = |least: u64| move |now: &Result<u64, _>| !matches!(now, Ok(at) if *at < least);
+        if timeout(wire.config.timeout, reports.wait_for(has(seen))).await.is_err() {
+            // The watch lacks a write that the caller has seen, so its connection may be dead.
+            self.remove(name, &latest);
+            return Ok(());
+        }
+        let later = reports.wait_for(has(seen.saturating_add(1))).await;
+        later.map_or(Ok(()), |later| later.clone().map(drop))
+    }
+
+    /// The task of a watch.
+    async fn keep(self, wire: Arc<Wire>, name: String, latest: Latest) {
+        let followed = async { tokio::join!(follow(&wire, &name, &latest), sleep(SHORTEST)).0 };
+        let ended = tokio::select! {
+            ended = followed => ended,
+            () = unused(&latest) => Ok(()),
+        };
+        self.remove(&name, &latest);
+        latest.send_modify(|latest| *latest = ended.map(|()| u64::MAX));
+    }
+
+    fn remove(&self, name: &str, latest: &Latest) {
+        let mut watches = self.0.lock();
+        if watches.get(name).is_some_and(|present| present.same_channel(latest)) {
+            watches.remove(name);
+        }
+    }
+}
+
+async fn unused(latest: &Latest) {
+    loop {
+        latest.closed().await;
+        sleep(LINGER).await;
+        if latest.is_closed() {
+            return;
+        }
+    }
+}
+
+/// Reports each revision of the Lease. The version 0 begins with the present state. The server may
+/// have forgotten the version that the caller has seen, and would refuse it again and again.
+async fn follow(wire: &Wire, name: &str, latest: &Latest) -> Result<(), Failure> {
+    let query = format!(
+        "?watch=true&resourceVersion=0&timeoutSeconds={SECONDS}&fieldSelector=metadata.name%3D{name}"
+    );
+    let path = wire.path_of_leases(&query).await?;
+    let response = wire.in_time(wire.send(&Method::GET, &path, None)).await?;
+    if !response.status().is_success() {
+        return Err(wire.refusal("watch", &wire.in_time(read(response)).await?).await);
+    }
+    let (mut body, mut unread) = (response.into_body(), Vec::new());
+    while let Some(frame) = body.frame().await {
+        unread.extend(frame.map_err(failure::broken)?.into_data().unwrap_or_default());
+        while let Some(end) = unread.iter().position(|byte| *byte == b'\n') {
+            let mut event: Json = serde_json::from_slice(&unread[..end]).unwrap_or_default();
+            unread.drain(..=end);
+            let lease = event.get_mut("object").map(Json::take).and_then(Lease::new);
+            // An event without a Lease is an error, and the last event.
+            let Some(revision) = lease.and_then(|lease| lease.revision()) else { return Ok(()) };
+            latest.send_modify(|latest| *latest = Ok(revision));
+        }
+    }
+    Ok(())
+}

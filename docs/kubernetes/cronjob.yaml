@@ -1,0 +1,53 @@
+# A report that is made once a day, also if Kubernetes starts the Job twice.
+# Your image needs the program: COPY --from=leasehold /usr/bin/leasehold /usr/bin/
+apiVersion: v1
+kind: ServiceAccount
+metadata:
+  name: report
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata:
+  name: report
+rules:
+  # A job also writes the list of all jobs, so the rule names no Lease.
+  - apiGroups: [coordination.k8s.io]
+    resources: [leases]
+    verbs: [get, create, update, watch]
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata:
+  name: report
+roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: report}
+subjects:
+  - {kind: ServiceAccount, name: report}
+---
+apiVersion: batch/v1
+kind: CronJob
+metadata:
+  name: report
+spec:
+  schedule: "0 3 * * *"
+  timeZone: Etc/UTC
+  jobTemplate:
+    spec:
+      template:
+        spec:
+          serviceAccountName: report
+          restartPolicy: Never
+          securityContext:
+            runAsNonRoot: true
+            runAsUser: 65532
+            seccompProfile: {type: RuntimeDefault}
+          containers:
+            - name: report
+              image: registry.example/your-app
+              # A pod may start late, and --catch-up runs the job all the same.
+              command: [leasehold, once, report, --cron, "0 3 * * *", --tz, UTC, --catch-up, --]
+              args: [/app/report]
+              env:
+                - {name: LEASEHOLD_STORE, value: "kubernetes://"}
+              securityContext:
+                allowPrivilegeEscalation: false
+                capabilities: {drop: [ALL]}

@@ -1,0 +1,72 @@
+# Three pods that all run. Each asks its sidecar whether it leads: GET http://127.0.0.1:7601/
+apiVersion: v1
+kind: ServiceAccount
+metadata:
+  name: controller
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata:
+  name: controller
+rules:
+  - apiGroups: [coordination.k8s.io]
+    resources: [leases]
+    resourceNames: [controller]
+    verbs: [get, update, watch]
+  # RBAC cannot limit a creation to a name.
+  - apiGroups: [coordination.k8s.io]
+    resources: [leases]
+    verbs: [create]
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata:
+  name: controller
+roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: controller}
+subjects:
+  - {kind: ServiceAccount, name: controller}
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata:
+  name: controller
+spec:
+  replicas: 3
+  selector:
+    matchLabels: {app: controller}
+  template:
+    metadata:
+      labels: {app: controller}
+    spec:
+      serviceAccountName: controller
+      securityContext:
+        runAsNonRoot: true
+        runAsUser: 65532
+        seccompProfile: {type: RuntimeDefault}
+      initContainers:
+        # With this policy (Kubernetes 1.29), the sidecar starts before the program and ends after it.
+        - name: leasehold
+          restartPolicy: Always
+          image: registry.example/leasehold
+          # The kubelet asks at the address of the pod. Without probes, 127.0.0.1 is enough.
+          args: [elect, controller, --ttl, 15s, --as, "$(POD_IP):8080", --listen, "0.0.0.0:7601"]
+          env:
+            - {name: LEASEHOLD_STORE, value: "kubernetes://"}
+            - name: POD_IP
+              valueFrom:
+                fieldRef: {fieldPath: status.podIP}
+          startupProbe:
+            httpGet: {path: /healthz, port: 7601}
+            periodSeconds: 1
+            failureThreshold: 30
+          livenessProbe:
+            httpGet: {path: /healthz, port: 7601}
+          securityContext:
+            allowPrivilegeEscalation: false
+            capabilities: {drop: [ALL]}
+      containers:
+        - name: controller
+          image: registry.example/your-app
+          securityContext:
+            allowPrivilegeEscalation: false
+            capabilities: {drop: [ALL]}

@@ -1,0 +1,60 @@
+# Three pods, of which one runs /app/scheduler. The others wait in line.
+# Your image needs the program: COPY --from=leasehold /usr/bin/leasehold /usr/bin/
+apiVersion: v1
+kind: ServiceAccount
+metadata:
+  name: scheduler
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata:
+  name: scheduler
+rules:
+  - apiGroups: [coordination.k8s.io]
+    resources: [leases]
+    resourceNames: [scheduler]
+    verbs: [get, update, watch]
+  # RBAC cannot limit a creation to a name.
+  - apiGroups: [coordination.k8s.io]
+    resources: [leases]
+    verbs: [create]
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata:
+  name: scheduler
+roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: scheduler}
+subjects:
+  - {kind: ServiceAccount, name: scheduler}
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata:
+  name: scheduler
+spec:
+  replicas: 3
+  selector:
+    matchLabels: {app: scheduler}
+  template:
+    metadata:
+      labels: {app: scheduler}
+    spec:
+      serviceAccountName: scheduler
+      securityContext:
+        runAsNonRoot: true
+        runAsUser: 65532
+        seccompProfile: {type: RuntimeDefault}
+      containers:
+        # A pod that waits does not run the program, so give it no liveness probe of the program.
+        - name: scheduler
+          image: registry.example/your-app
+          command: [leasehold, elect, scheduler, --ttl, 15s, --as, "$(POD_IP):8080", --]
+          args: [/app/scheduler]
+          env:
+            - {name: LEASEHOLD_STORE, value: "kubernetes://"}
+            - name: POD_IP
+              valueFrom:
+                fieldRef: {fieldPath: status.podIP}
+          securityContext:
+            allowPrivilegeEscalation: false
+            capabilities: {drop: [ALL]}
