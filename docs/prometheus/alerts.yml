@@ -64,3 +64,25 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "The limiter {{ $labels.key }} decides without the store, and the fleet may exceed its rate"
+      # A gateway reads the metrics of jobs from the store, so these need no host that starts the job.
+      - alert: LeaseholdJobFailed
+        expr: min by (job, key) (leasehold_job_last_result) == 0
+        labels: { severity: critical }
+        annotations:
+          summary: "The last run of the job {{ $labels.key }} failed"
+      - alert: LeaseholdJobMissed
+        expr: max by (job, key) (leasehold_job_overdue) == 1
+        labels: { severity: critical }
+        annotations:
+          summary: "No host has begun the job {{ $labels.key }} in time"
+      - alert: LeaseholdJobTooLong
+        expr: max by (job, key) (leasehold_job_too_long) == 1
+        labels: { severity: warning }
+        annotations:
+          summary: "The job {{ $labels.key }} runs for longer than its period, or than usual"
+      - alert: LeaseholdJobsUnwatched
+        expr: max by (job) (leasehold_jobs_readable) == 0 or min by (job) (leasehold_jobs_left_out) > 0
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.job }} cannot read some jobs, so they raise no alerts"

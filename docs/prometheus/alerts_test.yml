@@ -87,3 +87,40 @@ tests:
         exp_alerts:
           - exp_labels: { job: a, key: '*', severity: warning }
             exp_annotations: { summary: 'The limiter * decides without the store, and the fleet may exceed its rate' }
+  # Jobs, as two gateways see them. The second fleet cannot read its store.
+  - interval: 1m
+    input_series:
+      - { series: 'leasehold_job_last_result{job="a",instance="i",key="report"}', values: '1x9 0x9 1x9' }
+      - { series: 'leasehold_job_last_result{job="a",instance="j",key="report"}', values: '1x9 0x9 1x9' }
+      - { series: 'leasehold_job_overdue{job="a",instance="i",key="backup"}', values: '0x9 1x19' }
+      - { series: 'leasehold_job_too_long{job="a",instance="i",key="import"}', values: '0x9 1x19' }
+      - { series: 'leasehold_jobs_readable{job="a",instance="i"}', values: '1x29' }
+      - { series: 'leasehold_jobs_readable{job="a",instance="j"}', values: '0x29' }
+      - { series: 'leasehold_jobs_left_out{job="a",instance="i"}', values: '0x29' }
+      - { series: 'leasehold_jobs_readable{job="b",instance="k"}', values: '0x29' }
+    alert_rule_test:
+      - { eval_time: 5m, alertname: LeaseholdJobFailed, exp_alerts: [] }
+      - { eval_time: 5m, alertname: LeaseholdJobMissed, exp_alerts: [] }
+      - { eval_time: 5m, alertname: LeaseholdJobTooLong, exp_alerts: [] }
+      - { eval_time: 5m, alertname: LeaseholdJobsUnwatched, exp_alerts: [] }
+      - { eval_time: 25m, alertname: LeaseholdJobFailed, exp_alerts: [] }
+      - eval_time: 15m
+        alertname: LeaseholdJobFailed
+        exp_alerts:
+          - exp_labels: { severity: critical, job: a, key: report }
+            exp_annotations: { summary: "The last run of the job report failed" }
+      - eval_time: 15m
+        alertname: LeaseholdJobMissed
+        exp_alerts:
+          - exp_labels: { severity: critical, job: a, key: backup }
+            exp_annotations: { summary: "No host has begun the job backup in time" }
+      - eval_time: 15m
+        alertname: LeaseholdJobTooLong
+        exp_alerts:
+          - exp_labels: { severity: warning, job: a, key: import }
+            exp_annotations: { summary: "The job import runs for longer than its period, or than usual" }
+      - eval_time: 15m
+        alertname: LeaseholdJobsUnwatched
+        exp_alerts:
+          - exp_labels: { severity: warning, job: b }
+            exp_annotations: { summary: "b cannot read some jobs, so they raise no alerts" }

@@ -15,6 +15,7 @@ mod elect;
 mod examples;
 mod fence;
 mod foreign;
+mod history;
 mod limit;
 mod look;
 mod once;
@@ -31,6 +32,7 @@ pub(crate) use self::acquire::*;
 pub(crate) use self::codes::*;
 pub(crate) use self::elect::*;
 pub(crate) use self::fence::*;
+pub(crate) use self::history::*;
 pub(crate) use self::limit::*;
 pub(crate) use self::look::*;
 pub(crate) use self::once::*;
@@ -91,6 +93,7 @@ Settings:
   LEASEHOLD_MAX_HOLD  max_hold   a duration
   LEASEHOLD_NOTE      note       a text
   LEASEHOLD_DEMAND    demand     properties of the store, as in \"line, survives-crash\"
+  LEASEHOLD_HISTORY   history    \"on\" or \"off\"
   LEASEHOLD_TLS_CERT, LEASEHOLD_TLS_KEY, LEASEHOLD_TLS_CLIENT_CA
                       tls_cert, tls_key, tls_client_ca   the PEM files of serve
   The file is TOML, as in: store = \"redis://locks.example:6379\"; it is LEASEHOLD_CONFIG, or
@@ -193,6 +196,7 @@ pub(crate) enum Verb {
     Watch(WatchArgs),
     Leader(LeaderArgs),
     Jobs(JobsArgs),
+    History(HistoryArgs),
     Break(BreakArgs),
     Slots(SlotsArgs),
     Forget(ForgetArgs),

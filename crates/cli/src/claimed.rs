@@ -233,8 +233,7 @@ impl Work<'_> {
         signals: &mut Signals,
     ) -> exit::Result {
         let (client, settings, output) = (&self.client, &self.settings, self.output);
-        let since = clock::now();
-        let execution = Execution { guardian, hold, signals, settings, client, output, since };
+        let execution = Execution { guardian, hold, signals, settings, client, output };
         let mut running = execution.run(self.command).boxed_local();
         if let Some(file) = &self.metrics {
             running = file.during(running).boxed_local();

@@ -10,6 +10,7 @@ pub(crate) mod elect;
 pub(crate) mod fence;
 pub(crate) mod forget;
 pub(crate) mod grant;
+pub(crate) mod history;
 pub(crate) mod inspect;
 pub(crate) mod jobs;
 pub(crate) mod leader;
@@ -54,6 +55,7 @@ pub(crate) async fn dispatch(verb: Verb, common: &Common, output: Output) -> exi
         Verb::Elect(args) => elect::elect(args, common, output).await,
         Verb::Once(args) => once::once(args, common, output).await,
         Verb::Jobs(args) => jobs::jobs(&args, common, output).await,
+        Verb::History(args) => history::history(&args, common, output).await,
         Verb::Slots(args) => slots::slots(&args, common, output).await,
         Verb::Forget(args) => forget::forget(&args, common, output).await,
         Verb::Leader(args) => leader::leader(&args, common, output).await,

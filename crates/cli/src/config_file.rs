@@ -27,6 +27,7 @@ pub(crate) struct Contents {
     pub(crate) max_hold: Option<Spanned<String>>,
     pub(crate) note: Option<Spanned<String>>,
     pub(crate) demand: Option<Spanned<String>>,
+    pub(crate) history: Option<Spanned<String>>,
     pub(crate) tls_cert: Option<Spanned<String>>,
     pub(crate) tls_key: Option<Spanned<String>>,
     pub(crate) tls_client_ca: Option<Spanned<String>>,

@@ -4,9 +4,7 @@ use std::ffi::OsString;
 use std::time::Duration;
 
 use futures::future::join_all;
-use leasehold::{
-    Client, ClientBuilder, ErrorKind, Guard, Key, Leader, Lock, Moment, Released, Turn, clock,
-};
+use leasehold::{Client, ClientBuilder, ErrorKind, Guard, Leader, Lock, Released, Turn};
 use rustix::process::Signal;
 
 use crate::args::CommandArgs;
@@ -27,13 +25,6 @@ use crate::terminal::Terminal;
 
 /// How long a release may take after the end of the command. After that, the TTL ends the hold.
 const RELEASE: Duration = Duration::from_secs(5);
-
-/// From this time on, the renewals of a hold are noted for `leasehold advise`. So there is one
-/// write in this time at most, unless several hold at once.
-const LONG: Duration = Duration::from_secs(10);
-
-/// How long the end of the program waits for the note.
-const NOTING: Duration = Duration::from_secs(1);
 
 /// How long the library may take to notice a loss that the clock shows.
 const NOTICE: Duration = Duration::from_millis(100);
@@ -138,8 +129,6 @@ pub(crate) struct Execution<'a> {
     pub(crate) settings: &'a Settings,
     pub(crate) client: &'a Client,
     pub(crate) output: Output,
-    /// When the hold began.
-    pub(crate) since: Moment,
 }
 
 impl Execution<'_> {
@@ -226,11 +215,8 @@ impl Execution<'_> {
         // as long as the success can be written.
         let patience =
             if done { self.hold.all().first().remaining().max(RELEASE) } else { RELEASE };
-        let key = self.hold.all().first().key().clone();
         let release = tokio::time::timeout(patience, self.hold.end(work));
         let ended = self.signals.last(release).await;
-        let lasted = clock::now().since(self.since);
-        self.signals.last(remember(self.client, key, lasted)).await;
         let ended = match ended {
             Some(ended) => ended.map_err(|_| "the store did not confirm the release"),
             None => Err("a signal ended the wait for the release"),
@@ -251,16 +237,6 @@ impl Execution<'_> {
         self.output.warn(said);
         // The command ended within its lease, so nobody else was granted the lock before.
         Ok(good)
-    }
-}
-
-/// Notes how late the renewals of a long hold were, for `leasehold advise`.
-async fn remember(client: &Client, key: Key, held: Duration) {
-    if held < LONG {
-        return;
-    }
-    if let Ok(Err(error)) = tokio::time::timeout(NOTING, client.remember(key, held)).await {
-        tracing::debug!(%error, "the delays of the renewals were not noted");
     }
 }
 

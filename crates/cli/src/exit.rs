@@ -50,7 +50,8 @@ const TABLE: [(u8, &str); 18] = [
         "of `doctor`: there is a warning, or something could not be read;\n\
          of `leader`: nobody leads; of `slots`: nobody said how many;\n\
          of `break`: the answer was no; of `why`: it is a deadlock;\n\
-         of `advise`: it can advise no TTL",
+         of `advise`: it can advise no TTL;\n\
+         of `jobs --check`: a job has failed, is overdue or runs too long",
     ),
     (UNSAFE, "of `doctor` and `torture`: locks are not safe there, or do not work"),
     (USAGE, "bad usage, a bad value on the command line, or a key that is used for something else"),

@@ -34,6 +34,7 @@ pub(crate) struct Flags {
     pub(crate) wait: Option<Patience>,
     pub(crate) note: Option<String>,
     pub(crate) demand: Option<Properties>,
+    pub(crate) no_history: bool,
     pub(crate) tls: TlsPaths<PathBuf>,
 }
 
@@ -44,7 +45,7 @@ impl Flags {
     /// The flags of a verb that takes a lock and waits for it with this patience.
     pub(crate) fn of_a_lock(args: &LockArgs, wait: Option<Patience>) -> Self {
         let (ttl, note, demand) = (args.ttl, args.note.clone(), args.demand);
-        Self { ttl, wait, note, demand, ..Self::default() }
+        Self { ttl, wait, note, demand, no_history: args.no_history, ..Self::default() }
     }
 }
 
@@ -59,6 +60,8 @@ pub(crate) struct Settings {
     pub(crate) wait: Patience,
     pub(crate) note: String,
     pub(crate) demand: Option<Sourced<Properties>>,
+    /// Whether holds and runs go into the history.
+    history: bool,
     #[cfg_attr(not(feature = "serve"), expect(dead_code, reason = "only a gateway has TLS"))]
     pub(crate) tls: TlsPaths<Sourced<PathBuf>>,
     /// The reason to believe that a file should have named the store, if none does.
@@ -110,7 +113,7 @@ impl Settings {
         set: impl FnOnce(ClientBuilder) -> ClientBuilder,
     ) -> Result<Client, Failure> {
         let builder = Client::builder().url(&self.store.value).ttl(self.ttl.value);
-        set(builder).build().map_err(|error| self.blame(error))
+        set(builder.history(self.history)).build().map_err(|error| self.blame(error))
     }
 
     /// Brings the settings together, and checks each value by itself.
@@ -161,13 +164,27 @@ impl Settings {
             .map_or_else(String::new, |note| note.value);
         let (given, variable) = (flags.demand, "LEASEHOLD_DEMAND");
         let demand = from.pick("--demand", given, variable, |file| &file.demand, str::parse)?;
+        let (given, variable) = (flags.no_history.then_some(false), "LEASEHOLD_HISTORY");
+        let history = from.pick("--no-history", given, variable, |file| &file.history, switch)?;
+        let history = history.is_none_or(|history| history.value);
         let [cert, key, ca] = flags.tls;
         let tls = [
             from.path("--tls-cert", cert, "LEASEHOLD_TLS_CERT", |file| &file.tls_cert)?,
             from.path("--tls-key", key, "LEASEHOLD_TLS_KEY", |file| &file.tls_key)?,
             from.path("--tls-client-ca", ca, "LEASEHOLD_TLS_CLIENT_CA", |it| &it.tls_client_ca)?,
         ];
-        Ok(Self { store, ttl, grace, max_hold, wait, note, demand, tls, doubt: file.doubt })
+        Ok(Self {
+            store,
+            ttl,
+            grace,
+            max_hold,
+            wait,
+            note,
+            demand,
+            history,
+            tls,
+            doubt: file.doubt,
+        })
     }
 
     /// The properties that the store must have.
@@ -232,6 +249,15 @@ impl Settings {
             failure.message = format!("{} ({})", failure.message, named.join(", "));
         }
         failure
+    }
+}
+
+/// Reads the value of a setting that is on or off.
+fn switch(text: &str) -> Result<bool, &'static str> {
+    match text.trim() {
+        "on" | "true" | "1" => Ok(true),
+        "off" | "false" | "0" => Ok(false),
+        _ => Err("it is \"on\" or \"off\""),
     }
 }
 

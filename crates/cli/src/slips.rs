@@ -7,7 +7,7 @@ use leasehold::input::{self, nearest, quoted, shown};
 
 /// The names of the settings in the file. Their variables have the same names, in capitals and
 /// behind [`PREFIX`].
-pub(crate) const SETTINGS: [&str; 10] = [
+pub(crate) const SETTINGS: [&str; 11] = [
     "store",
     "ttl",
     "grace",
@@ -15,6 +15,7 @@ pub(crate) const SETTINGS: [&str; 10] = [
     "max_hold",
     "note",
     "demand",
+    "history",
     "tls_cert",
     "tls_key",
     "tls_client_ca",

@@ -10,6 +10,8 @@ mod fence;
 mod files;
 mod guide;
 mod help;
+#[cfg(all(feature = "serve", feature = "sqlite", feature = "redis"))]
+mod history;
 mod hooks;
 #[cfg(all(feature = "kubernetes", feature = "cron"))]
 #[cfg(all(feature = "serve", feature = "sqlite", feature = "redis"))]

@@ -1,15 +1,17 @@
 //! The metrics, as Prometheus reads them.
 
+use std::collections::BTreeSet;
 use std::fs;
 use std::io::Write as _;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
-use leasehold_testbed::{Postgres, Redis};
+use leasehold_testbed::{Output, Port, Postgres, Process, Redis, require};
 use serde_json::{Value, json};
 
 use crate::lab::Lab;
 use crate::serve::access::{entry, guarded};
+use crate::serve::gateway::{eventually, send};
 
 fn rules() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("../../docs/prometheus")
@@ -267,4 +269,40 @@ fn alerts_and_dashboard_ask_for_metrics_that_exist() {
     for name in names {
         assert!(page.contains(&format!("| `{name}` |")), "{name}");
     }
+}
+
+/// The gateway starts after the last run, so only the store can have told it.
+#[test]
+fn alerts_fire_for_jobs_that_no_host_starts_again() {
+    let lab = Lab::new();
+    lab.run(&["once", "broken", "--version", "v1", "--", "false"]);
+    lab.run(&["once", "forgotten", "--every", "1s", "--", "true"]);
+    lab.run(&["once", "fine", "--version", "v1", "--", "true"]);
+    let (gateway, port) = (lab.gateway(&[]), Port::take());
+    promtool(&["check", "metrics"], &gateway.get("/metrics").text);
+    let settings = json!({
+        "global": { "scrape_interval": "1s", "evaluation_interval": "1s" },
+        "rule_files": [rules().join("alerts.yml")],
+        "scrape_configs": [{ "job_name": "a", "static_configs": [{ "targets": [gateway.address] }] }],
+    });
+    fs::write(lab.path("prometheus.yml"), settings.to_string()).unwrap();
+    let address = format!("127.0.0.1:{}", port.number());
+    let arguments = [
+        format!("--config.file={}", lab.path("prometheus.yml").display()),
+        format!("--storage.tsdb.path={}", lab.path("data").display()),
+        format!("--web.listen-address={address}"),
+    ];
+    let (program, log) = (require("prometheus", "prometheus"), lab.path("prometheus.log"));
+    let server = Process::start(&program, &arguments.map(Into::into), &[], &log, Output::Log);
+    let firing = eventually("two alerts", || {
+        assert!(server.is_running(), "{}", server.log());
+        let answer = send(&address, None, "GET", "/api/v1/alerts", None, b"").ok()?.body;
+        let firing =
+            answer["data"]["alerts"].as_array()?.iter().filter(|it| it["state"] == "firing");
+        let named =
+            firing.map(|it| format!("{} {}", it["labels"]["alertname"], it["labels"]["key"]));
+        Some(named.collect::<BTreeSet<_>>()).filter(|firing| firing.len() >= 2)
+    });
+    let expected = [r#""LeaseholdJobFailed" "broken""#, r#""LeaseholdJobMissed" "forgotten""#];
+    assert_eq!(firing, expected.map(String::from).into());
 }

@@ -4,6 +4,7 @@ mod clients;
 mod detached;
 mod endings;
 mod experience;
+mod history;
 mod in_memory;
 mod linger;
 mod matrix;

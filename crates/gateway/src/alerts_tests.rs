@@ -200,6 +200,15 @@ async fn much_goes_wrong(fleet: &Fleet) {
     }
 }
 
+/// One job fails and is never begun again, and another one hangs.
+async fn jobs_go_wrong(fleet: &Fleet) {
+    let wish = json!({ "every_ms": 60_000, "ttl_ms": 3_600_000 });
+    fleet.post(1, "jobs/hangs/begin", wish.clone()).await;
+    let turn = &fleet.post(1, "jobs/fails/begin", wish).await["turn"];
+    let end = json!({ "token": turn["token"], "fence": turn["fence"], "ok": false });
+    fleet.post(1, "jobs/fails/end", end).await;
+}
+
 /// Waits for six minutes, in requests of 50 seconds.
 async fn waits_long(fleet: &Fleet) {
     loop {
@@ -229,14 +238,16 @@ fn each_alert_fires_and_each_panel_has_data() {
     let recorder = recorder();
     meet_a_quarantine(&recorder);
     let pages = scrape(&recorder, async |fleet: &Fleet| {
-        tokio::join!(much_goes_wrong(fleet), waits_long(fleet));
+        tokio::join!(jobs_go_wrong(fleet), much_goes_wrong(fleet), waits_long(fleet));
     });
     let read = |name| std::fs::read_to_string(Path::new(DOCS).join(name)).unwrap();
     let rules = read("alerts.yml");
     let alerts = rules.lines().filter_map(|line| line.trim().strip_prefix("- alert: "));
+    // This alert excludes those of jobs. `alerts_test.yml` has its test.
+    let alerts = alerts.filter(|name| *name != "LeaseholdJobsUnwatched");
     let mut expressions: Vec<_> =
         alerts.map(|name| has_fired(&format!("alertname=\"{name}\""))).collect();
-    assert_eq!(expressions.len(), 8);
+    assert_eq!(expressions.len(), 11);
     let dashboard: Value = serde_json::from_str(&read("dashboard.json")).unwrap();
     for panel in dashboard["panels"].as_array().unwrap() {
         for target in panel["targets"].as_array().unwrap() {

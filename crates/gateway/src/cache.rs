@@ -9,7 +9,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use leasehold::store::Store;
-use leasehold::{Error, ErrorKind, Examination, Key, Line, Moment, clock};
+use leasehold::{Error, ErrorKind, Examination, JobStatus, Key, Line, Moment, clock};
 use tokio::sync::{Mutex, OwnedMutexGuard};
 
 use crate::reading::{read_in_time, record_of};
@@ -33,6 +33,8 @@ const STANDS_IN: Duration = Duration::from_mins(2);
 const LONGEST: Duration = Duration::from_mins(1);
 /// How long the list of elections is shared. It takes the records of all keys.
 const OFFICES_COUNT: Duration = Duration::from_secs(5);
+/// How long the list of jobs is shared.
+const JOBS_COUNT: Duration = Duration::from_secs(1);
 /// How long an examination is shared. It takes a lock of its own.
 const HEALTH_COUNTS: Duration = Duration::from_secs(30);
 
@@ -45,6 +47,7 @@ pub(crate) struct Cache {
     /// The result of an examination, and when it began.
     health: LastAnswer<(Moment, Examination)>,
     offices: LastAnswer<OfficeKeys>,
+    jobs: LastAnswer<Vec<JobStatus>>,
     lines: LastAnswer<AwaitedLines>,
     survey: SlowAnswer<Survey>,
     /// When [`Self::answers`] asked the store, the last time that it got an answer.
@@ -136,6 +139,12 @@ impl Cache {
     pub(crate) async fn offices(&self, gateway: &Gateway) -> leasehold::Result<Arc<OfficeKeys>> {
         let finding = find_offices(Arc::clone(gateway.client.store()));
         self.offices.gather(OFFICES_COUNT, finding).await
+    }
+
+    /// All jobs, with their last runs.
+    pub(crate) async fn jobs(&self, gateway: &Gateway) -> leasehold::Result<Arc<Vec<JobStatus>>> {
+        let client = gateway.client.clone();
+        self.jobs.gather(JOBS_COUNT, async move { client.job_statuses("").await }).await
     }
 
     /// The result of an examination, and when it began.

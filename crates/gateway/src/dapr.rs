@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use axum::Json;
 use axum::extract::State;
-use leasehold::{Claimed, Key};
+use leasehold::{Claimed, HoldState, Key};
 use leasehold_json::millis;
 use serde::de::Error as _;
 use serde::{Deserialize, Deserializer, Serialize};
@@ -140,6 +140,7 @@ pub(crate) async fn unlock(
         Some(claim) => {
             let ended = gateway.ask(store.revoke(&key, &claim)).await?;
             if ended {
+                gateway.client.note_end(&key, &claim, HoldState::Released);
                 gateway.sessions.log.released(HoldKind::Dapr, &caller.name, &key, &claim);
             }
             gateway.sessions.end(&claim);

@@ -71,7 +71,7 @@ impl<S: Send + Sync> FromRequestParts<S> for Wanted {
 }
 
 /// Reads the query of a request. `known` says which parameters there are.
-fn query<T: DeserializeOwned>(parts: &Parts, known: &'static str) -> Result<T, Problem> {
+pub(crate) fn query<T: DeserializeOwned>(parts: &Parts, known: &'static str) -> Result<T, Problem> {
     let query = Query::<T>::try_from_uri(&parts.uri);
     query.map(|Query(query)| query).map_err(|_| Problem::new(Kind::Invalid, known))
 }

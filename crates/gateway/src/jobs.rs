@@ -37,9 +37,9 @@ pub(crate) async fn list(
     caller: Caller,
     Wanted { prefix }: Wanted,
 ) -> Result<Json<Jobs>, Problem> {
-    let jobs = gateway.ask(gateway.client.jobs(&prefix)).await?.into_iter();
-    let jobs = jobs.filter(|(key, _)| caller.can(Verb::Read, key.as_str()));
-    Ok(Json(Jobs { jobs: jobs.map(|(key, run)| Job::new(&key, run)).collect() }))
+    let jobs = gateway.ask(gateway.client.job_statuses(&prefix)).await?.into_iter();
+    let jobs = jobs.filter(|job| caller.can(Verb::Read, job.key.as_str()));
+    Ok(Json(Jobs { jobs: jobs.map(Job::from).collect() }))
 }
 
 /// The job that a caller wants to run. All callers give the same schedule.

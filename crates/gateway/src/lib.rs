@@ -14,8 +14,10 @@ mod dashboard;
 mod elections;
 mod events;
 mod feeds;
+mod history;
 mod hold_log;
 mod input;
+mod job_metrics;
 mod jobs;
 mod known;
 mod leases;
@@ -199,6 +201,7 @@ impl Gateway {
             .ttl(ttl)
             .owner(owner)
             .detached(true)
+            .history_of(&self.client)
             .metric_keys(&self.settings.metric_keys)
             .demand(self.settings.demand)
             .build()
@@ -266,6 +269,7 @@ fn router(gateway: &Arc<Gateway>) -> Router {
         .route_layer(middleware::from_fn(input::refuse_query))
         .routes(routes!(operator::list))
         .routes(routes!(operator::inspect))
+        .routes(routes!(history::show))
         .routes(routes!(overview::lines))
         .routes(routes!(elections::list))
         .routes(routes!(jobs::list))
@@ -339,7 +343,8 @@ pub async fn listen(address: SocketAddr, settings: &Settings) -> io::Result<TcpL
 }
 
 /// Serves until `stop` is ready. Then requests that wait are told to go to another gateway, and the
-/// others may end. No hold ends with the gateway.
+/// others may end. No hold ends with the gateway. The holds of callers go into the history if
+/// `client` [keeps one](leasehold::ClientBuilder::history).
 pub async fn serve(
     listener: TcpListener,
     client: Client,
@@ -393,6 +398,7 @@ pub async fn serve_with(
             tracing::warn!("some requests did not end within {FINISH:?}, and were cut off");
         }
     }
+    gateway.client.flush_history().await;
     gateway.sessions.log.end();
 }
 

@@ -8,7 +8,9 @@ use axum::extract::State;
 use axum::http::StatusCode;
 use axum::response::{IntoResponse, Response};
 use futures::future::join_all;
-use leasehold::{Ahead, Claimed, Client, Fence, Grant, Key, Lock, Moment, Note, Released, clock};
+use leasehold::{
+    Ahead, Claimed, Client, Fence, Grant, HoldState, Key, Lock, Moment, Note, Released, clock,
+};
 use leasehold_json::{Party, millis};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
@@ -484,6 +486,9 @@ pub(crate) async fn end(
         gateway.sessions.log.released(kind, &caller.name, grant.key(), grant.claim_id());
     } else {
         gateway.sessions.gone(grant.claim_id(), asked);
+        if !grant.is_place() {
+            gateway.client.note_end(grant.key(), grant.claim_id(), HoldState::Lost);
+        }
     }
     gateway.sessions.end(grant.claim_id());
     Ok(Json(Ended { key: grant.key().to_string(), held }))

@@ -15,22 +15,25 @@ use tokio::runtime::Handle;
 
 use crate::Gateway;
 use crate::access::Caller;
+use crate::job_metrics;
 use crate::problem::{Kind, Problem};
 
 /// How often the recorder brings its samples together. Without this they would fill the memory.
 const UPKEEP: Duration = Duration::from_secs(5);
 
-/// The metrics of this process. Every caller with a token may read them.
+/// The metrics of this process. Every caller with a token may read them. The metrics of the jobs
+/// that the caller may read follow.
 pub(crate) async fn show(
     State(gateway): State<Arc<Gateway>>,
-    _: Caller,
+    caller: Caller,
 ) -> Result<([(HeaderName, &'static str); 1], String), Problem> {
     let Some(recorder) = &gateway.settings.metrics else {
         return Err(Problem::new(Kind::NotFound, "this gateway records no metrics"));
     };
+    let jobs = job_metrics::read(&gateway, &caller).await;
     let tasks = Handle::current().metrics().num_alive_tasks();
     gauge!("leasehold_tasks").set(u32::try_from(tasks).unwrap_or(u32::MAX));
-    Ok(([(header::CONTENT_TYPE, "text/plain; version=0.0.4")], recorder.render()))
+    Ok(([(header::CONTENT_TYPE, "text/plain; version=0.0.4")], recorder.render() + &jobs))
 }
 
 /// Records how long an answer takes. The path has placeholders for the keys.

@@ -7,7 +7,6 @@ use axum::Json;
 use axum::extract::State;
 use futures::try_join;
 use leasehold::input::shown;
-use leasehold::store::ClaimId;
 use leasehold::{Key, LineHead, Note};
 use leasehold_json::{Advice, Link, Party};
 use serde::{Deserialize, Serialize};
@@ -179,7 +178,7 @@ pub(crate) struct Break {
     /// End only the hold with this fence, so that a later holder is safe. Default: all present
     /// holds.
     fence: Option<u64>,
-    /// Why, for the log of the gateway: at most 1024 bytes.
+    /// Why, for the history and the log of the gateway: at most 1024 bytes.
     #[serde(default)]
     reason: String,
 }
@@ -218,8 +217,8 @@ pub(crate) async fn r#break(
     let store = gateway.client.store();
     let line = gateway.ask(store.inspect(&key)).await?;
     let mut holders = Vec::new();
-    for (holder, claim) in chosen(&key, &line, body.fence)? {
-        if gateway.ask(store.revoke(&key, &claim)).await? {
+    for holder in chosen(&key, &line, body.fence)? {
+        if gateway.ask(gateway.client.revoke(&key, holder, &caller.name, reason.as_str())).await? {
             let (owner, reason) = (holder.owner.as_str(), reason.as_str());
             let fence = holder.fence.map(leasehold::Fence::get);
             tracing::warn!(caller = %shown(&caller.name), ?key, ?owner, fence, ?reason, "broke a hold");
@@ -236,12 +235,12 @@ fn chosen<'a>(
     key: &Key,
     line: &'a leasehold::Line,
     fence: Option<u64>,
-) -> Result<Vec<(&'a leasehold::Party, ClaimId)>, Problem> {
+) -> Result<Vec<&'a leasehold::Party>, Problem> {
     let is_chosen = |holder: &&leasehold::Party| {
         fence.is_none_or(|fence| holder.fences().any(|it| it.get() == fence))
     };
     let with_claim = |holder: &'a leasehold::Party| {
-        holder.claim.map(|claim| (holder, claim)).ok_or_else(|| {
+        holder.claim.map(|_| holder).ok_or_else(|| {
             let detail = format!(
                 "{key:?} is held by another program, not by a leasehold client; end this hold with \
                  the tool that took it"
@@ -255,6 +254,7 @@ fn chosen<'a>(
 #[cfg(test)]
 mod tests {
     use leasehold::Fence;
+    use leasehold::store::ClaimId;
 
     use super::*;
 

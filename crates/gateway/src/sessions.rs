@@ -11,7 +11,7 @@ use std::time::Duration;
 
 use leasehold::metrics::DetachedMetrics;
 use leasehold::store::{ClaimId, LeaseScope};
-use leasehold::{Claimed, Client, Grant, Job, Moment, clock};
+use leasehold::{Claimed, Client, Grant, HoldState, Job, Moment, clock};
 use parking_lot::Mutex;
 use tokio::sync::{Notify, watch};
 
@@ -244,6 +244,10 @@ impl Sessions {
         let Some(known) = state.claims.get_mut(claim) else { return };
         let has_lapsed = known.measured.take().is_some() && known.has_lapsed(asked);
         let key = known.grant.key().clone();
+        if !known.grant.is_place() {
+            let how = if known.has_lapsed(asked) { HoldState::Died } else { HoldState::Ended };
+            self.client.note_end(&key, claim, how);
+        }
         if has_lapsed {
             self.log.ended_alone("lapse", claim);
         }
@@ -310,6 +314,7 @@ impl Drop for Unanswered<'_> {
                 if has_run {
                     give_up_run(&sessions.client, &grant).await;
                 }
+                sessions.client.note_end(grant.key(), grant.claim_id(), HoldState::Released);
                 sessions.end(grant.claim_id());
             });
         }

@@ -2,30 +2,17 @@
 //! The names of the fields are part of their interfaces. The comments on the fields are the text of
 //! the gateway's `/openapi.json`.
 
+mod history;
+mod values;
+
 use std::time::Duration;
 
-use leasehold::{Experience, Key, Leadership, Note, Run};
+use leasehold::{Experience, JobStatus, Key, Leadership, Run};
 use serde::Serialize;
 use utoipa::ToSchema;
 
-/// The beginning of a note that names a span. The rest is a `traceparent` of the W3C.
-///
-/// A waiter knows only the claim, the name and the note of the holder. The ids of the span cannot
-/// be derived from the claim, because the trace is older than the claim.
-pub const NAMES_SPAN: &str = "traceparent=";
-
-/// Whether a note names a span. Such a note is for programs, and tells people nothing.
-#[must_use]
-pub fn names_span(note: &str) -> bool {
-    note.starts_with(NAMES_SPAN)
-}
-
-/// A note for people to read. A note that names the span of a `leasehold run` is for others that
-/// trace, and counts as empty.
-#[must_use]
-pub fn shown_note(note: &Note) -> String {
-    if names_span(note.as_str()) { String::new() } else { note.as_str().to_owned() }
-}
+pub use self::history::{History, PastHold, PastRun};
+pub use self::values::{NAMES_SPAN, millis, millis_up, names_span, shown_note};
 
 /// A holder or a waiter.
 #[derive(Debug, Clone, Serialize, ToSchema)]
@@ -272,6 +259,31 @@ pub struct Job {
     failures: u32,
     /// When the next period begins.
     next_unix_ms: Option<u64>,
+    /// The worst that is true of the job: `failed` (also if its runner died), `overdue`, `too_long`
+    /// or `fine`. Only a list of jobs has this field and the next ones.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    health: Option<&'static str>,
+    /// When the last run ended that succeeded.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    last_success_unix_ms: Option<u64>,
+    /// When the job is overdue unless its next run begins.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    overdue_unix_ms: Option<u64>,
+    /// The last 50 runs and the missed periods, the oldest first.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    runs: Option<Vec<PastRun>>,
+}
+
+impl From<JobStatus> for Job {
+    fn from(job: JobStatus) -> Self {
+        Self {
+            health: Some(job.health().as_str()),
+            last_success_unix_ms: job.last_success.map(millis),
+            overdue_unix_ms: job.overdue_at.map(millis),
+            runs: Some(job.runs.iter().map(|run| PastRun::new(run, job.now)).collect()),
+            ..Self::new(&job.key, job.last)
+        }
+    }
 }
 
 impl Job {
@@ -290,6 +302,10 @@ impl Job {
             code: run.code,
             failures: run.failures,
             next_unix_ms: run.next.map(millis),
+            health: None,
+            last_success_unix_ms: None,
+            overdue_unix_ms: None,
+            runs: None,
         }
     }
 }
@@ -367,16 +383,4 @@ impl From<&leasehold::Decision> for Decision {
             reset_after_ms: millis_up(decision.reset_after),
         }
     }
-}
-
-/// Whole milliseconds, rounded down.
-#[must_use]
-pub fn millis(span: Duration) -> u64 {
-    u64::try_from(span.as_millis()).unwrap_or(u64::MAX)
-}
-
-/// Whole milliseconds, rounded up. A caller that waits for so long does not come too early.
-#[must_use]
-pub fn millis_up(span: Duration) -> u64 {
-    u64::try_from(span.as_nanos().div_ceil(1_000_000)).unwrap_or(u64::MAX)
 }

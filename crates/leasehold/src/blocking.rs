@@ -35,7 +35,8 @@ use crate::error::{ErrorKind, Result};
 use crate::findings::Examination;
 use crate::forget::Forgotten;
 use crate::guard::Released;
-use crate::job::{Run, Schedule};
+use crate::history::KeyHistory;
+use crate::job::{JobStatus, Run, Schedule};
 use crate::limiter::{Away, Rate};
 use crate::lock::within;
 use crate::session::Wait;
@@ -196,6 +197,16 @@ impl Client {
     /// As [`crate::Client::jobs`].
     pub fn jobs(&self, prefix: &str) -> Result<Vec<(Key, Run)>> {
         self.runtime.wait(self.client.jobs(prefix))
+    }
+
+    /// As [`crate::Client::job_statuses`].
+    pub fn job_statuses(&self, prefix: &str) -> Result<Vec<JobStatus>> {
+        self.runtime.wait(self.client.job_statuses(prefix))
+    }
+
+    /// As [`crate::Client::history`].
+    pub fn history(&self, key: impl TryInto<Key, Error: fmt::Display>) -> Result<KeyHistory> {
+        self.runtime.wait(self.client.history(key))
     }
 
     /// As [`crate::Client::forget`].

@@ -14,10 +14,11 @@ pub use self::builder::ClientBuilder;
 
 use crate::election::Election;
 use crate::error::{Error, ErrorKind, Result};
-use crate::job::{self, Job, Run, Schedule};
+use crate::job::{self, Job, JobStatus, Run, Schedule};
 use crate::limiter::{Away, Limiter, Limiters};
 use crate::lock::Lock;
 use crate::property::Property;
+use crate::recorder::Recorder;
 use crate::rwlock::RwLock;
 use crate::semaphore::Semaphore;
 use crate::session::{Handle, Settings};
@@ -40,7 +41,11 @@ pub struct Client {
     store: Arc<dyn Store>,
     /// The session at each shard, or one for a store that is not divided.
     handles: Arc<[Arc<Handle>]>,
+    /// See [`Client::ended`].
+    ended: Arc<[CancellationToken]>,
     limiters: Arc<Limiters>,
+    /// `None` if the client keeps no history.
+    recorder: Option<Arc<Recorder>>,
 }
 
 impl Client {
@@ -131,10 +136,27 @@ impl Client {
     /// If the store cannot be reached or refuses; [`ErrorKind::Unsupported`] for a store that keeps
     /// no records.
     pub async fn jobs(&self, prefix: &str) -> Result<Vec<(Key, Run)>> {
-        let listing = self.handles.iter().map(|handle| job::all(handle, prefix));
+        self.of_all_shards(|handle| job::all(handle, prefix)).await
+    }
+
+    /// The same jobs, each with its last runs and with its [health](JobStatus::health). This reads
+    /// one more record for each job.
+    ///
+    /// Its cancel safety and its errors are those of [`Client::jobs`].
+    pub async fn job_statuses(&self, prefix: &str) -> Result<Vec<JobStatus>> {
+        let jobs = self.of_all_shards(|handle| job::statuses(handle, prefix)).await?;
+        Ok(jobs.into_iter().map(|(_, status)| status).collect())
+    }
+
+    /// The jobs that `list` finds at each shard, in order.
+    async fn of_all_shards<'a, T, F: Future<Output = Result<Vec<(Key, T)>>>>(
+        &'a self,
+        list: impl Fn(&'a Handle) -> F,
+    ) -> Result<Vec<(Key, T)>> {
+        let listing: Vec<F> = self.handles.iter().map(|handle| list(handle)).collect();
         let listed = try_join_all(listing).await?.into_iter().enumerate();
         // A job that moved to another shard is still in the list of the old one.
-        let own = |shard: usize| move |(key, _): &(Key, Run)| self.store.shard_of(key) == shard;
+        let own = |shard: usize| move |(key, _): &(Key, T)| self.store.shard_of(key) == shard;
         let mut jobs: Vec<_> =
             listed.flat_map(|(shard, jobs)| jobs.into_iter().filter(own(shard))).collect();
         jobs.sort_by(|(one, _), (other, _)| one.cmp(other));
@@ -223,7 +245,7 @@ impl Client {
             let error = self.error(ErrorKind::Unsupported, "claim a share of", detail);
             return Err(error.about(&key));
         }
-        Ok(Lock::new(Arc::clone(self.handle_of(&key)), key, share))
+        Ok(Lock::new(Arc::clone(self.handle_of(&key)), key, share).recorded_by(self.recorder()))
     }
 
     fn error(&self, kind: ErrorKind, attempt: &'static str, detail: impl Into<String>) -> Error {
@@ -270,20 +292,34 @@ impl Client {
         self.handles.get(self.store.shard_of(key)).unwrap_or(&self.handles[0])
     }
 
+    pub(crate) const fn recorder(&self) -> Option<&Arc<Recorder>> {
+        self.recorder.as_ref()
+    }
+
     /// The settings, which are the same for all sessions.
     pub(crate) fn settings(&self) -> &Settings {
         self.handles[0].settings()
     }
 
-    /// Cancelled when the last handle is gone and everything is released: one for each session.
+    /// Cancelled when the last handle is gone and everything is released and written.
     pub(crate) fn ended(&self) -> Vec<CancellationToken> {
-        self.handles.iter().map(|handle| handle.ended()).collect()
+        self.ended.to_vec()
     }
 
     /// The durations that govern its leases.
     #[must_use]
     pub fn timing(&self) -> Timing {
         *self.settings().timing
+    }
+
+    /// Writes all that the [history](ClientBuilder::history) still lacks, and waits for this for at
+    /// most two seconds. [`Client::close`] does it too.
+    ///
+    /// Cancel safe: the writes go on in the background.
+    pub async fn flush_history(&self) {
+        if let Some(recorder) = self.recorder() {
+            recorder.flush().await;
+        }
     }
 
     /// Releases everything and ends the background task. The remaining guards are lost at this
@@ -302,6 +338,16 @@ impl Client {
     /// Also if the runtime that the client was first used on was shut down before. The TTL then
     /// ends the holds.
     pub async fn close(self) -> Result<()> {
-        join_all(self.handles.iter().map(|handle| handle.close())).await.into_iter().collect()
+        let has_guards = self.recorder().is_some_and(|recorder| recorder.has_guards());
+        if !has_guards && self.store.guarantees().connects_sessions {
+            // The history uses the connection of the session.
+            self.flush_history().await;
+        }
+        let closing = join_all(self.handles.iter().map(|handle| handle.close()));
+        let (closed, ()) = futures::join!(closing, self.flush_history());
+        if has_guards {
+            self.flush_history().await;
+        }
+        closed.into_iter().collect()
     }
 }

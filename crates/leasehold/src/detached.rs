@@ -13,6 +13,7 @@ use crate::error::{Effect, Error, ErrorKind, Result};
 use crate::grant::Grant;
 use crate::guard::Released;
 use crate::random;
+use crate::recorder::stored::HoldState;
 use crate::store::Store;
 
 pub use claim::Claimed;
@@ -77,6 +78,9 @@ impl Client {
         }
         let renewing = || self.store_of(grant).renew_hold(&grant.session, &grant.claim);
         let LastAnswer { body: holds, sent, .. } = self.insist(grant, ATTEMPT, renewing).await?;
+        if let Some(recorder) = self.recorder().filter(|_| !holds) {
+            recorder.ended(grant.key(), grant.claim_id(), HoldState::Lost);
+        }
         if holds && !grant.is_timed {
             let asked = clock::now();
             let standing = self.check(grant).await?;
@@ -124,6 +128,11 @@ impl Client {
     pub async fn release(&self, grant: &Grant) -> Result<Released> {
         let leaving = || self.store_of(grant).leave(&grant.session, &grant.claim);
         let LastAnswer { body, doubt, .. } = self.insist(grant, "release", leaving).await?;
+        // A place that was granted meanwhile is in no history.
+        let has_ended = !grant.is_place && (body == Left::Released || doubt.is_some());
+        if let Some(recorder) = self.recorder().filter(|_| has_ended) {
+            recorder.ended(grant.key(), grant.claim_id(), HoldState::Released);
+        }
         match (body, doubt) {
             (Left::Released, _) => Ok(Released::Held),
             // Nobody worked under a place, so it does not matter which request gave it up.

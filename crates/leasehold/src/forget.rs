@@ -2,13 +2,15 @@
 
 use std::fmt;
 
-use leasehold_core::{Ahead, Key, Record};
+use leasehold_core::{Ahead, Key, Provided, Record, Version};
 
 use crate::client::Client;
-use crate::error::Result;
+use crate::error::{ErrorKind, Result};
 use crate::job;
 use crate::lock::Attempt;
+use crate::recorder::{statistics, stored};
 use crate::records;
+use crate::session::Handle;
 
 /// The result of forgetting.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -23,8 +25,9 @@ pub enum Forgotten {
 }
 
 impl Client {
-    /// Deletes the record of `key`: the runs of a job, which then runs again, the history of an
-    /// election, the meter of a limiter, or the number of slots.
+    /// Deletes the record of `key`: the runs of a job, which then runs again, the changes of an
+    /// office, the meter of a limiter, or the number of slots. Also deletes its
+    /// [history](Client::history) and its [experience](Client::experience).
     ///
     /// # Cancel safety
     ///
@@ -32,27 +35,65 @@ impl Client {
     ///
     /// # Errors
     ///
-    /// [`Invalid`](crate::ErrorKind::Invalid) if `key` is not a valid key;
-    /// [`Unsupported`](crate::ErrorKind::Unsupported) for a store that keeps no records;
-    /// [`Disagrees`](crate::ErrorKind::Disagrees) while units of a semaphore are held; and if the
+    /// [`ErrorKind::Invalid`] if `key` is not a valid key;
+    /// [`ErrorKind::Unsupported`] for a store that keeps no records;
+    /// [`ErrorKind::Disagrees`] while units of a semaphore are held; and if the
     /// store cannot be reached or refuses.
     pub async fn forget(&self, key: impl TryInto<Key, Error: fmt::Display>) -> Result<Forgotten> {
-        let lock = self.mutex(key)?;
+        // The hold of the operator is no part of the new history.
+        let lock = self.mutex(key)?.recorded_by(None);
         let (handle, key) = (lock.handle(), lock.key());
         records::ensure_records(handle.store(), "forget what is remembered of", key)?;
-        let forgotten = match records::reading(handle, key).await?.written {
-            Some(written) if !written.value.is_empty() => match lock.attempt().await? {
+        if let Some(recorder) = self.recorder() {
+            recorder.written(key).await;
+        }
+        let has_record = version_of(handle, key).await?.is_some();
+        let mut past = Vec::new();
+        for name in [stored::name(key), statistics::name(key)].into_iter().flatten() {
+            match version_of(handle, &name).await {
+                Ok(version) => past.extend(version.map(|_| name)),
+                // A user with the right to some keys may have none to these, and has written none.
+                Err(error) if matches!(error.kind(), ErrorKind::Denied | ErrorKind::Invalid) => {}
+                Err(error) => return Err(error),
+            }
+        }
+        let mut forgotten = Forgotten::Nothing;
+        if has_record || !past.is_empty() {
+            let guard = match lock.attempt().await? {
                 Attempt::Refused(ahead) => return Ok(Forgotten::Held(ahead)),
-                Attempt::Held(guard) => {
-                    guard.write(&Record::empty()).await?;
-                    // If the release fails, the TTL ends the hold. The work is done.
-                    guard.release().await.ok();
-                    Forgotten::Done
-                }
-            },
-            _ => Forgotten::Nothing,
-        };
+                Attempt::Held(guard) => guard,
+            };
+            if has_record {
+                guard.write(&Record::empty()).await?;
+            }
+            if let Some(recorder) = self.recorder() {
+                recorder.forget(key);
+            }
+            for name in &past {
+                delete(handle, name).await?;
+            }
+            // If the release fails, the TTL ends the hold. The work is done.
+            guard.release().await.ok();
+            forgotten = Forgotten::Done;
+        }
         job::unlist(handle, key).await?;
         Ok(forgotten)
     }
+}
+
+/// The version of a record of any kind; `None` if there is no record, or an empty one.
+async fn version_of(handle: &Handle, key: &Key) -> Result<Option<Version>> {
+    let written = records::reading(handle, key).await?.written;
+    Ok(written.filter(|written| !written.value.is_empty()).map(|written| written.version))
+}
+
+/// Deletes a record that other clients write without a hold.
+async fn delete(handle: &Handle, key: &Key) -> Result<()> {
+    while let Some(version) = version_of(handle, key).await? {
+        if records::write(handle, key, Provided::Unchanged(Some(version)), &Record::empty()).await?
+        {
+            break;
+        }
+    }
+    Ok(())
 }

@@ -16,6 +16,7 @@ use crate::clock;
 use crate::error::{Effect, Error, ErrorKind, Result};
 use crate::grant::Grant;
 use crate::random;
+use crate::recorder::RecordedHold;
 use crate::session::{ClaimEnd, Entry, Handle, Hold};
 
 /// A hold. It is renewed in the background until it is released, dropped or lost.
@@ -37,6 +38,8 @@ use crate::session::{ClaimEnd, Entry, Handle, Hold};
 #[derive(Debug)]
 #[must_use = "dropping a guard releases its hold"]
 pub struct Guard {
+    // This comes before the hold, so that the end is noted before the next task gets the hold.
+    recorded: Option<Box<RecordedHold>>,
     hold: Hold,
     note: Mutex<Note>,
 }
@@ -68,9 +71,16 @@ pub(crate) enum Certainty {
 }
 
 impl Guard {
-    pub(crate) fn new(hold: Hold) -> Self {
+    pub(crate) fn new(hold: Hold, recorded: Option<Box<RecordedHold>>) -> Self {
         let note = Mutex::new(hold.entry().claim.note.clone());
-        Self { hold, note }
+        Self { recorded, hold, note }
+    }
+
+    /// Tells the history, if the client keeps one.
+    pub(crate) fn record(&self, tell: impl FnOnce(&RecordedHold)) {
+        if let Some(recorded) = &self.recorded {
+            tell(recorded);
+        }
     }
 
     /// Counts the longest time that it is held from now.
@@ -207,6 +217,7 @@ impl Guard {
     /// If the store did not answer before the deadline. The release goes on in the background, and
     /// at worst the TTL ends the hold.
     pub async fn release(mut self) -> Result<Released> {
+        self.record(RecordedHold::end);
         // This request takes the place of the release, so that the next task needs none.
         let reserves = self.hold.lacks_fences_to_linger();
         if (!reserves || Box::pin(self.hold.reserve()).await) && self.hold.pass_on() {
@@ -234,6 +245,9 @@ impl Guard {
                     // If the store does not know the claim any more, and the answer to an earlier
                     // release was lost, that release probably ended the hold.
                     let ours = was_good && (left == Left::Released || doubtful);
+                    if !ours {
+                        self.record(RecordedHold::was_lost);
+                    }
                     return Ok(if ours { Released::Held } else { Released::Lost });
                 }
                 Err(error) => error,
@@ -303,6 +317,7 @@ impl Guard {
         let store = self.handle().store();
         let amending = || store.amend(&self.entry().session, &claim);
         self.insist(attempt, amending).await?;
+        self.record(|recorded| recorded.set_note(&note));
         *self.note.lock() = note;
         Ok(())
     }
@@ -409,6 +424,7 @@ impl Guard {
     /// [`Client::claim`](crate::Client::claim) gives each hold a session of its own.
     #[must_use = "the grant is the only way left to release the hold"]
     pub fn detach(mut self) -> Grant {
+        self.record(RecordedHold::detach);
         self.hold.forget();
         let entry = self.entry();
         self.handle().detach(entry);

@@ -15,11 +15,13 @@ mod forget;
 mod grant;
 mod guard;
 pub mod guide;
+mod history;
 mod job;
 pub mod limiter;
 mod lock;
 mod many;
 pub mod metrics;
+mod recorder;
 mod records;
 mod rwlock;
 mod semaphore;
@@ -40,7 +42,8 @@ pub use findings::{ClockOffset, Examination, Examined, Finding, Probe, RoundTrip
 pub use forget::Forgotten;
 pub use grant::Grant;
 pub use guard::{Guard, Released};
-pub use job::{Begin, Job, Run, RunState, Schedule, Times, Turn};
+pub use history::{KeyHistory, KeyKind, PastHold};
+pub use job::{Begin, Job, JobHealth, JobStatus, PastRun, Run, RunState, Schedule, Times, Turn};
 pub use leasehold_core::advice::{Choice, Durations, Experience, Risk};
 pub use leasehold_core::{
     Ahead, Fence, FenceError, Key, KeyError, Line, LineHead, Moment, Note, Party, Timing,
@@ -54,6 +57,7 @@ use leasehold_store::{error, findings, property, random};
 pub use limiter::{Away, Decision, Limiter, Quota, Rate, RateError};
 pub use lock::{Attempt, Lock};
 pub use property::{Properties, Property};
+pub use recorder::stored::HoldState;
 pub use rwlock::RwLock;
 pub use semaphore::Semaphore;
 pub use session::Wait;

@@ -8,11 +8,13 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use leasehold_core::line::Share;
-use leasehold_core::{Ahead, Enter, Key, Note};
+use leasehold_core::{Ahead, Enter, Key, Moment, Note};
 
+use crate::clock;
 use crate::error::{Error, ErrorKind, Result};
 use crate::guard::{Guard, Released};
-use crate::session::{self, Acquired, Handle, Observer, Request, Wait, Wanted};
+use crate::recorder::Recorder;
+use crate::session::{self, Acquired, Handle, Hold, Observer, Request, Wait, Wanted};
 use crate::slot_count;
 
 /// A lock: a key and a share of it, across all processes that use the same store.
@@ -46,6 +48,7 @@ pub struct Lock {
     observer: Option<Observer>,
     /// Whether a hold may come from another task of this client.
     takes_over: bool,
+    recorder: Option<Arc<Recorder>>,
 }
 
 /// The result of an attempt.
@@ -61,7 +64,28 @@ impl Lock {
     /// A lock for `share` of `key`.
     pub(crate) fn new(handle: Arc<Handle>, key: Key, share: Share) -> Self {
         let (slots, note, observer) = (None, Note::default(), None);
-        Self { handle, key, share, slots, note, observer, takes_over: true }
+        Self { handle, key, share, slots, note, observer, takes_over: true, recorder: None }
+    }
+
+    /// The same lock, whose holds this recorder notes.
+    pub(crate) fn recorded_by(self, recorder: Option<&Arc<Recorder>>) -> Self {
+        Self { recorder: recorder.cloned(), ..self }
+    }
+
+    pub(crate) const fn recorder(&self) -> Option<&Arc<Recorder>> {
+        self.recorder.as_ref()
+    }
+
+    /// Tells the recorder that a claim begins, and returns this moment if there is a recorder.
+    pub(crate) fn asks(&self) -> Option<Moment> {
+        self.recorder()?.expect(&self.key);
+        Some(clock::now())
+    }
+
+    /// The guard of a hold of this lock. `asked` is from [`Lock::asks`].
+    pub(crate) fn guard(&self, hold: Hold, asked: Option<Moment>) -> Guard {
+        let recorded = self.recorder().zip(asked).map(|(it, asked)| it.granted(&hold, asked));
+        Guard::new(hold, recorded.map(Box::new))
     }
 
     /// A lock for another share of the same key.
@@ -263,6 +287,7 @@ impl Lock {
                  for itself: locks are not re-entrant; pass the guard on instead";
             return Err(self.error(ErrorKind::Invalid, "lock", detail));
         }
+        let asked = self.asks();
         let wanted = [self.wanted()];
         let mut request = Request::new(&self.handle.settings().groups, &wanted, enter);
         (request.observer, request.takes_over) = (self.observer.as_ref(), self.takes_over);
@@ -278,7 +303,7 @@ impl Lock {
         if self.takes_over {
             hold.allow_linger();
         }
-        Ok(Attempt::Held(Guard::new(hold)))
+        Ok(Attempt::Held(self.guard(hold, asked)))
     }
 
     async fn acquire_slots(&self, enter: Enter) -> Result<Attempt> {

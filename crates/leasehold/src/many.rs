@@ -6,13 +6,13 @@ use std::time::Duration;
 
 use futures::future::{join_all, try_join_all};
 use futures::stream::{FuturesUnordered, StreamExt};
-use leasehold_core::Enter;
+use leasehold_core::{Enter, Moment};
 
 use crate::client::Client;
 use crate::error::{Error, ErrorKind, Result};
 use crate::guard::Guard;
 use crate::lock::Lock;
-use crate::session::{self, Acquired, Request};
+use crate::session::{self, Acquired, Hold, Request};
 
 /// Several locks at once.
 impl Client {
@@ -50,8 +50,9 @@ impl Client {
     pub async fn lock_all(&self, locks: impl IntoIterator<Item = Lock>) -> Result<Vec<Guard>> {
         let locks: Vec<Lock> = locks.into_iter().collect();
         let order = in_order(&locks)?;
+        let asked = ask(&locks);
         match try_together(&locks).await {
-            Ok(Acquired::Held(holds)) => Ok(holds.into_iter().map(Guard::new).collect()),
+            Ok(Acquired::Held(holds)) => Ok(guards(&locks, holds, asked)),
             // The wait goes on through this trouble and reports it.
             Err(error) if !error.is_transient() => Err(error),
             // All clients wait in this order, so they cannot wait for each other in a circle.
@@ -109,13 +110,23 @@ impl Client {
     ) -> Result<Option<Vec<Guard>>> {
         let locks: Vec<Lock> = locks.into_iter().collect();
         let order = in_order(&locks)?;
+        let asked = ask(&locks);
         match try_together(&locks).await? {
-            Acquired::Held(holds) => Ok(Some(holds.into_iter().map(Guard::new).collect())),
+            Acquired::Held(holds) => Ok(Some(guards(&locks, holds, asked))),
             Acquired::Refused(_) => Ok(None),
             // All clients try in this order, so the client that gets the first key gets all keys.
             Acquired::Apart => try_each(&locks, &order).await,
         }
     }
+}
+
+/// As [`Lock::asks`], for each lock.
+fn ask(locks: &[Lock]) -> Option<Moment> {
+    locks.iter().filter_map(Lock::asks).min()
+}
+
+fn guards(locks: &[Lock], holds: Vec<Hold>, asked: Option<Moment>) -> Vec<Guard> {
+    locks.iter().zip(holds).map(|(lock, hold)| lock.guard(hold, asked)).collect()
 }
 
 /// Takes all of `locks` in one step if they are free. Otherwise takes none of them.

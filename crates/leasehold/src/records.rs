@@ -26,7 +26,8 @@ const AT_ONCE: usize = 32;
 /// Redis, so the rights on the store's page cover them.
 pub(crate) const JOBS: &str = "leasehold:jobs";
 pub(crate) const EXPERIENCES: &str = "leasehold:experiences";
-/// The key of a lock follows this prefix.
+/// The key of a lock follows these prefixes.
+pub(crate) const HISTORY_OF: &str = "leasehold:history:";
 pub(crate) const EXPERIENCE_OF: &str = "leasehold:experience:";
 
 /// A body and its kind. `election/1` is the first format of an election's record.
@@ -41,6 +42,17 @@ struct Envelope<T> {
 #[derive(Deserialize)]
 struct Kind {
     leasehold: String,
+}
+
+/// A time as records have it.
+pub(crate) fn millis(time: Duration) -> u64 {
+    u64::try_from(time.as_millis()).unwrap_or(u64::MAX)
+}
+
+/// The primitive that wrote these bytes, such as `job`.
+pub(crate) fn primitive(bytes: &[u8]) -> Option<String> {
+    let Kind { leasehold } = serde_json::from_slice(bytes).ok()?;
+    leasehold.split('/').next().map(str::to_owned)
 }
 
 /// A record of `body`; `None` if it is too large.
@@ -73,7 +85,8 @@ pub(crate) fn ensure_not_internal(
     key: &Key,
 ) -> Result<()> {
     let name = key.as_str();
-    if ![JOBS, EXPERIENCES, Shards::LIST].contains(&name) && !name.starts_with(EXPERIENCE_OF) {
+    let is_of_a_lock = name.starts_with(EXPERIENCE_OF) || name.starts_with(HISTORY_OF);
+    if ![JOBS, EXPERIENCES, Shards::LIST].contains(&name) && !is_of_a_lock {
         return Ok(());
     }
     let detail = "leasehold keeps a record of its own under this key; use a key that does not begin \

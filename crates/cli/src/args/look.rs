@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use clap::Args as Group;
-use leasehold::{Key, Properties};
+use leasehold::{Key, Note, Properties};
 
 use crate::duration;
 use crate::exit;
@@ -136,6 +136,9 @@ pub(crate) struct WatchArgs {
 pub(crate) struct BreakArgs {
     /// The key
     pub(crate) key: Key,
+    /// Why, for `leasehold history`, which also names this user and host: at most 1024 bytes
+    #[arg(long, value_name = "TEXT", value_parser = Note::new)]
+    pub(crate) reason: Option<Note>,
     /// Do not ask
     #[arg(short, long)]
     pub(crate) yes: bool,
@@ -146,9 +149,10 @@ pub(crate) struct BreakArgs {
 
 /// Forget what is remembered of a key
 ///
-/// Forgets the runs of a job (`once`), the history of an election, the count of a limiter, and the
-/// number of slots. A forgotten job is done again when it is next asked for. While somebody holds
-/// the key, nothing is forgotten, and the exit code is 75.
+/// Forgets the runs of a job (`once`), the changes of an office, the count of a limiter, the number
+/// of slots, and all that `history` and `advise` know of the key. A forgotten job is done again
+/// when it is next asked for. While somebody holds the key, nothing is forgotten, and the exit code
+/// is 75.
 #[derive(Debug, Group)]
 #[command(after_long_help = exit::ELSEWHERE)]
 pub(crate) struct ForgetArgs {

@@ -92,15 +92,30 @@ pub(crate) struct OnceArgs {
 /// List jobs, with their last runs
 ///
 /// For each job that `once` ran, shows when it last began, how long it took, how it ended, who ran
-/// it and when its next period begins. With --json, each line is an object: {"key", "period",
-/// "state", "owner", "fence", "started", "ended", "ok", "code", "failures", "next"}. An unknown
-/// value is null. The states are `running`, `succeeded`, `failed`, `interrupted` and `died`. After
-/// `interrupted` and `died`, the next host tries, but not after four deaths in a row.
+/// it and when its next period begins. A strip shows its last runs, the oldest first: + succeeded,
+/// x failed, ! died, ~ interrupted, > running, and . for a period that nobody ran. `leasehold
+/// history` has the details.
+///
+/// A job has failed if its last run failed or died. It is overdue if its next run has not begun in
+/// time: within --no-later-than, or else within five minutes, and at most until the end of the
+/// period. With --every, the five minutes begin as late in the period as the last run did. A job
+/// runs too long if it takes longer than its period; or, after three successes, twice as long as
+/// the longest of them and ten seconds longer.
+///
+/// With --json, each line is an object: {"key", "period", "state", "owner", "fence", "started",
+/// "ended", "ok", "code", "failures", "next", "health", "overdue", "last_success", "runs": […]}. An
+/// unknown value is null. The states of the last run are `running`, `succeeded`, `failed`,
+/// `interrupted` and `died`. After `interrupted` and `died`, the next host tries, but not after
+/// four deaths in a row. `health` is `failed`, `overdue`, `too_long` or `fine`. `overdue` is the
+/// time from which the job is overdue. The runs are those of `history --json`.
 #[derive(Debug, Group)]
 pub(crate) struct JobsArgs {
     /// Only jobs that begin with this
     #[arg(default_value = "", hide_default_value = true)]
     pub(crate) prefix: String,
+    /// Exit with 1 if one of the jobs has failed, is overdue or runs too long
+    #[arg(long)]
+    pub(crate) check: bool,
     /// Print JSON
     #[arg(long)]
     pub(crate) json: bool,

@@ -44,6 +44,9 @@ pub(crate) struct LockArgs {
     /// that it has [env: LEASEHOLD_DEMAND] [default: nothing]
     #[arg(long, value_name = "PROPERTIES")]
     pub(crate) demand: Option<Properties>,
+    /// Write nothing for `leasehold history` and `leasehold advise` [env: LEASEHOLD_HISTORY=off]
+    #[arg(long, hide_short_help = true)]
+    pub(crate) no_history: bool,
     #[command(flatten)]
     pub(crate) codes: ExitCodeArgs,
 }

@@ -56,6 +56,9 @@ pub(crate) struct ServeArgs {
     /// Print a line of JSON on stdout for each grant and each release
     #[arg(long)]
     pub(crate) log_holds: bool,
+    /// Write no holds and runs into the history of their keys [env: LEASEHOLD_HISTORY=off]
+    #[arg(long)]
+    pub(crate) no_history: bool,
     /// The TTL of holds whose request names none [env: LEASEHOLD_TTL] [default: 30s]
     #[arg(long, value_name = "DURATION", value_parser = duration::parse)]
     pub(crate) ttl: Option<Duration>,

@@ -2,8 +2,7 @@
 
 use std::io::{self, BufRead as _, IsTerminal as _};
 
-use leasehold::Line;
-use leasehold::store::Store;
+use leasehold::{Client, Line, Note};
 use leasehold_json::Party;
 use serde::Serialize;
 
@@ -11,6 +10,7 @@ use super::inspect::{ON_SCREEN, human, shown};
 use super::plain_client;
 use crate::args::{BreakArgs, Common};
 use crate::exit::{self, Failure, Outcome};
+use crate::origin::process_environment;
 use crate::output::Output;
 use crate::waiting::describe;
 
@@ -41,7 +41,9 @@ pub(crate) async fn r#break(args: &BreakArgs, common: &Common, output: Output) -
     let mut broken = false;
     if !line.holders.is_empty() {
         confirm(args, &name, &line, output)?;
-        broken = revoke(store.as_ref(), args, &line).await?;
+        let revoked = revoke(&client, args, &line).await;
+        client.flush_history().await;
+        broken = revoked?;
     }
     if args.json {
         let holders = line.holders.iter().map(shown).collect();
@@ -57,10 +59,14 @@ pub(crate) async fn r#break(args: &BreakArgs, common: &Common, output: Output) -
 }
 
 /// Ends the holders of this line, but no holder that came after them.
-async fn revoke(store: &dyn Store, args: &BreakArgs, line: &Line) -> Result<bool, Failure> {
-    let mut broken = false;
-    for claim in line.holders.iter().filter_map(|holder| holder.claim) {
-        broken |= store.revoke(&args.key, &claim).await?;
+async fn revoke(client: &Client, args: &BreakArgs, line: &Line) -> Result<bool, Failure> {
+    let names = ["SUDO_USER", "USER", "LOGNAME"].into_iter().filter_map(process_environment);
+    let user = names.map(|name| name.to_string_lossy().into_owned()).find(|name| !name.is_empty());
+    let user = user.unwrap_or_else(|| format!("user {}", rustix::process::getuid().as_raw()));
+    let by = format!("{user} at {}", client.owner());
+    let (reason, mut broken) = (args.reason.as_ref().map_or("", Note::as_str), false);
+    for holder in &line.holders {
+        broken |= client.revoke(&args.key, holder, &by, reason).await?;
     }
     Ok(broken)
 }

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use leasehold::{Fence, Grant, Released, clock};
+use leasehold::{Fence, Grant, HoldState, Released, clock};
 use serde::Serialize;
 
 use super::plain_client;
@@ -56,6 +56,7 @@ pub(crate) async fn check(args: &GrantArgs, common: &Common, output: Output) -> 
 pub(crate) async fn renew(args: &GrantArgs, common: &Common, output: Output) -> exit::Result {
     let (client, grant) = (plain_client(common)?, grant(args)?);
     let deadline = client.renew(&grant).await?;
+    client.flush_history().await;
     let time_left = || deadline.map(|at| at.since(clock::now())).filter(|left| !left.is_zero());
     let mut fence = None;
     if let Some(left) = time_left().filter(|_| args.json) {
@@ -77,7 +78,12 @@ fn say_left(args: &GrantArgs, left: Duration, output: Output) {
 }
 
 pub(crate) async fn release(args: &GrantArgs, common: &Common, output: Output) -> exit::Result {
-    let held = plain_client(common)?.release(&grant(args)?).await? == Released::Held;
+    let (client, grant) = (plain_client(common)?, grant(args)?);
+    let held = client.release(&grant).await? == Released::Held;
+    if !held {
+        client.note_end(grant.key(), grant.claim_id(), HoldState::Lost);
+    }
+    client.flush_history().await;
     if args.json {
         output.json(&ReleaseOutput { key: args.key.as_str(), held })?;
     }

@@ -30,7 +30,8 @@ pub(crate) async fn serve(args: &ServeArgs, common: &Common, output: Output) -> 
         return probe(args.listen);
     }
     let tls = [&args.tls_cert, &args.tls_key, &args.tls_client_ca].map(Clone::clone);
-    let flags = Flags { ttl: args.ttl, demand: args.demand, tls, ..Flags::default() };
+    let no_history = args.no_history;
+    let flags = Flags { ttl: args.ttl, demand: args.demand, no_history, tls, ..Flags::default() };
     let settings = Settings::checked(common, flags)?;
     let client = settings.client(|client| {
         client.detached(true).demand(settings.demanded()).metric_keys(&args.metric_key)

@@ -68,7 +68,7 @@ pub(crate) async fn torture(args: &TortureArgs, common: &Common, output: Output)
                        shard:";
         return Err(Failure::new(settings.store.origin.code(), message));
     }
-    let client = settings.client(|client| client.detached(true))?;
+    let client = settings.client(|client| client.detached(true).history(false))?;
     // The first request shows whether there is a store at all.
     client.store().keys("leasehold-torture/").await?;
     let (store, guarantees) = (client.store().to_string(), client.store().guarantees());

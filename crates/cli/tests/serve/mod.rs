@@ -8,6 +8,7 @@ mod description;
 mod elections;
 mod faults;
 pub(crate) mod gateway;
+mod history;
 mod hold_log;
 mod input;
 mod insight;

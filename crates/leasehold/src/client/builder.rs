@@ -12,7 +12,8 @@ use crate::clock;
 use crate::error::{Error, ErrorKind, Result};
 use crate::limiter::Limiters;
 use crate::metrics::KeyGroups;
-use crate::property::Properties;
+use crate::property::{Properties, Property};
+use crate::recorder::Recorder;
 use crate::session::{Background, Handle, Settings};
 use crate::store::Store;
 use crate::stores;
@@ -35,6 +36,9 @@ pub struct ClientBuilder {
     detached: bool,
     demand: Properties,
     groups: KeyGroups,
+    history: bool,
+    /// The recorder of another client.
+    recorder: Option<Arc<Recorder>>,
 }
 
 impl ClientBuilder {
@@ -185,6 +189,24 @@ impl ClientBuilder {
         self
     }
 
+    /// Whether the client writes its holds and its runs of jobs into the [`Client::history`] of
+    /// their keys, and the statistics for [`Client::experience`]. Default: no.
+    ///
+    /// The client writes in the background, at most once a second for each key. No grant and no
+    /// release waits for this, or fails with it. Call [`Client::close`] at the end of a program, so
+    /// that the last holds are written. A store without records keeps no history.
+    pub fn history(mut self, history: bool) -> Self {
+        (self.history, self.recorder) = (history, None);
+        self
+    }
+
+    /// Keeps a [history](Self::history) if `other` does, which must have the same store. The two
+    /// clients write together, so many short-lived clients cost as much as one.
+    pub fn history_of(mut self, other: &Client) -> Self {
+        (self.history, self.recorder) = (false, other.recorder.clone());
+        self
+    }
+
     /// Checks the settings and makes the client. No IO happens yet.
     ///
     /// # Errors
@@ -245,14 +267,24 @@ impl ClientBuilder {
             groups: self.groups.clone(),
         };
         let limiters = Arc::new(Limiters::new(self.groups));
-        let mut shards = store.shards();
-        if shards.is_empty() {
-            shards.push(Arc::clone(&store));
-        }
-        let handles =
-            shards.into_iter().map(|shard| Handle::new(shard, settings.clone())).collect();
-        Ok(Client { store, handles, limiters })
+        let handles = handles_of(&store, &settings);
+        // The recorder has handles without sessions, so that its tasks keep no hold of this client.
+        let records = self.history && store.guarantees().has(Property::Records);
+        let writing = records.then(|| handles_of(&store, &settings));
+        let all = handles.iter().chain(writing.iter().flat_map(|handles| handles.iter()));
+        let ended = all.map(|handle| handle.ended()).collect();
+        let own = writing.map(|handles| Recorder::new(Arc::clone(&store), handles));
+        Ok(Client { store, handles, ended, limiters, recorder: own.or(self.recorder) })
     }
+}
+
+/// A handle for each shard, or one for a store that is not divided.
+fn handles_of(store: &Arc<dyn Store>, settings: &Settings) -> Arc<[Arc<Handle>]> {
+    let mut shards = store.shards();
+    if shards.is_empty() {
+        shards.push(Arc::clone(store));
+    }
+    shards.into_iter().map(|shard| Handle::new(shard, settings.clone())).collect()
 }
 
 impl fmt::Debug for ClientBuilder {

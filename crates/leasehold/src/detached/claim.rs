@@ -294,6 +294,10 @@ impl<'a> DetachedClaim<'a> {
             Ok(end) => self.accept(end).await,
             Err(error) => Err(error.about(key)),
         };
+        if let (Ok(Claimed::Held(grant, _)), Some(recorder)) = (&claimed, self.client.recorder()) {
+            let owner = &self.client.settings().terms.owner;
+            recorder.claimed(&grant.claim, grant.fence, owner, began);
+        }
         measured.end(match &claimed {
             Ok(Claimed::Held(..)) => WaitOutcome::Granted,
             Ok(Claimed::Refused(_)) => WaitOutcome::Refused,

@@ -20,6 +20,7 @@ use super::expression::Expression;
 /// The times of a cron expression in a time zone.
 #[derive(Debug, Clone)]
 pub(super) struct Cron {
+    text: String,
     expression: Expression,
     zone: TimeZone,
 }
@@ -54,7 +55,11 @@ impl ClockTime for Zoned {
 impl Cron {
     /// Reads an expression. The error says what is wrong with it.
     pub(super) fn parse(times: &str, zone: TimeZone) -> Result<Self, String> {
-        Ok(Self { expression: Expression::parse(times)?, zone })
+        Ok(Self { text: times.to_owned(), expression: Expression::parse(times)?, zone })
+    }
+
+    pub(super) fn text(&self) -> &str {
+        &self.text
     }
 
     pub(super) fn zone(&self) -> &str {

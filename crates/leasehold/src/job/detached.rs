@@ -56,6 +56,9 @@ impl Job {
             let detail = "the hold was lost before the run began";
             return Err(self.lock.error(ErrorKind::Lost, "begin the job", detail));
         }
+        if let Some(recorder) = self.lock.recorder() {
+            recorder.ran(key, state.past());
+        }
         drop(index::enter(handle, key));
         Ok(None)
     }
@@ -99,6 +102,9 @@ impl Job {
         drop(index::enter(handle, key));
         let written = records::write(handle, key, grant.provided_held(), &ended.record()).await?;
         if written {
+            if let Some(recorder) = lock.recorder() {
+                recorder.ran(key, ended.past());
+            }
             metrics::ran(&handle.settings().groups, key, ok);
         }
         Ok(written)

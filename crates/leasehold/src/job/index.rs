@@ -8,6 +8,7 @@ use serde::{Deserialize, Serialize};
 use tokio::task::JoinHandle;
 
 use super::state::{Run, last_of};
+use super::status::{JobStatus, status};
 use crate::error::{ErrorKind, Result};
 use crate::records;
 use crate::session::Handle;
@@ -78,15 +79,32 @@ async fn change(
 
 /// All jobs whose keys begin with `prefix`, in order, each with its last run.
 pub(crate) async fn all(handle: &Handle, prefix: &str) -> Result<Vec<(Key, Run)>> {
+    let last = |job: Key| async move { last_of(handle, &job).await };
+    read_all(handle, prefix, last, |run| run).await
+}
+
+/// The same jobs, each with its status.
+pub(crate) async fn statuses(handle: &Handle, prefix: &str) -> Result<Vec<(Key, JobStatus)>> {
+    let read = |job: Key| async move { status(handle, &job).await };
+    read_all(handle, prefix, read, |status| &mut status.last).await
+}
+
+/// The listed jobs for which `read` finds something. `last` is the last run in it.
+async fn read_all<T, F: Future<Output = Result<Option<T>>>>(
+    handle: &Handle,
+    prefix: &str,
+    read: impl Fn(Key) -> F,
+    last: fn(&mut T) -> &mut Run,
+) -> Result<Vec<(Key, T)>> {
     let present = listed(handle, records::JOBS).await?;
     let former = or_nothing(listed(handle, FORMER).await)?;
-    let last = |job: Key| async move { last_of(handle, &job).await };
-    let found = records::read_listed(&present | &former, prefix, last).await?;
-    let runs = found.into_iter().filter_map(|(job, run)| {
-        let is_former = !present.contains(job.as_str());
-        Some((job, Run { is_former, ..run? }))
+    let found = records::read_listed(&present | &former, prefix, read).await?;
+    let jobs = found.into_iter().filter_map(|(job, found)| {
+        let mut found = found?;
+        last(&mut found).is_former = !present.contains(job.as_str());
+        Some((job, found))
     });
-    Ok(runs.collect())
+    Ok(jobs.collect())
 }
 
 async fn listed(handle: &Handle, list: &str) -> Result<BTreeSet<String>> {
@@ -120,7 +138,7 @@ mod tests {
     async fn no_caller_can_write_an_internal_record() {
         let client = client();
         let hourly = || Schedule::every(Duration::from_hours(1)).unwrap();
-        for key in ["jobs", "shards", "experiences", "experience:k"] {
+        for key in ["jobs", "shards", "experiences", "experience:k", "history:k"] {
             let key = format!("leasehold:{key}");
             let errors = [
                 client.limiter(&*key, "1/s", Away::Closed).err(),

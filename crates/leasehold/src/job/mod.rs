@@ -8,6 +8,7 @@ mod expression;
 mod index;
 mod schedule;
 mod state;
+mod status;
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -25,9 +26,11 @@ use crate::metrics;
 use crate::records;
 use crate::session::Handle;
 
-pub(crate) use self::index::{all, unlist};
+pub(crate) use self::index::{all, statuses, unlist};
 pub use self::schedule::{Schedule, Times};
 pub use self::state::{Run, RunState};
+pub(crate) use self::status::status_with;
+pub use self::status::{JobHealth, JobStatus, PastRun};
 
 /// Work that succeeds at most once in each period, or for each version, on one machine of a fleet.
 ///
@@ -257,6 +260,7 @@ impl Job {
         // run must not count as a death.
         let unbegun = state.clone().given_up(now).record();
         let (guard, certainty) = guard.write_beginning(&state.record(), unbegun).await?;
+        guard.record(|recorded| recorded.ran(state.past()));
         let listing = index::enter(self.lock.handle(), self.lock.key());
         Ok(Begin::Turn(Turn { guard, state, began: (now, here), certainty, listing }))
     }
@@ -352,7 +356,13 @@ impl JobLook {
             );
         }
         let owner = lock.handle().settings().terms.owner.as_str();
-        state.unwrap_or_default().begun(&period, now, owner, fence)
+        if let Some((recorder, last)) = lock.recorder().zip(state.as_ref()) {
+            // The last runner may have died, or have kept no history.
+            recorder.ran(lock.key(), last.past());
+        }
+        let next = state.as_ref().and_then(|state| state.run().next);
+        let begun = state.unwrap_or_default().begun(&period, now, owner, fence);
+        begun.planned(&job.schedule, job.policy.late, next)
     }
 }
 
@@ -419,6 +429,7 @@ impl Turn {
             // The record then looks like that of a dead runner. Such a run is also repeated.
             tracing::debug!(%error, "that the job was given up was not written down");
         }
+        self.guard.record(|recorded| recorded.ran(state.past()));
         let ended = failed.then_some(false);
         metrics::ran(&self.guard.handle().settings().groups, self.guard.key(), ended);
         self.guard.release().await
@@ -436,6 +447,7 @@ impl Turn {
             self.guard.write_failure(&state.record()).await?;
             self.guard
         };
+        guard.record(|recorded| recorded.ran(state.past()));
         metrics::ran(&guard.handle().settings().groups, guard.key(), Some(ok));
         let (handle, key) = (Arc::clone(guard.handle()), guard.key().clone());
         let released = guard.release().await;

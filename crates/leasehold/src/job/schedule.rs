@@ -6,10 +6,12 @@ use leasehold_core::duration::exact;
 use leasehold_core::schedule::Period;
 #[cfg(feature = "cron")]
 use leasehold_core::text::quoted;
+use serde::{Deserialize, Serialize};
 
 #[cfg(feature = "cron")]
 use super::cron::Cron;
 use crate::error::{Error, ErrorKind, Result};
+use crate::records::millis;
 
 /// When a job runs: once in each period, or once for each version.
 #[derive(Debug, Clone)]
@@ -151,6 +153,21 @@ impl Schedule {
         }
     }
 
+    /// The number of whole periods between `from` and `until`, and the end of the last of them.
+    pub(super) fn periods(&self, from: Duration, until: Duration) -> (u64, Duration) {
+        /// The periods of a cron expression are found one by one.
+        const COUNTED: u64 = 100;
+        let around = |time| self.period(time).ok();
+        let end = around(until).and_then(|period| period.begins).unwrap_or(from).max(from);
+        let count = if let When::Every(every) = &self.0 {
+            millis(end.saturating_sub(from)) / millis(*every).max(1)
+        } else {
+            let times = std::iter::successors(Some(from), |time| around(*time)?.next);
+            times.skip(1).zip(1..=COUNTED).take_while(|(time, _)| *time <= end).count() as u64
+        };
+        (count, end)
+    }
+
     /// The period at `now`, which counts from 1970.
     #[cfg_attr(
         not(feature = "cron"),
@@ -163,6 +180,45 @@ impl Schedule {
             #[cfg(feature = "cron")]
             When::Cron(cron) => cron.period(now).map_err(invalid),
         }
+    }
+}
+
+/// A schedule and its limit for a late run, as the record of a job has them. A reader finds the
+/// missed periods by them.
+#[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
+pub(super) struct StoredPlan {
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    every: Option<u64>,
+    /// The expression and the zone.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    cron: Option<(String, String)>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    late: Option<u64>,
+}
+
+impl StoredPlan {
+    /// `None` for a version.
+    pub(super) fn new(schedule: &Schedule, late: Option<Duration>) -> Option<Self> {
+        let (every, cron) = match &schedule.0 {
+            When::Version(_) => return None,
+            When::Every(every) => (Some(millis(*every)), None),
+            #[cfg(feature = "cron")]
+            When::Cron(cron) => (None, Some((cron.text().to_owned(), cron.zone().to_owned()))),
+        };
+        Some(Self { every, cron, late: late.map(millis) })
+    }
+
+    /// `None` if this build or this machine cannot read it.
+    pub(super) fn schedule(&self) -> Option<Schedule> {
+        #[cfg(feature = "cron")]
+        if let Some((times, zone)) = &self.cron {
+            return Schedule::cron(times, zone).ok();
+        }
+        Schedule::every(Duration::from_millis(self.every?)).ok()
+    }
+
+    pub(super) fn late(&self) -> Option<Duration> {
+        self.late.map(Duration::from_millis)
     }
 }
 

@@ -6,8 +6,11 @@ use leasehold_core::schedule::{LastRun, Period};
 use leasehold_core::{Fence, Key, Record};
 use serde::{Deserialize, Serialize};
 
+use super::schedule::{Schedule, StoredPlan};
+use crate::clock;
 use crate::error::Result;
-use crate::records;
+use crate::recorder::stored::StoredRun;
+use crate::records::{self, millis};
 use crate::session::Handle;
 
 /// The kind of record that a job writes.
@@ -69,10 +72,12 @@ pub enum RunState {
     /// The runner died or lost the lock. The next client runs the job, unless too many runners
     /// died in a row.
     Died,
+    /// Nobody ran the period. Only a [`PastRun`](super::PastRun) has this state.
+    Missed,
 }
 
 impl RunState {
-    /// The name in lower case: `running`, `succeeded`, `failed`, `interrupted` or `died`.
+    /// The name in lower case: `running`, `succeeded`, `failed`, `interrupted`, `died` or `missed`.
     #[must_use]
     pub const fn as_str(self) -> &'static str {
         match self {
@@ -81,6 +86,7 @@ impl RunState {
             Self::Failed => "failed",
             Self::Interrupted => "interrupted",
             Self::Died => "died",
+            Self::Missed => "missed",
         }
     }
 }
@@ -117,10 +123,18 @@ pub(super) struct JobState {
     /// number of its failures. The latest is last.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     tried: Vec<(String, u32)>,
-}
-
-fn millis(time: Duration) -> u64 {
-    u64::try_from(time.as_millis()).unwrap_or(u64::MAX)
+    // A release drops the fields below when it writes the record. No rule of a job depends on them.
+    /// Which try of its period this run is, from 1.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    tries: Option<u32>,
+    /// The periods without a run before this one: when the first began, and their number.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    missed: Option<(u64, u64)>,
+    /// When the last success before this run ended.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    succeeded: Option<u64>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    plan: Option<StoredPlan>,
 }
 
 impl JobState {
@@ -139,6 +153,8 @@ impl JobState {
     pub(super) fn begun(self, period: &Period, now: Duration, owner: &str, fence: Fence) -> Self {
         let is_repeated = self.period == period.name;
         let failures = if is_repeated { self.failures } else { self.failures_before(&period.name) };
+        let earlier = if is_repeated { self.tries() } else { failures };
+        let succeeded = self.last_success().map(millis);
         let mut tried = self.tried;
         tried.retain(|(version, _)| *version != period.name);
         let is_version = self.period_begins.is_none() && !self.period.is_empty();
@@ -162,6 +178,53 @@ impl JobState {
             next: period.next.map(millis),
             done: self.done,
             tried,
+            tries: Some(earlier.saturating_add(1)),
+            missed: None,
+            succeeded,
+            plan: None,
+        }
+    }
+
+    /// The same beginning of a run with its schedule. `next` is the period after the last run.
+    pub(super) fn planned(
+        mut self,
+        schedule: &Schedule,
+        late: Option<Duration>,
+        next: Option<Duration>,
+    ) -> Self {
+        self.plan = StoredPlan::new(schedule, late);
+        if let Some((first, ours)) = next.zip(self.period_begins) {
+            let (count, _) = schedule.periods(first, Duration::from_millis(ours));
+            self.missed = (count > 0).then_some((millis(first), count));
+        }
+        self
+    }
+
+    pub(super) fn plan(&self) -> StoredPlan {
+        self.plan.clone().unwrap_or_default()
+    }
+
+    fn tries(&self) -> u32 {
+        self.tries.unwrap_or(self.failures.saturating_add(u32::from(self.ok != Some(false))))
+    }
+
+    pub(super) fn last_success(&self) -> Option<Duration> {
+        self.ended.filter(|_| self.ok == Some(true)).or(self.succeeded).map(Duration::from_millis)
+    }
+
+    /// The run for the history.
+    pub(super) fn past(&self) -> StoredRun {
+        StoredRun {
+            version: if self.period_begins.is_none() { self.period.clone() } else { String::new() },
+            period: self.period_begins,
+            owner: self.owner.clone(),
+            fence: self.fence,
+            began: self.started,
+            ended: self.ended,
+            ok: self.ok,
+            code: self.code,
+            tries: self.tries(),
+            missed: self.missed,
         }
     }
 
@@ -264,6 +327,9 @@ impl JobState {
                 return record;
             }
             let (done, tried) = (state.done.len().div_ceil(2), state.tried.len().div_ceil(2));
+            if state.plan.take().is_some() {
+                continue;
+            }
             if done + tried == 0 {
                 // The rest is much smaller than the bound, unless another program wrote it.
                 state.owner.clear();
@@ -277,12 +343,30 @@ impl JobState {
 
 /// The last run in the record of a job; `None` if there is none.
 pub(super) async fn last_of(handle: &Handle, key: &Key) -> Result<Option<Run>> {
-    let (state, _) = records::read::<JobState>(handle, key, KIND).await?;
-    let Some(mut run) = state.map(|state| state.run()) else { return Ok(None) };
-    if run.state == RunState::Running && !is_under_way(handle, key, run.fence).await? {
-        run.state = RunState::Died;
+    Ok(look_at(handle, key).await?.map(|(_, run, _)| run))
+}
+
+/// The record of a job, its last run, and the time of the store; `None` if there is no run.
+pub(super) async fn look_at(
+    handle: &Handle,
+    key: &Key,
+) -> Result<Option<(JobState, Run, Duration)>> {
+    let mut without_lock = None;
+    loop {
+        let (state, reading) = records::read::<JobState>(handle, key, KIND).await?;
+        let Some(state) = state else { return Ok(None) };
+        let mut run = state.run();
+        if run.state == RunState::Running {
+            if without_lock == Some(state.fence) {
+                run.state = RunState::Died;
+            } else if !is_under_way(handle, key, run.fence).await? {
+                // The run may have ended since its record was read.
+                without_lock = Some(state.fence);
+                continue;
+            }
+        }
+        return Ok(Some((state, run, reading.at.unwrap_or_else(clock::wall))));
     }
-    Ok(Some(run))
 }
 
 /// Whether the run with this fence still holds its lock.

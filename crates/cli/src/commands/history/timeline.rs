@@ -1,0 +1,106 @@
+//! A history as a picture of characters: a lane for each holder, and the time from left to right.
+
+use std::fmt::Write as _;
+use std::time::Duration;
+
+use leasehold::{HoldState, KeyHistory, PastHold, PastRun, RunState};
+
+use crate::output::{FAINT, printable};
+
+/// The number of characters of a lane, and of its name.
+const WIDTH: usize = 56;
+const NAME: usize = 20;
+/// The greatest number of lanes. With more holders, each host has one lane, or all have the same.
+const LANES: usize = 8;
+
+const LEGEND: [(char, &str); 5] = [
+    ('=', "held"),
+    ('?', "perhaps held"),
+    ('x', "failed, lost, broken or died"),
+    ('>', "goes on"),
+    ('.', "missed"),
+];
+
+/// A stretch of a lane.
+struct Bar<'a> {
+    owner: &'a str,
+    from: Duration,
+    until: Duration,
+    fill: char,
+    end: char,
+}
+
+/// The picture. `show` writes a time for its axis.
+pub(super) fn draw(history: &KeyHistory, show: impl Fn(Duration) -> String) -> String {
+    let bars: Vec<_> = if history.runs.is_empty() {
+        history.holds.iter().flat_map(of_a_hold).collect()
+    } else {
+        history.runs.iter().map(|run| of_a_run(run, history.now)).collect()
+    };
+    let first = bars.iter().map(|bar| bar.from).min().unwrap_or_default();
+    let last = bars.iter().map(|bar| bar.until).max().unwrap_or_default();
+    let column = |time: Duration| {
+        let whole = last.saturating_sub(first).as_millis().max(1);
+        let column = time.saturating_sub(first).as_millis() * WIDTH as u128 / whole;
+        usize::try_from(column).unwrap_or(WIDTH).min(WIDTH - 1)
+    };
+    let namings: [fn(&str) -> &str; 3] =
+        [|owner| owner, |owner| owner.split(':').next().unwrap_or(owner), |_| "all"];
+    let mut lanes: Vec<(&str, [char; WIDTH])> = Vec::new();
+    for name_of in namings {
+        lanes.clear();
+        for bar in &bars {
+            let name = name_of(bar.owner);
+            let at = lanes.iter().position(|(known, _)| *known == name).unwrap_or(lanes.len());
+            if at == lanes.len() {
+                lanes.push((name, [' '; WIDTH]));
+            }
+            let (from, until) = (column(bar.from), column(bar.until));
+            // Trouble stays visible beside the holds that share its column.
+            for (place, cell) in lanes[at].1.iter_mut().enumerate().take(until + 1).skip(from) {
+                if *cell != 'x' {
+                    *cell = if place == until { bar.end } else { bar.fill };
+                }
+            }
+        }
+        if lanes.len() <= LANES {
+            break;
+        }
+    }
+    let mut text = String::new();
+    for (name, cells) in &lanes {
+        let (name, cells) = (printable(name), cells.iter().collect::<String>());
+        // Writing to a `String` cannot fail.
+        let _ = writeln!(text, "{name:NAME$.NAME$} |{cells}|");
+    }
+    let used = LEGEND.iter().filter(|(sign, _)| lanes.iter().any(|(_, it)| it.contains(sign)));
+    let legend: Vec<_> = used.map(|(sign, meaning)| format!("{sign} {meaning}")).collect();
+    let (first, last, half) = (show(first), show(last), WIDTH / 2);
+    let _ = writeln!(text, "{FAINT}{:NAME$}  {first:half$}{last:>half$}", "");
+    let _ = writeln!(text, "{:NAME$}  {}{FAINT:#}", "", legend.join("   "));
+    text
+}
+
+fn of_a_hold(hold: &PastHold) -> impl Iterator<Item = Bar<'_>> {
+    let end = match hold.state {
+        HoldState::Held => '>',
+        HoldState::Released | HoldState::Ended => '=',
+        _ => 'x',
+    };
+    let (owner, seen) = (hold.owner.as_str(), hold.seen);
+    let unsure = hold.ended.filter(|ended| seen < *ended);
+    let unsure = unsure.map(|until| Bar { owner, from: seen, until, fill: '?', end });
+    let end = if unsure.is_some() { '=' } else { end };
+    unsure.into_iter().chain([Bar { owner, from: hold.began, until: seen, fill: '=', end }])
+}
+
+fn of_a_run(run: &PastRun, now: Duration) -> Bar<'_> {
+    let (owner, fill, end) = match run.state {
+        RunState::Missed => ("nobody", '.', '.'),
+        RunState::Running => (run.owner.as_str(), '=', '>'),
+        RunState::Failed | RunState::Died => (run.owner.as_str(), '=', 'x'),
+        _ => (run.owner.as_str(), '=', '='),
+    };
+    let until = run.ended.unwrap_or(run.started + run.duration(now).unwrap_or_default());
+    Bar { owner, from: run.started, until, fill, end }
+}

@@ -1,0 +1,131 @@
+//! `leasehold history`, and the health of jobs in `leasehold jobs`.
+
+use std::time::Duration;
+
+use leasehold::store::{Provided, Record};
+use leasehold::{Client, Key};
+use leasehold_testbed::Redis;
+use serde_json::{Value, json};
+
+use crate::lab::{Finished, Lab, Process, eventually};
+use crate::serve::gateway::over_each;
+
+/// A field of each entry of a list.
+pub(crate) fn each(list: &Value, field: &str) -> Value {
+    list.as_array().unwrap().iter().map(|entry| entry[field].clone()).collect()
+}
+
+fn history(lab: &Lab) -> Value {
+    lab.run(&["history", "k", "--json"]).json()
+}
+
+fn write_record(lab: &Lab, key: &str, value: &Value) {
+    let record = Record::new(value.to_string().as_bytes(), Duration::from_hours(1)).unwrap();
+    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
+    runtime.block_on(async {
+        let (client, key) = (Client::open(&lab.store()).unwrap(), Key::new(key).unwrap());
+        let version = client.store().read(&key).await.unwrap().written.map(|it| it.version);
+        assert!(client.store().write(&key, Provided::Unchanged(version), &record).await.unwrap());
+    });
+}
+
+#[test]
+fn the_history_says_who_held_a_key_and_how_it_ended() {
+    over_each(|lab| {
+        let hostile = "first \u{1b}[31m\nline";
+        assert_eq!(lab.run(&["run", "k", "--note", hostile, "--", "false"]).code, Some(1));
+        let broken = lab.start_holding(&[], "sleep 1000");
+        assert_eq!(lab.run(&["break", "k", "--yes", "--reason", "it hangs"]).code, Some(0));
+        assert_eq!(broken.finish().code, Some(97));
+        let killed =
+            lab.start(&["run", "k", "--ttl", "3s", "--note", "doomed", "--", "sleep", "1000"]);
+        // Only the record knows how long a holder waited.
+        eventually("its beginning", || history(lab)["holds"][2]["waited_ms"].as_u64());
+        drop(killed);
+        let token = lab.run(&["acquire", "k"]).json()["token"].as_str().unwrap().to_owned();
+        assert_eq!(history(lab)["holds"][3]["state"], "held");
+        assert_eq!(lab.run(&["release", "k", "--token", &token]).code, Some(0));
+
+        let holds = &history(lab)["holds"];
+        assert_eq!(each(holds, "state"), json!(["released", "broken", "died", "released"]));
+        assert_eq!((&holds[0]["note"], &holds[1]["reason"]), (&json!(hostile), &json!("it hangs")));
+        let time = holds[2]["seen_unix_ms"].to_string();
+        let then = lab.run(&["history", "k", "--at", &time, "--json"]).json();
+        assert_eq!(each(&then["holds"], "note"), json!(["doomed"]));
+        let shown = lab.run(&["history", "k"]).stdout;
+        for part in ["holder died", "broken by ", ": it hangs", "|="] {
+            assert!(shown.contains(part) && !shown.contains('\u{1b}'), "{part}: {shown}");
+        }
+        let early = lab.run(&["history", "k", "--at", "2d"]).stdout;
+        assert!(early.contains("no hold") && early.contains("the history begins at"), "{early}");
+        assert_eq!(lab.run(&["ls"]).stdout, "");
+        assert_eq!(lab.run(&["forget", "k"]).code, Some(0));
+        assert_eq!(history(lab)["holds"], json!([]));
+    });
+}
+
+#[test]
+fn a_history_that_is_off_or_unwritable_changes_no_run() {
+    let lab = Lab::new();
+    assert_eq!(lab.run(&["run", "k", "--no-history", "--", "true"]).code, Some(0));
+    let with = |value| {
+        Process::of(lab.leasehold(&["run", "k", "--", "true"]).env("LEASEHOLD_HISTORY", value))
+    };
+    assert_eq!(["off", "perhaps"].map(|it| with(it).finish().code), [Some(0), Some(78)]);
+    let nothing = lab.run(&["history", "k"]);
+    assert!(nothing.code == Some(0) && nothing.stderr.contains("has no history"), "{nothing:?}");
+    write_record(&lab, "leasehold:history:k", &json!({ "leasehold": "history/2" }));
+    let done = lab.run(&["once", "k", "--version", "v1", "--", "sh", "-c", "exit 7"]);
+    assert_eq!((done.code, done.stderr.as_str()), (Some(7), ""));
+    assert_eq!(lab.run(&["history", "k"]).code, Some(65));
+    assert_eq!(lab.run(&["jobs", "--json"]).json()["health"], "failed");
+}
+
+#[test]
+fn a_store_without_records_says_so() {
+    let servers = [(); 3].map(|()| Redis::start());
+    let hosts = servers.each_ref().map(|server| server.url().replace("redis://", ""));
+    let hosts = hosts.each_ref().map(|host| host.split('/').next().unwrap());
+    let refused = Lab::at(format!("redlock://{}", hosts.join(","))).run(&["history", "k"]);
+    assert!(refused.code != Some(0) && refused.stderr.contains("keeps no records"), "{refused:?}");
+}
+
+#[test]
+fn jobs_marks_a_failed_a_long_and_an_overdue_job() {
+    let lab = Lab::new();
+    let check = |prefix| lab.run(&["jobs", prefix, "--check"]);
+    let says = |done: &Finished, text: &str| done.code == Some(1) && done.stdout.contains(text);
+    lab.run(&["once", "k", "--version", "v1", "--", "false"]);
+    assert!(says(&check("k"), "failed with exit code 1"));
+    assert_eq!(lab.run(&["jobs"]).code, Some(0));
+    lab.run(&["once", "k", "--version", "v2", "--", "true"]);
+    let fine = check("k");
+    assert!(fine.code == Some(0) && fine.stdout.contains("[x+]"), "{fine:?}");
+    assert_eq!(each(&history(&lab)["runs"], "code"), json!([1, 0]));
+
+    let _long = lab.start(&["once", "long", "--every", "1s", "--", "sleep", "1000"]);
+    lab.run(&["once", "tick", "--cron", "* * * * * *", "--", "true"]);
+    eventually("a long job", || says(&check("long"), "running too long").then_some(()));
+    let late = eventually("missed periods", || Some(check("tick")).filter(|it| says(it, "[+..")));
+    assert!(late.stdout.contains("overdue") && !late.stdout.contains("done"), "{late:?}");
+    lab.run(&["once", "tick", "--cron", "* * * * * *", "--", "true"]);
+    let runs = &lab.run(&["history", "tick", "--json"]).json()["runs"];
+    assert!(runs[1]["missed"].as_u64() >= Some(2) && runs[2]["state"] == "succeeded", "{runs}");
+}
+
+/// A release writes the record of a job without the fields that it does not know.
+#[test]
+fn the_run_of_a_release_joins_the_history() {
+    let lab = Lab::new();
+    lab.run(&["once", "k", "--version", "v1", "--", "true"]);
+    let started = history(&lab)["now_unix_ms"].as_u64().unwrap();
+    let run = json!({
+        "leasehold": "job/1", "period": "v2", "owner": "old:1", "fence": 7, "started": started,
+        "ended": started, "ok": false, "code": 3, "failures": 1, "deaths": 0, "done": ["v1"],
+    });
+    write_record(&lab, "k", &run);
+    assert!(lab.run(&["jobs", "--json"]).json()["last_success"].is_string());
+    lab.run(&["once", "k", "--version", "v3", "--", "true"]);
+    let runs = &history(&lab)["runs"];
+    assert_eq!(each(runs, "state"), json!(["succeeded", "failed", "succeeded"]), "{runs}");
+}

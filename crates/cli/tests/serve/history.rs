@@ -1,0 +1,52 @@
+//! The history of the holds and runs of callers.
+
+use serde_json::json;
+
+use crate::history::each;
+use crate::lab::Lab;
+use crate::serve::gateway::{eventually, over_each};
+
+const HISTORY: &str = "/v1/locks/k/history";
+
+#[test]
+fn a_hold_may_begin_and_end_at_different_gateways() {
+    over_each(|lab| {
+        let (one, other) = (lab.gateway(&[]), lab.gateway(&[]));
+        let wanted = json!({ "owner": "alice", "note": "n", "ttl_ms": 60_000 });
+        let first = one.post("/v1/locks/k/acquire", &wanted).body;
+        assert_eq!(other.release("k", &first["token"]), true);
+        assert_eq!(one.release("k", &first["token"]), false, "a repetition is no loss");
+        one.take("k", 60_000);
+        assert_eq!(other.post("/v1/locks/k/break", &json!({ "reason": "why" })).status, 200);
+        one.take("k", 1_000);
+        let holds = eventually("three ends", || {
+            let holds = other.get(HISTORY).body["holds"].clone();
+            (each(&holds, "state") == json!(["released", "broken", "died"])).then_some(holds)
+        });
+        assert_eq!((&holds[0]["owner"], &holds[0]["fence"]), (&json!("alice"), &first["fence"]));
+        assert!(holds[1]["reason"] == "why" && holds[1]["broken_by"].is_string(), "{holds}");
+        assert_eq!(one.get(&format!("{HISTORY}?at_unix_ms=1")).body["holds"], json!([]));
+        assert_eq!(one.get(&format!("{HISTORY}?at=noon")).status, 422);
+    });
+}
+
+#[test]
+fn a_gateway_counts_every_hold_and_writes_at_its_end() {
+    let lab = Lab::new();
+    let (gateway, silent) = (lab.gateway(&[]), lab.gateway(&["--no-history"]));
+    silent.release("k", &silent.take("k", 60_000)["token"]);
+    for _ in 0..70 {
+        gateway.release("k", &gateway.take("k", 60_000)["token"]);
+    }
+    let turn = &gateway.post("/v1/jobs/j/begin", &json!({ "version": "v1" })).body["turn"];
+    let end = json!({ "token": turn["token"], "fence": turn["fence"], "ok": false, "code": 3 });
+    assert_eq!(gateway.post("/v1/jobs/j/end", &end).status, 200);
+    gateway.process.terminate();
+    eventually("its end", || (!gateway.process.is_running()).then_some(()));
+    let history = silent.get(HISTORY).body;
+    assert_eq!(each(&history["holds"], "state"), json!(vec!["released"; 50]));
+    assert_eq!(history["left_out"], 20);
+    let job = &silent.get("/v1/jobs").body["jobs"][0];
+    assert_eq!((&job["health"], each(&job["runs"], "code")), (&json!("failed"), json!([3])));
+    assert_eq!(silent.get("/v1/locks/j/history").body["kind"], "job");
+}

@@ -1,0 +1,296 @@
+//! The history of a key, for those who read it: its record beside its present line.
+
+use std::collections::HashSet;
+use std::fmt;
+use std::time::Duration;
+
+use leasehold_core::{ClaimId, Fence, Key, Party};
+
+use crate::client::Client;
+use crate::error::{ErrorKind, Result};
+use crate::job::{self, PastRun};
+use crate::property::Property;
+use crate::recorder::stored::{self, HoldState, KEPT, StoredHistory, StoredHold, id_of};
+use crate::recorder::{LAG, of_party};
+use crate::records;
+use crate::session::Handle;
+
+const ATTEMPT: &str = "read the history of";
+
+/// The last holds of a key, and the last runs of a job. Times are durations since 1970, by the
+/// store's clock if it has one.
+#[derive(Debug, Clone, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct KeyHistory {
+    /// The key.
+    pub key: Key,
+    /// The use of the key.
+    pub kind: KeyKind,
+    /// When the history was read.
+    pub now: Duration,
+    /// The last 50 holds and the present ones, the oldest first. In an office, they are leaders.
+    pub holds: Vec<PastHold>,
+    /// The last 50 runs of a job and the missed periods between them, the oldest first.
+    pub runs: Vec<PastRun>,
+    /// How many holds are not in the history: older ones, and those of a hot key.
+    pub left_out: u64,
+    /// If `false`, more holds may be left out: short processes could not count theirs on a hot key.
+    pub left_out_is_exact: bool,
+}
+
+/// The use of a key.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum KeyKind {
+    /// A lock of any shape.
+    Lock,
+    /// A job.
+    Job,
+    /// An election.
+    Office,
+}
+
+impl KeyKind {
+    /// The name in lower case: `lock`, `job` or `office`.
+    #[must_use]
+    pub const fn as_str(self) -> &'static str {
+        match self {
+            Self::Lock => "lock",
+            Self::Job => "job",
+            Self::Office => "office",
+        }
+    }
+}
+
+/// A hold in a history. Long texts are cut if the history needs the room, and then end with `…`.
+#[derive(Debug, Clone, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct PastHold {
+    /// The name of the holder.
+    pub owner: String,
+    /// Its note.
+    pub note: String,
+    /// The fence, if the store keeps it.
+    pub fence: Option<Fence>,
+    /// The units of the hold; 1 for a mutex.
+    pub units: u32,
+    /// The limit of the key; 1 for a mutex.
+    pub limit: u32,
+    /// Whether the hold goes on, or how it ended.
+    pub state: HoldState,
+    /// When the hold began.
+    pub began: Duration,
+    /// The hold lasted at least until this time.
+    pub seen: Duration,
+    /// The hold lasted at most until this time; `None` while it goes on. This is later than `seen`
+    /// only if nobody saw the end.
+    pub ended: Option<Duration>,
+    /// How long the holder waited, if it said so.
+    pub waited: Option<Duration>,
+    /// The operator that broke the hold.
+    pub broken_by: Option<String>,
+    /// The reason that the operator gave.
+    pub reason: Option<String>,
+}
+
+impl KeyHistory {
+    /// Only the holds and runs that went on at `time`, or may have.
+    #[must_use]
+    pub fn at(self, time: Duration) -> Self {
+        let mut history = self.since(time);
+        // A run without an end has ended with its hold, and before the next run.
+        let latest = history.runs.iter().rposition(|run| run.started <= time);
+        history.runs = latest.map(|at| history.runs.swap_remove(at)).into_iter().collect();
+        history.holds.retain(|hold| hold.began <= time);
+        history
+    }
+
+    /// Only the holds and runs that went on at `time` or later, or may have.
+    #[must_use]
+    pub fn since(mut self, time: Duration) -> Self {
+        let now = self.now;
+        self.holds.retain(|hold| time <= hold.ended.unwrap_or(now));
+        let next = self.runs.iter().skip(1).map(|run| run.started).chain([now]);
+        let ends = self.runs.iter().zip(next).map(|(run, next)| run.ended.unwrap_or(next));
+        let over = ends.take_while(|end| *end < time).count();
+        self.runs.drain(..over);
+        self
+    }
+}
+
+/// The history of keys: see [`ClientBuilder::history`](crate::ClientBuilder::history).
+impl Client {
+    /// The history of `key`. It has the holds of the clients that record them, and all present
+    /// holders. A key without either has an empty history.
+    ///
+    /// On a hot key, this waits about a second for the next write of the history.
+    ///
+    /// ```
+    /// # leasehold::doc_test(async {
+    /// use leasehold::{Client, HoldState};
+    /// let client = Client::builder().url("memory:").history(true).build()?;
+    /// client.mutex("migrate")?.note("v42")?.lock().await?.release().await?;
+    ///
+    /// let hold = &client.history("migrate").await?.holds[0];
+    /// assert_eq!((hold.note.as_str(), hold.state), ("v42", HoldState::Released));
+    /// # Ok(()) });
+    /// ```
+    ///
+    /// Cancel safe: it only reads.
+    ///
+    /// # Errors
+    ///
+    /// [`ErrorKind::Invalid`] if `key` is not a valid key; [`ErrorKind::Unsupported`] for a store
+    /// that keeps no records; and if the store cannot be reached or refuses.
+    pub async fn history(&self, key: impl TryInto<Key, Error: fmt::Display>) -> Result<KeyHistory> {
+        let key = self.key(key)?;
+        let handle = self.handle_of(&key);
+        if !handle.store().guarantees().has(Property::Records) {
+            let detail = "this store keeps no records, so it has no history; use another store";
+            return Err(handle.error(ErrorKind::Unsupported, ATTEMPT, detail).about(&key));
+        }
+        if let Some(recorder) = self.recorder() {
+            recorder.written(&key).await;
+        }
+        let mut look = HistoryLook::take(handle, &key).await?;
+        if let Some(doubt) = look.doubts().max() {
+            tokio::time::sleep(doubt).await;
+            look = HistoryLook::take(handle, &key).await?;
+        }
+        let own = records::reading(handle, &key).await?.written;
+        let (kind, runs) = match own.and_then(|own| records::primitive(&own.value)).as_deref() {
+            Some("election") => (KeyKind::Office, Vec::new()),
+            Some("job") => {
+                let status = job::status_with(handle, &key, look.stored.runs.clone()).await?;
+                (KeyKind::Job, status.map(|status| status.runs).unwrap_or_default())
+            }
+            _ => (KeyKind::Lock, Vec::new()),
+        };
+        let (left_out, left_out_is_exact) = (look.stored.left_out, !look.stored.was_hot);
+        let (now, holds) = (Duration::from_millis(look.now), look.holds());
+        Ok(KeyHistory { key, kind, now, holds, runs, left_out, left_out_is_exact })
+    }
+
+    /// Ends the hold of another client by force, as [`Store::revoke`](crate::store::Store::revoke)
+    /// does. The history says `by` whom, and the `reason`. Returns `false` if the hold had ended,
+    /// and for a holder that is not a leasehold client.
+    ///
+    /// # Cancel safety
+    ///
+    /// Dropping the future leaves it open whether the hold has ended.
+    ///
+    /// # Errors
+    ///
+    /// If the store cannot be reached or refuses.
+    pub async fn revoke(&self, key: &Key, holder: &Party, by: &str, reason: &str) -> Result<bool> {
+        let Some(claim) = &holder.claim else { return Ok(false) };
+        let has_ended = self.store().revoke(key, claim).await?;
+        if let Some(recorder) = self.recorder().filter(|_| has_ended) {
+            recorder.broken(key, holder, by, reason);
+        }
+        Ok(has_ended)
+    }
+
+    /// Tells the history how a detached hold has ended, if [`Client::release`] did not end it. Of
+    /// several reports about a hold, the greatest `state` counts. This does no IO.
+    pub fn note_end(&self, key: &Key, claim: &ClaimId, state: HoldState) {
+        if let Some(recorder) = self.recorder().filter(|_| state != HoldState::Held) {
+            recorder.ended(key, claim, state);
+        }
+    }
+}
+
+/// The record of a history, and the holders of its key.
+struct HistoryLook {
+    stored: StoredHistory,
+    holders: Vec<Party>,
+    /// The ids of their claims.
+    living: HashSet<u64>,
+    now: u64,
+}
+
+impl HistoryLook {
+    /// The line comes first. A holder that has left it has then sent its end to the record.
+    async fn take(handle: &Handle, key: &Key) -> Result<Self> {
+        let head = |most| handle.shared.answered(ATTEMPT, handle.store().head(key, most));
+        let mut line = head(KEPT).await.map_err(|error| error.about(key))?;
+        if line.more_holders > 0 {
+            line = head(usize::MAX).await.map_err(|error| error.about(key))?;
+        }
+        let holders = line.line.holders;
+        let living = holders.iter().filter_map(|holder| holder.claim.as_ref()).map(id_of).collect();
+        let (stored, now) = stored::read(handle, key).await?;
+        Ok(Self { stored, holders, living, now })
+    }
+
+    /// Whether the hold at this place has no end, and the store still has it.
+    fn goes_on(&self, at: usize) -> bool {
+        let hold = &self.stored.holds[at];
+        let is_passed_on = self.stored.holds[at + 1..].iter().any(|later| later.id == hold.id);
+        hold.goes_on() && self.living.contains(&hold.id) && !is_passed_on
+    }
+
+    /// For how long the end of the hold at this place may still be on its way.
+    fn doubt(&self, at: usize) -> Option<Duration> {
+        let hold = &self.stored.holds[at];
+        let left = LAG.checked_sub(Duration::from_millis(self.now.saturating_sub(hold.until)));
+        left.filter(|_| hold.goes_on() && !self.goes_on(at))
+    }
+
+    fn doubts(&self) -> impl Iterator<Item = Duration> {
+        (0..self.stored.holds.len()).filter_map(|at| self.doubt(at))
+    }
+
+    fn holds(&self) -> Vec<PastHold> {
+        let known: HashSet<u64> = self.stored.holds.iter().map(|hold| hold.id).collect();
+        // A server in quarantine stands for holders, and has no limit.
+        let others = self.holders.iter().filter(|holder| holder.limit > 0);
+        let others = others.map(|holder| of_party(holder, self.now));
+        let others: Vec<_> = others.filter(|hold| !known.contains(&hold.id)).take(KEPT).collect();
+        let recorded = (0..self.stored.holds.len()).map(|at| self.hold(at, &others));
+        let present = others.iter().map(|hold| past(hold, HoldState::Held, self.now, None));
+        let mut holds: Vec<_> = recorded.chain(present).collect();
+        holds.sort_by_key(|hold| hold.began);
+        holds
+    }
+
+    /// The hold at this place. `others` are the present holds that the record lacks.
+    fn hold(&self, at: usize, others: &[StoredHold]) -> PastHold {
+        let hold = &self.stored.holds[at];
+        if self.goes_on(at) {
+            return past(hold, HoldState::Held, self.now, None);
+        }
+        let present = || others.iter().find(|other| hold.excludes(other));
+        let next = self.stored.successor(at).or_else(present).and_then(|next| next.began);
+        let latest = next.unwrap_or(self.now);
+        let (state, ended) = match hold.state {
+            HoldState::Held if self.doubt(at).is_some() => (HoldState::Ended, latest),
+            HoldState::Held => (HoldState::Died, latest),
+            HoldState::Released | HoldState::Broken => (hold.state, hold.until),
+            // Somebody noticed the end, perhaps much later.
+            state => (state, hold.until.min(latest)),
+        };
+        past(hold, state, hold.until.min(ended), Some(ended))
+    }
+}
+
+fn past(hold: &StoredHold, state: HoldState, seen: u64, ended: Option<u64>) -> PastHold {
+    let began = hold.began.unwrap_or(hold.until);
+    let time = |time: u64| Duration::from_millis(time.max(began));
+    let text = |text: &String| Some(text.clone()).filter(|text| !text.is_empty());
+    let (units, limit) = hold.share.unwrap_or((1, 1));
+    PastHold {
+        owner: hold.owner.clone(),
+        note: hold.note.clone(),
+        fence: hold.fence.map(Fence::new),
+        units,
+        limit,
+        state,
+        began: time(began),
+        seen: time(seen),
+        ended: ended.map(time),
+        waited: hold.waited.map(Duration::from_millis),
+        broken_by: text(&hold.by),
+        reason: text(&hold.reason),
+    }
+}

@@ -1,0 +1,256 @@
+//! Collects the holds and the runs of a client, and writes them in the background: the history of
+//! each key, and the statistics for advice. No caller waits for it, except at its end.
+
+mod news;
+pub(crate) mod statistics;
+pub(crate) mod stored;
+mod writer;
+
+use std::pin::pin;
+use std::sync::Arc;
+use std::time::Duration;
+
+use leasehold_core::{Claim, ClaimId, Fence, Key, Moment, Note, Party};
+
+use self::news::{HoldReport, News, local};
+use self::stored::{HoldState, StoredHold, StoredRun, id_of};
+use self::writer::{PACE, Writer, WriterState};
+use crate::clock;
+use crate::records::millis;
+use crate::session::{Entry, Handle, Hold};
+use crate::store::Store;
+
+/// The beginning of a hold is written after this time, so a short hold costs one write.
+const BEGUN: Duration = Duration::from_millis(50);
+/// From this length on, a hold counts for advice. A shorter one was hardly renewed.
+const LONG: Duration = Duration::from_secs(10);
+/// How many of the first keys of a client are read while it claims them. A program that takes one
+/// lock and ends then needs only a write, beside its release.
+const READ_AHEAD: usize = 8;
+/// How long anybody waits for news to be written.
+const PATIENCE: Duration = Duration::from_secs(2);
+/// The end of a hold is in the record at most so long after its beginning, if it came in between.
+pub(crate) const LAG: Duration = Duration::from_millis(1250);
+
+/// The recorder of one or more clients. When it is dropped, its tasks write their news and end.
+#[derive(Debug)]
+pub(crate) struct Recorder(Arc<Writer>);
+
+impl Recorder {
+    pub(crate) fn new(store: Arc<dyn Store>, handles: Arc<[Arc<Handle>]>) -> Arc<Self> {
+        Arc::new(Self(Arc::new(Writer::new(store, handles))))
+    }
+
+    /// Notes that a claim begins.
+    pub(crate) fn expect(&self, key: &Key) {
+        let mut state = self.0.state.lock();
+        let is_early = state.read_ahead < READ_AHEAD;
+        state.read_ahead += usize::from(is_early);
+        drop(state);
+        // Such a store would make a connection only for this request.
+        if is_early && !self.0.store.guarantees().connects_sessions {
+            self.0.note(key, false, |backlog| backlog.reads_ahead = true);
+        }
+    }
+
+    /// Notes the grant of a task that asked at `asked`.
+    pub(crate) fn granted(self: &Arc<Self>, hold: &Hold, asked: Moment) -> RecordedHold {
+        let (handle, entry) = (Arc::clone(hold.handle()), Arc::clone(hold.entry()));
+        let owner = &handle.settings().terms.owner;
+        let hold = beginning(&entry.claim, Some(hold.fence()), owner, asked);
+        self.report(&entry.claim.key, hold.clone(), Some(&entry));
+        RecordedHold { recorder: Arc::clone(self), handle, entry, hold: hold.into() }
+    }
+
+    /// Notes the grant of a detached claim.
+    pub(crate) fn claimed(&self, claim: &Claim, fence: Option<Fence>, owner: &Note, asked: Moment) {
+        self.report(&claim.key, beginning(claim, fence, owner, asked), None);
+    }
+
+    /// Notes the end of a detached hold, which another process may have got.
+    pub(crate) fn ended(&self, key: &Key, claim: &ClaimId, state: HoldState) {
+        let (id, until) = (id_of(claim), local(clock::now()));
+        self.report(key, StoredHold { id, until, state, ..StoredHold::default() }, None);
+    }
+
+    /// Notes that an operator has ended the hold of `holder`.
+    pub(crate) fn broken(&self, key: &Key, holder: &Party, by: &str, reason: &str) {
+        let (state, by, reason) = (HoldState::Broken, by.to_owned(), reason.to_owned());
+        let hold = of_party(holder, local(clock::now()));
+        self.report(key, StoredHold { state, by, reason, ..hold }, None);
+    }
+
+    /// Notes the beginning or the end of a run.
+    pub(crate) fn ran(&self, key: &Key, run: StoredRun) {
+        // The release that follows an end is written with it.
+        let due = clock::now() + BEGUN;
+        self.0.note(key, true, |backlog| backlog.news.add_run(run, due));
+    }
+
+    fn report(&self, key: &Key, hold: StoredHold, entry: Option<&Arc<Entry>>) {
+        let (now, is_end) = (clock::now(), !hold.goes_on());
+        self.0.note(key, is_end, |backlog| {
+            let due = match (is_end, now < backlog.paid) {
+                (true, _) => now,
+                (false, false) => now + BEGUN,
+                // On a busy key, most holds end before the next write.
+                (false, true) => now + PACE,
+            };
+            let entry = entry.cloned();
+            backlog.news.add_hold(HoldReport { hold, entry, due, is_written: false });
+        });
+    }
+
+    /// Drops the news of a key.
+    pub(crate) fn forget(&self, key: &Key) {
+        if let Some(backlog) = self.0.state.lock().keys.get_mut(key) {
+            backlog.news = News::default();
+        }
+    }
+
+    /// Whether a guard of this process has a hold.
+    pub(crate) fn has_guards(&self) -> bool {
+        self.0.state.lock().keys.values().any(|backlog| backlog.news.has_a_guard())
+    }
+
+    /// Waits until the record of `key` has the holds that have ended so far.
+    pub(crate) async fn written(&self, key: &Key) {
+        let writes = self.0.state.lock().keys.get(key).map(|backlog| {
+            backlog.writes + u64::from(backlog.is_writing) + u64::from(backlog.news.has_an_end())
+        });
+        let Some(writes) = writes else { return };
+        self.until(|state| state.keys.get(key).is_none_or(|it| it.writes >= writes)).await;
+    }
+
+    /// Writes all news at once.
+    pub(crate) async fn flush(&self) {
+        hurry(&mut self.0.state.lock());
+        self.until(|state| state.keys.values().all(|backlog| !backlog.is_urgent())).await;
+    }
+
+    async fn until(&self, is_done: impl Fn(&WriterState) -> bool) {
+        let end = clock::now() + PATIENCE;
+        loop {
+            let mut progress = pin!(self.0.progress.notified());
+            progress.as_mut().enable();
+            if is_done(&self.0.state.lock()) {
+                return;
+            }
+            if tokio::time::timeout(end.since(clock::now()), progress).await.is_err() {
+                return;
+            }
+        }
+    }
+}
+
+impl Drop for Recorder {
+    fn drop(&mut self) {
+        let mut state = self.0.state.lock();
+        state.has_ended = true;
+        hurry(&mut state);
+    }
+}
+
+fn hurry(state: &mut WriterState) {
+    let now = clock::now();
+    for backlog in state.keys.values_mut() {
+        let writes = u64::from(backlog.is_writing) + u64::from(backlog.news.hurry(now));
+        backlog.urgent_writes = backlog.writes + writes;
+        backlog.wake.notify_one();
+    }
+}
+
+/// A hold that begins now.
+fn beginning(claim: &Claim, fence: Option<Fence>, owner: &Note, asked: Moment) -> StoredHold {
+    let now = clock::now();
+    StoredHold {
+        id: id_of(&claim.id),
+        fence: fence.map(Fence::get),
+        owner: owner.as_str().to_owned(),
+        note: claim.note.as_str().to_owned(),
+        share: Some((claim.units(), claim.limit())).filter(|(_, limit)| *limit > 1),
+        began: Some(local(now)),
+        waited: Some(millis(now.since(asked))),
+        until: local(now),
+        ..StoredHold::default()
+    }
+}
+
+/// The hold of a party that the store shows at `now`.
+pub(crate) fn of_party(holder: &Party, now: u64) -> StoredHold {
+    StoredHold {
+        id: holder.claim.as_ref().map(id_of).unwrap_or_default(),
+        fence: holder.fence.map(Fence::get),
+        owner: holder.owner.as_str().to_owned(),
+        note: holder.note.as_str().to_owned(),
+        share: Some((holder.units, holder.limit)).filter(|(_, limit)| *limit > 1),
+        began: Some(now.saturating_sub(holder.age.map(millis).unwrap_or_default())),
+        until: now,
+        ..StoredHold::default()
+    }
+}
+
+/// The hold of a guard. Dropping it notes the end.
+#[derive(Debug)]
+pub(crate) struct RecordedHold {
+    recorder: Arc<Recorder>,
+    handle: Arc<Handle>,
+    entry: Arc<Entry>,
+    hold: parking_lot::Mutex<StoredHold>,
+}
+
+impl RecordedHold {
+    /// Notes the beginning or the end of the run under this hold.
+    pub(crate) fn ran(&self, run: StoredRun) {
+        self.recorder.ran(&self.entry.claim.key, run);
+    }
+
+    pub(crate) fn set_note(&self, note: &Note) {
+        let mut hold = self.hold.lock();
+        note.as_str().clone_into(&mut hold.note);
+        self.report(&hold);
+    }
+
+    /// Notes the end of the work. The write then goes beside the release.
+    pub(crate) fn end(&self) {
+        let (mut hold, now) = (self.hold.lock(), clock::now());
+        if !hold.goes_on() {
+            return;
+        }
+        hold.state = if self.entry.is_good(now) { HoldState::Released } else { HoldState::Lost };
+        hold.until = local(now.min(self.entry.deadline()));
+        let held = Duration::from_millis(local(now).saturating_sub(hold.began.unwrap_or_default()));
+        if held >= LONG {
+            let seen = statistics::of_a_hold(&self.handle, held);
+            let key = &self.entry.claim.key;
+            self.recorder.0.note(key, true, |backlog| backlog.news.add_experience(&seen));
+        }
+        self.report(&hold);
+    }
+
+    /// Notes that the store did not have the hold any more when it was released.
+    pub(crate) fn was_lost(&self) {
+        let mut hold = self.hold.lock();
+        if std::mem::replace(&mut hold.state, HoldState::Lost) != HoldState::Lost {
+            self.report(&hold);
+        }
+    }
+
+    /// Notes that the hold goes on without its guard.
+    pub(crate) fn detach(&self) {
+        let mut hold = self.hold.lock();
+        self.recorder.0.note(&self.entry.claim.key, false, |backlog| backlog.news.detach(&hold));
+        // The drop then reports nothing.
+        hold.state = HoldState::Ended;
+    }
+
+    fn report(&self, hold: &StoredHold) {
+        self.recorder.report(&self.entry.claim.key, hold.clone(), Some(&self.entry));
+    }
+}
+
+impl Drop for RecordedHold {
+    fn drop(&mut self) {
+        self.end();
+    }
+}

@@ -1,0 +1,206 @@
+//! The news about one key that this process has not written yet.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use leasehold_core::Moment;
+use leasehold_core::advice::Experience;
+
+use super::stored::{HoldState, KEPT, StoredHistory, StoredHold, StoredRun, add_run};
+use crate::session::Entry;
+
+/// The greatest number of reports with a beginning, and of those without one.
+const MOST: usize = KEPT + 14;
+
+/// The shortest and the longest time after which a hold that goes on is written again. If its
+/// holder dies, the history knows the time of the death so exactly.
+const REFRESH: (Duration, Duration) = (Duration::from_mins(1), Duration::from_mins(5));
+
+/// The times of news count from here. A hold may be older than the clock of this machine.
+const ORIGIN: u64 = 1 << 44;
+
+/// A moment as a time of news. They get the times of the store when they are written.
+pub(super) const fn local(moment: Moment) -> u64 {
+    ORIGIN + moment.as_nanos() / 1_000_000
+}
+
+/// A report about a hold.
+#[derive(Debug, Clone)]
+pub(super) struct HoldReport {
+    pub(super) hold: StoredHold,
+    /// The claim, if the report is from its guard.
+    pub(super) entry: Option<Arc<Entry>>,
+    /// When it should be written.
+    pub(super) due: Moment,
+    /// Whether the record has had the hold.
+    pub(super) is_written: bool,
+}
+
+impl HoldReport {
+    const fn is_own(&self) -> bool {
+        self.entry.is_some()
+    }
+
+    /// Whether a guard of this process will report the end.
+    fn is_guarded(&self) -> bool {
+        self.is_own() && self.hold.goes_on()
+    }
+
+    /// Ends the hold of a guard that is lost, and that its owner has not dropped.
+    fn notice_loss(&mut self, now: Moment) {
+        let Some(entry) = self.entry.as_ref().filter(|_| self.hold.goes_on()) else { return };
+        if !entry.is_good(now) {
+            let until = local(now.min(entry.deadline()));
+            (self.hold.state, self.hold.until, self.due) = (HoldState::Lost, until, now);
+        }
+    }
+}
+
+/// The news of a key.
+#[derive(Debug, Default)]
+pub(super) struct News {
+    holds: Vec<HoldReport>,
+    /// The number of holds that had no room in `holds`.
+    pub(super) left_out: u64,
+    runs: Vec<StoredRun>,
+    /// When the runs should be written.
+    runs_due: Option<Moment>,
+    /// The statistics for advice.
+    pub(super) experience: Option<Box<Experience>>,
+}
+
+impl News {
+    pub(super) fn add_hold(&mut self, new: HoldReport) {
+        if let Some(at) = new.hold.find(new.is_own(), self.holds.iter().map(|it| &it.hold)) {
+            let known = &mut self.holds[at];
+            let is_own = new.is_own();
+            known.hold.merge(new.hold, is_own);
+            known.entry = known.entry.take().or(new.entry);
+            known.due = known.due.min(new.due);
+            known.is_written |= new.is_written;
+            return;
+        }
+        let has_begun = new.hold.began.is_some();
+        self.holds.push(new);
+        let is_alike = |report: &HoldReport| report.hold.began.is_some() == has_begun;
+        if self.holds.iter().filter(|report| is_alike(report)).count() <= MOST {
+            return;
+        }
+        let may_go = |report: &HoldReport| {
+            let is_needed = report.is_written || report.hold.state == HoldState::Broken;
+            is_alike(report) && !is_needed && !report.is_guarded()
+        };
+        let at = self.holds.iter().position(may_go).unwrap_or(self.holds.len() - 1);
+        let dropped = self.holds.remove(at);
+        // The process that saw the beginning counts a hold. A guard reports it again at its end.
+        self.left_out += u64::from(has_begun && !dropped.is_guarded() && !dropped.is_written);
+    }
+
+    pub(super) fn add_run(&mut self, run: StoredRun, due: Moment) {
+        add_run(&mut self.runs, run);
+        self.runs_due.get_or_insert(due);
+    }
+
+    pub(super) fn add_experience(&mut self, seen: &Experience) {
+        self.experience.get_or_insert_default().merge(seen);
+    }
+
+    /// Notes that the guard of this hold will report no end.
+    pub(super) fn detach(&mut self, hold: &StoredHold) {
+        if let Some(at) = hold.find(true, self.holds.iter().map(|it| &it.hold)) {
+            self.holds[at].entry = None;
+        }
+    }
+
+    /// When the next write should begin.
+    pub(super) fn due(&self) -> Option<Moment> {
+        let counts = (self.left_out > 0 || self.experience.is_some()).then_some(Moment::ORIGIN);
+        self.holds.iter().map(|report| report.due).chain(self.runs_due).chain(counts).min()
+    }
+
+    /// Makes all due that the record lacks, and returns whether there is such a thing.
+    pub(super) fn hurry(&mut self, now: Moment) -> bool {
+        for report in &mut self.holds {
+            report.notice_loss(now);
+            if !report.is_written {
+                report.due = report.due.min(now);
+            }
+        }
+        self.runs_due = self.runs_due.map(|due| due.min(now));
+        self.due().is_some_and(|due| due <= now)
+    }
+
+    /// Whether a hold has ended that the record lacks.
+    pub(super) fn has_an_end(&self) -> bool {
+        self.holds.iter().any(|report| !report.hold.goes_on()) || !self.runs.is_empty()
+    }
+
+    pub(super) fn has_a_guard(&self) -> bool {
+        self.holds.iter().any(HoldReport::is_guarded)
+    }
+
+    /// Takes out the news for a write. The holds of guards stay until their ends.
+    pub(super) fn take(&mut self, now: Moment) -> Self {
+        let mut taken = std::mem::take(self);
+        for mut report in std::mem::take(&mut taken.holds) {
+            report.notice_loss(now);
+            if report.due > now && report.hold.goes_on() && !report.is_written {
+                self.holds.push(report);
+                continue;
+            }
+            if report.is_guarded() {
+                report.hold.until = local(now);
+                let age = local(now).saturating_sub(report.hold.began.unwrap_or_default());
+                let due = now + Duration::from_millis(age / 4).clamp(REFRESH.0, REFRESH.1);
+                self.holds.push(HoldReport { due, is_written: true, ..report.clone() });
+            }
+            taken.holds.push(report);
+        }
+        taken
+    }
+
+    /// Takes back the news of a write that did not happen.
+    pub(super) fn put_back(&mut self, older: Self) {
+        let newer = std::mem::replace(self, older);
+        for mut report in newer.holds {
+            // `take` has counted on the write.
+            let known = report.hold.find(true, self.holds.iter().map(|it| &it.hold));
+            report.is_written &= known.is_none();
+            self.add_hold(report);
+        }
+        for run in newer.runs {
+            self.add_run(run, Moment::ORIGIN);
+        }
+        self.left_out += newer.left_out;
+        if let Some(seen) = newer.experience {
+            self.add_experience(&seen);
+        }
+    }
+
+    pub(super) const fn has_runs(&self) -> bool {
+        !self.runs.is_empty()
+    }
+
+    /// Whether the news are rare or the record is misleading without them. They are then written
+    /// whatever other clients have written.
+    pub(super) fn cannot_wait(&self, history: &StoredHistory) -> bool {
+        let counts = |report: &HoldReport| {
+            report.hold.state == HoldState::Broken
+                || history.is_ended_by(&report.hold, report.is_own())
+        };
+        self.has_runs() || self.holds.iter().any(counts)
+    }
+
+    /// Adds the news to a history. `time` turns a time of news into one of the store.
+    pub(super) fn tell(&self, history: &mut StoredHistory, time: impl Fn(u64) -> u64) {
+        for report in &self.holds {
+            let (began, until) = (report.hold.began.map(&time), time(report.hold.until));
+            let hold = StoredHold { began, until, ..report.hold.clone() };
+            history.add(hold, report.is_own(), report.is_written);
+        }
+        history.left_out = history.left_out.saturating_add(self.left_out);
+        for run in &self.runs {
+            add_run(&mut history.runs, run.clone());
+        }
+    }
+}

@@ -1,0 +1,102 @@
+//! The rules of the record of a history.
+
+use super::*;
+
+fn hold(id: u64, state: HoldState) -> StoredHold {
+    let (began, until) = (Some(1_800_000_000_000 + id * 10), 1_800_000_000_005 + id * 10);
+    let (fence, waited, owner) = (Some(1_800_000_000_000_000 + id), Some(0), "web-1:4242".into());
+    StoredHold { id, fence, owner, began, waited, until, state, ..StoredHold::default() }
+}
+
+fn end(id: u64, state: HoldState) -> StoredHold {
+    StoredHold { id, until: hold(id, state).until, state, ..StoredHold::default() }
+}
+
+const NOW: u64 = 1_800_000_010_000;
+
+#[test]
+fn a_release_may_be_written_before_its_beginning() {
+    let mut history = StoredHistory::default();
+    history.add(end(1, HoldState::Released), false, false);
+    history.add(end(2, HoldState::Lost), false, false);
+    assert_eq!((history.holds.len(), history.ends.len()), (0, 1));
+    history.add(hold(1, HoldState::Ended), false, false);
+    assert_eq!((history.holds, history.ends), (vec![hold(1, HoldState::Released)], vec![]));
+}
+
+#[test]
+fn the_most_certain_end_counts_in_any_order() {
+    use HoldState::{Broken, Died, Lost, Released};
+    for (one, other, counts) in
+        [(Lost, Broken, Broken), (Lost, Released, Released), (Died, Lost, Lost)]
+    {
+        for states in [[one, other], [other, one]] {
+            let mut known = hold(1, HoldState::Held);
+            for state in states {
+                known.merge(end(1, state), false);
+            }
+            assert_eq!(known.state, counts, "{states:?}");
+        }
+    }
+    let mut known = hold(1, Released);
+    known.merge(hold(1, Lost), true);
+    assert_eq!(known.state, Lost, "the guard has the answer of the store");
+}
+
+#[test]
+fn a_long_reader_stays_beside_many_short_ones() {
+    let reader = |id, state| StoredHold { share: Some((1, u32::MAX)), ..hold(id, state) };
+    let mut history = StoredHistory::default();
+    history.add(reader(0, HoldState::Held), true, false);
+    for id in 1..200 {
+        history.add(reader(id, HoldState::Released), true, false);
+    }
+    history.expire(NOW);
+    assert_eq!((history.holds[0].id, history.holds[1].id, history.left_out), (0, 151, 150));
+    history.add(hold(200, HoldState::Released), true, false);
+    history.expire(NOW);
+    assert_eq!(history.holds[0].id, 151, "a writer proves the end of the reader");
+    history.expire(NOW + HOLD_AGE);
+    assert_eq!((history.holds.len(), history.left_out), (0, 201));
+}
+
+#[test]
+fn hostile_texts_take_no_hold_and_no_run_away() {
+    for letter in ["n", "ü", "\u{1}"] {
+        let (mut history, text) = (StoredHistory::default(), letter.repeat(1024 / letter.len()));
+        for id in 0..60 {
+            let long = StoredHold { note: text.clone(), ..hold(id, HoldState::Released) };
+            history.add(long, true, false);
+        }
+        history.expire(NOW);
+        let mut job = history.clone();
+        assert!(history.record().is_some());
+        assert_eq!((history.holds.len(), &*history.holds[0].owner), (KEPT, "web-1:4242"));
+        assert!(history.holds[0].note.ends_with('…'));
+        for began in NOW..NOW + 60 {
+            let run = StoredRun { owner: text.clone(), began, ..StoredRun::default() };
+            add_run(&mut job.runs, run);
+        }
+        assert!(job.record().is_some());
+        assert_eq!(job.runs.len(), KEPT, "{letter:?}");
+    }
+}
+
+#[test]
+fn all_writers_together_write_once_a_second() {
+    let (mut history, mut writes) = (StoredHistory::default(), 0);
+    for now in (NOW..NOW + 600_000).step_by(10) {
+        if history.pause(now).is_zero() {
+            history.pay(now);
+            writes += 1;
+        }
+    }
+    assert_eq!((writes, history.was_hot), (BURST + 600, true));
+    assert!(history.pause(NOW - DAY).is_zero(), "the clock was set back");
+}
+
+#[test]
+fn the_longest_keys_have_names_of_their_own() {
+    let [one, other] = ["a", "b"].map(|end| Key::new(&("€".repeat(170) + end)).unwrap());
+    assert_ne!(name(&one).unwrap(), name(&other).unwrap());
+}
