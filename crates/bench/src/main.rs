@@ -36,6 +36,7 @@ mod raw;
 mod raw_etcd;
 mod raw_scripts;
 mod raw_zookeeper;
+mod recording;
 mod report;
 mod run;
 mod runtimes;
@@ -131,6 +132,7 @@ fn main() {
         report.add(&mut subjects, effort, killed::measure).await;
         report.add(&mut subjects, effort, http::measure).await;
         report.add(&mut subjects, effort, run::measure).await;
+        report.add(&mut subjects, effort, recording::measure).await;
         report.add(&mut subjects, effort, python::measure).await;
         report.add(&mut subjects, effort, others::measure).await;
         report.add(&mut subjects, effort, node::measure).await;
