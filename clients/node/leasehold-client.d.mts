@@ -14,6 +14,12 @@ export class NotAcquired extends LeaseholdError {}
 /** The lock was asked for inside a block that holds the same key. It would wait for ever. */
 export class Nested extends NotAcquired {}
 
+/**
+ * The wait was part of a deadlock, and had `failOnDeadlock`. Leave the blocks around it, so that
+ * the others can go on, and begin again.
+ */
+export class Deadlock extends NotAcquired {}
+
 /** The lock was lost: somebody else may hold it now, or soon. */
 export class Lost extends LeaseholdError {}
 
@@ -75,6 +81,8 @@ export interface HoldOptions {
   signal?: AbortSignal;
   /** After this time the hold is lost, so a program that hangs does not keep it. */
   maxHold?: number;
+  /** Lets a wait that is part of a deadlock throw Deadlock, and not only warn. */
+  failOnDeadlock?: boolean;
 }
 
 export interface LockOptions extends HoldOptions {
@@ -125,7 +133,7 @@ export interface Decision {
  * At most one run succeeds in each period or for each version, while the store keeps the record of
  * the job. Give one of the first three.
  */
-export interface JobOptions extends HoldOptions {
+export interface JobOptions extends Omit<HoldOptions, "failOnDeadlock"> {
   /** The length of a period. */
   every?: number;
   /** The times at which periods begin, as a cron expression. */

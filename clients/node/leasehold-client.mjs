@@ -5,6 +5,6 @@
 
 export {
   Client, Held, HeldAll, Leader, Turn, current, fenceSql, now, writeFenced,
-  Denied, Disagrees, Invalid, JobFailed, JobMissed, LeaseholdError, Lost, Nested, NotAcquired,
-  Stale, Unavailable, Unsupported,
+  Deadlock, Denied, Disagrees, Invalid, JobFailed, JobMissed, LeaseholdError, Lost, Nested,
+  NotAcquired, Stale, Unavailable, Unsupported,
 } from "./src/index.cjs";

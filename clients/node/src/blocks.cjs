@@ -38,6 +38,46 @@ async function inside(block, work) {
   }
 }
 
+/**
+ * How many blocks await the function that runs. Code that a block has only started has the same
+ * context, but the block is not on its async stack trace (https://v8.dev/docs/stack-trace-api).
+ */
+function awaitingBlocks() {
+  const { prepareStackTrace, stackTraceLimit } = Error;
+  try {
+    Object.assign(Error, { prepareStackTrace: countBlocks, stackTraceLimit: Infinity });
+    try {
+      return Number(new Error().stack) || 0;
+    } finally {
+      Object.assign(Error, { prepareStackTrace, stackTraceLimit });
+    }
+  } catch {
+    return 0; // `Error` is frozen
+  }
+}
+
+/** @param {Error} _ @param {NodeJS.CallSite[]} calls The first one is in this file. */
+function countBlocks(_, calls) {
+  const isBlock = (/** @type {NodeJS.CallSite} */ call) =>
+    call.getFunctionName() === inside.name && call.getFileName() === calls[0].getFileName();
+  return calls.filter(isBlock).length;
+}
+
+/**
+ * The option `within` for a call at this store. Undefined outside of blocks.
+ * @param {string} store @returns {import("./way.js").Claiming["within"]}
+ */
+function holdsAround(store) {
+  const outer = around.getStore();
+  if (!outer?.some((block) => block.store === store && !block.hasEnded)) return undefined;
+  return () => {
+    const open = outer.filter((block) => !block.hasEnded);
+    const awaiting = open.slice(Math.max(0, open.length - awaitingBlocks()));
+    const leases = awaiting.flatMap((block) => (block.store === store ? block.leases : []));
+    return leases.filter((lease) => lease.remaining() > 0);
+  };
+}
+
 /** Calls code that is no part of the block whose timer happens to run. @param {() => void} code */
 const outside = (code) => (around.getStore() ? around.run([], code) : code());
 
@@ -85,4 +125,4 @@ function atExit(farewell) {
   farewells.add(farewell);
 }
 
-module.exports = { atExit, current, inside, isBlocked, outside };
+module.exports = { atExit, current, holdsAround, inside, isBlocked, outside };

@@ -7,24 +7,33 @@ const { endAtExit } = require("./farewell.cjs");
 const { ANSWER, PROMPT, pathOf } = require("./gateways.cjs");
 const { whole } = require("./input.cjs");
 const { GatewayLease, ending } = require("./leases.cjs");
+const { Nesting } = require("./nesting.cjs");
 const { Queues } = require("./queues.cjs");
 const { Pause, now, sleep } = require("./time.cjs");
 
 const { AWAY, LeaseholdError, NotAcquired, Unavailable, notAcquired, ours, problemOf } = errors;
 
 /** @typedef {import("./way.js").Answer} Answer */
-/** @typedef {import("./way.js").LockOptions} LockOptions */
+/** @typedef {import("./way.js").Claiming} Claiming */
 
 /** The longest wait of one request at the gateway. */
 const POLL = 50_000;
 const TTL = 30_000;
 
-const myself = () => `${os.hostname()}:${process.pid}`;
+/** So many waiters inside of other holds ask a gateway themselves. Further ones queue. */
+const MOST_INNER = 64;
+
+/** Inside the command of a `leasehold run`, the name tells `why` that the run waits for us. */
+function myself() {
+  const [own, outer] = [`${os.hostname()}:${process.pid}`, process.env.LEASEHOLD_HOLDER];
+  return outer && outer.length < 200 ? `${own} in ${outer}` : own;
+}
 
 class Claims {
   #link;
   /** @type {InstanceType<typeof Queues<Promise<unknown>>>} They share the last try of a wait. */
   #queues = new Queues();
+  #inner = 0;
   #wasLate = false; // a grant came after its deadline
 
   /** @param {import("./leases.cjs").Link} link */
@@ -35,13 +44,22 @@ class Claims {
   /**
    * One waiter of a key stands in the line of the store. When it holds, the next one follows it.
    * @param {"locks" | "elections"} kind @param {string} key @param {Answer} fields
-   * @param {LockOptions} options
+   * @param {Claiming} options
    */
   async claim(kind, key, fields, options) {
     const { wait = Infinity, signal } = options;
     const until = now() + wait;
     const ask = () => this.#ask(kind, key, fields, until, options);
     if (wait <= 0) return ask();
+    // Only a claim in the line of the store can name the holds around it.
+    if (options.within && this.#inner < MOST_INNER) {
+      this.#inner += 1;
+      try {
+        return await ask();
+      } finally {
+        this.#inner -= 1;
+      }
+    }
     const { shared, slots, units } = fields;
     const place = this.#queues.join(JSON.stringify([key, shared, slots, units]));
     const { queue } = place;
@@ -67,7 +85,7 @@ class Claims {
 
   /**
    * @param {"locks" | "elections"} kind @param {string} key @param {Answer} fields
-   * @param {number} until @param {LockOptions} options
+   * @param {number} until @param {Claiming} options
    */
   async #ask(kind, key, fields, until, options) {
     const { ttl = TTL, wait = Infinity, owner = myself(), signal, maxHold } = options;
@@ -77,12 +95,12 @@ class Claims {
     const body = { ...fields, ttl_ms: whole(ttl), owner, place: null };
     const late = (/** @type {Answer} */ answer) => this.#giveBack(kind, key, answer);
     const forget = endAtExit({ gateways, lastWords: () => body.place && ending(kind, key, body) });
-    const pause = new Pause(2_000);
+    const [pause, nesting] = [new Pause(2_000), new Nesting(key, options)];
     let isDoubtful = false; // an earlier request may have taken the lock, and its answer was lost
     try {
       for (;;) {
         signal?.throwIfAborted();
-        const left = Math.min(POLL, Math.max(0, until - now()));
+        const left = Math.min(POLL, nesting.longest, Math.max(0, until - now()));
         body.wait_ms = Math.round(left);
         const patience = left + (wait === Infinity ? ANSWER : PROMPT);
         const reply = await ask(path, body, patience, signal, { until, late })
@@ -90,14 +108,16 @@ class Claims {
         const { answer } = reply;
         if (reply instanceof LeaseholdError) {
           const { status } = reply;
+          if (nesting.isUnknown(reply, body)) continue;
           const passes = [409, 410, 429, ...AWAY].includes(status);
-          if (!passes || problemOf(answer) === "disagrees") throw reply;
+          if (!passes || ["disagrees", "deadlock"].includes(problemOf(answer))) throw reply;
           if (status === 410) body.place = null; // it lapsed
           isDoubtful ||= answer.isDoubtful;
           if (status === 409 && isDoubtful) until = this.#untilLapsed(key, until, answer, body);
           isDoubtful &&= status !== 409 && status !== 410;
           if (now() >= until) throw status === 409 ? notAcquired(key, wait, answer) : lapsed(reply);
           gateways.outlasts(reply);
+          nesting.nameHolds(body);
         } else if (answer.token !== undefined) {
           body.place = answer.token; // released if the fence is too great
           const lease = new GatewayLease(this.#link, kind, answer, reply.sent, ttl);
@@ -108,6 +128,8 @@ class Claims {
           if (isDoubtful || answer.isDoubtful) until = this.#untilLapsed(key, until, answer, body);
           isDoubtful = false;
           if (left <= 0 && now() >= until) throw notAcquired(key, wait, answer);
+          nesting.nameHolds(body);
+          nesting.hear(answer, body);
           continue;
         }
         await sleep(Math.min(pause.next(), until - now()), signal);

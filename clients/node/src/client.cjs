@@ -1,7 +1,7 @@
 // The one API over both ways. `leasehold-client.d.mts` describes its methods.
 "use strict";
 
-const { inside, isBlocked } = require("./blocks.cjs");
+const { holdsAround, inside, isBlocked } = require("./blocks.cjs");
 const { JobFailed, JobMissed, Nested, Unsupported, lost } = require("./errors.cjs");
 const { Gateways } = require("./gateways.cjs");
 const { Held, HeldAll, Leader, Turn } = require("./held.cjs");
@@ -81,7 +81,8 @@ class Client {
     checkOptions(options, OPTIONS.lock);
     checkKey(key);
     if (this.#isNested(key, options)) await this.#refuseNested(key, options);
-    return new Held(await this.#way.acquire(key, options), this.#open, options.detached);
+    const lease = await this.#way.acquire(key, this.#claiming(options));
+    return new Held(lease, this.#open, options.detached);
   }
 
   /** @param {string} key @param {Work} work @param {LockOptions} options */
@@ -95,7 +96,7 @@ class Client {
     checkKeys(keys);
     const own = [...keys];
     for (const key of own) if (this.#isNested(key, options)) await this.#refuseNested(key, options);
-    return new HeldAll(await this.#way.acquireAll(own, options), this.#open);
+    return new HeldAll(await this.#way.acquireAll(own, this.#claiming(options)), this.#open);
   }
 
   /** @param {string[]} keys @param {Work} work @param {LockOptions} options */
@@ -115,7 +116,7 @@ class Client {
     checkOptions(options, OPTIONS.office);
     checkKey(key);
     if (this.#isNested(key, options)) await this.#refuseNested(key, options);
-    return new Leader(await this.#way.campaign(key, note, options), this.#open);
+    return new Leader(await this.#way.campaign(key, note, this.#claiming(options)), this.#open);
   }
 
   /**
@@ -250,6 +251,12 @@ class Client {
     }
     if (!held._isOver && !(await held.release())) throw lost(held._keys);
     return result;
+  }
+
+  /** @param {LockOptions} options @returns {import("./way.js").Claiming} */
+  #claiming(options) {
+    const within = holdsAround(this.#way.name);
+    return within ? { ...options, within } : options;
   }
 
   /** A caller that gives a `wait` knows how long it wants to wait. */

@@ -26,6 +26,7 @@ class LeaseholdError extends Error {
 
 class NotAcquired extends LeaseholdError {}
 class Nested extends NotAcquired {}
+class Deadlock extends NotAcquired {}
 class Lost extends LeaseholdError {}
 class Stale extends Lost {}
 class JobFailed extends LeaseholdError {}
@@ -46,6 +47,7 @@ const KINDS = {
   "store-failed": Denied,
   unsupported: Unsupported,
   disagrees: Disagrees,
+  deadlock: Deadlock,
   lost: Lost,
   stale: Stale,
 };
@@ -115,7 +117,7 @@ function checkOutcome(key, answer) {
 const warn = (text) => process.emitWarning(text, "LeaseholdWarning");
 
 module.exports = {
-  AWAY, Denied, Disagrees, Invalid, JobFailed, JobMissed, LeaseholdError, Lost, Nested, NotAcquired,
-  Stale, Unavailable, Unsupported,
+  AWAY, Deadlock, Denied, Disagrees, Invalid, JobFailed, JobMissed, LeaseholdError, Lost, Nested,
+  NotAcquired, Stale, Unavailable, Unsupported,
   checkOutcome, errorOf, isCount, lost, notAcquired, ours, problemOf, warn,
 };

@@ -2,7 +2,7 @@
 "use strict";
 
 const { Claims } = require("./claims.cjs");
-const { Invalid, NotAcquired, lost, notAcquired } = require("./errors.cjs");
+const { Deadlock, Invalid, NotAcquired, lost, notAcquired } = require("./errors.cjs");
 const { ANSWER, pathOf } = require("./gateways.cjs");
 const { GatewayLease } = require("./leases.cjs");
 const { Rates } = require("./rates.cjs");
@@ -11,7 +11,7 @@ const { follow } = require("./streams.cjs");
 const { now } = require("./time.cjs");
 
 /** @typedef {import("./way.js").Way} Way */
-/** @typedef {import("./way.js").LockOptions} LockOptions */
+/** @typedef {import("./way.js").Claiming} Claiming */
 
 /** @implements {Way} */
 class HttpWay {
@@ -27,7 +27,7 @@ class HttpWay {
     this.#rates = new Rates(this.#link);
   }
 
-  /** @param {string} key @param {LockOptions} options */
+  /** @param {string} key @param {Claiming} options */
   acquire(key, options) {
     const { note, shared, slots, units } = options;
     const fields = { note, shared: shared || null, slots, units };
@@ -36,7 +36,7 @@ class HttpWay {
 
   /**
    * All clients take keys in the order of their bytes, so no two wait for each other.
-   * @param {string[]} keys @param {LockOptions} options
+   * @param {string[]} keys @param {Claiming} options
    */
   async acquireAll(keys, { wait = Infinity, maxHold, ...options }) {
     const until = now() + wait;
@@ -45,13 +45,18 @@ class HttpWay {
       /** @type {Map<string, InstanceType<typeof GatewayLease>>} */
       const taken = new Map();
       const giveBack = () => Promise.all([...taken.values()].map((lease) => lease.release()));
+      const outer = () => [...(options.within?.() ?? []), ...taken.values()];
       for (const key of ordered) {
+        const left = Math.max(0, until - now());
+        const within = taken.size > 0 ? outer : options.within;
         try {
-          taken.set(key, await this.acquire(key, { ...options, wait: Math.max(0, until - now()) }));
+          taken.set(key, await this.acquire(key, { ...options, wait: left, within }));
         } catch (error) {
           await giveBack();
           const isRefusal = error instanceof NotAcquired && error !== options.signal?.reason;
-          throw isRefusal ? notAcquired(key, wait, error.answer) : error;
+          throw isRefusal && !(error instanceof Deadlock)
+            ? notAcquired(key, wait, error.answer)
+            : error;
         }
       }
       const leases = keys.flatMap((key) => taken.get(key) ?? []);
@@ -63,7 +68,7 @@ class HttpWay {
     }
   }
 
-  /** @param {string} key @param {string} note @param {LockOptions} options */
+  /** @param {string} key @param {string} note @param {Claiming} options */
   campaign(key, note, options) {
     return this.#claims.claim("elections", key, { note }, options);
   }

@@ -4,8 +4,8 @@
 const { current } = require("./blocks.cjs");
 const { Client } = require("./client.cjs");
 const {
-  Denied, Disagrees, Invalid, JobFailed, JobMissed, LeaseholdError, Lost, Nested, NotAcquired,
-  Stale, Unavailable, Unsupported,
+  Deadlock, Denied, Disagrees, Invalid, JobFailed, JobMissed, LeaseholdError, Lost, Nested,
+  NotAcquired, Stale, Unavailable, Unsupported,
 } = require("./errors.cjs");
 const { Held, HeldAll, Leader, Turn } = require("./held.cjs");
 const { fenceSql, writeFenced } = require("./native.cjs");
@@ -13,6 +13,6 @@ const { now } = require("./time.cjs");
 
 module.exports = {
   Client, Held, HeldAll, Leader, Turn, current, fenceSql, now, writeFenced,
-  Denied, Disagrees, Invalid, JobFailed, JobMissed, LeaseholdError, Lost, Nested, NotAcquired,
-  Stale, Unavailable, Unsupported,
+  Deadlock, Denied, Disagrees, Invalid, JobFailed, JobMissed, LeaseholdError, Lost, Nested,
+  NotAcquired, Stale, Unavailable, Unsupported,
 };

@@ -10,9 +10,9 @@ const SCHEDULE = ["every", "cron", "zone", "version", "atLeast", "retries", "noL
 
 /** The names of the options of each kind of call. */
 const OPTIONS = {
-  lock: [...TERMS, ...SHARE, "detached"],
-  locks: [...TERMS, ...SHARE],
-  office: TERMS,
+  lock: [...TERMS, ...SHARE, "detached", "failOnDeadlock"],
+  locks: [...TERMS, ...SHARE, "failOnDeadlock"],
+  office: [...TERMS, "failOnDeadlock"],
   job: [...TERMS, ...SCHEDULE],
   rate: ["permits", "burst", "wait", "signal", "away"],
 };
@@ -21,6 +21,8 @@ const NUMBERS = new Set([
   "ttl", "wait", "maxHold", "slots", "units", "every", "atLeast", "retries", "noLaterThan",
   "permits", "burst", "fence",
 ]);
+
+const SWITCHES = new Set(["failOnDeadlock"]);
 
 /**
  * With `timeout` in place of `wait`, a caller would wait for ever. With "3000" or NaN, a wait would
@@ -40,6 +42,9 @@ function checkOptions(options, names) {
     if (value === undefined) continue;
     if (NUMBERS.has(name) && !Number.isFinite(value) && !(name === "wait" && value === Infinity)) {
       throw new TypeError(`\`${name}\` is a number, and not ${inspect(value)}`);
+    }
+    if (SWITCHES.has(name) && typeof value !== "boolean") {
+      throw new TypeError(`\`${name}\` is true or false, and not ${inspect(value)}`);
     }
     if (name === "maxHold" && value <= 0) throw new TypeError("`maxHold` is more than 0");
     if (name === "away" && value !== "open" && value !== "closed") {

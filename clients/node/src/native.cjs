@@ -6,6 +6,7 @@ const { Calls, load, valueOf } = require("./addon.cjs");
 const { atExit } = require("./blocks.cjs");
 const { checkOutcome, lost, notAcquired, ours, problemOf } = require("./errors.cjs");
 const { checkOptions, whole } = require("./input.cjs");
+const { now } = require("./time.cjs");
 
 /** @typedef {import("./way.js").Answer} Answer */
 /** @typedef {import("./way.js").Lease} Lease */
@@ -116,21 +117,41 @@ class NativeWay {
     return calls.ask(call, signal);
   }
 
+  /**
+   * Asks for holds. A call inside of blocks tries first, so only a wait reads the stack trace.
+   * @param {string} verb @param {Answer} fields @param {import("./way.js").Claiming} options
+   */
+  #claim(verb, fields, options) {
+    if (options.within) return this.#claimInside(verb, fields, options);
+    return this.#ask(verb, fields, options);
+  }
+
+  /** @param {string} verb @param {Answer} fields @param {import("./way.js").Claiming} options */
+  async #claimInside(verb, fields, { within, wait = Infinity, ...options }) {
+    const until = now() + wait;
+    const tried = await this.#ask(verb, fields, { ...options, wait: 0 });
+    if (wait <= 0 || !["held", "store-away"].includes(problemOf(tried.problem ?? {}))) return tried;
+    // The answer may have come before the callers began to await this call.
+    await new Promise((resolve) => setImmediate(resolve));
+    const numbers = within?.().map((lease) => /** @type {NativeLease} */ (lease).number);
+    return this.#ask(verb, { ...fields, within: numbers }, { ...options, wait: until - now() });
+  }
+
   /** @type {Way["acquire"]} */
   acquire(key, options) {
     // An async function would take more memory in each of thousands of waiters.
-    const answering = Promise.resolve(this.#ask("acquire", { key }, options));
+    const answering = Promise.resolve(this.#claim("acquire", { key }, options));
     return answering.then((answer) => leases([key], answer, options)[0]);
   }
 
   /** @type {Way["acquireAll"]} */
   async acquireAll(keys, options) {
-    return leases(keys, await this.#ask("acquireAll", { keys }, options), options);
+    return leases(keys, await this.#claim("acquireAll", { keys }, options), options);
   }
 
   /** @type {Way["campaign"]} */
   async campaign(key, note, options) {
-    return leases([key], await this.#ask("campaign", { key, note }, options), options)[0];
+    return leases([key], await this.#claim("campaign", { key, note }, options), options)[0];
   }
 
   /** @type {Way["adopt"]} */

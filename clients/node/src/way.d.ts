@@ -4,6 +4,15 @@ import type { JobOptions, LockOptions, RateOptions } from "../leasehold-client.m
 
 export type { JobOptions, LockOptions, RateOptions };
 
+/** The options of a call, for its way. */
+export interface Claiming extends LockOptions {
+  /**
+   * The holds that cannot end before the call does. This reads the stack trace. So call it only if
+   * the key is not free, after an `await`, in a function that the caller awaits.
+   */
+  within?: () => Lease[];
+}
+
 /** The JSON of a gateway, or of the native engine. */
 export type Answer = Record<string, any>;
 
@@ -31,9 +40,9 @@ export interface Lease {
 export interface Way {
   /** Clients with the same name have the same locks. It may contain a password. */
   readonly name: string;
-  acquire(key: string, options: LockOptions): Promise<Lease>;
-  acquireAll(keys: string[], options: LockOptions): Promise<Lease[]>;
-  campaign(key: string, note: string, options: LockOptions): Promise<Lease>;
+  acquire(key: string, options: Claiming): Promise<Lease>;
+  acquireAll(keys: string[], options: Claiming): Promise<Lease[]>;
+  campaign(key: string, note: string, options: Claiming): Promise<Lease>;
   adopt(key: string, token: string): Promise<Lease>;
   begin(key: string, options: JobOptions): Promise<Lease | null>;
   take(key: string, rate: string, options: RateOptions): Promise<Answer>;

@@ -1,7 +1,8 @@
 // Carries out a file of ../../cases, whose README.md says what the steps mean.
 
 import assert from "node:assert/strict";
-import { spawn } from "node:child_process";
+import { AsyncResource } from "node:async_hooks";
+import { spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
 import fs from "node:fs";
 import path from "node:path";
@@ -12,11 +13,11 @@ import { inspect } from "node:util";
 import v8 from "node:v8";
 import vm from "node:vm";
 
-import { Client, Held } from "../leasehold-client.mjs";
+import { Client, Held, now } from "../leasehold-client.mjs";
 import { Relay } from "./relay.mjs";
 import * as site from "./site.mjs";
 
-const { CASES, STORE } = process.env;
+const { CASES, LEASEHOLD, STORE } = process.env;
 const STEP = /^\S+ (?:(\w+) = )?(?:(\d+) )?(later )?(\w+)\.(\w+)\((.*?)\)(?: -> (.+))?$/;
 
 function within(limit, result) {
@@ -24,7 +25,48 @@ function within(limit, result) {
   return Promise.race([result, late]);
 }
 
+const warnings = [];
+process.on("warning", ({ message }) => warnings.push(message));
+
+/** A block that waits for its order. */
+async function block(client, key) {
+  const [stop, known] = [new AbortController(), warnings.length];
+  const { signal } = stop;
+  let [order, begun, ended] = [null, null, 0];
+  const beginning = new Promise((resolve) => (begun = resolve));
+  const result = client.withLock(key, async () => {
+    const work = await new Promise((resolve) => {
+      order = resolve;
+      begun(AsyncResource.bind((call) => call()));
+    });
+    return work();
+  });
+  result.catch(() => {}).then(() => (ended = 1));
+  const inBlock = await beginning;
+  const lock = (inner, options) => client.withLock(inner, () => true, options);
+  return {
+    results: [result],
+    ended: () => ended,
+    lock: (inner, options) => order(() => lock(inner, { ...options, signal })),
+    lock_all: (...all) =>
+      order(() => client.withLocks(all.slice(0, -1), () => true, { ...all.at(-1), signal })),
+    spawn: (inner, options) => ({ results: [inBlock(() => lock(inner, options))] }),
+    cancel() {
+      stop.abort();
+      order(() => true);
+    },
+    warning: (text) => until(() => warnings.slice(known).some((message) => message.includes(text))),
+  };
+}
+
+async function until(isSo) {
+  for (const end = now() + 60_000; !isSo(); await sleep(50)) assert.ok(now() < end, "it goes on");
+}
+
+const why = (key) => spawnSync(LEASEHOLD, ["why", key, "--json", "--store", STORE]);
+
 const VERBS = {
+  block,
   loss: site.loss,
   async next(events, limit = 60_000) {
     const { value } = await within(limit, events.next());
@@ -77,6 +119,11 @@ const program = {
       Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ms);
       await turn();
     }
+  },
+  why: (key) => why(key).status,
+  async deadlock(key) {
+    await until(() => why(key).status === 1);
+    return JSON.parse(why(key).stdout).deadlock;
   },
   collect() {
     v8.setFlagsFromString("--expose-gc");

@@ -31,6 +31,7 @@ from .client import Client
 from .engine import fence_sql, write_fenced
 from .errors import (
     Cancelled,
+    Deadlock,
     Denied,
     Disagrees,
     Error,
@@ -54,6 +55,7 @@ __all__ = [
     "Block",
     "Cancelled",
     "Client",
+    "Deadlock",
     "Decision",
     "Denied",
     "Disagrees",

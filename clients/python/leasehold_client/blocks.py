@@ -2,45 +2,19 @@
 
 from __future__ import annotations
 
-import contextvars
 import sys
-import threading
 from collections.abc import AsyncIterator, Callable, Iterator
 from types import FrameType, TracebackType
 from typing import Any, Generic, TypeVar
 
 from .drivers import run, run_async
-from .errors import Answer, Cancelled, Nested
+from .errors import Answer, Cancelled
 from .holds import Held
+from .outer import note_block
 from .steps import Cancel, Steps, raise_if, running_task
-from .way import Feed, Way
-from .wishes import LockWish
+from .way import Feed
 
 Entered = TypeVar("Entered", bound="Held | None")
-
-# The blocks around the code that runs, each with its thread or task. A new task inherits the
-# context, and may wait for its parent. A thread of a pool gets a new context with its next work.
-OUTER: contextvars.ContextVar[tuple[tuple[object, Held, dict[str, Any]], ...]]
-OUTER = contextvars.ContextVar("leasehold", default=())
-
-
-def caller() -> object:
-    return id(running_task() or threading.current_thread())
-
-
-def refuse_nesting(way: Way, key: str, wish: LockWish) -> None:
-    """Raises Nested if outer blocks of this caller leave no room for the wish."""
-    units = wish.units or 1
-    for owner, held, options in OUTER.get():
-        if held._is_released or held._way is not way or owner != caller():
-            continue
-        if key in getattr(held, "fences", (held.key,)) and held.remaining() > 0.0:
-            units += options.get("units") or 1
-            if not (wish.shared and options.get("shared")) and units > (wish.slots or 1):
-                raise Nested(
-                    f"the lock on {key!r} is nested in a block that holds it, and would wait for "
-                    "itself: locks are not re-entrant, so pass the hold on"
-                )
 
 
 class Block(Generic[Entered]):
@@ -71,8 +45,7 @@ class Block(Generic[Entered]):
     def _note(self, held: Entered) -> Entered:
         if held is not None:
             self._held = held
-            outer = [each for each in OUTER.get() if not each[1]._is_released]
-            OUTER.set((*outer, (caller(), held, self._options)))
+            note_block(held, self._options)
         return held
 
     def __enter__(self) -> Entered:

@@ -7,9 +7,9 @@ import time
 from collections.abc import Iterable
 from typing import TYPE_CHECKING, Any
 
-from .blocks import refuse_nesting
 from .errors import Invalid, JobFailed, JobMissed, Unsupported
 from .holds import Held, HeldAll, Leader, Turn
+from .outer import OUTER, holds_around, refuse_nesting
 from .process import this_process
 from .steps import Cancel, Steps, raise_if
 from .way import Grip, Way
@@ -88,11 +88,12 @@ class Calls:
         units: int | None = None,
         max_hold: float | None = None,
         detached: bool = False,
+        fail_on_deadlock: bool = False,
     ) -> Steps[Held]:
-        wish = LockWish(note or "", bool(shared), slots, units)
+        wish = LockWish(note or "", bool(shared), slots, units, bool(fail_on_deadlock))
         way = self._ready(key, wish, wait, cancel)
         terms = Terms(float(ttl), owner or None, max_hold, bool(detached))
-        grip = yield from way.acquire(key, wish, terms, wait)
+        grip = yield from way.acquire(key, inside_blocks(way, wish), terms, wait)
         if cancel is not None:
             yield from unless_cancelled(grip, cancel)
         held = Held(way, key, grip)
@@ -107,11 +108,13 @@ class Calls:
         terms = Terms(ttl, owner or None, options.pop("max_hold", None), False)
         if options.pop("detached", False):
             raise Invalid("several keys cannot be `detached`; take each alone", 422)
-        wish = LockWish(**{**options, "note": options.get("note") or ""})
+        note = options.pop("note", None) or ""
+        wish = LockWish(note, **options, within=())
         for key in named:
             way = self._ready(key, wish, wait, cancel)
         if not named or len(set(named)) < len(named):
             raise Invalid("give at least one key, and each key once", 422)
+        wish = inside_blocks(way, wish)
         held = HeldAll(way, named, (yield from way.acquire_all(named, wish, terms, wait)))
         if cancel is not None and cancel.is_set():
             yield from held._release()
@@ -128,10 +131,12 @@ class Calls:
         owner: str | None = None,
         cancel: Cancel | None = None,
         max_hold: float | None = None,
+        fail_on_deadlock: bool = False,
     ) -> Steps[Leader]:
-        way = self._ready(key, LockWish(), wait, cancel)
+        wish = LockWish(note or "", fail_on_deadlock=bool(fail_on_deadlock))
+        way = self._ready(key, wish, wait, cancel)
         terms = Terms(float(ttl), owner or None, max_hold, False)
-        grip = yield from way.campaign(key, note or "", terms, wait)
+        grip = yield from way.campaign(key, inside_blocks(way, wish), terms, wait)
         yield from unless_cancelled(grip, cancel)
         return Leader(way, key, grip)
 
@@ -206,6 +211,12 @@ class Calls:
             if hold._way is way:
                 yield from hold._release()
         yield from way.close()
+
+
+def inside_blocks(way: Way, wish: LockWish) -> LockWish:
+    """The wish with the holds of the blocks that wait for this call."""
+    within = OUTER.get() and holds_around(way)
+    return wish._replace(within=within) if within else wish
 
 
 def unless_cancelled(grip: Grip, cancel: Cancel | None) -> Steps[None]:

@@ -124,6 +124,7 @@ class Client:
         units: int | None = None,
         max_hold: float | None = None,
         detached: bool = False,
+        fail_on_deadlock: bool = False,
     ) -> Held:
         """Takes the lock, and returns a `Held`. Its `release` or a `with` block must end it.
 
@@ -135,6 +136,7 @@ class Client:
         slots   lets so many hold the key at a time, of which this holder takes `units`
         max_hold  seconds after which the lock is lost, so that a program that hangs frees it
         detached  allows `Held.detach`, which hands the hold to another worker
+        fail_on_deadlock  lets a wait that is part of a deadlock raise Deadlock, and not only warn
         """
         steps = self._calls.acquire(
             key,
@@ -148,6 +150,7 @@ class Client:
             units=units,
             max_hold=max_hold,
             detached=detached,
+            fail_on_deadlock=fail_on_deadlock,
         )
         return run_for_caller(steps, cancel)
 
@@ -214,10 +217,18 @@ class Client:
         owner: str | None = None,
         cancel: threading.Event | None = None,
         max_hold: float | None = None,
+        fail_on_deadlock: bool = False,
     ) -> Leader:
         """Becomes the leader, and returns a `Leader` that must resign. `note` is its address."""
         steps = self._calls.campaign(
-            key, note, ttl=ttl, wait=wait, owner=owner, cancel=cancel, max_hold=max_hold
+            key,
+            note,
+            ttl=ttl,
+            wait=wait,
+            owner=owner,
+            cancel=cancel,
+            max_hold=max_hold,
+            fail_on_deadlock=fail_on_deadlock,
         )
         return run_for_caller(steps, cancel)
 

@@ -172,6 +172,11 @@ def is_green() -> bool:
     return is_patched or isinstance(current, gevent.Greenlet)
 
 
+def for_engine(wish: LockWish) -> tuple[Any, ...]:
+    """The wish with the engine's own objects for the holds around it."""
+    return (*wish[:-1], tuple(grip._hold for _, grip in wish.within)) if wish.within else wish
+
+
 class EngineWay:
     """A store that this process has opened."""
 
@@ -181,6 +186,7 @@ class EngineWay:
             self.engine: _native.Engine = self.module.Engine(url, demand)
         except Invalid as error:
             raise ValueError(str(error)) from None
+        self.name = self.engine.url_for_others(url)
 
     def call(self, make: Callable[..., _native.Call], *arguments: Any) -> Steps[Any]:
         try:
@@ -193,23 +199,23 @@ class EngineWay:
             call.cancel()
             if isinstance(error, Error):
                 this_process().stop_if_ending()
-            if isinstance(error, NotAcquired) and isinstance(arguments[0], str):
+            if type(error) is NotAcquired and isinstance(arguments[0], str):
                 # A claim has its key first, and its wait last.
                 raise not_acquired(arguments[0], arguments[-1], error.answer) from None
             raise
         return EngineGrip(self, result) if type(result) is self.module.Hold else result
 
     def acquire(self, key: str, wish: LockWish, terms: Terms, wait: float | None) -> Steps[Grip]:
-        return self.call(self.engine.acquire, key, wish, terms, wait)
+        return self.call(self.engine.acquire, key, for_engine(wish), terms, wait)
 
     def acquire_all(
         self, keys: list[str], wish: LockWish, terms: Terms, wait: float | None
     ) -> Steps[list[Grip]]:
-        holds = yield from self.call(self.engine.acquire_all, keys, wish, terms, wait)
+        holds = yield from self.call(self.engine.acquire_all, keys, for_engine(wish), terms, wait)
         return [EngineGrip(self, hold) for hold in holds]
 
-    def campaign(self, key: str, note: str, terms: Terms, wait: float | None) -> Steps[Grip]:
-        return self.call(self.engine.campaign, key, note, terms, wait)
+    def campaign(self, key: str, wish: LockWish, terms: Terms, wait: float | None) -> Steps[Grip]:
+        return self.call(self.engine.campaign, key, for_engine(wish), terms, wait)
 
     def begin(
         self, key: str, wish: JobWish, terms: Terms, wait: float | None

@@ -34,6 +34,11 @@ class Nested(NotAcquired):
     """An outer block of the same thread or task holds the key, so the wait would never end."""
 
 
+class Deadlock(NotAcquired):
+    """The wait was part of a deadlock, and had `fail_on_deadlock`. Leave the blocks around it, so
+    that the others can go on, and begin again."""
+
+
 class Cancelled(Exception):
     """`cancel` ended the wait. Nothing is held. This is not an `Error`, because nothing failed."""
 
@@ -77,6 +82,7 @@ class Disagrees(Error):
 
 KINDS: dict[str, type[Error]] = {
     "held": NotAcquired,
+    "deadlock": Deadlock,
     "lost": Lost,
     "stale": Stale,
     "invalid": Invalid,

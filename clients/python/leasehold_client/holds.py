@@ -12,6 +12,7 @@ from typing import Any, TypeVar
 
 from .drivers import run, run_async
 from .errors import Error, Invalid, Lost
+from .outer import note_block
 from .process import this_process
 from .steps import Cancel, Steps, call_soon, running_task
 from .way import Grip, Way
@@ -44,6 +45,7 @@ class Held:
         raise TypeError("a hold belongs to its process: pass on the token of `detach()`")
 
     def __enter__(self: Hold) -> Hold:
+        note_block(self, None)
         return self
 
     def __exit__(
@@ -55,6 +57,7 @@ class Held:
         run(self._leave(error), None, True)
 
     async def __aenter__(self: Hold) -> Hold:
+        note_block(self, None)
         self._interrupt_on_loss(None)
         return self
 

@@ -11,19 +11,21 @@ from typing import TYPE_CHECKING, Any
 from .errors import AWAY, Answer, Error, Invalid, Lost, Unavailable, holder_in, log, not_acquired
 from .feeds import GatewayFeed
 from .gateways import ANSWER, PROMPT, Gateways, Probe, quoted
+from .nesting import QUIET, Nesting
 from .permits import Permits
 from .process import this_process
 from .queues import Queues
 from .renewals import Lease, Renewals
 from .steps import Pause, Steps, Wait, now
 from .way import Feed, Grip
-from .wishes import JobWish, LockWish, RateWish, Terms, end_of
+from .wishes import MOST_OUTER, JobWish, LockWish, RateWish, Terms, end_of
 
 if TYPE_CHECKING:
     import ssl
 
 POLL = 50.0  # seconds: the longest wait of one request at the gateway
 MOST_WAITING = 128  # requests that wait at a gateway. Further callers try again and again
+MOST_INNER = 64  # waiters for a key that are inside of other holds, and ask a gateway themselves
 LOCK = ("locks/{}/acquire", "locks/{}/release")
 OFFICE = ("elections/{}/campaign", "elections/{}/resign")
 
@@ -63,8 +65,18 @@ def millis(seconds: float | None) -> int | None:
 def terms_for_gateway(terms: Terms) -> Answer:
     if terms.max_hold is not None and not terms.max_hold > terms.ttl / 20:
         raise Invalid("`max_hold` must be longer than the grace, a twentieth of the TTL", 422)
-    owner = terms.owner or f"{socket.gethostname()}:{os.getpid()}"
-    return {"ttl_ms": millis(terms.ttl), "owner": owner}
+    return {"ttl_ms": millis(terms.ttl), "owner": terms.owner or process_name()}
+
+
+def process_name() -> str:
+    """Inside the command of a `leasehold run`, the name tells `why` that the run waits for us."""
+    own, outer = f"{socket.gethostname()}:{os.getpid()}", os.environ.get("LEASEHOLD_HOLDER", "")
+    return f"{own} in {outer}" if 0 < len(outer) < 200 else own
+
+
+def is_final(error: Error) -> bool:
+    """Whether a refusal ends the wait."""
+    return error._is("disagrees") or error._is("deadlock")
 
 
 def until_lapsed(until: float, answer: Answer, body: Answer) -> float:
@@ -83,17 +95,16 @@ class GatewayWay:
     ) -> None:
         self.gateways = Gateways(addresses, token, tls)
         self._renewals, self._permits = Renewals(self.gateways), Permits(self.gateways)
-        self._queues = Queues()
+        self.name = " ".join(sorted(addresses))
+        self._queues, self._inner = Queues(), Queues(MOST_INNER)
         self._waiting: set[int] = set()  # the requests that wait at a gateway
         self._was_late = False  # a grant came after its deadline
 
     def acquire(self, key: str, wish: LockWish, terms: Terms, wait: float | None) -> Steps[Grip]:
-        return self._queue(
-            LOCK, key, {**wish._asdict(), "shared": wish.shared or None}, terms, wait
-        )
+        return self._queue(LOCK, key, wish, terms, wait)
 
-    def campaign(self, key: str, note: str, terms: Terms, wait: float | None) -> Steps[Grip]:
-        return self._queue(OFFICE, key, {"note": note}, terms, wait)
+    def campaign(self, key: str, wish: LockWish, terms: Terms, wait: float | None) -> Steps[Grip]:
+        return self._queue(OFFICE, key, wish, terms, wait)
 
     def acquire_all(
         self, keys: list[str], wish: LockWish, terms: Terms, wait: float | None
@@ -105,7 +116,9 @@ class GatewayWay:
             while len(held) < len(order):
                 left = None if wait is None else max(0.0, until - now())
                 uncapped = terms._replace(max_hold=None)
-                held.append((yield from self.acquire(order[len(held)], wish, uncapped, left)))
+                taken = [(lease.key, lease) for lease in held[-MOST_OUTER:]]
+                inner = wish._replace(within=(*wish.within, *taken))
+                held.append((yield from self.acquire(order[len(held)], inner, uncapped, left)))
                 # A hold that was lost meanwhile is taken again, with those that come after it.
                 while any(lease.left() <= 0.0 for lease in held):
                     yield from held.pop().release()
@@ -120,33 +133,39 @@ class GatewayWay:
         return [held[order.index(key)] for key in keys]
 
     def _queue(
-        self, paths: tuple[str, str], key: str, body: Answer, terms: Terms, wait: float | None
+        self, paths: tuple[str, str], key: str, wish: LockWish, terms: Terms, wait: float | None
     ) -> Steps[Grip]:
         """A caller whose time ends in the queue tries once, and so learns who holds the key."""
         until = end_of(wait, now())
-        return self._queues.in_turn(key, until, self._claim(paths, key, body, terms, wait, until))
+        # Only a claim in the line of the store can name the holds around it.
+        queues = self._inner if wish.within else self._queues
+        return queues.in_turn(key, until, self._claim(paths, key, wish, terms, wait, until))
 
     def _claim(
         self,
         paths: tuple[str, str],
         key: str,
-        body: Answer,
+        wish: LockWish,
         terms: Terms,
         wait: float | None,
         until: float,
     ) -> Steps[Grip]:
         """Asks until the claim holds."""
-        body.update(terms_for_gateway(terms), place=None)
-        pause = Pause(2.0)
+        body: Answer = {"note": wish.note, **terms_for_gateway(terms), "place": None}
+        if paths is LOCK:
+            body.update(shared=wish.shared or None, slots=wish.slots, units=wish.units)
+        path, pause, nesting = paths[0].format(quoted(key)), Pause(2.0), Nesting(key, wish)
         doubtful = False  # an earlier request may have taken the lock, and its answer was lost
         try:
             while True:
                 try:
-                    sent, answer = yield from self._poll(paths[0].format(quoted(key)), body, until)
+                    sent, answer = yield from self._poll(path, body, until, nesting)
                 except Error as error:
+                    if nesting.is_unknown(error, body):
+                        continue
                     if error.status == 410:
                         body["place"] = None  # it lapsed
-                    elif error.status not in (None, 409, 429, *AWAY) or error._is("disagrees"):
+                    elif error.status not in (None, 409, 429, *AWAY) or is_final(error):
                         raise
                     doubtful = doubtful or error.answer["doubtful"]
                     if error.status == 409 and doubtful:
@@ -166,6 +185,7 @@ class GatewayWay:
                         return lease
                     continue
                 body["place"] = answer.pop("place")
+                nesting.hear(answer, body)
                 if doubtful or answer["doubtful"]:
                     until = until_lapsed(until, answer, body)
                 doubtful = False
@@ -180,8 +200,10 @@ class GatewayWay:
                     yield from self.gateways.ask(LOCK[1].format(quoted(key)), place, 2.0)
             raise
 
-    def _poll(self, path: str, body: Answer, until: float) -> Steps[tuple[float, Answer]]:
-        left = min(POLL, max(0.0, until - now()))
+    def _poll(
+        self, path: str, body: Answer, until: float, nesting: Nesting
+    ) -> Steps[tuple[float, Answer]]:
+        left = min(QUIET if nesting.is_due else POLL, max(0.0, until - now()))
         if len(self._waiting) >= MOST_WAITING and not body["place"]:
             left = 0.0
         body["wait_ms"] = round(left * 1000)
@@ -192,6 +214,7 @@ class GatewayWay:
             return (yield from self.gateways.ask(path, body, patience))
         finally:
             self._waiting.discard(id(body))
+            nesting.name_holds(body)
 
     def _keep(self, lease: Lease, until: float, pause: Pause) -> Steps[bool]:
         """Begins to renew a hold. A grant that came after its deadline is given back."""

@@ -32,13 +32,18 @@ class Feed(Protocol):
 class Way(Protocol):
     """The access of one process to the locks. The answers are those of the gateway."""
 
+    #: Ways with the same name have the same locks. It may contain a password.
+    name: str
+
     def acquire(
         self, key: str, wish: LockWish, terms: Terms, wait: float | None
     ) -> Steps[Grip]: ...
     def acquire_all(
         self, keys: list[str], wish: LockWish, terms: Terms, wait: float | None
     ) -> Steps[list[Grip]]: ...
-    def campaign(self, key: str, note: str, terms: Terms, wait: float | None) -> Steps[Grip]: ...
+    def campaign(
+        self, key: str, wish: LockWish, terms: Terms, wait: float | None
+    ) -> Steps[Grip]: ...
     def begin(
         self, key: str, wish: JobWish, terms: Terms, wait: float | None
     ) -> Steps[Grip | Answer]: ...

@@ -4,17 +4,28 @@ from __future__ import annotations
 
 import math
 import threading
-from typing import Literal, NamedTuple, TypedDict
+from typing import Any, Literal, NamedTuple, TypedDict
+
+#: A key, and the grip of its hold.
+OuterHold = tuple[str, Any]
+#: How many holds a wait names.
+MOST_OUTER = 64
 
 
-class HoldOptions(TypedDict, total=False):
-    """The options of `campaign`."""
+class TermOptions(TypedDict, total=False):
+    """The options of each hold."""
 
     ttl: float
     wait: float | None
     owner: str | None
     cancel: threading.Event | None
     max_hold: float | None
+
+
+class HoldOptions(TermOptions, total=False):
+    """The options of `campaign`."""
+
+    fail_on_deadlock: bool
 
 
 class LockOptions(HoldOptions, total=False):
@@ -27,7 +38,7 @@ class LockOptions(HoldOptions, total=False):
     detached: bool
 
 
-class JobOptions(HoldOptions, total=False):
+class JobOptions(TermOptions, total=False):
     """The options of `begin`."""
 
     every: float | None
@@ -60,6 +71,9 @@ class LockWish(NamedTuple):
     shared: bool = False
     slots: int | None = None
     units: int | None = None
+    fail_on_deadlock: bool = False
+    #: The holds that the caller keeps while it waits.
+    within: tuple[OuterHold, ...] = ()
 
 
 class JobWish(NamedTuple):

@@ -13,27 +13,15 @@ import subprocess
 import sys
 import threading
 import time
-from concurrent.futures import Future, wait
+from concurrent.futures import wait
 
 from leasehold_client import Client, Denied, Disagrees, Held, Invalid, Unavailable, Unsupported
 from tests.site import NATIVE, PATIENCE, Relay, SiteTest
+from tests.standing import Standing, deadlock, in_thread, why
 
 STEP = re.compile(r"\S+ (?:(\w+) = )?(?:(\d+) )?(later )?(\w+)\.(\w+)\((.*?)\)(?: -> (.+))?")
 NAMES = dict.fromkeys((Denied, Disagrees, Invalid, Unavailable, Unsupported), "Error")
 NAMES |= dict.fromkeys((TypeError, ValueError), "Mistake")
-
-
-def in_thread(call, *arguments, **options):
-    future = Future()
-
-    def run():
-        try:
-            future.set_result(call(*arguments, **options))
-        except Exception as error:
-            future.set_exception(error)
-
-    threading.Thread(target=run, daemon=True).start()
-    return future
 
 
 def event(stream, limit=PATIENCE * 1000):
@@ -79,6 +67,12 @@ class Program:
 
         asyncio.run(work())
 
+    def why(self, key):
+        return why(key).returncode
+
+    def deadlock(self, key):
+        return deadlock(key)
+
     def collect(self):
         gc.collect()
 
@@ -121,6 +115,7 @@ def child(client, *words):
 
 
 VERBS = {each.__name__: each for each in (loss, renewal, forever, nest, decorated, child)}
+VERBS["block"] = Standing
 VERBS["next"] = event
 VERBS["break"] = Client.break_lock
 VERBS["retry_after"] = lambda client, key, rate: client.decide(key, rate).retry_after * 1000

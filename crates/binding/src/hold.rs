@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use leasehold::{Client, Grant, Guard, Key, Leader, Released, Turn};
+use leasehold::{Client, Fence, Grant, Guard, Key, Leader, OuterHold, Released, Turn};
 use parking_lot::Mutex;
 use tokio_util::sync::CancellationToken;
 
@@ -77,6 +77,13 @@ impl Hold {
     #[must_use]
     pub const fn fence(&self) -> u64 {
         self.fence
+    }
+
+    /// Its name for [`LockWish::within`](crate::LockWish::within). `None` after its end.
+    #[must_use]
+    pub fn as_outer(&self) -> Option<OuterHold> {
+        let adopted = |_: &Adopted| OuterHold::new(self.key.clone(), Fence::new(self.fence));
+        self.kind.lock().as_ref().map(|kind| kind.look(|guard| guard.into(), adopted))
     }
 
     /// The time until the loss, if no renewal succeeds. Zero after the loss, and after the end.

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use leasehold::{Ahead, Attempt, Client, ErrorKind, Grant, Guard, Key, Lock};
+use leasehold::{Ahead, Attempt, Client, ErrorKind, Grant, Guard, Key, Lock, OuterHold};
 
 use crate::adopted::Adopted;
 use crate::engine::{Engine, Terms};
@@ -21,6 +21,10 @@ pub struct LockWish {
     pub slots: Option<u32>,
     /// How many of the slots to take. Default: 1.
     pub units: Option<u32>,
+    /// The holds that the caller keeps while it waits, the innermost last.
+    pub within: Vec<OuterHold>,
+    /// As [`Lock::fail_on_deadlock`].
+    pub fail_on_deadlock: bool,
 }
 
 impl LockWish {
@@ -36,7 +40,14 @@ impl LockWish {
                 return Err(Problem::invalid(detail));
             }
         };
+        let lock = if self.fail_on_deadlock { lock.fail_on_deadlock() } else { lock };
         Ok(if self.note.is_empty() { lock } else { lock.note(&self.note)? })
+    }
+
+    /// Waits inside the holds of the caller. The wait is on the heap, so that thousands of waiters
+    /// without it stay small.
+    fn inside<F: Future>(&self, waiting: F) -> impl Future<Output = F::Output> + use<F> {
+        leasehold::inside(self.within.clone(), Box::pin(waiting))
     }
 }
 
@@ -54,9 +65,9 @@ impl Engine {
     ) -> Result<Hold> {
         let lock = wish.lock(&self.client(terms)?, key)?;
         let guard = match wait {
-            None => lock.lock().await?,
-            // This is on the heap, so that thousands of waiters stay small.
-            Some(wait) => Box::pin(lock_within(&lock, wait)).await?,
+            None if wish.within.is_empty() => lock.lock().await?,
+            None => wish.inside(lock.lock()).await?,
+            Some(wait) => wish.inside(lock_within(&lock, wait)).await?,
         };
         Ok(self.hold(guard, terms))
     }
@@ -75,27 +86,30 @@ impl Engine {
         let client = self.client(terms)?;
         let locks = keys.iter().map(|key| wish.lock(&client, key)).collect::<Result<Vec<_>>>()?;
         let guards = match wait {
-            None => client.lock_all(locks).await?,
+            None => wish.inside(client.lock_all(locks)).await?,
             Some(wait) => {
-                within(wait.saturating_add(PROMPT), client.lock_all_within(locks, wait)).await?
+                let locking = wish.inside(client.lock_all_within(locks, wait));
+                within(wait.saturating_add(PROMPT), locking).await?
             }
         };
         Ok(guards.into_iter().map(|guard| self.hold(guard, terms)).collect())
     }
 
-    /// Becomes the leader. `note` is its address.
+    /// Becomes the leader. The note of `wish` is its address, and its share does not count.
     pub async fn campaign(
         &self,
         key: &str,
-        note: &str,
+        wish: &LockWish,
         terms: &Terms,
         wait: Option<Duration>,
     ) -> Result<Hold> {
         let office = self.client(terms)?.election(key)?;
+        let office = if wish.fail_on_deadlock { office.fail_on_deadlock() } else { office };
         let leader = match wait {
-            None => office.campaign(note).await?,
+            None => wish.inside(office.campaign(&wish.note)).await?,
             Some(wait) => {
-                let guard = lock_within(&office.lock().clone().note(note)?, wait).await?;
+                let lock = office.lock().clone().note(&wish.note)?;
+                let guard = wish.inside(lock_within(&lock, wait)).await?;
                 within(ANSWER, office.take_office(guard)).await?
             }
         };

@@ -17,8 +17,8 @@ pub(crate) const ANSWER: Duration = Duration::from_secs(10);
 /// A failure. It contains neither a password nor a token.
 #[derive(Debug, Clone)]
 pub struct Problem {
-    /// `invalid`, `unsupported`, `disagrees`, `held`, `lost`, `stale`, `store-failed` or
-    /// `store-away`.
+    /// `invalid`, `unsupported`, `disagrees`, `deadlock`, `held`, `lost`, `stale`, `store-failed`
+    /// or `store-away`.
     pub name: &'static str,
     /// The status that a gateway would answer with.
     pub status: u16,
@@ -33,6 +33,7 @@ impl Problem {
             ErrorKind::Invalid => ("invalid", 422),
             ErrorKind::Unsupported => ("unsupported", 501),
             ErrorKind::Disagrees => ("disagrees", 409),
+            ErrorKind::Deadlock => ("deadlock", 409),
             ErrorKind::TimedOut => ("held", 409),
             ErrorKind::Lost => ("lost", 410),
             ErrorKind::Stale => ("stale", 410),

@@ -203,6 +203,7 @@ fn code_of(kind: ErrorKind) -> u8 {
         ErrorKind::TimedOut => TIMEOUT,
         ErrorKind::Lost => LOST,
         ErrorKind::Stale => STALE,
+        ErrorKind::Deadlock => DEADLOCK,
         // The library may add kinds.
         _ => INTERNAL,
     }

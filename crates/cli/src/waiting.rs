@@ -2,12 +2,12 @@
 
 mod line;
 
-use std::collections::BTreeMap;
+use std::convert::Infallible;
 use std::fmt::Write as _;
 use std::sync::Arc;
 use std::time::Duration;
 
-use leasehold::{Attempt, Client, ClientBuilder, Guard, Key, Lock, Party, Why, clock};
+use leasehold::{Attempt, Client, Guard, Key, Lock, Party, clock};
 use leasehold_json::names_span;
 use rustix::process::Signal;
 
@@ -15,17 +15,12 @@ use self::line::WaitingLine;
 use crate::args::{Sharing, SlotCount};
 use crate::duration::Patience;
 use crate::exit::{self, Failure};
-use crate::origin::process_environment;
 use crate::output::{Output, printable};
 use crate::signals::Signals;
 
-/// The first look for a deadlock, and the longest pause between two looks. Each look reads the
-/// lines of all keys that somebody waits for.
-const LOOKS: (Duration, Duration) = (Duration::from_secs(1), Duration::from_mins(5));
-
-/// The shortest pause between two looks if a person sees the result. It is longer if a look takes
-/// long.
-const SEEN: Duration = Duration::from_secs(5);
+/// The shortest and the longest pause between two looks at what the holder waits for. Each look
+/// reads the lines of all keys that somebody waits for.
+const LOOKS: (Duration, Duration) = (Duration::from_secs(5), Duration::from_mins(5));
 
 /// How long `--try` waits for the end of a quarantine. PostgreSQL has no longer one.
 const QUARANTINE: Duration = Duration::from_secs(61);
@@ -60,13 +55,13 @@ pub(crate) async fn ask(
     let line = Arc::new(WaitingLine::new(output));
     let observed = asked.into_iter().map(|asked| {
         let (line, key) = (Arc::clone(&line), asked.key().clone());
-        asked.on_wait(move |wait| line.observe(&key, &wait))
+        asked.fail_on_deadlock().on_wait(move |wait| line.observe(&key, &wait))
     });
     let outcome = tokio::select! {
         guards = lock(client, observed.collect(), patience, output) => guards.map(Asked::Held),
         signal = signals.end() => Ok(Asked::GaveUp(signal)),
         () = line.keep_drawn() => Err(Failure::new(exit::INTERNAL, "the waiting line ended")),
-        deadlock = follow_holder(client, &line, output.is_live()) => Err(deadlock),
+        never = follow_holder(client, &line, output.is_live()) => match never {},
     };
     Output::erase();
     if let Ok(Asked::Held(_)) = &outcome {
@@ -75,42 +70,20 @@ pub(crate) async fn ask(
     outcome.map_err(|failure| line.explain(failure))
 }
 
-/// Tells the line what the holder waits for, if a person sees the line. Returns if the wait would
-/// never end, because the holder waits for this process. Only a process inside the command of
-/// another `leasehold run` can be in such a circle.
-async fn follow_holder(client: &Client, line: &WaitingLine, is_seen: bool) -> Failure {
-    let is_inner = process_environment(ClientBuilder::OUTER_HOLDER).is_some();
-    if !is_inner && !is_seen {
+/// Tells the line what the holder waits for, if a person sees the line.
+async fn follow_holder(client: &Client, line: &WaitingLine, is_seen: bool) -> Infallible {
+    if !is_seen {
         return std::future::pending().await;
     }
-    let key = line.awaited().await;
-    let (first, longest) = LOOKS;
-    let mut pause = if is_inner { first } else { SEEN };
-    // The holder is often the run around this one. Its key alone shows that.
-    let own = client.store().inspect(&key).await;
-    let mut found = own.map(|own| Why::follow(&BTreeMap::from([(key.clone(), own)]), &key));
+    let (shortest, longest) = LOOKS;
+    let mut pause = shortest;
     loop {
+        tokio::time::sleep(pause).await;
+        let (key, began) = (line.awaited().await, clock::now());
         // Trouble with the store has the waiting line already. A server may also refuse to list
         // all keys. The wait then goes on without this help.
-        let why = found.unwrap_or_default();
-        if why.last_of_deadlock().is_some_and(|last| last.owner.as_str() == client.owner()) {
-            let circle = why.deadlock().iter().map(|link| {
-                format!("{:?} is held by {}", link.key.as_str(), describe(&link.holder))
-            });
-            let circle: Vec<_> = circle.collect();
-            let message = format!(
-                "this wait would never end, because the holder waits for this command: {}",
-                circle.join(", and ")
-            );
-            return Failure::new(exit::DEADLOCK, message);
-        }
-        line.explain_holder(why);
-        tokio::time::sleep(pause).await;
-        let began = clock::now();
-        found = client.why(line.awaited().await, "").await;
-        let took = clock::now().since(began);
-        let next = if is_seen { SEEN.max(took * 100) } else { pause * 5 };
-        pause = next.min(longest);
+        line.explain_holder(client.why(key, "").await.unwrap_or_default());
+        pause = (clock::now().since(began) * 100).clamp(shortest, longest);
     }
 }
 

@@ -4,15 +4,14 @@
 //! Some questions take longer with each key of the store. While the store answers them, the gateway
 //! spends at most a tenth of the time on each of them, whoever asks.
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
 use leasehold::store::Store;
-use leasehold::{Error, ErrorKind, Examination, JobStatus, Key, Line, Moment, clock};
+use leasehold::{Error, ErrorKind, Examination, JobStatus, Key, Moment, WaitGraph, clock};
 use tokio::sync::{Mutex, OwnedMutexGuard};
 
-use crate::reading::{read_in_time, record_of};
+use crate::reading::{READING, read_in_time, record_of};
 use crate::survey::Survey;
 use crate::{Gateway, late};
 
@@ -48,7 +47,7 @@ pub(crate) struct Cache {
     health: LastAnswer<(Moment, Examination)>,
     offices: LastAnswer<OfficeKeys>,
     jobs: LastAnswer<Vec<JobStatus>>,
-    lines: LastAnswer<AwaitedLines>,
+    lines: LastAnswer<WaitGraph>,
     survey: SlowAnswer<Survey>,
     /// When [`Self::answers`] asked the store, the last time that it got an answer.
     answered: Mutex<Option<Moment>>,
@@ -59,14 +58,6 @@ pub(crate) struct Cache {
 pub(crate) struct KeyList {
     prefix: String,
     pub(crate) keys: Vec<Key>,
-}
-
-/// The lines of all keys that somebody waits for.
-#[derive(Debug)]
-pub(crate) struct AwaitedLines {
-    pub(crate) lines: BTreeMap<Key, Line>,
-    /// Whether all of them could be read in time.
-    pub(crate) are_complete: bool,
 }
 
 /// The keys of the elections that have a leader or candidates.
@@ -122,8 +113,9 @@ impl Cache {
     }
 
     /// The lines of all keys that somebody waits for, for the search of a deadlock.
-    pub(crate) async fn lines(&self, gateway: &Gateway) -> leasehold::Result<Arc<AwaitedLines>> {
-        let reading = read_lines(Arc::clone(gateway.client.store()));
+    pub(crate) async fn lines(&self, gateway: &Gateway) -> leasehold::Result<Arc<WaitGraph>> {
+        let store = Arc::clone(gateway.client.store());
+        let reading = async move { WaitGraph::read(store.as_ref(), "", READING).await };
         self.lines.gather(LINES_COUNT, reading).await
     }
 
@@ -159,21 +151,9 @@ impl Cache {
 }
 
 async fn list_keys(store: Arc<dyn Store>, prefix: String) -> leasehold::Result<KeyList> {
-    let keys = store.keys(&prefix).await?;
+    let mut keys = store.keys(&prefix).await?;
+    keys.retain(|key| !WaitGraph::is_notice_key(key));
     Ok(KeyList { prefix, keys })
-}
-
-async fn read_lines(store: Arc<dyn Store>) -> leasehold::Result<AwaitedLines> {
-    let keys = store.awaited("").await?;
-    let read = move |key: Key| {
-        let store = Arc::clone(&store);
-        async move {
-            let line = store.inspect(&key).await?;
-            Ok::<_, Error>((key, line))
-        }
-    };
-    let (lines, are_complete) = read_in_time(keys, read).await?;
-    Ok(AwaitedLines { lines, are_complete })
 }
 
 async fn find_offices(store: Arc<dyn Store>) -> leasehold::Result<OfficeKeys> {

@@ -17,8 +17,9 @@ use crate::access::{Caller, Verb};
 use crate::events;
 use crate::feeds::{Followed, Told};
 use crate::hold_log::HoldKind;
-use crate::input::{Input, Lookup, Name};
+use crate::input::{self, Input, Lookup, Name};
 use crate::locks::{self, Ended, Granted, Hold, Waiting, lost};
+use crate::nesting::{Nesting, OnDeadlock, Within};
 use crate::parts;
 use crate::problem::{Kind, Problem};
 use crate::reading::AT_ONCE;
@@ -41,6 +42,12 @@ pub(crate) struct Campaign {
     owner: Option<String>,
     /// The `place` of an earlier answer. The request is otherwise the same as before.
     place: Option<String>,
+    /// The holds that the caller keeps while it waits, at most 128. With them, a deadlock is
+    /// noticed.
+    #[serde(default, deserialize_with = "input::objects")]
+    within: Vec<Within>,
+    /// The end of the wait if it is part of a deadlock. Default: `wait`.
+    on_deadlock: Option<OnDeadlock>,
 }
 
 /// Become the leader
@@ -74,7 +81,9 @@ pub(crate) async fn campaign(
     let office = client.election(key.clone())?;
     let lock = office.lock().clone().note(body.note.as_deref().unwrap_or_default())?;
     let is_new = place.is_none();
-    let claimed = locks::claim(&gateway, &caller, &client, &lock, place, body.wait_ms).await?;
+    let nesting = Nesting::new(&caller, &body.within, body.on_deadlock)?;
+    let claimed =
+        locks::claim(&gateway, &caller, &client, &lock, place, body.wait_ms, &nesting).await?;
     let (owner, note) = (body.owner.as_deref(), body.note.as_deref());
     gateway.sessions.log.claimed(HoldKind::Leader, &caller.name, owner, &claimed, note);
     if let Claimed::Held(grant, _) = &claimed {
@@ -87,7 +96,7 @@ pub(crate) async fn campaign(
             unanswered.answered();
         }
     }
-    locks::answer(&gateway, &caller, &key, claimed, began)
+    locks::answer(&gateway, &caller, &key, claimed, began, &nesting)
 }
 
 /// A new note of the leader.

@@ -24,6 +24,7 @@ mod leases;
 mod limits;
 mod locks;
 mod metrics;
+mod nesting;
 mod operator;
 mod overview;
 mod parts;

@@ -18,6 +18,7 @@ use utoipa::ToSchema;
 use crate::access::{Caller, Verb};
 use crate::hold_log::HoldKind;
 use crate::input::{self, Input, Name};
+use crate::nesting::{Nesting, OnDeadlock, Within};
 use crate::parts;
 use crate::problem::{Kind, Problem};
 use crate::{ANSWER, Gateway, late};
@@ -48,6 +49,12 @@ pub(crate) struct Acquire {
     units: Option<u32>,
     /// The `place` of an earlier answer. The request is otherwise the same as before.
     place: Option<String>,
+    /// The holds that the caller keeps while it waits, at most 128. With them, a deadlock is
+    /// noticed.
+    #[serde(default, deserialize_with = "input::objects")]
+    within: Vec<Within>,
+    /// The end of the wait if it is part of a deadlock. Default: `wait`.
+    on_deadlock: Option<OnDeadlock>,
 }
 
 /// A hold.
@@ -79,6 +86,10 @@ pub(crate) struct Waiting {
     rank: Option<u32>,
     /// The present holder, if it is known.
     holder: Option<Party>,
+    /// The keys of the deadlock that the wait is part of, as far as the caller may know them.
+    /// Absent if this request saw none.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    deadlock: Option<Vec<String>>,
 }
 
 /// A hold of the caller.
@@ -140,10 +151,11 @@ pub(crate) async fn acquire(
     let (place, ttl_ms) = place_and_ttl(&key, body.place.as_deref(), body.ttl_ms)?;
     let client = gateway.client_for(&caller, ttl_ms, body.owner.as_deref())?;
     let lock = lock_of(&client, &key, &body)?;
-    let claimed = claim(&gateway, &caller, &client, &lock, place, body.wait_ms).await?;
+    let nesting = Nesting::new(&caller, &body.within, body.on_deadlock)?;
+    let claimed = claim(&gateway, &caller, &client, &lock, place, body.wait_ms, &nesting).await?;
     let (owner, note) = (body.owner.as_deref(), body.note.as_deref());
     gateway.sessions.log.claimed(HoldKind::Lock, &caller.name, owner, &claimed, note);
-    answer(&gateway, &caller, &key, claimed, began)
+    answer(&gateway, &caller, &key, claimed, began, &nesting)
 }
 
 /// Claims a lock, and waits for it if the caller wants this.
@@ -154,6 +166,7 @@ pub(crate) async fn claim(
     lock: &Lock,
     place: Option<Grant>,
     wait_ms: Option<u64>,
+    nesting: &Nesting,
 ) -> Result<Claimed, Problem> {
     let wait = Duration::from_millis(wait_ms.unwrap_or_default());
     let wait = wait.min(gateway.settings.longest_wait);
@@ -174,19 +187,23 @@ pub(crate) async fn claim(
     };
     // A claim in line answers in time by itself. This is for a store that has not answered yet.
     let limit = ANSWER.max(wait + AFTERWARDS);
+    let mut gave_way = None;
     let claiming = async {
-        let claimed = tokio::time::timeout(limit, client.claim(lock, place, patience)).await;
+        let claimed =
+            tokio::time::timeout(limit, nesting.claim(client, lock, place, patience)).await;
         let claimed = claimed.unwrap_or_else(|_| Err(late()));
+        gave_way = nesting.gave_way(caller, &claimed);
         gateway.trouble.note(&claimed);
         claimed
     };
-    if is_new {
-        return gateway.sessions.claim(claiming).await;
-    }
-    // A full gateway takes nobody's place away.
-    let claimed = claiming.await?;
-    gateway.sessions.remember(&claimed, false);
-    Ok(claimed)
+    let claimed = if is_new {
+        gateway.sessions.claim(claiming).await
+    } else {
+        // A full gateway takes nobody's place away.
+        let claimed = claiming.await.map_err(Problem::from);
+        claimed.inspect(|claimed| gateway.sessions.remember(claimed, false))
+    };
+    gave_way.map_or(claimed, Err)
 }
 
 /// The answer to a request that began at the moment `began`.
@@ -196,6 +213,7 @@ pub(crate) fn answer(
     key: &Key,
     claimed: Claimed,
     began: Moment,
+    nesting: &Nesting,
 ) -> Result<Response, Problem> {
     match claimed {
         Claimed::Held(grant, deadline) => {
@@ -210,8 +228,8 @@ pub(crate) fn answer(
                 let problem = Problem::new(Kind::Closing, detail);
                 return Err(problem.held_by(holder).with_place(place));
             }
-            let waiting =
-                Waiting { key: key.to_string(), place, left_ms, rank: ahead.rank, holder };
+            let (rank, deadlock) = (ahead.rank, nesting.deadlock(caller));
+            let waiting = Waiting { key: key.to_string(), place, left_ms, rank, holder, deadlock };
             Ok((StatusCode::ACCEPTED, Json(waiting)).into_response())
         }
         Claimed::Refused(ahead) => {

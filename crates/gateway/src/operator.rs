@@ -115,7 +115,7 @@ pub(crate) struct Why {
 
 /// Say why a key is not free
 ///
-/// Follows the holder to the key that its command waits for, as `leasehold why` does. The lines may
+/// Follows the holder to the key that its work waits for, as `leasehold why` does. The lines may
 /// be some seconds old. A holder that waits for a key that the caller may not read seems to work.
 #[utoipa::path(
     get, path = "/v1/locks/{key}/why", tag = "operators",
@@ -131,12 +131,9 @@ pub(crate) async fn why(
     Name(key): Name,
 ) -> Result<Json<Why>, Problem> {
     caller.must(Verb::Read, &key)?;
-    let (own, others) = (gateway.client.store().inspect(&key), gateway.cache.lines(&gateway));
-    let (own, others) = gateway.ask(async { try_join!(own, others) }).await?;
-    let readable = others.lines.iter().filter(|(key, _)| caller.can(Verb::Read, key.as_str()));
-    let readable = readable.map(|(key, line)| (key.clone(), line.clone()));
-    let readable = readable.chain([(key.clone(), own)]).collect();
-    let why = leasehold::Why::follow(&readable, &key);
+    let others = gateway.ask(gateway.cache.lines(&gateway)).await?;
+    let readable = others.only(|key| caller.can(Verb::Read, key.as_str()));
+    let why = gateway.ask(readable.why_now(gateway.client.store().as_ref(), &key)).await?;
     let chain = why.links.iter().map(|link| Link::new(link, parts::party));
     let deadlock = why.deadlock().iter().map(|link| link.key.to_string());
     Ok(Json(Why {

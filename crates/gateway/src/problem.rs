@@ -65,6 +65,7 @@ pub(crate) enum Kind {
     Forbidden,
     Held,
     Disagrees,
+    Deadlock,
     Lost,
     Exceeded,
     TooManyWaiting,
@@ -89,6 +90,7 @@ impl Kind {
             Self::Forbidden => (403, page!("forbidden"), "Not allowed"),
             Self::Held => (409, page!("held"), "The lock is not free"),
             Self::Disagrees => (409, page!("disagrees"), "Others use another limit"),
+            Self::Deadlock => (409, page!("deadlock"), "The wait would never end"),
             Self::Lost => (410, page!("lost"), "The hold has ended"),
             Self::Exceeded => (429, page!("exceeded"), "The rate is used up"),
             Self::TooManyWaiting => (429, page!("too-many-waiting"), "Too many requests wait"),
@@ -161,6 +163,7 @@ impl From<ErrorKind> for Kind {
             ErrorKind::Invalid => Self::Invalid,
             ErrorKind::Unsupported => Self::Unsupported,
             ErrorKind::Disagrees => Self::Disagrees,
+            ErrorKind::Deadlock => Self::Deadlock,
             ErrorKind::Lost | ErrorKind::Stale => Self::Lost,
             ErrorKind::Denied | ErrorKind::Corrupt => Self::StoreFailed,
             // The library may add kinds.

@@ -12,7 +12,7 @@ use serde_json::{Map, Value};
 /// How many keys are read at the same time.
 pub(crate) const AT_ONCE: usize = 32;
 /// How long all keys of the store are read. The callers then get a part of them.
-const READING: Duration = Duration::from_secs(5);
+pub(crate) const READING: Duration = Duration::from_secs(5);
 
 /// Reads as many of these keys as it can in time, in their order, and says whether these were all.
 /// `read` returns its key with the result.

@@ -85,14 +85,14 @@ impl Party {
     }
 }
 
-/// A hold, and what the command of its holder waits for.
+/// A hold, and what the work of its holder waits for.
 #[derive(Debug, Serialize, ToSchema)]
 pub struct Link {
     /// The key.
     key: String,
     /// The holder.
     holder: Party,
-    /// The claim that the command of the holder waits with, for the key of the next link.
+    /// The claim that the work of the holder waits with, for the key of the next link.
     waiter: Option<Party>,
 }
 
@@ -102,6 +102,29 @@ impl Link {
     pub fn new(link: &leasehold::Link, show: fn(&leasehold::Party) -> Party) -> Self {
         let waiter = link.waiter.as_ref().map(show);
         Self { key: link.key.to_string(), holder: show(&link.holder), waiter }
+    }
+}
+
+/// Holds that wait for each other in a circle.
+#[derive(Debug, Serialize, ToSchema)]
+pub struct Deadlock {
+    /// Their keys. The holder of each waits for the next one, and the last for the first.
+    pub keys: Vec<String>,
+    /// The holds, in the same order.
+    links: Vec<Link>,
+    /// The claim that closed the circle. If it gives up, the others can go on.
+    closed_by: Option<Party>,
+}
+
+impl Deadlock {
+    /// The circle of `why`, with parties that are shown by `show`.
+    #[must_use]
+    pub fn new(why: &leasehold::Why, show: fn(&leasehold::Party) -> Party) -> Self {
+        Self {
+            keys: why.deadlock().iter().map(|link| link.key.to_string()).collect(),
+            links: why.deadlock().iter().map(|link| Link::new(link, show)).collect(),
+            closed_by: why.last_of_deadlock().map(show),
+        }
     }
 }
 

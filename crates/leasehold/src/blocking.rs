@@ -38,7 +38,7 @@ use crate::guard::Released;
 use crate::history::KeyHistory;
 use crate::job::{JobStatus, Run, Schedule};
 use crate::limiter::{Away, Rate};
-use crate::lock::within;
+use crate::lock::within::{self, OuterHold, Polled};
 use crate::session::Wait;
 use crate::store::Store;
 
@@ -288,6 +288,12 @@ impl Lock {
         Self { lock: self.lock.on_wait(observer), runtime: self.runtime }
     }
 
+    /// As [`crate::Lock::fail_on_deadlock`].
+    #[must_use]
+    pub fn fail_on_deadlock(self) -> Self {
+        Self { lock: self.lock.fail_on_deadlock(), runtime: self.runtime }
+    }
+
     /// As [`crate::Lock::lock`].
     pub fn lock(&self) -> Result<Guard> {
         self.runtime.wait(self.lock.lock()).map(|guard| self.guard(guard))
@@ -322,7 +328,7 @@ impl Lock {
     /// [`ErrorKind::Lost`] if the hold was lost while `work` ran. Otherwise as for [`Lock::lock`].
     pub fn run<T>(&self, work: impl FnOnce(&Guard) -> T) -> Result<T> {
         let guard = self.lock()?;
-        let held = within::holding(&self.lock, &guard.guard);
+        let held = within::running(&guard.guard, Polled::by_this_thread());
         let outcome = within::HELD.sync_scope(held, || work(&guard));
         guard.check()?;
         match guard.release() {
@@ -337,6 +343,21 @@ impl Lock {
 
     fn guard(&self, guard: crate::Guard) -> Guard {
         Guard { guard, runtime: Releasing::on(&self.runtime) }
+    }
+}
+
+/// As [`crate::inside`], for the waits of this thread.
+pub fn inside<T>(
+    holds: impl IntoIterator<Item = impl Into<OuterHold>>,
+    work: impl FnOnce() -> T,
+) -> T {
+    let holds = holds.into_iter().map(Into::into).collect();
+    within::HELD.sync_scope(within::keeping(holds, Polled::by_this_thread()), work)
+}
+
+impl From<&Guard> for OuterHold {
+    fn from(guard: &Guard) -> Self {
+        Self::from(&guard.guard)
     }
 }
 

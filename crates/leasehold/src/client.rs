@@ -4,6 +4,7 @@ mod builder;
 
 use std::fmt;
 use std::sync::Arc;
+use std::time::Duration;
 
 use futures::future::{join_all, try_join_all};
 use leasehold_core::line::Share;
@@ -25,7 +26,7 @@ use crate::session::{Handle, Settings};
 use crate::slots::Slots;
 use crate::store::Store;
 use crate::stores;
-use crate::why::Why;
+use crate::why::{WaitGraph, Why};
 
 /// A client of a lock service. One session carries all its claims. Cloning is cheap, and clones
 /// share the session. With [several stores](crate::stores::shard) there is a session for each.
@@ -258,14 +259,13 @@ impl Client {
         self.settings().terms.owner.as_str()
     }
 
-    /// Tells why `key` is not free: who holds it, for which key the command of the holder waits,
+    /// Tells why `key` is not free: who holds it, for which key the work of the holder waits,
     /// who holds that key, and so on. A circle is a deadlock: see [`Why::deadlock`].
     ///
-    /// This follows every `leasehold` and every client of this library that runs inside the command
-    /// of a `leasehold run`. It does not know what a task of a process waits for while another task
-    /// of the process holds a lock. It reads the lines of all keys that begin with `prefix` and
-    /// that somebody waits for. Give a prefix if the server allows this user only some keys,
-    /// otherwise `""`.
+    /// This follows the waits [inside other holds](crate::guide::deadlock): in a scope, in a block
+    /// of a client, or in the command of a `leasehold run`. It reads the lines of all keys that
+    /// begin with `prefix` and that somebody waits for. Give a prefix if the server allows this
+    /// user only some keys, otherwise `""`.
     ///
     /// Cancel safe: it only reads.
     ///
@@ -278,7 +278,11 @@ impl Client {
         key: impl TryInto<Key, Error: fmt::Display>,
         prefix: &str,
     ) -> Result<Why> {
-        Why::ask(self.store().as_ref(), &self.key(key)?, prefix).await
+        let (store, key) = (self.store().as_ref(), self.key(key)?);
+        // Only a key that somebody waits for can lead from one holder to another.
+        let mut keys = store.awaited(prefix).await?;
+        keys.push(key.clone());
+        Ok(WaitGraph::of_keys(store, keys, Duration::MAX).await?.why(&key))
     }
 
     /// The store, for [`Store::inspect`], [`Store::keys`] and [`Store::revoke`].

@@ -111,6 +111,13 @@ impl Election {
         }
     }
 
+    /// The same election, whose campaigns wait as after [`Lock::fail_on_deadlock`].
+    #[must_use]
+    pub fn fail_on_deadlock(mut self) -> Self {
+        self.lock = self.lock.fail_on_deadlock();
+        self
+    }
+
     /// Leads if the office is vacant and nobody waits for it. Otherwise returns `None`.
     ///
     /// Cancel safe like [`Lock::lock`].

@@ -19,6 +19,9 @@ pub mod many {}
 #[doc = include_str!("../docs/linger.md")]
 pub mod linger {}
 
+#[doc = include_str!("../docs/deadlock.md")]
+pub mod deadlock {}
+
 #[doc = include_str!("../docs/traces.md")]
 pub mod traces {}
 

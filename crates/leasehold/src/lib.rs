@@ -55,6 +55,7 @@ pub use leasehold_store::input;
 pub use leasehold_store::store;
 use leasehold_store::{error, findings, property, random};
 pub use limiter::{Away, Decision, Limiter, Quota, Rate, RateError};
+pub use lock::within::{OuterHold, inside};
 pub use lock::{Attempt, Lock};
 pub use property::{Properties, Property};
 pub use recorder::stored::HoldState;
@@ -62,7 +63,7 @@ pub use rwlock::RwLock;
 pub use semaphore::Semaphore;
 pub use session::Wait;
 pub use slots::Slots;
-pub use why::{Link, Why};
+pub use why::{Link, WaitGraph, Why};
 
 /// Tests the example of the crate's README.
 #[cfg(doctest)]

@@ -1,5 +1,6 @@
 //! Locks of every kind: how a key is claimed, waited for and held.
 
+pub(crate) mod watch;
 pub(crate) mod within;
 
 use std::fmt;
@@ -7,9 +8,11 @@ use std::pin::pin;
 use std::sync::Arc;
 use std::time::Duration;
 
+use futures::future::OptionFuture;
 use leasehold_core::line::Share;
 use leasehold_core::{Ahead, Enter, Key, Moment, Note};
 
+use self::within::Polled;
 use crate::clock;
 use crate::error::{Error, ErrorKind, Result};
 use crate::guard::{Guard, Released};
@@ -49,6 +52,8 @@ pub struct Lock {
     /// Whether a hold may come from another task of this client.
     takes_over: bool,
     recorder: Option<Arc<Recorder>>,
+    /// Whether a wait may end with an error to resolve a deadlock.
+    gives_way: bool,
 }
 
 /// The result of an attempt.
@@ -64,7 +69,8 @@ impl Lock {
     /// A lock for `share` of `key`.
     pub(crate) fn new(handle: Arc<Handle>, key: Key, share: Share) -> Self {
         let (slots, note, observer) = (None, Note::default(), None);
-        Self { handle, key, share, slots, note, observer, takes_over: true, recorder: None }
+        let (takes_over, gives_way) = (true, false);
+        Self { handle, key, share, slots, note, observer, takes_over, recorder: None, gives_way }
     }
 
     /// The same lock, whose holds this recorder notes.
@@ -165,6 +171,15 @@ impl Lock {
         self
     }
 
+    /// The same lock, whose wait may end with [`ErrorKind::Deadlock`] if it is part of a
+    /// [deadlock](crate::guide::deadlock). Of all such waits in a circle, one fails. Without this,
+    /// the wait logs a warning and goes on.
+    #[must_use]
+    pub const fn fail_on_deadlock(mut self) -> Self {
+        self.gives_way = true;
+        self
+    }
+
     /// Waits for the lock as long as necessary, also through trouble with the store. If the store
     /// has not answered for some seconds, [`Lock::on_wait`] and a warning of `tracing` report it.
     /// Use [`Lock::lock_within`] to get an error instead.
@@ -182,9 +197,14 @@ impl Lock {
     /// # Errors
     ///
     /// For problems that do not go away by waiting: a key or TTL that the store refuses,
-    /// credentials, corrupt data.
+    /// credentials, corrupt data. For a deadlock only after [`Lock::fail_on_deadlock`].
     pub async fn lock(&self) -> Result<Guard> {
-        match self.acquire(Enter::Wait).await? {
+        self.lock_after(&[]).await
+    }
+
+    /// Like [`Lock::lock`], for a caller that keeps the holds in `taken` while it waits.
+    pub(crate) async fn lock_after(&self, taken: &[Guard]) -> Result<Guard> {
+        match self.acquire(Enter::Wait, taken).await? {
             Attempt::Held(guard) => Ok(guard),
             Attempt::Refused(_) => Err(self.bug("the store refused a claim that was to wait")),
         }
@@ -210,7 +230,7 @@ impl Lock {
 
     /// Like [`Lock::try_lock`], but also returns the present holder if the lock is not free.
     pub async fn attempt(&self) -> Result<Attempt> {
-        self.acquire(Enter::Try).await
+        self.acquire(Enter::Try, &[]).await
     }
 
     /// Like [`Lock::lock`], but waits at most for `wait`. With zero it tries once.
@@ -243,6 +263,9 @@ impl Lock {
     /// If the hold is lost, the future of `work` is dropped at its current await. This happens
     /// before the deadline, while the process is scheduled and the future yields.
     ///
+    /// If `work` waits for another lock, the wait names this hold, so that a
+    /// [deadlock](crate::guide::deadlock) is noticed.
+    ///
     /// A request that a server has already received goes on: a database finishes the statement of a
     /// client that is gone. So check the [fence](crate::fence) in the same transaction.
     ///
@@ -260,7 +283,7 @@ impl Lock {
     pub async fn run<T>(&self, work: impl AsyncFnOnce(&Guard) -> T) -> Result<T> {
         let guard = self.lock().await?;
         let outcome = {
-            let work = within::HELD.scope(within::holding(self, &guard), work(&guard));
+            let work = within::HELD.scope(within::running(&guard, Polled::ByFuture), work(&guard));
             tokio::select! {
                 // The loss is checked first, because work that ends too late does not count.
                 biased;
@@ -277,10 +300,10 @@ impl Lock {
         Err(self.error(ErrorKind::Lost, "run under", detail))
     }
 
-    async fn acquire(&self, enter: Enter) -> Result<Attempt> {
+    async fn acquire(&self, enter: Enter, taken: &[Guard]) -> Result<Attempt> {
         if self.slots.is_some() {
             // This is on the heap, so that the futures of other locks stay small.
-            return Box::pin(self.acquire_slots(enter)).await;
+            return Box::pin(self.acquire_slots(enter, taken)).await;
         }
         if enter == Enter::Wait && within::would_wait_for_itself(self) {
             let detail = "the same task already holds it in an outer `Lock::run`, and would wait \
@@ -291,7 +314,13 @@ impl Lock {
         let wanted = [self.wanted()];
         let mut request = Request::new(&self.handle.settings().groups, &wanted, enter);
         (request.observer, request.takes_over) = (self.observer.as_ref(), self.takes_over);
-        let acquired = session::acquire(&self.handle, &request).await;
+        let is_watched = enter == Enter::Wait && watch::applies(self, taken);
+        let watching = is_watched.then(|| Box::pin(watch::of_task(self, taken)));
+        let acquired = tokio::select! {
+            biased;
+            acquired = session::acquire(&self.handle, &request) => acquired,
+            Some(deadlock) = OptionFuture::from(watching) => Err(deadlock),
+        };
         let hold = match Acquired::ends(request, acquired)? {
             Acquired::Held(holds) => holds.into_iter().next(),
             Acquired::Refused(ahead) => return Ok(Attempt::Refused(ahead)),
@@ -306,8 +335,8 @@ impl Lock {
         Ok(Attempt::Held(self.guard(hold, asked)))
     }
 
-    async fn acquire_slots(&self, enter: Enter) -> Result<Attempt> {
-        self.with_present_share(enter).await?.acquire(enter).await
+    async fn acquire_slots(&self, enter: Enter, taken: &[Guard]) -> Result<Attempt> {
+        self.with_present_share(enter).await?.acquire(enter, taken).await
     }
 
     pub(crate) fn wanted(&self) -> Wanted<'_> {

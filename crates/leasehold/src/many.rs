@@ -157,7 +157,7 @@ async fn wait_for_each(locks: &[Lock], order: &[usize]) -> Result<Vec<Guard>> {
             Some(next) => tokio::select! {
                 biased;
                 Some(()) = losses.next() => None,
-                taken = locks[*next].lock() => Some(taken),
+                taken = locks[*next].lock_after(&held) => Some(taken),
             },
             None => None,
         };

@@ -1,17 +1,18 @@
 //! Why a key is not free: its holder, what the work of the holder waits for, and so on.
 
+mod graph;
+mod notice;
+mod waits;
+
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
-use futures::stream::{self, StreamExt as _, TryStreamExt as _};
-use leasehold_core::line::{self, Share};
 use leasehold_core::{Key, Line, Note, Party};
 
-use crate::error::Result;
-use crate::store::Store;
-
-/// How many lines are read at the same time.
-const AT_ONCE: usize = 32;
+pub(crate) use graph::OwnDeadlock;
+pub use graph::WaitGraph;
+pub(crate) use notice::{NamedHold, Notice, has_boards};
+use waits::Waits;
 
 /// The words between the name of a process and the name of the `leasehold run` around it.
 const INSIDE: &str = " in ";
@@ -23,10 +24,10 @@ pub(crate) fn name_inside(own: String, outer: &str) -> String {
     if outer.is_empty() || Note::new(&name).is_err() { own } else { name }
 }
 
-/// Whether a process belongs to the command of another one.
-fn is_inside(inner: &Party, outer: &Party) -> bool {
-    let begin = inner.owner.as_str().strip_suffix(outer.owner.as_str());
-    begin.is_some_and(|begin| begin.ends_with(INSIDE))
+/// The names of all `leasehold run`s around the process of a claim.
+fn outer_names(party: &Party) -> impl Iterator<Item = &str> {
+    let name = party.owner.as_str();
+    name.match_indices(INSIDE).map(|(at, _)| &name[at + INSIDE.len()..])
 }
 
 /// A hold that others wait for.
@@ -37,7 +38,7 @@ pub struct Link {
     pub key: Key,
     /// The holder.
     pub holder: Party,
-    /// The claim that the command of the holder waits with, for the key of the next link. `None` if
+    /// The claim that the work of the holder waits with, for the key of the next link. `None` if
     /// the holder waits for nothing.
     pub waiter: Option<Party>,
 }
@@ -54,61 +55,16 @@ pub struct Why {
 }
 
 impl Why {
-    pub(crate) async fn ask(store: &dyn Store, key: &Key, prefix: &str) -> Result<Self> {
-        // Only a key that somebody waits for can lead from one holder to another.
-        let mut keys = store.awaited(prefix).await?;
-        if !keys.contains(key) {
-            keys.push(key.clone());
-        }
-        let reading = stream::iter(keys).map(async |key| {
-            let line = store.inspect(&key).await?;
-            Ok((key, line))
-        });
-        let lines: Result<BTreeMap<_, _>> = reading.buffer_unordered(AT_ONCE).try_collect().await;
-        Ok(Self::follow(&lines?, key))
-    }
-
     /// Looks for the reason in these lines. Holders that wait in other lines count as working.
+    /// Lines show only the waits inside a `leasehold run`; a [`WaitGraph`] has all waits.
     #[must_use]
     pub fn follow(lines: &BTreeMap<Key, Line>, key: &Key) -> Self {
-        let mut why = Self::default();
-        let inner = inner(lines);
-        let stuck = stuck(lines, &inner);
-        let is_stuck = |holder: &Party| stuck.iter().any(|one| std::ptr::eq(*one, holder));
-        let (mut key, mut waiter) = (key, None);
-        let mut circle = Vec::new();
-        while let Some(line) = lines.get(key) {
-            let waits = |holder: &&Party| waits_for(&inner, holder).next().is_some();
-            // A claim of the whole key needs the end of every hold. Another claim may need only one
-            // of them.
-            let needs_all = waiter.is_none_or(|party: &Party| party.units == party.limit);
-            let found = if needs_all {
-                let for_ever = line.holders.iter().find(|holder| is_stuck(holder));
-                for_ever.or_else(|| line.holders.iter().find(waits))
-            } else {
-                line.holders.iter().find(|holder| !waits(holder))
-            };
-            let Some(holder) = found.or(line.holders.first()) else { break };
-            let wait = waits_for(&inner, holder).next();
-            circle.push(is_stuck(holder));
-            why.links.push(Link {
-                key: key.clone(),
-                holder: holder.clone(),
-                waiter: wait.map(|(_, party)| party.clone()),
-            });
-            let Some((next, party)) = wait else { break };
-            if let Some(begin) = why.links.iter().position(|link| link.key == *next) {
-                why.circle = circle[begin..].iter().all(|stuck| *stuck).then_some(begin);
-                break;
-            }
-            (key, waiter) = (next, Some(party));
-        }
-        why
+        Waits::new(lines, &BTreeMap::new()).why(key)
     }
 
-    /// The holds that wait for each other in a circle. None of them ends by itself, unless its
-    /// command does not wait for the `leasehold` inside it, or that `leasehold` gives up. Empty if
-    /// there is no circle.
+    /// The holds that wait for each other in a circle. None of them ends by itself, unless a wait
+    /// gives up, or a command does not wait for the `leasehold` inside it. Empty if there is no
+    /// circle.
     #[must_use]
     pub fn deadlock(&self) -> &[Link] {
         self.circle.and_then(|begin| self.links.get(begin..)).unwrap_or_default()
@@ -120,43 +76,6 @@ impl Why {
         let waiters = self.deadlock().iter().filter_map(|link| link.waiter.as_ref());
         waiters.min_by_key(|party| (party.age, Reverse(party.claim)))
     }
-}
-
-/// The holders whose commands wait for each other. Such a command waits for a claim that does not
-/// fit even if all other holders release.
-fn stuck<'a>(lines: &'a BTreeMap<Key, Line>, inner: &[(&Key, &Party)]) -> Vec<&'a Party> {
-    let holders = lines.values().flat_map(|line| &line.holders);
-    let mut stuck: Vec<&Party> = holders.collect();
-    loop {
-        let fits = |key: &Key, claim: &Party| {
-            let holders = lines.get(key).into_iter().flat_map(|line| &line.holders);
-            let stay = holders.filter(|holder| stuck.iter().any(|one| std::ptr::eq(*one, *holder)));
-            let share = |party: &Party| Share { units: party.units, limit: party.limit };
-            let together: Vec<Share> = stay.chain([claim]).map(share).collect();
-            line::holders(together.iter().copied()) == together.len()
-        };
-        let waits_on =
-            |holder: &&Party| waits_for(inner, holder).any(|(key, claim)| !fits(key, claim));
-        let left: Vec<&Party> = stuck.iter().copied().filter(waits_on).collect();
-        if left.len() == stuck.len() {
-            return left;
-        }
-        stuck = left;
-    }
-}
-
-/// The claims that wait inside the command of a `leasehold run`, with their keys.
-fn inner(lines: &BTreeMap<Key, Line>) -> Vec<(&Key, &Party)> {
-    let all = lines.iter().flat_map(|(key, line)| line.waiters.iter().map(move |one| (key, one)));
-    all.filter(|(_, waiter)| waiter.owner.as_str().contains(INSIDE)).collect()
-}
-
-/// Those that wait inside the command of this holder.
-fn waits_for<'a, 'b>(
-    inner: &'b [(&'a Key, &'a Party)],
-    holder: &'b Party,
-) -> impl Iterator<Item = (&'a Key, &'a Party)> + 'b {
-    inner.iter().copied().filter(move |(_, waiter)| is_inside(waiter, holder))
 }
 
 #[cfg(test)]

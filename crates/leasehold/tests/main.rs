@@ -1,6 +1,8 @@
 //! The library's tests that need no server. The crate of each store has its own tests.
 
 mod blocking;
+#[cfg(feature = "simulation")]
+mod deadlock;
 mod errors;
 mod fences;
 #[cfg(all(feature = "cron", feature = "simulation"))]

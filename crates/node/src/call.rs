@@ -67,6 +67,10 @@ pub(crate) struct Call {
     shared: Option<bool>,
     slots: Option<u32>,
     units: Option<u32>,
+    fail_on_deadlock: Option<bool>,
+    /// The numbers of the holds around the call.
+    #[serde(default)]
+    within: Vec<i64>,
     every: Option<u64>,
     cron: Option<String>,
     zone: Option<String>,
@@ -138,21 +142,21 @@ impl Call {
         let (terms, wait) = (self.terms(), self.wait.map(Duration::from_millis));
         Ok(match verb {
             StoreVerb::Acquire => {
-                let wish = self.lock();
+                let wish = self.lock(&things);
                 Work::of(async move {
                     Ok(things.keep([engine.acquire(&key, &wish, &terms, wait).await?]))
                 })
             }
             StoreVerb::AcquireAll => {
-                let (keys, wish) = (std::mem::take(&mut self.keys), self.lock());
+                let (keys, wish) = (std::mem::take(&mut self.keys), self.lock(&things));
                 Work::of(async move {
                     Ok(things.keep(engine.acquire_all(&keys, &wish, &terms, wait).await?))
                 })
             }
             StoreVerb::Campaign => {
-                let note = self.note.unwrap_or_default();
+                let wish = self.lock(&things);
                 Work::of(async move {
-                    Ok(things.keep([engine.campaign(&key, &note, &terms, wait).await?]))
+                    Ok(things.keep([engine.campaign(&key, &wish, &terms, wait).await?]))
                 })
             }
             StoreVerb::Adopt => {
@@ -217,9 +221,16 @@ impl Call {
         }
     }
 
-    fn lock(self) -> LockWish {
-        let Self { note, shared, slots, units, .. } = self;
-        LockWish { note: note.unwrap_or_default(), shared: shared == Some(true), slots, units }
+    fn lock(self, things: &Things) -> LockWish {
+        let outer = |number: &i64| things.hold(*number).ok()?.as_outer();
+        LockWish {
+            note: self.note.unwrap_or_default(),
+            shared: self.shared == Some(true),
+            slots: self.slots,
+            units: self.units,
+            within: self.within.iter().filter_map(outer).collect(),
+            fail_on_deadlock: self.fail_on_deadlock == Some(true),
+        }
     }
 
     fn job(self) -> JobWish {

@@ -14,7 +14,7 @@ use crate::values::{raised, seconds};
 
 /// The options come as the named tuples of `leasehold_client/wishes.py`.
 type TermsTuple = (f64, Option<String>, Option<f64>, bool);
-type LockTuple = (String, bool, Option<u32>, Option<u32>);
+type LockTuple<'py> = (String, bool, Option<u32>, Option<u32>, bool, Vec<Bound<'py, Hold>>);
 type RateTuple = (String, Option<u32>, u32, bool);
 type JobTuple =
     (Option<f64>, Option<String>, Option<String>, Option<String>, f64, u32, Option<f64>);
@@ -23,8 +23,9 @@ fn terms_of((ttl, owner, max_hold, detached): TermsTuple) -> Terms {
     Terms { ttl: seconds(ttl), owner, max_hold: max_hold.map(seconds), detached }
 }
 
-fn lock_of((note, shared, slots, units): LockTuple) -> LockWish {
-    LockWish { note, shared, slots, units }
+fn lock_of((note, shared, slots, units, fail_on_deadlock, within): LockTuple<'_>) -> LockWish {
+    let within = within.iter().filter_map(|hold| hold.get().hold().as_outer()).collect();
+    LockWish { note, shared, slots, units, within, fail_on_deadlock }
 }
 
 /// `None` only while it is dropped.
@@ -49,7 +50,13 @@ impl Engine {
         self.shared().url_for_others(url)
     }
 
-    fn acquire(&self, key: String, wish: LockTuple, terms: TermsTuple, wait: Option<f64>) -> Call {
+    fn acquire(
+        &self,
+        key: String,
+        wish: LockTuple<'_>,
+        terms: TermsTuple,
+        wait: Option<f64>,
+    ) -> Call {
         let (engine, wish, terms) = (self.shared(), lock_of(wish), terms_of(terms));
         Call::of(async move {
             engine.acquire(&key, &wish, &terms, wait.map(seconds)).await.map(Hold::outcome)
@@ -59,7 +66,7 @@ impl Engine {
     fn acquire_all(
         &self,
         keys: Vec<String>,
-        wish: LockTuple,
+        wish: LockTuple<'_>,
         terms: TermsTuple,
         wait: Option<f64>,
     ) -> Call {
@@ -72,10 +79,16 @@ impl Engine {
         })
     }
 
-    fn campaign(&self, key: String, note: String, terms: TermsTuple, wait: Option<f64>) -> Call {
-        let (engine, terms) = (self.shared(), terms_of(terms));
+    fn campaign(
+        &self,
+        key: String,
+        wish: LockTuple<'_>,
+        terms: TermsTuple,
+        wait: Option<f64>,
+    ) -> Call {
+        let (engine, wish, terms) = (self.shared(), lock_of(wish), terms_of(terms));
         Call::of(async move {
-            engine.campaign(&key, &note, &terms, wait.map(seconds)).await.map(Hold::outcome)
+            engine.campaign(&key, &wish, &terms, wait.map(seconds)).await.map(Hold::outcome)
         })
     }
 

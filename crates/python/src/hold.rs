@@ -33,7 +33,7 @@ impl Hold {
         Box::new(move |py| Self::of(hold).into_py_any(py))
     }
 
-    fn hold(&self) -> &Arc<binding::Hold> {
+    pub(crate) fn hold(&self) -> &Arc<binding::Hold> {
         self.inner.as_ref().expect("only the drop takes it")
     }
 

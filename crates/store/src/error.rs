@@ -61,6 +61,9 @@ pub enum ErrorKind {
     /// A resource refused a write, because it has seen a greater fence. The hold was lost, and
     /// another holder has written since. [`Error::stale_fence`] has the details.
     Stale,
+    /// The wait was part of a deadlock, and gave way. Release the holds around it, and begin again.
+    /// Only a lock that asked for it fails in this way.
+    Deadlock,
 }
 
 impl ErrorKind {

@@ -43,10 +43,10 @@ pub(crate) struct InspectArgs {
 
 /// Say why a key is not free
 ///
-/// Shows who holds KEY, what the command of the holder waits for, who holds that, and so on. This
-/// follows a `leasehold run` inside another one, on all machines. If the holders wait for each
-/// other in a circle, this is a deadlock, and the exit code is 1. The `run` that closed the circle
-/// exits with 95.
+/// Shows who holds KEY, what the work of the holder waits for, who holds that, and so on. This
+/// follows each wait inside a `leasehold run`, and inside a block or scope of Rust, Python and
+/// Node, on all machines. If the holders wait for each other in a circle, this is a deadlock, and
+/// the exit code is 1. One `run` that waits in the circle exits with 95.
 ///
 /// Some deadlocks are not noticed: a circle over several stores, a `run --shared` inside another
 /// one while a writer waits in between, and a circle of keys that the user may not list. A --wait

@@ -17,7 +17,8 @@ pub(crate) async fn ls(args: &LsArgs, common: &Common, output: Output) -> exit::
     let client = plain_client(common)?;
     let store = client.store();
     let name = store.to_string();
-    let keys = store.keys(&args.prefix).await?;
+    let mut keys = store.keys(&args.prefix).await?;
+    keys.retain(|key| !leasehold::WaitGraph::is_notice_key(key));
     if keys.is_empty() && !args.json {
         tell_empty(output, "lock of leasehold", &args.prefix, store.as_ref());
     }

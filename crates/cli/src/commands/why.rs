@@ -62,7 +62,7 @@ fn human(key: &str, store: &str, why: &Why) -> String {
         let holder = format!("{}{}", describe(&link.holder), facts(&link.holder, "for"));
         let _ = writeln!(text, "{}\n  held by {holder}", name(link.key.as_str()));
         if let Some(waiter) = &link.waiter {
-            let _ = writeln!(text, "  its command waits{}", facts(waiter, "for"));
+            let _ = writeln!(text, "  its work waits{}", facts(waiter, "for"));
         }
     }
     if let Some(deadlock) = describe_deadlock(why) {

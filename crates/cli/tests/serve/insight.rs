@@ -77,6 +77,58 @@ fn a_deadlock_is_named_to_those_who_may_read_its_keys() {
     assert_eq!(gateway.get("/v1/locks/b/why").status, 403);
 }
 
+/// Takes `x` and `y`, and returns the requests with which each holder asks for the other key.
+fn crossing(gateway: &Gateway) -> [Value; 2] {
+    ["x", "y"].map(|key| {
+        let ask = json!({ "ttl_ms": 600_000 });
+        let fence = &gateway.post(&format!("/v1/locks/{key}/acquire"), &ask).body["fence"];
+        let within = json!([{ "key": key, "fence": fence }]);
+        json!({ "ttl_ms": 600_000, "wait_ms": 1, "note": "mine", "within": within })
+    })
+}
+
+#[test]
+fn claims_within_holds_are_a_deadlock_between_requests() {
+    let lab = Lab::new();
+    let gateway = lab.gateway(&[]);
+    let [in_x, mut in_y] = crossing(&gateway);
+    let waits = gateway.post("/v1/locks/y/acquire", &in_x);
+    assert_eq!((waits.status, &waits.body["deadlock"]), (202, &Value::Null));
+    (in_y["wait_ms"], in_y["on_deadlock"]) = (json!(50_000), json!("tell"));
+    let told = gateway.post("/v1/locks/x/acquire", &in_y);
+    assert_eq!((told.status, &told.body["deadlock"]), (202, &json!(["x", "y"])));
+
+    let why = gateway.get("/v1/locks/x/why").body;
+    assert_eq!((&why["deadlock"], &why["closed_by"]["note"]), (&json!(["x", "y"]), &json!("mine")));
+    assert_eq!(lab.run(&["why", "y"]).code, Some(1));
+    assert_eq!(lab.run(&["ls"]).stdout, "x\ny\n");
+    assert_eq!(gateway.get("/v1/locks").body["keys"], json!(["x", "y"]));
+
+    gateway.post("/v1/locks/x/release", &json!({ "token": told.body["place"] }));
+    assert_eq!(gateway.get("/v1/locks/y/why").body["deadlock"], json!([]));
+    in_y["on_deadlock"] = json!("fail");
+    let failed = gateway.post("/v1/locks/x/acquire", &in_y);
+    assert_eq!((failed.status, &failed.body["type"]), (409, &json!("/problems#deadlock")));
+}
+
+#[test]
+fn a_caller_cannot_name_the_holds_of_other_keys() {
+    let lab = Lab::new();
+    let tokens = [
+        entry("all", "all", "{ verbs = [\"acquire\", \"read\"] }"),
+        entry("some", "some", "{ prefix = \"x\", verbs = [\"acquire\"] }"),
+    ];
+    let mut gateway = guarded(&lab, &tokens.concat());
+    gateway.token = Some("all".to_owned());
+    let [in_x, mut in_y] = crossing(&gateway);
+    assert_eq!(gateway.post("/v1/locks/y/acquire", &in_x).status, 202);
+    gateway.token = Some("some".to_owned());
+    assert_eq!(gateway.post("/v1/locks/x/acquire", &in_y).status, 202);
+    assert_eq!(lab.run(&["why", "x"]).code, Some(0));
+    in_y["within"] = json!(vec![in_y["within"][0].clone(); 129]);
+    assert_eq!(gateway.post("/v1/locks/x/acquire", &in_y).status, 422);
+}
+
 #[test]
 fn a_long_line_is_shown_in_part() {
     let lab = Lab::new();

@@ -182,7 +182,10 @@ pub(crate) async fn only_lines_with_waiters_are_read_for_a_reason(bench: &dyn Be
     let mut awaited = bob.store.awaited("").await.expect("answers");
     assert!(awaited.contains(&key("k")) || !bob.store.guarantees().has(Property::Line));
     awaited.retain(|other| *other != key("a"));
-    assert_eq!(chaos.count(Call::Inspect), 1 + awaited.len(), "its own line, and those of these");
+    let guarantees = bob.store.guarantees();
+    let notices = usize::from(guarantees.has(Property::Line) && guarantees.has(Property::Counting));
+    let expected = 1 + awaited.len() + notices;
+    assert_eq!(chaos.count(Call::Inspect), expected, "its line, those of these, and k's notices");
 }
 
 pub(crate) async fn a_waiter_is_renewed_only_where_it_stands_in_line(bench: &dyn Bench) {

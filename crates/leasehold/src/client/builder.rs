@@ -14,7 +14,7 @@ use crate::limiter::Limiters;
 use crate::metrics::KeyGroups;
 use crate::property::{Properties, Property};
 use crate::recorder::Recorder;
-use crate::session::{Background, Handle, Settings};
+use crate::session::{Background, Handle, Settings, WatchSettings};
 use crate::store::Store;
 use crate::stores;
 use crate::why::name_inside;
@@ -248,6 +248,7 @@ impl ClientBuilder {
                 exact(ttl)
             )));
         }
+        let is_inner = self.owner.is_none() && !outer_holder().is_empty();
         let owner = self.owner.unwrap_or_else(this_process);
         let owner = Note::new(&owner).map_err(|error| invalid(format!("the owner: {error}")))?;
         let terms = Terms { ttl, owner, detached: self.detached };
@@ -265,6 +266,7 @@ impl ClientBuilder {
             background,
             demand: self.demand,
             groups: self.groups.clone(),
+            watch: Arc::new(WatchSettings::new(Arc::clone(&store), is_inner)),
         };
         let limiters = Arc::new(Limiters::new(self.groups));
         let handles = handles_of(&store, &settings);
@@ -352,8 +354,12 @@ fn this_process() -> String {
     let system = rustix::system::uname();
     let host = system.nodename().to_string_lossy();
     let own = format!("{host}{}:{}", namespace().unwrap_or_default(), std::process::id());
-    let outer = std::env::var(ClientBuilder::OUTER_HOLDER).unwrap_or_default();
-    name_inside(own, &outer)
+    name_inside(own, &outer_holder())
+}
+
+/// The name of the `leasehold run` around this process. Empty if there is none.
+fn outer_holder() -> String {
+    std::env::var(ClientBuilder::OUTER_HOLDER).unwrap_or_default()
 }
 
 /// Process ids begin anew in each container, and containers may have the name of their host. So the

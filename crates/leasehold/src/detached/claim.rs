@@ -6,18 +6,18 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures::FutureExt as _;
-use futures::future::maybe_done;
+use futures::future::{OptionFuture, join_all, maybe_done};
 use leasehold_core::acquire::{Course, End, Event, Question};
 use leasehold_core::backoff::Backoff;
 use leasehold_core::line::Share;
-use leasehold_core::{Ahead, Enter, Moment, Place, Renewed, Terms, Waiting};
+use leasehold_core::{Ahead, Claim, Enter, Moment, Place, Renewed, Terms, Waiting};
 
 use super::{LastAnswer, short_limit};
 use crate::client::Client;
 use crate::clock;
 use crate::error::{Error, ErrorKind, Result};
 use crate::grant::Grant;
-use crate::lock::Lock;
+use crate::lock::{Lock, watch};
 use crate::metrics::{WaitMetrics, WaitOutcome};
 use crate::property::Property;
 use crate::random;
@@ -25,6 +25,9 @@ use crate::session::{Claimant, Handle, close_later, heard, pursue};
 use crate::store::LeaseScope;
 
 const ATTEMPT: &str = "claim";
+
+/// How long a notice may delay the answer to its claim.
+const NOTICE: Duration = Duration::from_secs(1);
 
 /// The answer to a detached claim.
 #[derive(Debug)]
@@ -84,7 +87,8 @@ impl Client {
     ///
     /// [`ErrorKind::Lost`] if the claim has ended: begin again without a `place`.
     /// [`ErrorKind::Invalid`] if `place` belongs to another lock or TTL. Otherwise as for
-    /// [`Lock::lock`], and if the store was in trouble when `patience` was ready.
+    /// [`Lock::lock`], and if the store was in trouble when `patience` was ready. After
+    /// [`ErrorKind::Deadlock`], release the `place`.
     pub async fn claim(
         &self,
         lock: &Lock,
@@ -229,6 +233,8 @@ struct DetachedClaim<'a> {
     is_known: bool,
     /// Whether the store may know the claim.
     has_entered: bool,
+    /// The claims that name the holds around this claim, once it has waited.
+    notices: Option<Vec<Claim>>,
 }
 
 impl Claimant for DetachedClaim<'_> {
@@ -253,6 +259,9 @@ impl Claimant for DetachedClaim<'_> {
             self.extended = sent;
         }
         self.has_entered = !matches!(place, Place::Refused(_));
+        if matches!(place, Place::Waiting(_)) {
+            self.post_notices().await;
+        }
         Ok(place.into())
     }
 
@@ -276,7 +285,7 @@ impl Claimant for DetachedClaim<'_> {
 
 impl<'a> DetachedClaim<'a> {
     const fn new(client: &'a Client, lock: &'a Lock, grant: Grant, extended: Moment) -> Self {
-        Self { client, lock, grant, extended, is_known: false, has_entered: false }
+        Self { client, lock, grant, extended, is_known: false, has_entered: false, notices: None }
     }
 
     /// Asks the store until the claim holds or is refused, or `patience` is ready.
@@ -290,7 +299,14 @@ impl<'a> DetachedClaim<'a> {
         demanded.map_err(|error| error.about(key))?;
         let began = *self.grant.waits_since.get_or_insert_with(clock::now);
         let measured = WaitMetrics::begin(&self.client.settings().groups, key).since(began);
-        let claimed = match pursue(self, course, &mut random::retries(), patience).await {
+        let (lock, id, mut backoff) = (self.lock, self.grant.claim.id, random::retries());
+        let watching = watch::applies(lock, &[]).then(|| Box::pin(watch::of_detached(lock, id)));
+        let end = tokio::select! {
+            biased;
+            end = pursue(self, course, &mut backoff, patience) => end,
+            Some(deadlock) = OptionFuture::from(watching) => Err(deadlock),
+        };
+        let claimed = match end {
             Ok(end) => self.accept(end).await,
             Err(error) => Err(error.about(key)),
         };
@@ -312,6 +328,7 @@ impl<'a> DetachedClaim<'a> {
         let has_line = self.client.store_of(&self.grant).guarantees().has(Property::Line);
         match end {
             End::Held(fences) => {
+                self.take_notices_down();
                 // A hand-over does not extend a lease.
                 self.extend().await?;
                 (self.grant.fence, self.grant.is_place) = (fences.first().copied(), false);
@@ -325,6 +342,34 @@ impl<'a> DetachedClaim<'a> {
             }
             End::InLine(ahead) | End::Refused(ahead) => Ok(Claimed::Refused(ahead)),
             End::Apart => unreachable!("only several claims can be apart"),
+        }
+    }
+
+    /// Names the holds around the claim, or renews their notice. The notice is in the session of
+    /// the claim, so it stays with the place between two calls.
+    async fn post_notices(&mut self) {
+        let (client, grant, lock) = (self.client, &self.grant, self.lock);
+        let notices = self.notices.get_or_insert_with(|| watch::notices(lock, grant.claim.id));
+        let (store, limit) = (client.store_of(grant), NOTICE.min(short_limit(grant.ttl())));
+        let posting = notices.iter().map(|notice| {
+            let entering = store.enter(&grant.session, notice, Enter::Try);
+            client.answered_within(limit, grant, ATTEMPT, entering)
+        });
+        if let Some(error) = join_all(posting).await.into_iter().find_map(Result::err) {
+            tracing::debug!(%error, "a wait could not name the holds around it");
+        }
+    }
+
+    /// Ends the notice in the background. If this fails, the notice does no harm, because it counts
+    /// only while its claim waits.
+    fn take_notices_down(&mut self) {
+        let earlier = || self.is_known.then(|| watch::notices(self.lock, self.grant.claim.id));
+        for notice in self.notices.take().or_else(earlier).unwrap_or_default() {
+            let store = Arc::clone(self.client.store_of(&self.grant));
+            let (session, ttl) = (self.grant.session.clone(), self.grant.ttl());
+            tokio::spawn(async move {
+                let _ = tokio::time::timeout(ttl, store.leave(&session, &notice)).await;
+            });
         }
     }
 

@@ -1,44 +1,162 @@
-//! The holds of the present task in outer calls of [`Lock::run`]. They are known for certain,
-//! because such a hold cannot end before its work does.
+//! The holds around the present code: those of outer calls of [`Lock::run`] and [`inside`]. They
+//! cannot end before this code does. A new task or thread does not inherit them.
 
 use std::sync::Arc;
 
 use leasehold_core::line::{self, Share};
+use leasehold_core::{Fence, Key};
 
 use super::Lock;
 use crate::guard::Guard;
-use crate::session::Entry;
+use crate::session::{Entry, WatchSettings};
+use crate::why::NamedHold;
 
 tokio::task_local! {
     pub(crate) static HELD: Vec<Held>;
 }
 
+/// The name of a hold for [`inside`]. It does not keep the hold, and means nothing after its end.
+#[derive(Debug, Clone)]
+pub struct OuterHold {
+    fence: Fence,
+    origin: HoldOrigin,
+}
+
+#[derive(Debug, Clone)]
+enum HoldOrigin {
+    /// A guard. Later guards of the same entry have other turns.
+    Guard {
+        entry: Arc<Entry>,
+        turn: u32,
+        client: Arc<WatchSettings>,
+    },
+    Detached(Key),
+}
+
+impl OuterHold {
+    /// The detached hold of `key` with this fence, at the store of the locks that wait inside it.
+    #[must_use]
+    pub const fn new(key: Key, fence: Fence) -> Self {
+        Self { fence, origin: HoldOrigin::Detached(key) }
+    }
+
+    /// The hold as a wait for `lock` names it. `None` if it has ended, or is at another store.
+    fn named(&self, lock: &Lock) -> Option<NamedHold> {
+        let (entry, turn, client) = match &self.origin {
+            HoldOrigin::Detached(key) => return Some(NamedHold::new(key, self.fence, None)),
+            HoldOrigin::Guard { entry, turn, client } => (entry, *turn, client),
+        };
+        let (ours, theirs) = (&client.store, &lock.handle().settings().watch.store);
+        if !Arc::ptr_eq(ours, theirs) && ours.to_string() != theirs.to_string() {
+            return None;
+        }
+        // The name would also fit a later task that gets the hold.
+        entry.pin();
+        let name = || NamedHold::new(&entry.claim.key, self.fence, Some(entry.claim.id));
+        (entry.turn() == turn && !entry.is_lost()).then(name)
+    }
+}
+
+impl From<&Guard> for OuterHold {
+    fn from(guard: &Guard) -> Self {
+        let entry = Arc::clone(guard.entry());
+        let client = Arc::clone(&guard.handle().settings().watch);
+        let origin = HoldOrigin::Guard { turn: entry.turn(), entry, client };
+        Self { fence: guard.fence(), origin }
+    }
+}
+
+/// Runs `work`, and promises that the caller keeps `holds` until `work` ends. Each wait of `work`
+/// then names them, so that a [deadlock](crate::guide::deadlock) is noticed. [`Lock::run`] does
+/// this by itself. A task that `work` spawns is not inside.
+///
+/// ```
+/// # leasehold::doc_test(async {
+/// # let client = leasehold::Client::open("memory:")?;
+/// let outer = client.mutex("x")?.lock().await?;
+/// let inner = leasehold::inside([&outer], client.mutex("y")?.lock()).await?;
+/// # Ok(()) });
+/// ```
+pub fn inside<F: Future, H: IntoIterator<Item: Into<OuterHold>>>(
+    holds: H,
+    work: F,
+) -> impl Future<Output = F::Output> + use<F, H> {
+    let holds = holds.into_iter().map(Into::into).collect();
+    // The scopes around the place that polls the future count, and not those around this call.
+    async move { HELD.scope(keeping(holds, Polled::ByFuture), work).await }
+}
+
+/// How the code of a scope is run.
+#[derive(Debug, Clone, Copy)]
+pub(crate) enum Polled {
+    ByFuture,
+    /// By a thread, in this task. The tasks of a runtime that the thread drives see its scope, but
+    /// are not inside.
+    ByThread(Option<tokio::task::Id>),
+}
+
+impl Polled {
+    pub(crate) fn by_this_thread() -> Self {
+        Self::ByThread(tokio::task::try_id())
+    }
+}
+
 /// A hold with work in progress.
 #[derive(Debug, Clone)]
 pub(crate) struct Held {
-    /// Only compared as an address.
-    client: usize,
-    entry: Arc<Entry>,
+    hold: OuterHold,
+    polled: Polled,
+    /// Whether the scope owns the guard, so that nobody can release it early.
+    is_run: bool,
 }
 
-fn client(lock: &Lock) -> usize {
-    Arc::as_ptr(lock.handle()).addr()
+impl Held {
+    fn is_around(&self) -> bool {
+        match self.polled {
+            Polled::ByFuture => true,
+            Polled::ByThread(task) => task == tokio::task::try_id(),
+        }
+    }
 }
 
-/// The holds of the outer calls, and `guard`.
-pub(crate) fn holding(lock: &Lock, guard: &Guard) -> Vec<Held> {
+/// The holds of the outer calls, and the guard of a `run`.
+pub(crate) fn running(guard: &Guard, polled: Polled) -> Vec<Held> {
     let mut held = HELD.try_with(Clone::clone).unwrap_or_default();
-    held.push(Held { client: client(lock), entry: Arc::clone(guard.entry()) });
+    held.push(Held { hold: guard.into(), polled, is_run: true });
     held
 }
 
-/// Whether the outer holds can never leave enough room for `lock`.
+/// The holds of the outer calls, and `holds`.
+pub(crate) fn keeping(holds: Vec<OuterHold>, polled: Polled) -> Vec<Held> {
+    let mut held = HELD.try_with(Clone::clone).unwrap_or_default();
+    held.extend(holds.into_iter().map(|hold| Held { hold, polled, is_run: false }));
+    held
+}
+
+/// Whether the present code is inside a hold.
+pub(super) fn is_inside() -> bool {
+    HELD.try_with(|held| held.iter().any(Held::is_around)).unwrap_or_default()
+}
+
+/// At most `most` of the holds around a wait for `lock`, the innermost first.
+pub(super) fn named(lock: &Lock, taken: &[Guard], most: usize) -> Vec<NamedHold> {
+    let scopes = HELD.try_with(Clone::clone).unwrap_or_default();
+    let scopes = scopes.into_iter().filter(Held::is_around).map(|held| held.hold);
+    let all = scopes.chain(taken.iter().map(OuterHold::from));
+    all.rev().filter_map(|hold| hold.named(lock)).take(most).collect()
+}
+
+/// Whether the holds of the outer `run`s can never leave enough room for `lock`.
 pub(super) fn would_wait_for_itself(lock: &Lock) -> bool {
-    let ours = |held: &&Held| held.client == client(lock) && held.entry.claim.key == *lock.key();
-    // An amendment may have given units back.
-    let share = |held: &Held| Share { units: held.entry.units(), limit: held.entry.claim.limit() };
+    let share = |held: &Held| {
+        let HoldOrigin::Guard { entry, client, .. } = &held.hold.origin else { return None };
+        let is_ours = Arc::ptr_eq(client, &lock.handle().settings().watch);
+        let counts = held.is_run && is_ours && entry.claim.key == *lock.key() && held.is_around();
+        // An amendment may have given units back.
+        counts.then(|| Share { units: entry.units(), limit: entry.claim.limit() })
+    };
     // This assumes that nobody else is in the line. Other claims only take more room.
-    let taken = HELD.try_with(|held| held.iter().filter(ours).map(share).collect::<Vec<_>>());
+    let taken = HELD.try_with(|held| held.iter().filter_map(share).collect::<Vec<_>>());
     taken.is_ok_and(|taken| {
         let line = taken.iter().copied().chain([lock.share()]);
         !taken.is_empty() && line::holders(line) <= taken.len()

@@ -62,6 +62,8 @@ struct Owner {
     is_lost: bool,
     /// Whether the hold lingers without a task.
     is_idle: bool,
+    /// How many owners came before.
+    turn: u32,
     /// Tells the task of the loss. It is made when somebody first waits for the loss, because most
     /// holders only check their hold, and a process may have 100,000 holds.
     signal: Option<CancellationToken>,
@@ -269,7 +271,7 @@ impl Entry {
         let mut owner = self.owner.lock();
         // A lost claim stays lost for every owner.
         if !owner.is_lost {
-            *owner = Owner::default();
+            *owner = Owner { turn: owner.turn.wrapping_add(1), ..Owner::default() };
         }
     }
 
@@ -281,6 +283,11 @@ impl Entry {
 
     pub(super) fn is_idle(&self) -> bool {
         self.owner.lock().is_idle
+    }
+
+    /// Tells the owners of the claim apart.
+    pub(crate) fn turn(&self) -> u32 {
+        self.owner.lock().turn
     }
 
     /// Begins the span of the present task's hold. It ends with this entry, or when another task

@@ -21,6 +21,7 @@ mod entry;
 mod handle;
 mod hold;
 mod leaving;
+mod notices;
 mod opening;
 mod pending;
 mod pursuit;
@@ -56,6 +57,7 @@ pub(crate) use handle::Handle;
 pub(crate) use hold::{Acquired, Hold};
 use leaving::GivenUpClaims;
 pub(crate) use leaving::close_later;
+pub(crate) use notices::{Notices, WatchSettings};
 pub(crate) use pursuit::{Claimant, heard, pursue};
 pub use request::Wait;
 pub(crate) use request::{Observer, Request, Wanted};
@@ -81,6 +83,7 @@ pub(crate) struct Settings {
     pub(crate) demand: Properties,
     /// The keys that the metrics distinguish.
     pub(crate) groups: KeyGroups,
+    pub(crate) watch: Arc<WatchSettings>,
 }
 
 /// The part of a [`Handle`] that the background task also uses.

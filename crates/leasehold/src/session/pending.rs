@@ -39,6 +39,7 @@ pub(super) fn report(handle: &Handle, request: &Request<'_>, seat: Option<&Seat>
             }
             request.tell(wait);
         }
+        Wait::Deadlock(_) => request.tell(wait),
     }
 }
 

@@ -24,8 +24,10 @@ fn settings() -> Settings {
     let timing = Arc::new(Timing::new(TTL).unwrap());
     let terms = Terms { ttl: TTL, owner: Note::default(), detached: false };
     let (quantum, demand) = (Duration::ZERO, Properties::NONE);
+    let watch =
+        Arc::new(crate::session::WatchSettings::new(Arc::new(crate::stores::Memory::new()), false));
     let (linger, background, groups) = (Duration::ZERO, None, KeyGroups::default());
-    Settings { timing, terms, max_hold: None, quantum, linger, background, demand, groups }
+    Settings { timing, terms, max_hold: None, quantum, linger, background, demand, groups, watch }
 }
 
 /// A task with one session, which was opened at `sent`.

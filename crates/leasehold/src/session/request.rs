@@ -10,6 +10,7 @@ use leasehold_core::{Ahead, Claim, Enter, Fence, Key, Note};
 use crate::error::Error;
 use crate::metrics::{KeyGroups, WaitMetrics, WaitOutcome};
 use crate::traces;
+use crate::why::Why;
 
 /// A report to a task that waits.
 #[derive(Debug)]
@@ -20,6 +21,8 @@ pub enum Wait<'a> {
     /// The waiting task itself was granted the hold that it waits for. Locks are not re-entrant, so
     /// it waits for ever, unless it gave the guard to another task. This is reported once.
     BehindItself(&'a Ahead),
+    /// The wait is part of this [deadlock](crate::guide::deadlock). This is reported once.
+    Deadlock(&'a Why),
     /// The store is in trouble. The task goes on waiting and asks again.
     Trouble(&'a Error),
 }
@@ -96,7 +99,7 @@ impl<'a> Request<'a> {
                      to another task, it waits for ever"
                 );
             }
-            Wait::Trouble(_) => {}
+            Wait::Deadlock(_) | Wait::Trouble(_) => {}
         }
         if let Some(Observer(observer)) = self.observer {
             observer(wait);

@@ -1,0 +1,76 @@
+"""The blocks around the code that runs."""
+
+from __future__ import annotations
+
+import contextvars
+import threading
+import weakref
+from typing import Any, NamedTuple
+
+from .errors import Nested
+from .steps import running_task
+from .way import Way
+from .wishes import MOST_OUTER, LockWish, OuterHold
+
+
+class OuterBlock(NamedTuple):
+    #: The thread or task that runs the block.
+    caller: weakref.ref[Any]
+    held: Any
+    #: None if the hold was taken before its block.
+    options: dict[str, Any] | None
+
+
+# A new task inherits the context, and may wait for its parent. A thread of a pool gets a new
+# context with its next work.
+OUTER: contextvars.ContextVar[tuple[OuterBlock, ...]]
+OUTER = contextvars.ContextVar("leasehold", default=())
+
+
+def caller() -> Any:
+    return running_task() or threading.current_thread()
+
+
+def note_block(held: Any, options: dict[str, Any] | None) -> None:
+    """Notes that the caller has entered a block. The release of its hold ends the block."""
+    outer = [each for each in OUTER.get() if not each.held._is_released]
+    OUTER.set((*outer, OuterBlock(weakref.ref(caller()), held, options)))
+
+
+def refuse_nesting(way: Way, key: str, wish: LockWish) -> None:
+    """Raises Nested if outer blocks of this caller leave no room for the wish."""
+    units = wish.units or 1
+    for owner, held, options in OUTER.get():
+        if options is None or held._is_released or held._way is not way or owner() is not caller():
+            continue
+        if key in getattr(held, "fences", (held.key,)) and held.remaining() > 0.0:
+            units += options.get("units") or 1
+            if not (wish.shared and options.get("shared")) and units > (wish.slots or 1):
+                raise Nested(
+                    f"the lock on {key!r} is nested in a block that holds it, and would wait for "
+                    "itself: locks are not re-entrant, so pass the hold on"
+                )
+
+
+def waits_for(outer: Any, inner: Any) -> bool:
+    """Whether a thread or task is `inner`, or awaits it: directly, by `gather`, or through other
+    tasks. asyncio has no public way to tell, and without its fields the answer is no."""
+    following, seen = [outer], set()
+    while following:
+        each = following.pop()
+        if each is inner:
+            return True
+        if each is not None and id(each) not in seen:
+            seen.add(id(each))
+            following += [getattr(each, "_fut_waiter", None), *getattr(each, "_children", ())]
+    return False
+
+
+def holds_around(way: Way) -> tuple[OuterHold, ...]:
+    """The holds that cannot end before the present call does, the innermost last."""
+    holds: list[OuterHold] = []
+    for owner, held, _ in OUTER.get():
+        if not held._is_over() and held._way.name == way.name and waits_for(owner(), caller()):
+            grips = getattr(held._grip, "_grips", (held._grip,))
+            holds += zip(getattr(held, "fences", (held.key,)), grips)
+    return tuple(holds[-MOST_OUTER:])

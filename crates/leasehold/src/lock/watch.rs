@@ -1,0 +1,159 @@
+//! A wait inside other holds: it names them, and looks from time to time whether it is part of a
+//! deadlock.
+
+use std::future::pending;
+use std::time::Duration;
+
+use leasehold_core::{Claim, ClaimId};
+use tokio::time::sleep;
+
+use super::{Lock, within};
+use crate::clock;
+use crate::error::{Error, ErrorKind, Result};
+use crate::guard::Guard;
+use crate::session::{Notices, Observer, Wait};
+use crate::why::{NamedHold, Notice, OwnDeadlock, WaitGraph, Why, has_boards};
+
+/// A task that waits for less than this sends nothing for it.
+const QUIET: Duration = Duration::from_millis(100);
+
+/// The time before the first look, and between the two readings of a deadlock. Notices that are
+/// posted or taken down at the same moment have arrived by then.
+const SETTLE: Duration = Duration::from_millis(200);
+
+/// The first pause between two looks. It is also the pause before a notice is posted again.
+const PAUSE: Duration = Duration::from_secs(1);
+
+/// The longest pause after a look that followed notices, and after one that listed all keys.
+const LONGEST: Duration = Duration::from_secs(30);
+const LONGEST_AFTER_LIST: Duration = Duration::from_mins(5);
+
+/// How many holds a wait names.
+const MOST_HOLDS: usize = 128;
+
+/// How many holds an error or a warning shows.
+const MOST_SHOWN: usize = 8;
+
+/// Whether a wait for `lock` may be part of a deadlock that the store can show.
+pub(crate) fn applies(lock: &Lock, taken: &[Guard]) -> bool {
+    let is_inside =
+        !taken.is_empty() || lock.handle.settings().watch.is_inner || within::is_inside();
+    is_inside && has_boards(lock.handle.store().as_ref())
+}
+
+/// Watches the wait of a task. Ends only if the wait has to give way.
+pub(super) async fn of_task(lock: &Lock, taken: &[Guard]) -> Error {
+    sleep(QUIET).await;
+    let settings = &lock.handle.settings().watch;
+    let is_in_scope = !taken.is_empty() || within::is_inside();
+    let _turn = if is_in_scope { &settings.in_scopes } else { &settings.in_run }.acquire().await;
+    let mut watch = Watch::new(lock, taken);
+    if watch.holds.is_empty() && !settings.is_inner {
+        return pending().await;
+    }
+    loop {
+        match Notices::post(&lock.handle, |id| watch.claims(id, false)).await {
+            Ok((id, notices)) => tokio::select! {
+                deadlock = watch.until_it_gives_way(id) => return deadlock,
+                () = notices.lost() => {}
+            },
+            Err(error) => tracing::debug!(%error, "a wait could not name the holds around it"),
+        }
+        sleep(PAUSE).await;
+    }
+}
+
+/// Watches the wait of a detached claim, which posts its [`notices`] itself.
+pub(crate) async fn of_detached(lock: &Lock, claim: ClaimId) -> Error {
+    sleep(QUIET).await;
+    Watch::new(lock, &[]).until_it_gives_way(claim).await
+}
+
+/// The claims by which a detached claim names the holds around it.
+pub(crate) fn notices(lock: &Lock, claim: ClaimId) -> Vec<Claim> {
+    if applies(lock, &[]) { Watch::new(lock, &[]).claims(claim, true) } else { Vec::new() }
+}
+
+struct Watch<'a> {
+    lock: &'a Lock,
+    holds: Vec<NamedHold>,
+    has_told: bool,
+}
+
+impl<'a> Watch<'a> {
+    fn new(lock: &'a Lock, taken: &[Guard]) -> Self {
+        Self { lock, holds: within::named(lock, taken, MOST_HOLDS), has_told: false }
+    }
+
+    fn claims(&self, id: ClaimId, detached: bool) -> Vec<Claim> {
+        let Lock { key, share, note, gives_way, .. } = self.lock;
+        Notice::new(*share, note, *gives_way, detached).claims(key, id, &self.holds)
+    }
+
+    async fn until_it_gives_way(&mut self, id: ClaimId) -> Error {
+        let (mut pause, mut may_list) = (SETTLE, false);
+        while self.lock.gives_way || !self.has_told {
+            sleep(pause).await;
+            let began = clock::now();
+            // The wait itself reports trouble with the store.
+            let (found, has_listed) = self.look(id, may_list).await.unwrap_or_default();
+            pause = match (&found, has_listed) {
+                (None, true) => (pause * 5).min(LONGEST_AFTER_LIST),
+                (None, false) => (pause * 2).min(LONGEST),
+                // The deadlock may go on after another wait has given way.
+                (Some(_), _) => PAUSE,
+            };
+            pause = pause.max(PAUSE).max((clock::now().since(began) * 10).min(LONGEST));
+            may_list = true;
+            if let Some(error) = found.and_then(|found| self.tell(&found)) {
+                return error;
+            }
+        }
+        pending().await
+    }
+
+    /// The deadlock of the wait if two readings show it, and whether all keys were listed.
+    async fn look(&self, id: ClaimId, may_list: bool) -> Result<(Option<OwnDeadlock>, bool)> {
+        let (settings, key) = (self.lock.handle.settings(), &self.lock.key);
+        let (store, owner) = (settings.watch.store.as_ref(), settings.terms.owner.as_str());
+        // A circle leads back to one of the holds. Those of a `leasehold run` are not known here.
+        let own = settings.watch.is_inner.then(|| key.clone());
+        let keys = self.holds.iter().filter_map(NamedHold::key).chain(own).collect();
+        let (mut graph, has_listed) = WaitGraph::behind(store, keys, may_list).await?;
+        if graph.deadlock_of(key, id, owner).is_none() {
+            return Ok((None, has_listed));
+        }
+        sleep(SETTLE).await;
+        graph.confirm(store, graph.deadlocked_keys(), Duration::MAX).await?;
+        Ok((graph.deadlock_of(key, id, owner), has_listed))
+    }
+
+    /// Reports a deadlock once. Returns the error if this wait gives way.
+    fn tell(&mut self, found: &OwnDeadlock) -> Option<Error> {
+        let (lock, is_news) = (self.lock, !std::mem::replace(&mut self.has_told, true));
+        if let (true, Some(Observer(observer))) = (is_news, &lock.observer) {
+            observer(Wait::Deadlock(&found.why));
+        }
+        let circle = describe(&found.why);
+        if lock.gives_way && found.is_victim {
+            let detail = format!(
+                "this wait would never end, because it is part of a deadlock: {circle}; take the \
+                 keys in the same order everywhere"
+            );
+            return Some(lock.error(ErrorKind::Deadlock, "lock", detail));
+        }
+        if is_news {
+            tracing::warn!(key = ?lock.key, "this wait is part of a deadlock: {circle}");
+        }
+        None
+    }
+}
+
+/// Names the holders of a circle. Their names are escaped, because anybody may have written them.
+fn describe(why: &Why) -> String {
+    let shown = why.links.iter().take(MOST_SHOWN).map(|link| {
+        format!("{:?} is held by {}", link.key.as_str(), link.holder.owner.as_str().escape_debug())
+    });
+    let more = (why.links.len() > MOST_SHOWN).then(|| "so on".to_owned());
+    shown.chain(more).collect::<Vec<_>>().join(", and ")
+}

@@ -1,0 +1,233 @@
+//! Which holds wait for which keys, and which of them wait for ever. This does no IO.
+
+use std::cmp::Reverse;
+use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Range;
+
+use leasehold_core::line::{self, Share};
+use leasehold_core::{ClaimId, Key, Line, Party};
+
+use super::notice::{NamedHold, Notice};
+use super::{Link, Why, outer_names};
+
+/// With more waits that may give way, the last one does, whatever its effect.
+const MOST_COMPARED: usize = 32;
+
+/// Indexes of holds.
+pub(super) type Holds = BTreeSet<usize>;
+
+/// A wait inside of holds.
+pub(super) struct InnerWait<'a> {
+    pub(super) key: &'a Key,
+    pub(super) waiter: Party,
+    /// The id of its notice, or else of its claim.
+    pub(super) id: Option<ClaimId>,
+    /// A process inside a `leasehold run` may have none: its name tells what it is inside of.
+    pub(super) notice: Option<Notice>,
+}
+
+/// The holds of some lines, and the waits inside of them.
+#[derive(Default)]
+pub(super) struct Waits<'a> {
+    holds: Vec<(&'a Key, &'a Party)>,
+    of_key: BTreeMap<&'a Key, Range<usize>>,
+    waits: Vec<InnerWait<'a>>,
+    /// For each hold, the indexes of the waits inside of it.
+    inside: Vec<Vec<usize>>,
+}
+
+/// The waits for a key that may be inside of holds.
+fn inner_waits<'a>(key: &'a Key, line: &Line, board: &[Party]) -> Vec<InnerWait<'a>> {
+    let noticed = Notice::read_all(board).into_iter().filter_map(|(id, (notice, owner))| {
+        let waiter = notice.waiter(id, owner, &line.waiters)?;
+        Some(InnerWait { key, waiter, id: Some(id), notice: Some(notice) })
+    });
+    let mut waits: Vec<_> = noticed.collect();
+    let known: BTreeSet<_> = waits.iter().filter_map(|wait| wait.waiter.claim).collect();
+    let others = line.waiters.iter().filter(|waiter| {
+        outer_names(waiter).next().is_some() && waiter.claim.is_none_or(|id| !known.contains(&id))
+    });
+    let unnoticed =
+        |waiter: &Party| InnerWait { key, waiter: waiter.clone(), id: waiter.claim, notice: None };
+    waits.extend(others.map(unnoticed));
+    waits
+}
+
+/// The keys that can be reached from `start`, and `start`.
+fn reach<'a>(start: &'a Key, edges: &BTreeMap<&'a Key, Vec<&'a Key>>) -> BTreeSet<&'a Key> {
+    let (mut seen, mut next) = (BTreeSet::new(), vec![start]);
+    while let Some(key) = next.pop() {
+        if seen.insert(key) {
+            next.extend(edges.get(key).into_iter().flatten());
+        }
+    }
+    seen
+}
+
+impl<'a> Waits<'a> {
+    /// `boards` has the holders of the board of each key.
+    pub(super) fn new(lines: &'a BTreeMap<Key, Line>, boards: &BTreeMap<Key, Vec<Party>>) -> Self {
+        let mut all = Self::default();
+        let mut of_owner = BTreeMap::<&str, Vec<usize>>::new();
+        for (key, line) in lines {
+            let first = all.holds.len();
+            for holder in &line.holders {
+                of_owner.entry(holder.owner.as_str()).or_default().push(all.holds.len());
+                all.holds.push((key, holder));
+            }
+            all.of_key.insert(key, first..all.holds.len());
+            all.waits.extend(inner_waits(key, line, boards.get(key).map_or(&[], Vec::as_slice)));
+        }
+        let mut inside = vec![Vec::new(); all.holds.len()];
+        for (at, wait) in all.waits.iter().enumerate() {
+            let runs = outer_names(&wait.waiter).filter_map(|name| of_owner.get(name));
+            let named = wait.notice.iter().flat_map(|notice| &notice.within);
+            let named = named.filter_map(|named| all.find(named, &wait.waiter));
+            for hold in runs.flatten().copied().chain(named) {
+                inside[hold].push(at);
+            }
+        }
+        Self { inside, ..all }
+    }
+
+    /// Holders that share a key may have the same fence. Only one of them is meant.
+    fn find(&self, named: &NamedHold, waiter: &Party) -> Option<usize> {
+        let holder = |hold: &usize| self.holds[*hold].1;
+        let same = self.holds_of(&named.key()?).filter(|hold| named.is_of(holder(hold)));
+        same.min_by_key(|hold| (holder(hold).owner != waiter.owner, holder(hold).units))
+    }
+
+    fn holds_of(&self, key: &Key) -> Range<usize> {
+        self.of_key.get(key).cloned().unwrap_or_default()
+    }
+
+    /// Whether a wait does not fit beside these holds, even if all other claims end.
+    fn is_blocked(&self, wait: usize, by: &Holds) -> bool {
+        let InnerWait { key, waiter, .. } = &self.waits[wait];
+        let stay = by.range(self.holds_of(key)).map(|hold| self.holds[*hold].1);
+        let share = |party: &Party| Share { units: party.units, limit: party.limit };
+        let together: Vec<Share> = stay.chain([waiter]).map(share).collect();
+        together.len() > 1 && line::holders(together.iter().copied()) < together.len()
+    }
+
+    /// The waits inside of `hold` that these holds block.
+    fn blocked(&self, hold: usize, by: &Holds) -> impl Iterator<Item = usize> {
+        self.inside[hold].iter().copied().filter(move |wait| self.is_blocked(*wait, by))
+    }
+
+    /// Those of `holds` that never end, even if all other holds and the wait `without` do.
+    fn stuck(&self, mut holds: Holds, without: Option<usize>) -> Holds {
+        loop {
+            let waits_on =
+                |hold: &usize| self.blocked(*hold, &holds).any(|wait| Some(wait) != without);
+            let left: Holds = holds.iter().copied().filter(waits_on).collect();
+            if left.len() == holds.len() {
+                return left;
+            }
+            holds = left;
+        }
+    }
+
+    /// The deadlocks. The holds of each wait for each other, and stay stuck if all other deadlocks
+    /// end. A hold that only waits behind a deadlock belongs to none.
+    pub(super) fn deadlocks(&self) -> Vec<Holds> {
+        let (mut found, mut open) = (Vec::new(), vec![(0..self.holds.len()).collect()]);
+        while let Some(holds) = open.pop() {
+            let stuck = self.stuck(holds, None);
+            let Some(first) = stuck.first().map(|hold| self.holds[*hold].0) else { continue };
+            let [mut onward, mut back] = [(); 2].map(|()| BTreeMap::<_, Vec<_>>::new());
+            for hold in &stuck {
+                for wait in self.blocked(*hold, &stuck) {
+                    let (held, awaited) = (self.holds[*hold].0, self.waits[wait].key);
+                    onward.entry(held).or_default().push(awaited);
+                    back.entry(awaited).or_default().push(held);
+                }
+            }
+            let circle = &reach(first, &onward) & &reach(first, &back);
+            let (ours, others): (Holds, Holds) =
+                stuck.into_iter().partition(|hold| circle.contains(self.holds[*hold].0));
+            if others.is_empty() {
+                found.push(ours);
+            } else {
+                open.extend([others, ours]);
+            }
+        }
+        found
+    }
+
+    /// The keys of these holds, each once.
+    pub(super) fn keys(&self, holds: &Holds) -> BTreeSet<&'a Key> {
+        holds.iter().map(|hold| self.holds[*hold].0).collect()
+    }
+
+    /// The waits of a deadlock, with their indexes.
+    pub(super) fn members(&self, deadlock: &Holds) -> Vec<(usize, &InnerWait<'a>)> {
+        let waits = deadlock.iter().flat_map(|hold| self.blocked(*hold, deadlock));
+        let waits: BTreeSet<usize> = waits.collect();
+        waits.into_iter().map(|at| (at, &self.waits[at])).collect()
+    }
+
+    /// The one wait that gives way. All waiters of the deadlock come to the same result: of those
+    /// that want to, the wait that frees the most holds, and then the last one.
+    pub(super) fn victim(&self, deadlock: &Holds) -> Option<&InnerWait<'a>> {
+        let members = self.members(deadlock);
+        // A `leasehold run` of the release 22aa289d posts no notice. It gives way if it came last,
+        // and if the names alone show the circle.
+        let all = || members.iter().map(|(_, wait)| *wait);
+        let last = all().min_by_key(|wait| (wait.waiter.age, Reverse(wait.waiter.claim)))?;
+        if last.notice.is_none() && all().all(|wait| outer_names(&wait.waiter).next().is_some()) {
+            return Some(last);
+        }
+        let willing = members.iter().filter_map(|(at, wait)| {
+            let notice = wait.notice.as_ref().filter(|notice| notice.gives_way)?;
+            Some((*at, *wait, notice.since))
+        });
+        let is_few = willing.clone().count() <= MOST_COMPARED;
+        let left = |at| is_few.then(|| self.stuck(deadlock.clone(), Some(at)).len());
+        let best = willing.min_by_key(|(at, wait, since)| (left(*at), Reverse((*since, wait.id))));
+        best.map(|(_, wait, _)| wait)
+    }
+
+    /// Follows the holders from `key`.
+    pub(super) fn why(&self, key: &Key) -> Why {
+        self.follow(key, &self.stuck((0..self.holds.len()).collect(), None))
+    }
+
+    /// A circle of a deadlock.
+    pub(super) fn circle(&self, deadlock: &Holds) -> Why {
+        let first = deadlock.first().map(|hold| self.follow(self.holds[*hold].0, deadlock));
+        Why { links: first.unwrap_or_default().deadlock().to_vec(), circle: Some(0) }
+    }
+
+    fn follow(&self, key: &Key, stuck: &Holds) -> Why {
+        let (mut why, mut are_stuck) = (Why::default(), Vec::new());
+        let (mut holds, mut last) = (self.holds_of(key), None::<usize>);
+        loop {
+            let waits = |hold: &usize| !self.inside[*hold].is_empty();
+            // A claim of the whole key needs the end of every hold. Another claim may need only one
+            // of them.
+            let needs_all = last.is_none_or(|wait| {
+                let waiter = &self.waits[wait].waiter;
+                waiter.units == waiter.limit || self.is_blocked(wait, stuck)
+            });
+            let found = if needs_all {
+                stuck.range(holds.clone()).next().copied().or_else(|| holds.clone().find(waits))
+            } else {
+                holds.clone().find(|hold| !waits(hold))
+            };
+            let Some(hold) = found.or(holds.next()) else { return why };
+            let blocked = self.blocked(hold, stuck).next();
+            are_stuck.push(blocked.is_some());
+            last = blocked.or(self.inside[hold].first().copied());
+            let ((key, holder), wait) = (self.holds[hold], last.map(|wait| &self.waits[wait]));
+            let waiter = wait.map(|wait| wait.waiter.clone());
+            why.links.push(Link { key: key.clone(), holder: holder.clone(), waiter });
+            let Some(wait) = wait else { return why };
+            if let Some(begin) = why.links.iter().position(|link| link.key == *wait.key) {
+                why.circle = are_stuck[begin..].iter().all(|stuck| *stuck).then_some(begin);
+                return why;
+            }
+            holds = self.holds_of(wait.key);
+        }
+    }
+}
