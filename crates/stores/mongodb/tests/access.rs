@@ -37,7 +37,12 @@ async fn tls_checks_the_server_and_shows_the_client() {
     let (server, files) = Mongodb::with_tls(directory.path());
     let own = format!("tlsCertificateKeyFile={}", Mongodb::identity(&files).display());
     let url = |options: String| format!("{}?{own}&{options}", server.url());
-    pair(&url(format!("tlsCAFile={}&timeout=30s", files.ca().display()))).await.unwrap();
+    let trusting = format!("tlsCAFile={}&timeout=30s", files.ca().display());
+    pair(&url(trusting.clone())).await.unwrap();
+    let by_certificate = url(format!("{trusting}&authMechanism=MONGODB-X509"));
+    refusal(&by_certificate, ErrorKind::Denied, "the login was refused").await;
+    server.command("$external", r#"{"createUser": "CN=leasehold test client", "roles": []}"#);
+    pair(&by_certificate).await.unwrap();
     let wrong = url(format!("tlsCAFile={}&timeout=5s", files.wrong_ca().display()));
     refusal(&wrong, ErrorKind::Denied, "is not trusted").await;
     refusal(&url("tlsCAFile=/nowhere.pem".into()), ErrorKind::Invalid, "/nowhere.pem").await;

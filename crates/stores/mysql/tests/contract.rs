@@ -1,16 +1,34 @@
 //! A real MariaDB or MySQL.
 
-use leasehold_contract::{Link, Server};
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU32, Ordering};
+
+use leasehold_contract::{Link, Server, essential_cases, run_each};
 use leasehold_core::Key;
 use leasehold_scenes::service::{Service, ServiceBench, link_to, revoke_holders};
 use leasehold_testbed::Mysql;
 
+/// A server, and the database of one case.
 #[derive(Debug)]
-pub(crate) struct MysqlService(Mysql);
+pub(crate) struct MysqlService(Arc<Mysql>, String);
+
+impl MysqlService {
+    fn bench(server: Arc<Mysql>) -> ServiceBench<Self> {
+        static CASES: AtomicU32 = AtomicU32::new(0);
+        let database = format!("case{}", CASES.fetch_add(1, Ordering::Relaxed));
+        server.sql(&format!("CREATE DATABASE {database}; GRANT ALL ON {database}.* TO owner"));
+        ServiceBench(Self(server, database))
+    }
+
+    /// A commit may take long, because other tests sync the same disk.
+    fn url_on(&self, port: u16) -> String {
+        self.0.url_on(port).replace("/locks", &format!("/{}?timeout=10s", self.1))
+    }
+}
 
 impl Service for MysqlService {
     fn url(&self) -> String {
-        self.0.url()
+        self.url_on(self.0.port())
     }
 
     fn sever(&self, key: &Key) {
@@ -18,7 +36,7 @@ impl Service for MysqlService {
     }
 
     fn link(&self) -> Option<Box<dyn Link>> {
-        Some(link_to(&[self.0.port()], |ports| self.0.url_on(ports[0])))
+        Some(link_to(&[self.0.port()], |ports| self.url_on(ports[0])))
     }
 }
 
@@ -41,9 +59,16 @@ impl Server for MysqlService {
 }
 
 pub(crate) async fn mariadb() -> ServiceBench<MysqlService> {
-    ServiceBench(MysqlService(Mysql::mariadb().start()))
+    MysqlService::bench(Mysql::mariadb().start().into())
 }
 
 pub(crate) async fn mysql_9() -> ServiceBench<MysqlService> {
-    ServiceBench(MysqlService(Mysql::version_9().start()))
+    MysqlService::bench(Mysql::version_9().start().into())
+}
+
+/// The cases share a server, because its start costs more than most of them.
+#[test]
+fn version_9_excludes_in_the_essential_cases() {
+    let server = Arc::new(Mysql::version_9().start());
+    run_each(essential_cases(), 4, async || MysqlService::bench(Arc::clone(&server)));
 }

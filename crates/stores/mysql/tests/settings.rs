@@ -41,7 +41,8 @@ async fn a_write_in_an_open_transaction_is_no_grant() {
     pair(&server.url()).await.unwrap();
     server.sql("SET GLOBAL init_connect = 'START TRANSACTION'");
     let error = pair(&server.url()).await.unwrap_err();
-    assert!(!error.is_transient() || error.to_string().contains("transaction"), "{error:?}");
+    let is_named = error.to_string().contains("keeps a transaction open");
+    assert!(error.kind() == ErrorKind::Unsupported && is_named, "{error:?}");
 }
 
 async fn severity(server: &Mysql, topic: &str) -> Severity {

@@ -42,20 +42,13 @@ pub(super) fn explain(
                     .because(cause.clone()),
             ),
         },
-        Kind::Authentication { message, .. } => {
-            let detail = "the login was refused; check the user, the password, and `authSource`, \
-                          which names the database of the user (often `admin`)";
-            let failure = Failure::new(ErrorKind::Denied, detail).because(message.clone());
-            match &config.password {
-                Some(password) => password.explain(failure),
-                None => failure,
-            }
-        }
+        Kind::Authentication { message, .. } => refused_login(message, config),
         Kind::Command(said) => match said.code {
+            11 | 18 => refused_login(&said.message, config),
             // The message repeats the command, which has the tokens of holds.
             13 => Failure::new(ErrorKind::Denied, lacks_rights(config)),
-            10107 | 13435 => unavailable(
-                "the server is not the primary; remove `directConnection`, or wait for the election",
+            10107 | 13435 | 13436 => unavailable(
+                "the server is no primary; remove `directConnection`, or wait for the election",
             ),
             14031 => after_sending(Failure::new(ErrorKind::Full, "the server has no space left")),
             _ => after_sending(unavailable("the server failed").because(said.message.clone())),
@@ -69,8 +62,21 @@ pub(super) fn explain(
         Kind::IncompatibleServer { message, .. } => {
             Failure::new(ErrorKind::Unsupported, "the server is too old").because(message.clone())
         }
+        Kind::InvalidResponse { .. } => {
+            after_sending(unavailable("the answer is not one of MongoDB; is the port right?"))
+        }
         Kind::ConnectionPoolCleared { .. } => after_sending(unavailable("the connection failed")),
         other => after_sending(unavailable("the request failed").because(other.to_string())),
+    }
+}
+
+fn refused_login(said: &str, config: &Config) -> Failure {
+    let detail = "the login was refused; check the user, the password, and `authSource`, which \
+                  names the database of the user (often `admin`)";
+    let failure = Failure::new(ErrorKind::Denied, detail).because(said.to_owned());
+    match &config.password {
+        Some(password) => password.explain(failure),
+        None => failure,
     }
 }
 

@@ -85,6 +85,10 @@ pub(super) fn of_login(error: Error, config: &Config) -> Trouble {
              from this host or needs a certificate",
         ),
         1130 | 1820 | 1862 | 3118 | 4151 => denied("the login was refused; see the account"),
+        1129 => denied(
+            "the server blocks this host after many broken connections; run `mysqladmin \
+             flush-hosts`, and add `ssl-mode=DISABLED` to the URL if the server has no TLS",
+        ),
         3159 => denied("the server demands TLS; add `ssl-mode=REQUIRED` to the URL"),
         1049 => Failure::new(
             ErrorKind::Invalid,

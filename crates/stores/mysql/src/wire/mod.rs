@@ -75,7 +75,10 @@ impl Wire {
         let outcome = timeout(limit, Box::pin(self.attempt(sql, access, &mut is_sent))).await;
         let outcome = outcome.unwrap_or_else(|_| {
             self.close_idle();
-            Err(Failure::unanswered(limit))
+            let mut silent = Failure::unanswered(limit);
+            // A server of another protocol waits for a request, and the driver for a greeting.
+            silent.detail += if is_sent { "" } else { " Is the port that of MySQL?" };
+            Err(silent)
         });
         outcome.map_err(|trouble| match trouble.sign {
             Refusal::None if is_sent && access == Access::Write => trouble.outcome_unknown(),
