@@ -221,10 +221,13 @@ impl Actor {
 
     /// Waits for a message to a claim that waits, or until the claim should ask again.
     pub(crate) async fn woken(&self, claim: &Claim) -> Option<Fence> {
+        soon("woken", self.woken_at_last(claim)).await
+    }
+
+    async fn woken_at_last(&self, claim: &Claim) -> Option<Fence> {
         let waiting = self.waiting.lock().expect("no panic").get(&claim.id).cloned();
         let waiting = waiting.expect("the claim waits");
-        let woken = self.store.woken(&self.session, claim, waiting);
-        soon("woken", woken).await.expect("a hint")
+        self.store.woken(&self.session, claim, waiting).await.expect("a hint")
     }
 
     /// Enters all claims in one step; `None` if this store enters them one by one.
@@ -269,11 +272,12 @@ impl Actor {
         soon(&format!("a grant of {:?}", claim.key), self.held_at_last(claim)).await
     }
 
-    async fn held_at_last(&self, claim: &Claim) -> Fence {
+    /// The same without a time limit.
+    pub(crate) async fn held_at_last(&self, claim: &Claim) -> Fence {
         loop {
             match self.enter(claim, Enter::Wait).await.expect("answers") {
                 Place::Held(fence) => return fence,
-                Place::Waiting(_) => drop(self.woken(claim).await),
+                Place::Waiting(_) => drop(self.woken_at_last(claim).await),
                 refused @ Place::Refused(_) => panic!("a wait was refused: {refused:?}"),
             }
         }

@@ -6,7 +6,7 @@ use std::time::Duration;
 use leasehold::store::Store;
 use leasehold::{Property, clock};
 use leasehold_core::line::Share;
-use leasehold_core::{Enter, Left, Place};
+use leasehold_core::{Left, Place};
 use tokio::task::JoinSet;
 
 use crate::Bench;
@@ -65,14 +65,8 @@ async fn contend(store: Arc<dyn Store>, turns: usize) -> Vec<Held> {
     let mut holds = Vec::new();
     for _ in 0..turns {
         let hold = claim("k");
-        // The time limit of the case bounds this loop: a hundred contenders need a while.
-        let fence = loop {
-            let place = actor.enter(&hold, Enter::Wait).await.expect("answers");
-            if let Place::Held(fence) = place {
-                break fence;
-            }
-            actor.woken(&hold).await;
-        };
+        // The time limit of the case bounds this wait: a hundred contenders need a while.
+        let fence = actor.held_at_last(&hold).await;
         let from = clock::now();
         tokio::task::yield_now().await;
         holds.push(Held { key: key("k"), share: Share::MUTEX, fence, from, to: clock::now() });
