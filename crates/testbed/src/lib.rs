@@ -11,6 +11,7 @@
 //! - [`ZooKeeper`]: one or three ZooKeeper servers, with TLS.
 //! - [`Etcd`]: an etcd cluster with one or more members.
 //! - [`Kubernetes`]: an API server with its etcd, and [`Scheduler`]s that campaign there.
+//! - [`SeaweedFs`]: a server with a bucket of S3.
 //! - [`Port`]: a port that a server keeps while it is down.
 //! - [`Proxy`]: a TCP proxy that cuts, delays and swallows its traffic.
 //! - [`Worker`]: the test itself, which runs again as another process that can be killed.
@@ -43,6 +44,7 @@ pub mod postgres;
 mod process;
 mod redis;
 mod resp;
+mod seaweedfs;
 mod sentinel;
 mod server;
 pub mod worker;
@@ -62,6 +64,7 @@ pub use port::Port;
 pub use postgres::{Postgres, PostgresOptions};
 pub use process::{Output, Process, is_alive};
 pub use redis::{Redis, RedisOptions, RedisQuorum};
+pub use seaweedfs::SeaweedFs;
 pub use sentinel::RedisSentinel;
 pub use server::{Memory, ReadyProbe, Server, Spec};
 pub use worker::Worker;

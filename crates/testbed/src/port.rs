@@ -22,6 +22,19 @@ impl Port {
         Self(socket)
     }
 
+    /// Takes two free ports, of which the second is greater by `distance`.
+    pub(crate) fn take_two(distance: u16) -> [Self; 2] {
+        loop {
+            let (low, high) = (TcpSocket::new_v4().expect("cannot make a socket"), Self::take());
+            // Without `SO_REUSEADDR`, this fails for a port that another test has taken.
+            let number = high.number().checked_sub(distance);
+            if number.is_some_and(|number| low.bind(([127, 0, 0, 1], number).into()).is_ok()) {
+                low.set_reuseaddr(true).expect("every socket has this option");
+                return [Self(low), high];
+            }
+        }
+    }
+
     /// Its number.
     #[must_use]
     pub fn number(&self) -> u16 {

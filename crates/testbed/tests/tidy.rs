@@ -34,6 +34,7 @@ const DRIVERS: &[&str] = &[
     "mysql_async::",
     "mongodb::",
     "kube::",
+    "object_store::",
 ];
 
 const LONGEST_FILE: usize = 600;

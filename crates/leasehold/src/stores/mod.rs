@@ -17,9 +17,10 @@ use crate::error::{Error, ErrorKind, Result};
 use crate::property::Properties;
 use crate::store::Store;
 
-/// Makes a module of each store's crate, and lists their descriptors.
+/// Makes a module of each store's crate, and lists their descriptors. A user's feature is called
+/// like the module. Other schemes are named here, because a build without the store needs them.
 macro_rules! built_in {
-    ($($feature:literal: $module:ident = $source:ident::$store:ident;)+) => {
+    ($($feature:literal $(| $scheme:literal)*: $module:ident = $source:ident::$store:ident;)+) => {
         $(
             #[cfg(feature = $feature)]
             #[doc(inline)]
@@ -27,19 +28,23 @@ macro_rules! built_in {
         )+
         const BUILT_IN: &[Descriptor] =
             &[memory::DESCRIPTOR, $(#[cfg(feature = $feature)] $source::DESCRIPTOR),+];
+        /// Each feature with its other schemes, and whether this build has it.
+        const FEATURES: &[(&[&str], bool)] =
+            &[$((&[stringify!($module) $(, $scheme)*], cfg!(feature = $feature))),+];
     };
 }
 
 built_in! {
     "sqlite": sqlite = leasehold_sqlite::Sqlite;
-    "redis": redis = leasehold_redis::Redis;
+    "redis" | "valkey": redis = leasehold_redis::Redis;
     "redlock": redlock = leasehold_redlock::Redlock;
-    "postgres": postgres = leasehold_postgres::Postgres;
+    "postgres" | "postgresql": postgres = leasehold_postgres::Postgres;
     "etcd": etcd = leasehold_etcd::Etcd;
     "zookeeper": zookeeper = leasehold_zookeeper::ZooKeeper;
-    "mysql": mysql = leasehold_mysql::Mysql;
+    "mysql" | "mariadb" | "mysql2": mysql = leasehold_mysql::Mysql;
     "mongodb": mongodb = leasehold_mongodb::Mongodb;
-    "kubernetes-any-version": kubernetes = leasehold_kubernetes::Kubernetes;
+    "kubernetes-any-version" | "k8s": kubernetes = leasehold_kubernetes::Kubernetes;
+    "s3" | "gs" | "az" | "s3a" | "gcs" | "abfss": s3 = leasehold_s3::S3;
 }
 
 /// The kinds of stores that the program has added.
@@ -102,6 +107,33 @@ pub fn shards(url: &str) -> Result<Shards> {
     Shards::new(shard::urls(urls).into_iter().map(one).collect::<Result<_>>()?)
 }
 
+/// A feature of this crate that `url` needs, and that this build lacks.
+#[must_use]
+pub fn missing_feature(url: &str) -> Option<&'static str> {
+    let url = crate::input::trimmed(url);
+    if let Some(urls) = url.strip_prefix(SHARD) {
+        return shard::urls(urls).into_iter().find_map(missing_feature);
+    }
+    let (scheme, _) = url.split_once(':')?;
+    let (feature, is_built) = feature_of(scheme)?;
+    let is_registered = descriptors().iter().any(|kind| kind.has_scheme(scheme));
+    (!is_built && !is_registered).then_some(feature)
+}
+
+/// The features of the stores that this build lacks.
+#[must_use]
+pub fn absent_features() -> Vec<&'static str> {
+    FEATURES.iter().filter(|(_, is_built)| !is_built).map(|(names, _)| names[0]).collect()
+}
+
+/// `NAMEs` and `NAME+…` are schemes of the store `NAME` too.
+fn feature_of(scheme: &str) -> Option<(&'static str, bool)> {
+    let stem = scheme.split('+').next()?;
+    let is_named = |name: &&str| matches!(stem.strip_prefix(name), Some("" | "s"));
+    let (names, is_built) = FEATURES.iter().find(|(names, _)| names.iter().any(is_named))?;
+    Some((names[0], *is_built))
+}
+
 /// The beginning of a URL that names several stores.
 const SHARD: &str = "shard:";
 
@@ -126,12 +158,19 @@ fn without_prefix(url: &str) -> Result<Arc<dyn Store>> {
     if let Some(kind) = kinds.iter().find(|kind| kind.has_scheme(scheme)) {
         return (kind.open)(url);
     }
+    let unsupported = |detail| Error::new(ErrorKind::Unsupported, "read the store's URL", detail);
+    if let Some(feature) = missing_feature(url) {
+        return Err(unsupported(format!(
+            "its scheme is no store of this build; build with the feature `{feature}`, or with \
+             `all-stores`"
+        )));
+    }
     // The text before the colon may be a part of a password, so it is not repeated.
     let schemes = kinds.iter().flat_map(|kind| kind.schemes).filter(|known| **known != "memory");
     let schemes: Vec<_> =
         schemes.copied().chain(["shard", "and memory for tests in one process"]).collect();
     let detail = format!("its scheme is no store of this build; there are: {}", schemes.join(", "));
-    Err(Error::new(ErrorKind::Unsupported, "read the store's URL", detail))
+    Err(unsupported(detail))
 }
 
 /// Whether `url` has a password in it: as a part of its own, or as an option. Such a URL must not
@@ -216,6 +255,21 @@ mod tests {
     }
 
     #[test]
+    fn a_build_without_a_store_names_its_feature() {
+        for kind in &BUILT_IN[1..] {
+            for scheme in kind.schemes.iter().chain(kind.aliases) {
+                assert_eq!(feature_of(scheme), Some((kind.schemes[0], true)), "{scheme}");
+            }
+        }
+        for (names, is_built) in FEATURES {
+            let url = format!("shard:memory:,{}://h", names[names.len() - 1]);
+            assert_eq!(missing_feature(&url), (!is_built).then_some(names[0]));
+            let said = connect(&url).err().map(|error| error.to_string()).unwrap_or_default();
+            assert_eq!(said.contains(&format!("the feature `{}`", names[0])), !is_built, "{said}");
+        }
+    }
+
+    #[test]
     fn a_scheme_is_registered_once() {
         let open: Opener = |_| Ok(Arc::new(Memory::new()));
         register(Descriptor::new("Mine", &["mine"], open)).unwrap();
@@ -248,6 +302,8 @@ mod tests {
         let claim = Claim::exclusive(id, Key::new("k").unwrap(), Note::default());
         let hex = "0123456789abcdef";
         let schemes = BUILT_IN[1..].iter().flat_map(|kind| kind.schemes).copied();
+        // The URLs of these clouds contain no keys, so their driver would look for credentials.
+        let schemes = schemes.filter(|scheme| !["gs", "az"].contains(scheme));
         for scheme in schemes.filter(|scheme| !scheme.contains('+')) {
             // Nobody is there. The names of sessions are those that each store gives.
             let (place, session) = match scheme {
@@ -258,6 +314,7 @@ mod tests {
                 }
                 "zookeeper" | "zookeepers" => ("//127.0.0.1:1", format!("{}-30000", hex.repeat(3))),
                 "kubernetes" => ("//default?kubeconfig=/dev/null", hex.repeat(2)),
+                "s3" => ("//id:secret@bucket?endpoint=http://127.0.0.1:1", hex.repeat(2)),
                 _ => ("//127.0.0.1:1", hex.repeat(2)),
             };
             let (store, session) =
@@ -270,7 +327,9 @@ mod tests {
                 (store.renew(&session, roll).await.map(drop), "could not renew the session at "),
                 (store.leave(&session, &claim).await.map(drop), "could not release \"k\" at "),
             ] {
+                // A store over a register renews each key by itself.
                 let said = answer.unwrap_err().to_string();
+                let said = said.replace("renew \"k\"", "renew the session");
                 assert!(said.starts_with(says), "{said}");
             }
         }

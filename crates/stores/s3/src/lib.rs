@@ -1,1 +1,87 @@
 #![doc = include_str!("../README.md")]
+
+mod config;
+mod endpoint;
+mod examine;
+mod names;
+mod store;
+mod wire;
+
+use std::fmt;
+use std::sync::Arc;
+
+use leasehold_register::RegisterStore;
+use leasehold_store::Descriptor;
+use leasehold_store::error::Result;
+use leasehold_store::property::{Properties, Property};
+
+use self::config::Config;
+use self::wire::{Variables, Wire};
+
+/// The properties of this store. The page above has their conditions and the missing ones.
+const PROPERTIES: Properties = Properties::of(&[
+    Property::Processes,
+    Property::Machines,
+    Property::Line,
+    Property::Counting,
+    Property::Records,
+    Property::SurvivesCrash,
+    Property::FencesSurviveCrash,
+]);
+
+/// This kind of store: its URLs, and how to open them.
+pub const DESCRIPTOR: Descriptor = {
+    let mut kind =
+        Descriptor::new("S3", &["s3", "gs", "az"], |url| Ok(Arc::new(S3::new(Bucket::new(url)?))));
+    kind.aliases = &["s3a", "gcs", "abfss"];
+    kind.properties = PROPERTIES;
+    kind.help = &[("s3://BUCKET/PREFIX", "a bucket of S3; gs:// of Google, az:// of Azure")];
+    kind.options = config::OPTIONS;
+    kind.examples = &["s3://bucket/locks", "gs://bucket/locks", "az://container/locks"];
+    kind
+};
+
+/// A handle to the locks in a bucket. See the [module's documentation](self).
+pub type S3 = RegisterStore<Bucket>;
+
+/// A prefix in a bucket, of which `S3::new` makes a store.
+pub struct Bucket(Wire);
+
+impl Bucket {
+    /// The bucket in `url`, with the credentials that the environment names. This only parses and
+    /// checks; no IO happens before the store is used.
+    ///
+    /// # Errors
+    ///
+    /// [`ErrorKind::Invalid`](leasehold_store::ErrorKind::Invalid) for a URL that cannot be read.
+    pub fn new(url: &str) -> Result<Self> {
+        let texts = std::env::vars_os()
+            .filter_map(|(name, value)| name.into_string().ok().zip(value.into_string().ok()));
+        Self::with_variables(url, texts)
+    }
+
+    /// The same with these variables in place of the environment, for a program that uses several
+    /// accounts.
+    ///
+    /// # Errors
+    ///
+    /// As for [`Bucket::new`].
+    pub fn with_variables(
+        url: &str,
+        variables: impl IntoIterator<Item = (String, String)>,
+    ) -> Result<Self> {
+        Ok(Self(Wire::new(Config::parse(url)?, Variables::new(variables))))
+    }
+}
+
+impl fmt::Display for Bucket {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.0.config.fmt(f)
+    }
+}
+
+impl fmt::Debug for Bucket {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "Bucket({self})")
+    }
+}

@@ -1,0 +1,175 @@
+//! The URL and its options.
+
+use std::fmt;
+use std::path::PathBuf;
+use std::time::Duration;
+
+use leasehold_register::{read_skew, read_timeout};
+use leasehold_store::error::Result;
+use leasehold_store::url::{self, Login, StoreUrl, invalid};
+
+use crate::endpoint::{self, Endpoint};
+
+const TIMEOUT: Duration = Duration::from_secs(5);
+const SKEW: Duration = Duration::from_secs(5);
+/// The name of an object has at most 1,024 bytes, and the key needs up to 255 of them.
+const LONGEST_FOLDER: usize = 512;
+
+pub(crate) const OPTIONS: &[&str] =
+    &["endpoint", "region", "style", "skew", "timeout", "ca", "password_file"];
+
+/// The protocol of a bucket.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Cloud {
+    Aws,
+    Google,
+    Azure,
+}
+
+/// Where a bucket is, and how to speak to it. The environment adds to this at the first use.
+pub(crate) struct Config {
+    pub(crate) cloud: Cloud,
+    pub(crate) bucket: String,
+    /// Empty, or with a slash at its end.
+    pub(crate) folder: String,
+    /// An access key of S3, and its secret.
+    pub(crate) login: Option<Login>,
+    /// The storage account of Azure.
+    pub(crate) account: Option<String>,
+    pub(crate) endpoint: Option<Endpoint>,
+    pub(crate) region: Option<String>,
+    /// Whether the bucket is a part of the host's name, and not of the path.
+    pub(crate) is_virtual: bool,
+    pub(crate) ca: Option<PathBuf>,
+    pub(crate) timeout: Duration,
+    pub(crate) skew: Duration,
+}
+
+impl Config {
+    /// Reads a URL. Does no IO.
+    pub(crate) fn parse(text: &str) -> Result<Self> {
+        let url = StoreUrl::parse(text)?;
+        let (cloud, known): (_, &[_]) = match url.scheme {
+            "s3" | "s3a" => (Cloud::Aws, OPTIONS),
+            "gs" | "gcs" => (Cloud::Google, &["endpoint", "skew", "timeout", "ca"]),
+            "az" | "abfss" => (Cloud::Azure, &["account", "endpoint", "skew", "timeout", "ca"]),
+            _ => return Err(invalid("the URL of a bucket begins with s3://, gs:// or az://")),
+        };
+        let mut options = url.options(known)?;
+        let (mut bucket, mut login) = (url.hosts, None);
+        match (cloud, &url.user) {
+            (Cloud::Aws, _) => login = url.login(&mut options)?,
+            // Azure writes CONTAINER@ACCOUNT.blob.core.windows.net.
+            (Cloud::Azure, Some(container)) if !url.has_colon && url.hosts.contains('.') => {
+                bucket = container;
+                options.add("account", url.hosts.split('.').take(1).collect())?;
+                options.add("endpoint", url.hosts.replace(".dfs.", ".blob."))?;
+            }
+            (_, None) if !url.has_colon => {}
+            _ => return Err(invalid("only s3:// has a login; use the variables of the cloud")),
+        }
+        let plain = |letter: char| letter.is_ascii_alphanumeric() || "-._".contains(letter);
+        if !bucket.starts_with(char::is_alphanumeric) || !bucket.chars().all(plain) {
+            return Err(invalid(
+                "the name of a bucket follows the scheme, and a server is an option: \
+                 s3://BUCKET/PREFIX?endpoint=https://HOST:PORT",
+            ));
+        }
+        let word = |text: &str| endpoint::is_word(text).then(|| text.to_owned());
+        let style = |text: &str| ["path", "virtual"].contains(&text).then(|| text == "virtual");
+        Ok(Self {
+            cloud,
+            bucket: bucket.to_owned(),
+            folder: folder(&url.path)?,
+            login,
+            account: options.read("account", "the name of a storage account", word)?,
+            endpoint: options.read("endpoint", endpoint::FORM, Endpoint::parse)?,
+            region: options.read("region", "a name such as eu-west-1", word)?,
+            is_virtual: options.read("style", "`path` or `virtual`", style)?.unwrap_or_default(),
+            ca: options.text("ca")?.map(PathBuf::from),
+            timeout: read_timeout(&mut options, TIMEOUT)?,
+            skew: read_skew(&mut options, SKEW)?,
+        })
+    }
+}
+
+fn folder(path: &str) -> Result<String> {
+    let path = path.strip_prefix('/').unwrap_or(path);
+    let is_bad = |part: &str| {
+        matches!(part, "" | "." | "..") || part.len() > 255 || part.contains(char::is_control)
+    };
+    if path.len() > LONGEST_FOLDER || path.split_terminator('/').any(is_bad) {
+        return Err(invalid(format!(
+            "the path after the bucket has at most {LONGEST_FOLDER} bytes, and 255 between two \
+             slashes; it has no `//`, no `.` or `..` as a part, and no control character"
+        )));
+    }
+    Ok(path.split_terminator('/').flat_map(|part| [part, "/"]).collect())
+}
+
+/// The URL without its login, and with the options that say where the bucket is.
+impl fmt::Display for Config {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let scheme = match self.cloud {
+            Cloud::Aws => "s3",
+            Cloud::Google => "gs",
+            Cloud::Azure => "az",
+        };
+        let path = url::encode_path(&format!("/{}", self.folder));
+        write!(f, "{scheme}://{}{}", self.bucket, path.trim_end_matches('/'))?;
+        let account = self.account.iter().map(|account| format!("account={account}"));
+        let endpoint = self.endpoint.iter().map(|endpoint| format!("endpoint={endpoint}"));
+        let mut options = account.chain(endpoint).zip(["?", "&"]);
+        options.try_for_each(|(option, mark)| write!(f, "{mark}{option}"))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use leasehold_store::ErrorKind;
+
+    use super::*;
+
+    #[test]
+    fn urls_are_read_as_the_providers_print_them() {
+        let azure = "az://box/locks?account=me&endpoint=https://me.blob.core.windows.net";
+        for (url, shown) in [
+            ("s3://b", "s3://b"),
+            ("s3://b/", "s3://b"),
+            ("s3a://my.bucket/a%20b/c/?region=eu-west-1&skew=0s", "s3://my.bucket/a%20b/c"),
+            ("s3://id:se%2Fcret@b/p?endpoint=h:9000/", "s3://b/p?endpoint=https://h:9000"),
+            ("gcs://b/p", "gs://b/p"),
+            ("az://box/locks?account=me", "az://box/locks?account=me"),
+            ("az://box@me.blob.core.windows.net/locks", azure),
+            ("abfss://box@me.dfs.core.windows.net/locks/", azure),
+        ] {
+            assert_eq!(Config::parse(url).unwrap().to_string(), shown);
+            assert_eq!(Config::parse(shown).unwrap().to_string(), shown);
+        }
+    }
+
+    #[test]
+    fn a_bad_url_is_refused_and_not_repeated() {
+        for (url, says) in [
+            ("s3://", "the name of a bucket"),
+            ("s3://127.0.0.1:9000/SECRET", "?endpoint="),
+            ("s3://../SECRET", "the name of a bucket"),
+            ("s3://b/a/../SECRET", "`..`"),
+            ("s3://b//SECRET", "`//`"),
+            ("s3://id:SEC/RET@b", "percent-encode"),
+            ("s3://SECRET@b", "no password"),
+            ("gs://id:SECRET@b", "only s3://"),
+            ("az://me:SECRET@box", "only s3://"),
+            ("gs://b?region=SECRET", "is unknown"),
+            ("s3://b?region=a.SECRET/", "`region` is"),
+            ("s3://b?endpoint=https://id:SECRET%40h", "`endpoint` is"),
+            ("az://b?endpoint=https://h/%3Fsig=SECRET", "`endpoint` is"),
+            ("s3://b?endpoint=ftp://SECRET", "`endpoint` is"),
+        ] {
+            let Err(error) = Config::parse(url) else { panic!("{url}") };
+            let said = format!("{error:?}");
+            assert_eq!(error.kind(), ErrorKind::Invalid, "{url}");
+            assert!(said.contains(says) && !said.contains("SEC"), "{url}: {said}");
+        }
+    }
+}

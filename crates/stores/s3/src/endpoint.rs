@@ -1,0 +1,104 @@
+//! The address of a service, and the facts that its name tells.
+
+use std::fmt;
+use std::net::IpAddr;
+
+use http::Uri;
+
+/// The form of an endpoint, for errors.
+pub(crate) const FORM: &str = "a URL such as https://HOST:PORT, without a login or options";
+
+/// Whether a region or an account can be a part of a host's name.
+pub(crate) fn is_word(text: &str) -> bool {
+    text.chars().all(|letter| letter.is_ascii_alphanumeric() || "-_".contains(letter))
+}
+
+/// The address of a service. It contains no secret.
+#[derive(Debug, Clone)]
+pub(crate) struct Endpoint {
+    pub(crate) is_tls: bool,
+    /// The host, and the port unless it is the default.
+    pub(crate) authority: String,
+    /// Without a slash at its end.
+    path: String,
+}
+
+impl Endpoint {
+    /// Some providers print their endpoints without a scheme.
+    pub(crate) fn parse(text: &str) -> Option<Self> {
+        let (scheme, rest) = text.split_once("://").unwrap_or(("https", text));
+        let url = reqwest::Url::parse(&format!("{scheme}://{rest}")).ok()?;
+        // The driver panics for an address that one of its two parsers refuses.
+        url.as_str().parse::<Uri>().ok()?;
+        let is_valid = matches!(url.scheme(), "http" | "https") && !rest.contains(['@', '?', '#']);
+        is_valid.then(|| Self {
+            is_tls: url.scheme() == "https",
+            authority: url.authority().to_owned(),
+            path: url.path().trim_end_matches('/').to_owned(),
+        })
+    }
+
+    pub(crate) fn is_loopback(&self) -> bool {
+        let authority = self.authority.parse::<http::uri::Authority>();
+        authority.is_ok_and(|authority| {
+            let host = authority.host().trim_matches(['[', ']']);
+            host == "localhost" || host.parse().is_ok_and(|address: IpAddr| address.is_loopback())
+        })
+    }
+
+    /// The region of S3 that the name of the host tells.
+    pub(crate) fn region(&self) -> Option<&str> {
+        let labels: Vec<_> = self.authority.split('.').collect();
+        match labels[..] {
+            [.., "r2", "cloudflarestorage", "com"] => Some("auto"),
+            [.., "s3", region, "amazonaws" | "backblazeb2" | "wasabisys", "com"] => Some(region),
+            _ => None,
+        }
+    }
+
+    /// The URL of a bucket of S3. Providers print endpoints with and without the bucket.
+    pub(crate) fn of_bucket(&self, bucket: &str, is_virtual: bool) -> String {
+        let rest = self.authority.strip_prefix(&format!("{bucket}."));
+        let is_in_host = rest.is_some_and(|rest| {
+            is_virtual || rest.starts_with("s3.") || rest.ends_with(".digitaloceanspaces.com")
+        });
+        if is_in_host || self.path.ends_with(&format!("/{bucket}")) {
+            self.to_string()
+        } else if is_virtual {
+            self.to_string().replacen("://", &format!("://{bucket}."), 1)
+        } else {
+            format!("{self}/{bucket}")
+        }
+    }
+}
+
+impl fmt::Display for Endpoint {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let scheme = if self.is_tls { "https" } else { "http" };
+        write!(f, "{scheme}://{}{}", self.authority, self.path)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_endpoint_may_contain_the_bucket_and_the_region() {
+        let r2 = "https://1f.r2.cloudflarestorage.com/b";
+        let aws = "https://b.s3.eu-west-1.amazonaws.com";
+        let b2 = "https://s3.us-west-004.backblazeb2.com/b";
+        for (text, is_virtual, bucket, region) in [
+            ("https://1f.r2.cloudflarestorage.com", false, r2, Some("auto")),
+            (r2, false, r2, Some("auto")),
+            (aws, false, aws, Some("eu-west-1")),
+            ("s3.eu-west-1.amazonaws.com:443/", true, aws, Some("eu-west-1")),
+            ("s3.us-west-004.backblazeb2.com", false, b2, Some("us-west-004")),
+            ("http://b.internal:9000", false, "http://b.internal:9000/b", None),
+        ] {
+            let endpoint = Endpoint::parse(text).unwrap();
+            assert_eq!(endpoint.of_bucket("b", is_virtual), bucket);
+            assert_eq!(endpoint.region(), region, "{text}");
+        }
+    }
+}

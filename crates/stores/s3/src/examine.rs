@@ -1,0 +1,48 @@
+//! Judges a service by its answers, because no request tells how it keeps its promises.
+
+use std::time::Duration;
+
+use async_trait::async_trait;
+use leasehold_store::error::Result;
+use leasehold_store::failure::Failure;
+use leasehold_store::findings::{Examination, Examine, Examined, Finding};
+
+use crate::Bucket;
+use crate::store::{LISTED_FOR, PROBE};
+
+#[async_trait]
+impl Examine for Bucket {
+    async fn examine(&self, _ttl: Duration) -> Result<Examination> {
+        self.judge().await.map_err(|failure| failure.during("examine the store", self, None))
+    }
+}
+
+impl Bucket {
+    async fn judge(&self) -> Result<Examination, Failure> {
+        let endpoint = self.0.endpoint()?;
+        let server = Examined::new(&endpoint.authority);
+        // The test lock would not notice that this right is missing.
+        self.0.list(PROBE, LISTED_FOR).await?;
+        let (server, mut findings) = if let Some(fault) = self.ignored_condition().await? {
+            let says = format!("The service {fault}. So leasehold takes no lock here.");
+            (server, vec![Finding::danger("conditions", says)])
+        } else {
+            let (server, mut findings) = leasehold_register::examine(self, server).await?;
+            let says = "The service refused three writes with false conditions.";
+            findings.push(Finding::fine("conditions", says));
+            (server, findings)
+        };
+        if !endpoint.is_tls && !endpoint.is_loopback() {
+            let says = "The endpoint has no TLS, so the network can read and change the locks.";
+            findings.push(Finding::note("tls", says));
+        }
+        findings.push(Finding::note(
+            "bucket",
+            "The settings of the bucket were not read. No lifecycle rule may delete the current \
+             objects of the locks, and all clients must use this bucket and no replica of it.",
+        ));
+        let mut found = Examination::default();
+        found.add_server(server, findings);
+        Ok(found)
+    }
+}

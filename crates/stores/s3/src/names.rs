@@ -1,0 +1,96 @@
+//! The names of the objects. Different keys have different names, also on a server that ignores
+//! case or cleans paths. The keys with a prefix are found by the beginning of their names.
+
+use std::fmt::Write as _;
+
+use leasehold_core::Key;
+use sha2::{Digest as _, Sha256};
+
+const SUFFIX: &str = ".leasehold";
+/// With a hash and the suffix, a name has 255 bytes. A server that keeps files allows no more.
+const LONGEST_HEAD: usize = 180;
+
+/// The meaning of an object's name.
+#[derive(Debug, PartialEq, Eq)]
+pub(crate) enum Named {
+    Key(Key),
+    /// Only the object contains the whole key.
+    Shortened,
+    /// The object belongs to no key.
+    Other,
+}
+
+/// Servers differ in how often they decode `%`, so `=` stands in its place.
+fn escape(text: &str) -> String {
+    text.bytes().fold(String::new(), |mut name, byte| {
+        if matches!(byte, b'a'..=b'z' | b'0'..=b'9' | b'-' | b'_') {
+            name.push(char::from(byte));
+        } else {
+            let _ = write!(name, "={byte:02x}");
+        }
+        name
+    })
+}
+
+/// The beginning of the names of all keys that begin with `prefix`.
+pub(crate) fn head(prefix: &str) -> String {
+    let mut head = escape(prefix);
+    head.truncate(LONGEST_HEAD);
+    head
+}
+
+pub(crate) fn of(key: &Key) -> String {
+    let mut name = escape(key.as_str());
+    if name.len() > LONGEST_HEAD {
+        name.truncate(LONGEST_HEAD);
+        name.push('.');
+        for byte in Sha256::digest(key.as_str()) {
+            let _ = write!(name, "{byte:02x}");
+        }
+    }
+    name + SUFFIX
+}
+
+pub(crate) fn read(name: &str) -> Named {
+    match name.strip_suffix(SUFFIX) {
+        Some(stem) if stem.find('.') == Some(LONGEST_HEAD) => Named::Shortened,
+        Some(stem) => {
+            let text = stem.replace('=', "%");
+            let text = percent_encoding::percent_decode_str(&text).decode_utf8_lossy();
+            Key::new(&text).ok().filter(|key| of(key) == name).map_or(Named::Other, Named::Key)
+        }
+        None => Named::Other,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use proptest::prelude::*;
+
+    use super::*;
+
+    /// Stored data depend on these names.
+    #[test]
+    fn names_stay_as_they_are() {
+        let name = |text: &str| of(&Key::new(text).unwrap());
+        assert_eq!(name("jobs/../A_b-1=é"), "jobs=2f=2e=2e=2f=41_b-1=3d=c3=a9.leasehold");
+        let hash = "f6ba9a3395c9da467df2186ae5ba37deeb94f3b22e889844f8a86ff41d29d359";
+        assert_eq!(name(&"k".repeat(181)), format!("{}.{hash}.leasehold", "k".repeat(180)));
+        for other in ["leasehold.probe", "A.leasehold", "=61.leasehold", ".leasehold", "yarn.lock"]
+        {
+            assert_eq!(read(other), Named::Other, "{other}");
+        }
+    }
+
+    proptest! {
+        #[test]
+        fn a_name_is_plain_and_tells_its_key(start in "[^\0]{0,60}", end in "[a=/.%A]{1,60}") {
+            let key = Key::new(&format!("{start}{end}")).unwrap();
+            let name = of(&key);
+            prop_assert!(name.len() <= 255 && name.starts_with(&head(&start)));
+            prop_assert!(name == name.to_lowercase() && !name.contains(['/', '%']));
+            prop_assert_ne!(&name, &of(&Key::new(&format!("{start}{end}a")).unwrap()));
+            prop_assert!([Named::Shortened, Named::Key(key)].contains(&read(&name)));
+        }
+    }
+}

@@ -1,0 +1,247 @@
+//! The HTTP client of the driver. The driver hides the status and the header `Date` of an answer,
+//! so this client notes them for the request that it belongs to.
+
+use std::path::Path;
+use std::sync::Arc;
+use std::time::Duration;
+
+use async_trait::async_trait;
+use futures::TryStreamExt as _;
+use http::Extensions;
+use leasehold_register::ServerTime;
+use leasehold_store::failure::{Failure, NO_CONNECTION};
+use leasehold_store::{ErrorKind, tls};
+use object_store::ClientOptions;
+use object_store::client::{
+    HttpClient, HttpConnector, HttpError, HttpErrorKind, HttpRequest, HttpResponse, HttpService,
+};
+use parking_lot::Mutex;
+
+use crate::endpoint::{self, Endpoint};
+
+/// A value or a page of a list is far smaller.
+const LONGEST_BODY: usize = 16 << 20;
+/// S3 closes a connection that was idle for about 20 s. A write that meets this end is lost.
+const IDLE: Duration = Duration::from_secs(15);
+
+/// The facts of an answer that contain no secret.
+#[derive(Debug, Clone)]
+pub(super) struct Answer {
+    pub(super) status: u16,
+    /// The code of an error, such as `NoSuchKey`. It is empty if the answer has no code.
+    pub(super) code: String,
+    /// The region of the bucket, if S3 names it.
+    pub(super) region: Option<String>,
+    has_body: bool,
+    time: Option<ServerTime>,
+}
+
+impl Answer {
+    fn new(head: &http::response::Parts, body: &[u8]) -> Self {
+        let header = |name: &str| head.headers.get(name)?.to_str().ok();
+        let word = |text: &str| (text.len() < 64 && endpoint::is_word(text)).then(|| text.into());
+        let text = String::from_utf8_lossy(if head.status.is_success() { &[] } else { body });
+        let code = text.split_once("<Code>").and_then(|(_, rest)| rest.split('<').next());
+        Self {
+            status: head.status.as_u16(),
+            code: code.or(header("x-ms-error-code")).and_then(word).unwrap_or_default(),
+            region: header("x-amz-bucket-region").and_then(word),
+            has_body: !body.is_empty(),
+            time: header("date").and_then(ServerTime::from_http_date),
+        }
+    }
+
+    pub(super) fn time(&self) -> Result<ServerTime, Failure> {
+        let detail = "the answer has no header `Date`, without which no lease can end; does a \
+                      proxy remove it?";
+        self.time.ok_or_else(|| Failure::new(ErrorKind::Unsupported, detail))
+    }
+
+    /// A missing bucket and the page of a web server have the same status.
+    pub(super) fn is_missing_object(&self) -> bool {
+        let is_bare = self.code.is_empty() && !self.has_body;
+        self.status == 404 && (is_bare || matches!(&*self.code, "NoSuchKey" | "BlobNotFound"))
+    }
+
+    pub(super) fn is_conflict(&self) -> bool {
+        let of_a_race = ["", "ConditionalRequestConflict", "OperationAborted", "BlobAlreadyExists"];
+        matches!(self.status, 304 | 412) || (self.status == 409 && of_a_race.contains(&&*self.code))
+    }
+}
+
+/// How far a request to the bucket has come.
+#[derive(Debug, Clone, Default)]
+pub(super) enum Progress {
+    /// The driver has no credentials yet.
+    #[default]
+    Unsent,
+    Sent,
+    Broken(Failure),
+    Answered(Answer),
+}
+
+/// Travels with one request to the bucket. Requests for credentials do not have it.
+#[derive(Debug, Clone, Default)]
+pub(super) struct Exchange(Arc<Mutex<Progress>>);
+
+impl Exchange {
+    pub(super) fn extensions(&self) -> Extensions {
+        let mut extensions = Extensions::new();
+        extensions.insert(self.clone());
+        extensions
+    }
+
+    pub(super) fn progress(&self) -> Progress {
+        self.0.lock().clone()
+    }
+}
+
+/// A request for credentials has failed. This cause is found again in the error of the driver.
+#[derive(Debug)]
+pub(super) struct NoCredentials(pub(super) Failure);
+
+impl std::fmt::Display for NoCredentials {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.write_str(&self.0.in_full())
+    }
+}
+
+impl std::error::Error for NoCredentials {}
+
+#[derive(Debug, Clone)]
+pub(super) struct Connector {
+    /// For TLS to another machine. It obeys `HTTPS_PROXY` and `NO_PROXY`.
+    far: reqwest::Client,
+    /// For all other requests. No proxy may see the answers of the instance metadata.
+    near: reqwest::Client,
+    /// The only host that may be asked, if the credentials need no other.
+    only: Option<String>,
+}
+
+impl Connector {
+    pub(super) fn new(to: &Endpoint, ca: Option<&Path>, is_alone: bool) -> Result<Self, Failure> {
+        let tls = if to.is_tls || !is_alone {
+            let provider = tls::provider();
+            let verifier = tls::verifier(ca, "ca", &provider)?;
+            Some(tls::client(provider, verifier, None)?)
+        } else {
+            None
+        };
+        let builder = || {
+            let builder = reqwest::Client::builder()
+                .user_agent(concat!("leasehold/", env!("CARGO_PKG_VERSION")))
+                .http1_only()
+                .redirect(reqwest::redirect::Policy::none())
+                .retry(reqwest::retry::never())
+                .pool_idle_timeout(IDLE);
+            match &tls {
+                Some(tls) => builder.tls_backend_preconfigured(tls.clone()),
+                None => builder.tls_certs_only([]),
+            }
+        };
+        let unusable = |error: reqwest::Error| -> Failure {
+            Failure::new(ErrorKind::Invalid, "no client for HTTP can be made").because(error)
+        };
+        let near = builder().no_proxy().connect_timeout(Duration::from_secs(2));
+        Ok(Self {
+            far: builder().build().map_err(unusable)?,
+            near: near.build().map_err(unusable)?,
+            only: is_alone.then(|| to.authority.clone()),
+        })
+    }
+
+    /// The whole answer, so that a broken body is no answer at all.
+    async fn send(&self, request: HttpRequest) -> Result<(Answer, HttpResponse), Failure> {
+        let (scheme, host) = (request.uri().scheme_str().unwrap_or_default(), host_of(&request));
+        let allowed = |to: &Endpoint| self.only.as_ref().is_none_or(|only| *only == to.authority);
+        let Some(to) = Endpoint::parse(&format!("{scheme}://{host}")).filter(allowed) else {
+            return Err(Failure::new(ErrorKind::Invalid, format!("{host} is not the endpoint")));
+        };
+        let client = if to.is_tls && !to.is_loopback() { &self.far } else { &self.near };
+        let (mut head, body) = client.call(request).await.map_err(broken)?.into_parts();
+        let (mut parts, mut body) = (body.bytes_stream(), Vec::new());
+        while let Some(part) = parts.try_next().await.map_err(broken)? {
+            body.extend_from_slice(&part);
+            if body.len() > LONGEST_BODY {
+                let detail = "the answer is larger than any data of leasehold; use another prefix";
+                return Err(Failure::new(ErrorKind::Corrupt, detail).outcome_unknown());
+            }
+        }
+        // The driver needs the length, and a proxy may have sent chunks.
+        head.headers.insert(http::header::CONTENT_LENGTH, body.len().into());
+        Ok((Answer::new(&head, &body), HttpResponse::from_parts(head, body.into())))
+    }
+}
+
+fn host_of(request: &HttpRequest) -> String {
+    request.uri().authority().map(ToString::to_string).unwrap_or_default()
+}
+
+/// These errors do not contain the URL.
+fn broken(error: HttpError) -> Failure {
+    if let Some(detail) = tls::refused_certificate(&error, "ca") {
+        Failure::new(ErrorKind::Denied, detail)
+    } else if error.kind() == HttpErrorKind::Connect {
+        Failure::new(ErrorKind::Unavailable, NO_CONNECTION).because(error)
+    } else {
+        let detail = "the connection gave no answer in HTTP; is the server up, and the port right?";
+        Failure::new(ErrorKind::Unavailable, detail).outcome_unknown().because(error)
+    }
+}
+
+impl HttpConnector for Connector {
+    fn connect(&self, _: &ClientOptions) -> object_store::Result<HttpClient> {
+        Ok(HttpClient::new(self.clone()))
+    }
+}
+
+#[async_trait]
+impl HttpService for Connector {
+    async fn call(&self, request: HttpRequest) -> Result<HttpResponse, HttpError> {
+        let Some(Exchange(progress)) = request.extensions().get().cloned() else {
+            let host = host_of(&request);
+            let mut failure = match self.send(request).await {
+                Ok((_, response)) if response.status().is_success() => return Ok(response),
+                Ok((Answer { status, code, .. }, _)) => {
+                    let is_busy = status == 429 || status >= 500;
+                    let kind = if is_busy { ErrorKind::Unavailable } else { ErrorKind::Denied };
+                    Failure::new(kind, format!("it answered {status} {code}").trim_end())
+                }
+                Err(failure) => failure,
+            };
+            failure.detail = format!("{host} gave no credentials: {}", failure.detail);
+            return Err(HttpError::new(HttpErrorKind::Unknown, NoCredentials(failure)));
+        };
+        *progress.lock() = Progress::Sent;
+        let (reached, outcome) = match self.send(request).await {
+            Ok((answer, response)) => (Progress::Answered(answer), Ok(response)),
+            Err(failure) => {
+                let error = HttpError::new_boxed(HttpErrorKind::Unknown, "no answer".into());
+                (Progress::Broken(failure), Err(error))
+            }
+        };
+        *progress.lock() = reached;
+        outcome
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::net::TcpListener;
+
+    use object_store::client::HttpRequestBody;
+
+    use super::*;
+
+    #[tokio::test]
+    async fn with_given_keys_no_other_host_is_asked() {
+        let [own, other] = [(); 2].map(|()| TcpListener::bind("127.0.0.1:0").unwrap());
+        let url = |of: &TcpListener| format!("http://{}/", of.local_addr().unwrap());
+        let connector = Connector::new(&Endpoint::parse(&url(&own)).unwrap(), None, true).unwrap();
+        let request = http::Request::get(url(&other)).body(HttpRequestBody::empty()).unwrap();
+        let asked = tokio::time::timeout(Duration::from_secs(20), connector.call(request)).await;
+        assert!(asked.unwrap().unwrap_err().to_string().ends_with("is not the endpoint"));
+        other.set_nonblocking(true).unwrap();
+        assert!(other.accept().is_err());
+    }
+}

@@ -1,0 +1,205 @@
+//! The credentials of a cloud. The source is chosen here and not by the driver, which would fall
+//! back to the instance metadata whenever a variable is missing.
+
+use std::collections::BTreeMap;
+use std::path::{Path, PathBuf};
+use std::sync::atomic::AtomicBool;
+
+use leasehold_store::ErrorKind;
+use leasehold_store::failure::Failure;
+use object_store::RetryConfig;
+use object_store::azure::{AzureConfigKey, MicrosoftAzureBuilder};
+use object_store::gcp::GoogleCloudStorageBuilder;
+
+use super::connector::Connector;
+use super::{Connection, Driver};
+use crate::config::{Cloud, Config};
+use crate::endpoint::{self, Endpoint};
+
+/// The environment. An empty variable counts as not set.
+pub(crate) struct Variables(BTreeMap<String, String>);
+
+impl Variables {
+    pub(crate) fn new(all: impl IntoIterator<Item = (String, String)>) -> Self {
+        let trimmed = all.into_iter().map(|(name, value)| (name, value.trim().to_owned()));
+        Self(trimmed.filter(|(_, value)| !value.is_empty()).collect())
+    }
+
+    /// The first of these variables that is set.
+    pub(super) fn get(&self, names: &[&str]) -> Option<&str> {
+        names.iter().find_map(|name| self.0.get(*name)).map(String::as_str)
+    }
+
+    /// The file that a variable names, or else this file in the home directory.
+    pub(super) fn file(&self, name: &str, at_home: &str) -> Option<PathBuf> {
+        let usual = || self.get(&["HOME"]).map(|home| Path::new(home).join(at_home));
+        self.get(&[name]).map(PathBuf::from).or_else(usual)
+    }
+}
+
+/// Where the credentials come from.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Source {
+    /// They are at hand.
+    Given,
+    /// From a service that the environment names.
+    Service,
+    /// From the instance metadata, as the last resort.
+    Instance,
+}
+
+pub(super) fn cure(cloud: Cloud) -> &'static str {
+    match cloud {
+        Cloud::Aws => "set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or AWS_PROFILE",
+        Cloud::Google => {
+            "set GOOGLE_APPLICATION_CREDENTIALS, or run `gcloud auth application-default login`"
+        }
+        Cloud::Azure => {
+            "set AZURE_STORAGE_KEY, AZURE_STORAGE_SAS_TOKEN or AZURE_STORAGE_CONNECTION_STRING"
+        }
+    }
+}
+
+pub(super) fn denied(detail: impl Into<String>) -> Failure {
+    Failure::new(ErrorKind::Denied, detail)
+}
+
+/// The instance metadata as a source. Their credentials are only for the hosts of the cloud itself.
+pub(super) fn instance(cloud: Cloud, to: &Endpoint) -> Result<Source, Failure> {
+    let domains: &[_] = match cloud {
+        Cloud::Aws => &[".amazonaws.com", ".amazonaws.com.cn", ".amazonaws.eu", ".api.aws"],
+        Cloud::Google => &[".googleapis.com"],
+        Cloud::Azure => &[".windows.net", ".usgovcloudapi.net", ".chinacloudapi.cn", ".azure.net"],
+    };
+    if domains.iter().any(|domain| to.authority.ends_with(domain)) {
+        return Ok(Source::Instance);
+    }
+    Err(denied(format!("there are no credentials for {}; {}", to.authority, cure(cloud))))
+}
+
+/// The endpoint of the URL, or else `otherwise`.
+pub(super) fn endpoint(config: &Config, otherwise: &str) -> Result<Endpoint, Failure> {
+    config.endpoint.clone().or_else(|| Endpoint::parse(otherwise)).ok_or_else(|| {
+        let detail = format!("the endpoint in the environment is not {}", endpoint::FORM);
+        Failure::new(ErrorKind::Invalid, detail)
+    })
+}
+
+/// The driver panics for a secret that no header can contain.
+pub(super) fn checked(secret: &str) -> Result<&str, Failure> {
+    let is_plain = secret.bytes().all(|byte| matches!(byte, b' '..=b'~'));
+    let detail = "a key or a token contains a line break or another character that none can have";
+    if is_plain { Ok(secret) } else { Err(denied(detail)) }
+}
+
+/// Builds a driver that sends each request once. `fault` is shown in place of the driver's error,
+/// which may quote a secret.
+pub(super) fn build<D: Driver>(
+    (endpoint, source): (Endpoint, Source),
+    ca: Option<&Path>,
+    fault: &str,
+    driver: impl FnOnce(Connector, RetryConfig) -> object_store::Result<D>,
+) -> Result<Connection, Failure> {
+    let connector = Connector::new(&endpoint, ca, source == Source::Given)?;
+    let once = RetryConfig { max_retries: 0, ..RetryConfig::default() };
+    let driver = Box::new(driver(connector, once).map_err(|_| denied(fault))?);
+    Ok(Connection { driver, endpoint, source, has_had_credentials: AtomicBool::new(false) })
+}
+
+pub(super) fn google(config: &Config, variables: &Variables) -> Result<Connection, Failure> {
+    const NAMED: &str = "GOOGLE_APPLICATION_CREDENTIALS";
+    let endpoint = endpoint(config, "https://storage.googleapis.com")?;
+    let builder = GoogleCloudStorageBuilder::new()
+        .with_bucket_name(&config.bucket)
+        .with_base_url(&endpoint.to_string());
+    let file = variables.file(NAMED, ".config/gcloud/application_default_credentials.json");
+    let file = file.filter(|file| variables.get(&[NAMED]).is_some() || file.exists());
+    let (builder, source) = if let Some(token) = variables.get(&["GOOGLE_OAUTH_ACCESS_TOKEN"]) {
+        (builder.with_bearer_token(checked(token)?), Source::Given)
+    } else if let Some(key) = variables.get(&["GOOGLE_SERVICE_ACCOUNT_KEY"]) {
+        (builder.with_service_account_key(key), Source::Service)
+    } else if let Some(file) = file {
+        (builder.with_application_credentials(file.to_string_lossy()), Source::Service)
+    } else {
+        (builder, instance(Cloud::Google, &endpoint)?)
+    };
+    let fault = "the credentials of Google cannot be read; GOOGLE_APPLICATION_CREDENTIALS names a \
+                 file of the type service_account or authorized_user. For other types, set \
+                 GOOGLE_OAUTH_ACCESS_TOKEN=$(gcloud auth print-access-token)";
+    build((endpoint, source), config.ca.as_deref(), fault, |connector, once| {
+        builder.with_http_connector(connector).with_retry(once).build()
+    })
+}
+
+pub(super) fn azure(config: &Config, variables: &Variables) -> Result<Connection, Failure> {
+    use AzureConfigKey as Setting;
+    let parts = variables.get(&["AZURE_STORAGE_CONNECTION_STRING"]).unwrap_or_default().split(';');
+    let part = |name: &str| parts.clone().find_map(|it| it.strip_prefix(name)?.strip_prefix('='));
+    let account = variables.get(&["AZURE_STORAGE_ACCOUNT", "AZURE_STORAGE_ACCOUNT_NAME"]);
+    let account = config.account.as_deref().or(part("AccountName")).or(account);
+    let account = account.filter(|name| endpoint::is_word(name)).ok_or_else(|| {
+        let detail = "name the storage account by ?account=NAME or AZURE_STORAGE_ACCOUNT";
+        Failure::new(ErrorKind::Invalid, detail)
+    })?;
+    // The endpoint of another account would be another store.
+    let named = part("BlobEndpoint").filter(|_| part("AccountName").is_none_or(|it| it == account));
+    let usual = format!("{account}.blob.{}", part("EndpointSuffix").unwrap_or("core.windows.net"));
+    let endpoint = endpoint(config, named.unwrap_or(&usual))?;
+    let key = variables.get(&["AZURE_STORAGE_KEY", "AZURE_STORAGE_ACCOUNT_KEY"]);
+    let key = part("AccountKey").or(key);
+    let sas = part("SharedAccessSignature").or(variables.get(&["AZURE_STORAGE_SAS_TOKEN"]));
+    let token_file = variables.get(&["AZURE_FEDERATED_TOKEN_FILE"]);
+    let secret = variables.get(&["AZURE_CLIENT_SECRET"]);
+    let identity = variables.get(&["IDENTITY_ENDPOINT"]);
+    let sources = [
+        (key, "access_key", Source::Given),
+        (sas, "sas_token", Source::Given),
+        (token_file, "workload_identity", Source::Service),
+        (secret, "client_secret", Source::Service),
+        (identity, "managed_identity", Source::Service),
+    ];
+    let (kind, source) = match sources.into_iter().find(|(value, ..)| value.is_some()) {
+        Some((_, kind, source)) => (kind, source),
+        None => ("managed_identity", instance(Cloud::Azure, &endpoint)?),
+    };
+    let mut builder = MicrosoftAzureBuilder::new()
+        .with_account(account)
+        .with_container_name(&config.bucket)
+        .with_endpoint(endpoint.to_string())
+        .with_credential_type(kind);
+    for (setting, value) in [
+        (Setting::AccessKey, key),
+        (Setting::SasKey, sas),
+        (Setting::FederatedTokenFile, token_file),
+        (Setting::ClientSecret, secret),
+        (Setting::MsiEndpoint, identity),
+        (Setting::ClientId, variables.get(&["AZURE_CLIENT_ID"])),
+        (Setting::AuthorityId, variables.get(&["AZURE_TENANT_ID"])),
+        (Setting::AuthorityHost, variables.get(&["AZURE_AUTHORITY_HOST"])),
+    ] {
+        if let Some(value) = value {
+            builder = builder.with_config(setting, value);
+        }
+    }
+    let fault = "the credentials of Azure are not valid; a key is base64, and an application needs \
+                 AZURE_CLIENT_ID and AZURE_TENANT_ID too";
+    build((endpoint, source), config.ca.as_deref(), fault, |connector, once| {
+        builder.with_http_connector(connector).with_retry(once).build()
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_instance_metadata_serve_only_their_own_cloud() {
+        let source = |cloud, to| instance(cloud, &Endpoint::parse(to).unwrap()).ok();
+        assert_eq!(source(Cloud::Aws, "s3.eu-west-1.amazonaws.com"), Some(Source::Instance));
+        for cloud in [Cloud::Aws, Cloud::Google, Cloud::Azure] {
+            for to in ["http://127.0.0.1:9000", "s3.amazonaws.com.example", "minio.internal"] {
+                assert_eq!(source(cloud, to), None, "{to}");
+            }
+        }
+    }
+}

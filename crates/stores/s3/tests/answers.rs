@@ -1,0 +1,104 @@
+//! The meaning of each answer. A wrong conflict or a wrong "no effect" would break the lock.
+
+use leasehold::{Effect, ErrorKind, Key};
+use leasehold_register::{Register as _, ServerTime, Swapped, Value};
+use leasehold_s3::Bucket;
+use leasehold_store::failure::Failure;
+
+use crate::mock::{AWS, Mock, bucket, error};
+
+async fn update(bucket: &Bucket) -> Result<Swapped<String>, Failure> {
+    let version = "\"e7\"".to_owned();
+    bucket.swap(&Key::new("k").unwrap(), Some(&version), Value::new("{}", ServerTime(1))).await
+}
+
+#[tokio::test]
+async fn a_write_is_sent_once_and_its_answer_understood() {
+    let mock = Mock::start().await;
+    let bucket = mock.bucket("s3", AWS);
+    let unknown = Some((ErrorKind::Unavailable, Effect::Unknown));
+    for (status, code, failure, says) in [
+        (412, "PreconditionFailed", None, ""),
+        (409, "ConditionalRequestConflict", None, ""),
+        (404, "NoSuchKey", None, ""),
+        (500, "InternalError", unknown, "500 InternalError"),
+        (503, "SlowDown", unknown, "503 SlowDown"),
+        (200, "", unknown, "check the endpoint"),
+        (404, "NoSuchBucket", Some((ErrorKind::Invalid, Effect::None)), "aws s3 mb s3://b"),
+        (403, "AccessDenied", Some((ErrorKind::Denied, Effect::None)), "arn:aws:s3:::b/locks/*"),
+        (400, "ExpiredToken", Some((ErrorKind::Denied, Effect::None)), "wrong or expired"),
+        (501, "NotImplemented", Some((ErrorKind::Unsupported, Effect::None)), "conditional"),
+    ] {
+        mock.script(move |_| Some(error(status, code)));
+        match update(&bucket).await {
+            Ok(swapped) => assert!(failure.is_none() && matches!(swapped, Swapped::Conflict)),
+            Err(got) => {
+                assert_eq!(Some((got.kind, got.effect)), failure, "{got}");
+                assert!(got.detail.contains(says), "{got}");
+            }
+        }
+        assert_eq!(mock.requests().len(), 1, "{status} {code}");
+    }
+}
+
+#[tokio::test]
+async fn a_write_without_an_answer_has_an_unknown_outcome() {
+    let mock = Mock::start().await;
+    mock.script(|_| Some(error(0, "")));
+    let silent = bucket(&format!("s3://b?timeout=500ms&endpoint={}", mock.endpoint), AWS);
+    let failure = update(&silent).await.unwrap_err();
+    assert_eq!((failure.kind, failure.effect), (ErrorKind::Unavailable, Effect::Unknown));
+}
+
+#[tokio::test]
+async fn a_throttled_write_is_repeated_once() {
+    let mock = Mock::start().await;
+    mock.script(|_| Some(error(429, "TooManyRequests")));
+    let failure = update(&mock.bucket("s3", AWS)).await.unwrap_err();
+    assert_eq!((failure.kind, failure.effect), (ErrorKind::Unavailable, Effect::None));
+    assert_eq!(mock.requests().len(), 2);
+}
+
+#[tokio::test]
+async fn only_a_missing_object_with_a_time_is_a_free_key() {
+    let (mock, key) = (Mock::start().await, Key::new("k").unwrap());
+    let bucket = mock.bucket("s3", AWS);
+    let loaded = bucket.read(&key).await.unwrap();
+    assert!(loaded.stored.is_none() && loaded.time.0 % 1_000_000 == 0);
+    mock.state().has_no_clock = true;
+    assert!(bucket.read(&key).await.unwrap_err().detail.contains("`Date`"));
+    mock.state().has_no_clock = false;
+    let moved = "x-amz-bucket-region: eu-west-1\r\nlocation: /elsewhere\r\n";
+    for (reply, says) in [
+        ((404, String::new(), "page not found".to_owned()), "check the endpoint"),
+        (error(404, "NoSuchBucket"), "there is no bucket b"),
+        ((301, moved.to_owned(), String::new()), "?region=eu-west-1"),
+    ] {
+        mock.script(move |_| Some(reply.clone()));
+        let failure = bucket.read(&key).await.unwrap_err();
+        assert!(failure.detail.contains(says) && failure.had_no_effect(), "{failure}");
+    }
+}
+
+#[tokio::test]
+async fn a_list_has_all_pages_and_only_recent_keys() {
+    let mock = Mock::start().await;
+    mock.script(|request| {
+        let object = |name: &str, year: u32| {
+            format!(
+                "<Contents><Key>locks/{name}</Key><Size>2</Size>\
+                 <LastModified>{year}-01-01T00:00:00Z</LastModified></Contents>"
+            )
+        };
+        let page = if request.path.contains("continuation-token=next") {
+            object("a=2fc.leasehold", 2200) + &object("a=2fold.leasehold", 2001)
+        } else {
+            let next = "<NextContinuationToken>next</NextContinuationToken>";
+            object("a=2fb.leasehold", 2200) + &object("a=2f.txt", 2200) + next
+        };
+        Some((200, String::new(), format!("<ListBucketResult>{page}</ListBucketResult>")))
+    });
+    let listed = mock.bucket("s3", AWS).list("a/").await.unwrap();
+    assert_eq!(listed.iter().map(|it| it.key.as_str()).collect::<Vec<_>>(), ["a/b", "a/c"]);
+    assert!(mock.requests().iter().all(|request| request.path.contains("prefix=locks/a=2f")));
+}

@@ -1,0 +1,109 @@
+//! The sources of credentials. The mock plays each service that gives them.
+
+use std::fs;
+
+use leasehold::{ErrorKind, Key};
+use leasehold_register::Register as _;
+
+use crate::mock::{AWS, AZURE, GOOGLE, Mock, Request, SECRET, error};
+
+/// Reads a key. Returns the request that the bucket got, or the refusal.
+async fn read(mock: &Mock, scheme: &str, variables: &[(&str, &str)]) -> Result<Request, String> {
+    match mock.bucket(scheme, variables).read(&Key::new("k").unwrap()).await {
+        Ok(_) => Ok(mock.requests().pop().unwrap()),
+        Err(failure) => {
+            assert_eq!(failure.kind, ErrorKind::Denied, "{failure}");
+            let error = failure.into_error("read");
+            assert!(!format!("{error:?} {error:#?}").contains(SECRET), "{error:#?}");
+            Err(format!("{error:?}"))
+        }
+    }
+}
+
+fn is_signed(request: &Request, key: &str, region: &str) -> bool {
+    let signature = request.header("authorization").unwrap();
+    signature.contains(&format!("={key}/")) && signature.contains(&format!("/{region}/s3/"))
+}
+
+#[tokio::test]
+async fn variables_go_before_a_profile() {
+    let (mock, home) = (Mock::start().await, tempfile::tempdir().unwrap());
+    fs::create_dir(home.path().join(".aws")).unwrap();
+    let config = "[default]\nregion = eu-west-1\n[profile sso]\nsso_session = x\n";
+    let keys = "[default]\naws_access_key_id=usual\naws_secret_access_key= HUSH42\n\
+                [ci]\n# a comment\naws_access_key_id = ci\naws_secret_access_key = HUSH42\n\
+                aws_session_token = HUSH42==\n";
+    fs::write(home.path().join(".aws/config"), config).unwrap();
+    fs::write(home.path().join(".aws/credentials"), keys).unwrap();
+    let home = [("HOME", home.path().to_str().unwrap())];
+    let with = async |more: &[(&str, &str)]| read(&mock, "s3", &[&home, more].concat()).await;
+    assert!(is_signed(&with(&[]).await.unwrap(), "usual", "eu-west-1"));
+    assert!(is_signed(&with(AWS).await.unwrap(), "dummy", "eu-west-1"));
+    let request = with(&[("AWS_PROFILE", "ci"), ("AWS_REGION", "auto")]).await.unwrap();
+    assert!(is_signed(&request, "ci", "auto"));
+    assert_eq!(request.header("x-amz-security-token"), Some("HUSH42=="));
+    for (variables, says) in [
+        (&[("AWS_PROFILE", "sso")][..], "aws configure export-credentials"),
+        (&[("AWS_PROFILE", "nosuch")], "AWS_PROFILE names no profile"),
+        (&AWS[1..], "set both"),
+        (&[AWS[0], AWS[1], ("AWS_SESSION_TOKEN", "HUSH42\nx")], "line break"),
+    ] {
+        let said = with(variables).await.unwrap_err();
+        assert!(said.contains(says), "{said}");
+    }
+    assert!(mock.requests().is_empty());
+}
+
+#[tokio::test]
+async fn a_role_comes_from_its_service_unless_that_is_disabled() {
+    let (mock, token) = (Mock::start().await, tempfile::NamedTempFile::new().unwrap());
+    fs::write(&token, SECRET).unwrap();
+    mock.script(|request| {
+        let keys = r#"{"AccessKeyId": "role", "SecretAccessKey": "HUSH42", "Token": "HUSH42",
+                       "Expiration": "2200-01-01T00:00:00Z"}"#;
+        let body = if request.path.ends_with("/role") { keys } else { "role" };
+        (!request.path.starts_with("/b/")).then(|| (200, String::new(), body.to_owned()))
+    });
+    let instance = ("AWS_EC2_METADATA_SERVICE_ENDPOINT", &*mock.endpoint);
+    let said = read(&mock, "s3", &[instance, ("AWS_EC2_METADATA_DISABLED", "True")]).await;
+    assert!(said.unwrap_err().contains("AWS_EC2_METADATA_DISABLED forbids"));
+    assert!(mock.requests().is_empty());
+
+    let address = format!("{}/role", mock.endpoint);
+    let pod = [
+        instance,
+        ("AWS_CONTAINER_CREDENTIALS_FULL_URI", &address),
+        ("AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE", token.path().to_str().unwrap()),
+    ];
+    for variables in [&pod[..], &pod[..1]] {
+        assert!(is_signed(&read(&mock, "s3", variables).await.unwrap(), "role", "us-east-1"));
+    }
+    mock.script(|_| Some((403, String::new(), SECRET.to_owned())));
+    for (variables, says) in [(&pod[..], "answered 403"), (&pod[..1], "set AWS_ACCESS_KEY_ID")] {
+        let said = read(&mock, "s3", variables).await.unwrap_err();
+        assert!(said.contains(says), "{said}");
+    }
+}
+
+#[tokio::test]
+async fn a_refusal_names_the_right_and_no_secret() {
+    let mock = Mock::start().await;
+    // S3 repeats the signed request in some refusals, and the URL has the signature of Azure.
+    mock.script(|request| {
+        let (status, headers, body) = error(403, "AccessDenied");
+        Some((status, headers, format!("{body}{request:?}")))
+    });
+    let string = "AccountName=me;SharedAccessSignature=sv=1&sig=HUSH42";
+    for (scheme, variables, says) in [
+        ("s3", &[AWS[0], AWS[1], ("AWS_SESSION_TOKEN", SECRET)][..], "s3:GetObject"),
+        ("gs", GOOGLE, "roles/storage.objectUser"),
+        ("az", AZURE, "Storage Blob Data Contributor"),
+        ("az", &[("AZURE_STORAGE_CONNECTION_STRING", string)], "Storage Blob Data Contributor"),
+        ("az", &[AZURE[0], ("AZURE_STORAGE_KEY", "HUSH42!")], "a key is base64"),
+        ("gs", &[("GOOGLE_SERVICE_ACCOUNT_KEY", "\"HUSH42\"")], "of the type service_account"),
+    ] {
+        let said = read(&mock, scheme, variables).await.unwrap_err();
+        assert!(said.contains(says), "{said}");
+    }
+    assert!(mock.requests().pop().unwrap().path.contains("sig=HUSH42"));
+}

@@ -1,0 +1,166 @@
+//! A SeaweedFS server for one test: a bucket of S3.
+
+use std::ffi::OsString;
+use std::fs;
+use std::io::{Read as _, Write as _};
+use std::net::TcpStream;
+use std::process::Command;
+use std::time::Duration;
+
+use tempfile::TempDir;
+
+use crate::certificates::Certificates;
+use crate::missing::{conda, require};
+use crate::port::Port;
+use crate::postgres::PASSWORD;
+use crate::server::{Server, Spec};
+
+/// Each part of the server speaks gRPC at a port that is greater by so much.
+const GRPC: u16 = 10_000;
+const PARTS: [&str; 4] = ["master", "volume", "filer", "s3"];
+
+/// A server with the bucket [`SeaweedFs::BUCKET`]. The access key `admin` has all rights, and `app`
+/// has those of [`SeaweedFs::set_policy`]. The secret of both is [`PASSWORD`].
+///
+/// The server takes no write in the 15 s after each start, and its start waits for that.
+#[derive(Debug)]
+pub struct SeaweedFs {
+    server: Server,
+    /// The two ports of each of [`PARTS`].
+    ports: [[Port; 2]; 4],
+    tls_port: Port,
+    certificates: Certificates,
+    _home: TempDir,
+}
+
+impl SeaweedFs {
+    /// The name of the bucket.
+    pub const BUCKET: &str = "my-bucket";
+
+    /// Starts the server and waits until it takes writes.
+    #[must_use]
+    pub fn start() -> Self {
+        let home = TempDir::with_prefix("leasehold-weed-").expect("cannot make a directory");
+        let certificates = Certificates::make(&home.path().join("certificates"));
+        let (ports, tls_port) = (PARTS.map(|_| Port::take_two(GRPC)), Port::take());
+        let identity = |name: &str, actions: &str| {
+            let keys = format!(r#"[{{"accessKey": "{name}", "secretKey": "{PASSWORD}"}}]"#);
+            format!(r#"{{"name": "{name}", "credentials": {keys}, "actions": [{actions}]}}"#)
+        };
+        let (admin, app) = (identity("admin", r#""Admin""#), identity("app", ""));
+        fs::write(home.path().join("s3.json"), format!(r#"{{"identities": [{admin}, {app}]}}"#))
+            .expect("cannot write a file");
+        let dir = home.path().display();
+        let fixed = "server -ip=127.0.0.1 -ip.bind=127.0.0.1 -master.telemetry=false -s3 \
+                     -s3.port.iceberg=0 -master.volumeSizeLimitMB=64 -volume.max=32 \
+                     -volume.minFreeSpace=0";
+        let mut args: Vec<_> = fixed.split(' ').map(str::to_owned).collect();
+        args.extend([
+            format!("-dir={dir}"),
+            format!("-s3.config={dir}/s3.json"),
+            format!("-filer.localSocket={dir}/filer"),
+            format!("-s3.localSocket={dir}/s3"),
+            format!("-s3.port.https={}", tls_port.number()),
+            format!("-s3.cert.file={}", certificates.server().display()),
+            format!("-s3.key.file={}", certificates.server_key().display()),
+        ]);
+        let numbers = ports.each_ref().map(|[port, _]| port.number());
+        args.extend(PARTS.iter().zip(numbers).map(|(part, port)| format!("-{part}.port={port}")));
+        let [master, .., s3] = numbers;
+        let server = Server::start(Spec {
+            name: "SeaweedFS",
+            program: conda("seaweedfs=4", "weed"),
+            args: args.into_iter().map(OsString::from).collect(),
+            env: vec![("HOME".into(), home.path().into())],
+            log: home.path().join("log"),
+            ready: Box::new(move || {
+                // sleep: the server sends no event, and is not to be asked each moment for 15 s.
+                std::thread::sleep(Duration::from_millis(200));
+                TcpStream::connect(("127.0.0.1", s3)).map_err(|why| why.to_string())?;
+                // The first answer comes before the pause, because there is no volume yet.
+                has_room(master).and_then(|()| has_room(master))
+            }),
+        });
+        let started = Self { server, ports, tls_port, certificates, _home: home };
+        started.put("", "");
+        started
+    }
+
+    /// The URL of a prefix in the bucket, with all rights. The server has one clock, and may stall
+    /// racing writes for seconds.
+    #[must_use]
+    pub fn url(&self, prefix: &str) -> String {
+        let (bucket, endpoint) = (Self::BUCKET, self.endpoint());
+        format!("s3://admin:{PASSWORD}@{bucket}/{prefix}?endpoint={endpoint}&skew=0s&timeout=15s")
+    }
+
+    /// The URL of the server.
+    #[must_use]
+    pub fn endpoint(&self) -> String {
+        format!("http://127.0.0.1:{}", self.port())
+    }
+
+    /// The port for S3.
+    #[must_use]
+    pub fn port(&self) -> u16 {
+        self.ports[3][0].number()
+    }
+
+    /// The port for S3 over TLS.
+    #[must_use]
+    pub fn tls_port(&self) -> u16 {
+        self.tls_port.number()
+    }
+
+    /// The certificates of that port.
+    #[must_use]
+    pub fn certificates(&self) -> &Certificates {
+        &self.certificates
+    }
+
+    /// The process.
+    #[must_use]
+    pub fn server(&self) -> &Server {
+        &self.server
+    }
+
+    /// Gives `app` the rights of a policy for a user, in place of its former rights.
+    pub fn set_policy(&self, policy: &str) {
+        self.put("?policy=", &policy.replace("\"Effect\"", "\"Principal\": \"*\", \"Effect\""));
+    }
+
+    fn put(&self, query: &str, body: &str) {
+        let output = Command::new(require("curl", "curl"))
+            .env_clear()
+            .args(["--disable", "--silent", "--fail-with-body", "--request", "PUT", "--data", body])
+            .args(["--aws-sigv4", "aws:amz:us-east-1:s3", "--user", &format!("admin:{PASSWORD}")])
+            .args(["--header", "x-amz-content-sha256: UNSIGNED-PAYLOAD"])
+            .args(["--header", "content-type: application/json"])
+            .arg(format!("{}/{}{query}", self.endpoint(), Self::BUCKET))
+            .output()
+            .expect("cannot start curl");
+        assert!(output.status.success(), "{output:?}");
+    }
+}
+
+impl Drop for SeaweedFs {
+    fn drop(&mut self) {
+        // The server puts these sockets there, whatever TMPDIR says.
+        for (part, [_, grpc]) in PARTS.iter().zip(&self.ports) {
+            let _ = fs::remove_file(format!("/tmp/seaweedfs-{part}-grpc-{}.sock", grpc.number()));
+        }
+    }
+}
+
+/// Whether the master has a place for a new object of the bucket.
+fn has_room(master: u16) -> Result<(), String> {
+    let mut answer = String::new();
+    let asked = TcpStream::connect(("127.0.0.1", master)).and_then(|mut stream| {
+        stream.set_read_timeout(Some(Duration::from_secs(20)))?;
+        let bucket = SeaweedFs::BUCKET;
+        write!(stream, "GET /dir/assign?collection={bucket} HTTP/1.0\r\n\r\n")?;
+        stream.read_to_string(&mut answer)
+    });
+    asked.map_err(|why| why.to_string())?;
+    if answer.contains("\"fid\"") { Ok(()) } else { Err(answer) }
+}
