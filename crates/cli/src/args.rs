@@ -112,6 +112,10 @@ fn stores() -> String {
             lines.push(format!("    options: {}", kind.options.join(", ")));
         }
     }
+    let absent = leasehold::stores::absent_features();
+    if !absent.is_empty() {
+        lines.push(format!("  These need a build with their feature: {}", absent.join(", ")));
+    }
     lines.push(row(SHARDS));
     lines.push("  Options follow a ?. Each store has the option prefix; its page has all.".into());
     lines.join("\n")

@@ -14,7 +14,7 @@ use crate::{slips, store_url};
 
 /// The format that this version reads. A file without `format` has the first one.
 const FORMAT: u32 = 1;
-const VARIABLE: &str = "LEASEHOLD_CONFIG";
+pub(crate) const VARIABLE: &str = "LEASEHOLD_CONFIG";
 
 /// The settings of the file.
 #[derive(Debug, Default, Deserialize)]

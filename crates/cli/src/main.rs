@@ -15,6 +15,7 @@ mod holds;
 mod hooks;
 mod log;
 mod metrics;
+mod missing_feature;
 mod origin;
 mod otel;
 mod output;
@@ -45,7 +46,9 @@ fn main() -> ExitCode {
     if guardian::is_wanted() {
         return guardian::main();
     }
-    if let Some(ended) = demo::node_main().or_else(torture::worker_main) {
+    if let Some(ended) =
+        demo::node_main().or_else(torture::worker_main).or_else(missing_feature::main)
+    {
         return ended;
     }
     let args = match usage::parse() {

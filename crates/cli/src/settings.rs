@@ -117,7 +117,11 @@ impl Settings {
     }
 
     /// Brings the settings together, and checks each value by itself.
-    fn load(common: &Common, flags: Flags, environment: Environment<'_>) -> Result<Self, Failure> {
+    pub(crate) fn load(
+        common: &Common,
+        flags: Flags,
+        environment: Environment<'_>,
+    ) -> Result<Self, Failure> {
         if common.system && common.store.is_some() {
             // clap does not notice it if only one of the two flags stands before the verb.
             let message = "--system and --store name two stores: give one of them";

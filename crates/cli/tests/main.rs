@@ -17,6 +17,7 @@ mod hooks;
 #[cfg(all(feature = "serve", feature = "sqlite", feature = "redis"))]
 mod kubernetes;
 mod lab;
+mod launcher;
 mod limit;
 mod loss;
 #[cfg(all(feature = "serve", feature = "sqlite", feature = "redis"))]
@@ -32,6 +33,8 @@ mod redlock;
 #[cfg(all(feature = "serve", feature = "sqlite", feature = "redis"))]
 mod rights;
 mod run;
+#[cfg(all(feature = "s3", feature = "serve", feature = "sqlite", feature = "redis"))]
+mod s3;
 mod schedules;
 mod scripts;
 mod secrets;

@@ -280,8 +280,8 @@ fn the_soak_test_runs() {
 }
 
 /// The test passes although this server of the store is killed and started again meanwhile.
-#[cfg(any(feature = "mysql", feature = "mongodb"))]
-fn passes_with_a_restart(url: String, server: &leasehold_testbed::Server) {
+#[cfg(any(feature = "mysql", feature = "mongodb", feature = "s3"))]
+pub(crate) fn passes_with_a_restart(url: String, server: &leasehold_testbed::Server) {
     let lab = Lab::at(url);
     let script = "echo > asked; until test -e restarted; do sleep 0.05; done";
     let options = ["--disturb", script, "--faults", "disturb", "--for", "4s", "--workers", "3"];

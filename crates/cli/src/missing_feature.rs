@@ -1,0 +1,33 @@
+//! Tells the script `./leasehold` which store it has to build for a command line.
+
+use std::io::Write as _;
+use std::path::PathBuf;
+use std::process::ExitCode;
+
+use crate::args::usage;
+use crate::config_file;
+use crate::origin::process_environment;
+use crate::settings::{Flags, Settings};
+
+/// With this variable, the program only prints the feature that its store needs, if it lacks one.
+const VARIABLE: &str = "__LEASEHOLD_MISSING_FEATURE";
+
+/// Answers the script, if the script has asked. The real run explains all mistakes.
+pub(crate) fn main() -> Option<ExitCode> {
+    std::env::var_os(VARIABLE)?;
+    if let Some(feature) = missing() {
+        let _ = writeln!(std::io::stdout(), "{feature}");
+    }
+    Some(ExitCode::SUCCESS)
+}
+
+fn missing() -> Option<&'static str> {
+    let common = usage::parse().ok()?.common;
+    let named = process_environment(config_file::VARIABLE).map(PathBuf::from);
+    // A pipe can be read only once, and the real run needs it.
+    if common.config.clone().or(named).is_some_and(|file| file.exists() && !file.is_file()) {
+        return None;
+    }
+    let settings = Settings::load(&common, Flags::default(), &process_environment).ok()?;
+    leasehold::stores::missing_feature(&settings.store.value)
+}
