@@ -22,6 +22,7 @@ cp -R clients/node/{package.json,README.md,LICENSE-*,leasehold-client.mjs,leaseh
 # TypeScript wants a file of its own for `require`.
 cp clients/node/leasehold-client.d.mts "$stage/client/leasehold-client.d.cts"
 cp LICENSE-APACHE LICENSE-MIT "$stage/native"
+python3 tools/licences.py leasehold-node >"$stage/native/LICENSE-THIRD-PARTY"
 cp "$library" "$stage/native/engine.node"
 node -p 'const { version, license, repository, engines } = require("./clients/node/package.json");
 JSON.stringify({

@@ -16,7 +16,7 @@ program=${1:+$(realpath "$1")}
 cd "$(dirname "$0")/.."
 
 if [[ -z $program ]]; then
-    cargo build --release --locked -p leasehold-cli
+    cargo build --release --locked -p leasehold-cli --features all-stores
     program=target/release/leasehold
 fi
 version=$("$program" --version | cut -d' ' -f2)
@@ -31,6 +31,9 @@ chmod 755 "$tree"
 install -D "$program" "$tree/usr/bin/leasehold"
 [[ $system != linux ]] || install -Dm644 -t "$tree/usr/lib/systemd/system" tools/package/*.service
 tools/pages.sh "$tree/usr/share/doc/leasehold"
+python3 tools/licences.py leasehold-cli >"$tree/usr/share/doc/leasehold/LICENSE-THIRD-PARTY"
+# The Containerfile takes the licences from the folder of the program.
+[[ -n ${1-} ]] || cp "$tree"/usr/share/doc/leasehold/LICENSE-* target/release
 mkdir -p "$tree/usr/share/man/man1"
 "$program" man --dir "$tree/usr/share/man/man1"
 gzip -9n "$tree"/usr/share/man/man1/*
@@ -62,7 +65,8 @@ Section: utils
 Priority: optional
 Description: run commands under a distributed lock
  A lock is a lease with a fencing token. It lives in a file, Redis, PostgreSQL,
- etcd or ZooKeeper. The package has units for systemd and starts none of them.
+ MySQL, MongoDB, etcd, ZooKeeper, Kubernetes or a bucket. The package has units
+ for systemd and starts none of them.
 CONTROL
     # A release writes the address of the project there.
     sed -n 's/^repository = "\(.*\)"$/Homepage: \1/p' Cargo.toml >>"$tree/DEBIAN/control"

@@ -42,7 +42,8 @@ image() {
     work=$(mktemp -d)
     trap 'rm -rf "$work"' EXIT
     for pair in x86_64:amd64 aarch64:arm64; do
-        tar -xzf "$files/leasehold-$version-linux-${pair%:*}.tar.gz" -C "$work" usr/bin/leasehold
+        tar -xzf "$files/leasehold-$version-linux-${pair%:*}.tar.gz" -C "$work"
+        cp "$work"/usr/share/doc/leasehold/LICENSE-* "$work/usr/bin"
         images+=("$name:$version-${pair#*:}")
         docker build --platform "linux/${pair#*:}" --file tools/package/Containerfile \
             --tag "${images[-1]}" "$work/usr/bin"

@@ -32,7 +32,7 @@ fi
 
 # setuptools leaves files in the folder that it builds.
 copy=$(mktemp -d)
-trap 'rm -rf "$copy"' EXIT
+trap 'rm -rf "$copy" crates/{python,cli}/LICENSE-THIRD-PARTY' EXIT
 cp -RL clients/python/{leasehold_client,pyproject.toml,README.md,LICENSE-*} "$copy"
 (cd "$copy" && "$tools/bin/python" -c '
 import sys
@@ -42,6 +42,9 @@ build_meta.build_sdist(out)
 build_meta.build_wheel(out)' "$out" >/dev/null)
 python3 -B clients/python/single_file.py >"$out/leasehold_client.py"
 
+for crate in python cli; do
+    python3 tools/licences.py "leasehold-$crate" >"crates/$crate/LICENSE-THIRD-PARTY"
+done
 profile=(--release --locked)
 if [[ -n ${2-} ]]; then
     profile=(--compression-method stored)
