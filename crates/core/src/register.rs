@@ -21,7 +21,7 @@ mod state;
 mod step;
 mod view;
 
-pub use operation::{Answer, Condition, Operation, Ticket};
+pub use operation::{ClaimTicket, Condition, Operation, Response};
 pub use state::{Foreign, ForeignLease, Leading, LineEntry, RegisterState, StoredRecord};
 pub use step::{Plan, Update, decide, turn};
 pub use view::{Bounds, IDLE, Timestamp, Turn, View};

@@ -4,7 +4,7 @@ use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
 use std::time::Duration;
 
-use leasehold_core::register::{Answer, Operation};
+use leasehold_core::register::{Operation, Response};
 use leasehold_core::{ClaimId, Key, Moment};
 use leasehold_store::clock;
 use leasehold_store::failure::Failure;
@@ -19,7 +19,7 @@ const MANY: usize = 256;
 const REMEMBERED: Duration = Duration::from_mins(1);
 
 /// The answer to a request. A request for a new snapshot has none.
-pub(crate) type Reply = Result<Option<Answer>, Failure>;
+pub(crate) type Reply = Result<Option<Response>, Failure>;
 
 pub(crate) struct Request {
     /// `None` asks only for a snapshot that is newer than the request.

@@ -145,6 +145,7 @@ impl ServerTime {
     /// Reads the value of the HTTP header `Date`.
     #[must_use]
     pub fn from_http_date(date: &str) -> Option<Self> {
+        // Only `clock` names the wall clock of this machine, and its epoch.
         let epoch = httpdate::parse_http_date("Thu, 01 Jan 1970 00:00:00 GMT").ok()?;
         httpdate::parse_http_date(date).ok()?.duration_since(epoch).ok().map(Self::from)
     }

@@ -3,7 +3,7 @@
 
 use std::collections::{BTreeMap, HashMap};
 
-use leasehold_core::register::Ticket;
+use leasehold_core::register::ClaimTicket;
 use leasehold_core::{Claim, ClaimId, Moment, SessionId, Terms};
 use leasehold_store::clock;
 use sha2::{Digest as _, Sha256};
@@ -87,8 +87,8 @@ impl Sessions {
 }
 
 /// A register has only a hash of the session, so its readers cannot make the token of a hold.
-pub(crate) fn ticket(session: &SessionId, claim: &Claim) -> Ticket {
+pub(crate) fn ticket(session: &SessionId, claim: &Claim) -> ClaimTicket {
     let hash = Sha256::digest(session.as_str());
     let session = hash.iter().take(8).fold(0, |number, byte| number << 8 | u64::from(*byte));
-    Ticket { claim: claim.clone(), session }
+    ClaimTicket { claim: claim.clone(), session }
 }

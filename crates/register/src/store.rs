@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use async_trait::async_trait;
 use futures::stream::{self, FuturesUnordered, StreamExt as _, TryStreamExt as _};
-use leasehold_core::register::{Answer, Condition, Operation, View};
+use leasehold_core::register::{Condition, Operation, Response, View};
 use leasehold_core::{Key, Line, Moment, Party};
 use leasehold_store::failure::Failure;
 use leasehold_store::findings::Examination;
@@ -44,7 +44,7 @@ pub struct RegisterStore<R: Register> {
 macro_rules! answer {
     ($kind:ident, $answer:expr) => {
         match $answer {
-            Answer::$kind(contents) => contents,
+            Response::$kind(contents) => contents,
             other => unreachable!("the answer to another operation: {other:?}"),
         }
     };
@@ -73,7 +73,7 @@ impl<R: Register> RegisterStore<R> {
         attempt: &'static str,
         key: &'a Key,
         operation: Operation,
-    ) -> impl Future<Output = Result<Answer>> + 'a {
+    ) -> impl Future<Output = Result<Response>> + 'a {
         let reply = worker::submit(&self.service, &self.lane(key), Some(operation));
         async move {
             let answer = reply.await.map_err(|failure| failure.during(attempt, self, Some(key)))?;
@@ -183,10 +183,10 @@ impl<R: Register> Store for RegisterStore<R> {
             self.ask("enter the line of", &claim.key, operation)
         };
         let place = match entering.await? {
-            Answer::Outside(ahead) => {
+            Response::Outside(ahead) => {
                 Ok(Place::Waiting(Waiting { ahead, recheck: RECHECK_OUTSIDE }))
             }
-            Answer::NoEntry(refusal) => Err(Error::no_entry(claim, refusal).at(self)),
+            Response::NoEntry(refusal) => Err(Error::no_entry(claim, refusal).at(self)),
             other => Ok(answer!(Place, other)),
         };
         match place {

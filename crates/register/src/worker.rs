@@ -4,7 +4,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use leasehold_core::register::{Answer, Operation, Plan, Update, decide};
+use leasehold_core::register::{Operation, Plan, Response, Update, decide};
 use leasehold_store::failure::Failure;
 use leasehold_store::{Effect, ErrorKind, clock, random};
 use tokio::sync::oneshot;
@@ -55,13 +55,13 @@ pub(crate) fn submit<R: Register>(
 struct Pending {
     request: Request,
     /// Its writes without an acknowledgement: the nonce, and the answer if that write arrived.
-    writes: Vec<(u64, Answer)>,
+    writes: Vec<(u64, Response)>,
     /// The nonces in the register before the first of them that had an unknown outcome.
     before: Option<Nonces>,
 }
 
 impl Pending {
-    fn answer(self, answer: Option<Answer>) {
+    fn answer(self, answer: Option<Response>) {
         let _ = self.request.reply.send(Ok(answer));
     }
 
@@ -206,7 +206,7 @@ impl<R: Register> Worker<R> {
         base: &Snapshot<R::Version>,
         update: Update,
         nonce: u64,
-        answers: Option<&[Answer]>,
+        answers: Option<&[Response]>,
     ) -> Result<Option<Snapshot<R::Version>>, Failure> {
         let (former, was_in_doubt) = {
             let mut state = self.lane.state.lock();
@@ -264,14 +264,14 @@ impl<R: Register> Worker<R> {
 
     /// Lets the renewal of a claim outside the line succeed, although the register lacks the claim.
     /// This is safe, because only a write that is decided later can grant it.
-    fn mind_outsiders(&self, mut answers: Vec<Answer>) -> Vec<Answer> {
+    fn mind_outsiders(&self, mut answers: Vec<Response>) -> Vec<Response> {
         let outside = &mut self.lane.state.lock().outside;
         for (operation, answer) in self.operations().zip(&mut answers) {
             match operation {
                 Operation::Renew(ticket) if outside.contains(&ticket.claim.id) => {
-                    *answer = Answer::Done(true);
+                    *answer = Response::Done(true);
                 }
-                Operation::Enter(..) if matches!(answer, Answer::Outside(_)) => {}
+                Operation::Enter(..) if matches!(answer, Response::Outside(_)) => {}
                 Operation::Enter(ticket, ..) | Operation::Leave(ticket) => {
                     outside.remove(&ticket.claim.id);
                 }
@@ -281,13 +281,13 @@ impl<R: Register> Worker<R> {
         answers
     }
 
-    fn deliver(&mut self, answers: Vec<Answer>) {
+    fn deliver(&mut self, answers: Vec<Response>) {
         let mut answers = answers.into_iter();
         for pending in self.batch.drain(..) {
             let answer = pending.request.operation.as_ref().and_then(|_| answers.next());
             if let Some(Operation::Enter(ticket, ..)) = &pending.request.operation {
                 let outside = &mut self.lane.state.lock().outside;
-                if matches!(answer, Some(Answer::Outside(_))) {
+                if matches!(answer, Some(Response::Outside(_))) {
                     outside.insert(ticket.claim.id);
                 } else {
                     outside.remove(&ticket.claim.id);

@@ -1,6 +1,13 @@
 //! The store over a register in memory: the contract suite, and the promises beyond it.
 
+mod contention;
+mod doctor;
+mod expiry;
+mod faults;
 mod faulty;
+mod format;
+mod process;
+mod requests;
 mod suite;
 
 leasehold_contract::worker!(suite::connect);

@@ -169,7 +169,8 @@ fn upward_uses(krate: &str) -> Vec<String> {
 
 #[test]
 fn modules_use_only_what_design_md_lists_below_them() {
-    let crates = ["crates/store", "crates/leasehold", "crates/gateway", "crates/cli"];
+    let crates =
+        ["crates/store", "crates/register", "crates/leasehold", "crates/gateway", "crates/cli"];
     let breaches: Vec<_> = crates.into_iter().flat_map(upward_uses).collect();
     assert_none(
         &breaches,

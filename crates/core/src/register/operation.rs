@@ -8,7 +8,7 @@ use crate::{Ahead, Claim, ClaimId, Enter, Fences, Left, Line, Place, Terms};
 
 /// A claim, and the proof that the caller knows its session.
 #[derive(Debug, Clone)]
-pub struct Ticket {
+pub struct ClaimTicket {
     /// The claim.
     pub claim: Claim,
     /// A hash of the name of its session.
@@ -19,17 +19,17 @@ pub struct Ticket {
 #[derive(Debug, Clone)]
 pub enum Operation {
     /// Joins the line, or finds the place and renews it. Without terms, the claim cannot join.
-    Enter(Ticket, Enter, Option<Terms>),
+    Enter(ClaimTicket, Enter, Option<Terms>),
     /// Renews a claim that holds or waits.
-    Renew(Ticket),
+    Renew(ClaimTicket),
     /// Renews a claim only if it holds.
-    RenewHold(Ticket),
+    RenewHold(ClaimTicket),
     /// Ends a claim.
-    Leave(Ticket),
+    Leave(ClaimTicket),
     /// Gives a hold the note of the ticket, and its units if they are fewer.
-    Amend(Ticket),
+    Amend(ClaimTicket),
     /// Reserves fences for a hold.
-    Reserve(Ticket, NonZeroU32),
+    Reserve(ClaimTicket, NonZeroU32),
     /// Ends the claim of another client.
     Revoke(ClaimId),
     /// Writes the record.
@@ -46,12 +46,12 @@ pub enum Condition {
     /// The record has this version. With `None`: there is no record.
     Unchanged(Option<Version>),
     /// This claim holds.
-    Held(Ticket),
+    Held(ClaimTicket),
 }
 
 /// The answer to an [`Operation`].
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub enum Answer {
+pub enum Response {
     /// The place of a claim that entered.
     Place(Place),
     /// The line is full, and keeps nothing of a claim that wants to wait.

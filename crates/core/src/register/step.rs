@@ -3,7 +3,7 @@
 use std::num::NonZeroU32;
 use std::time::Duration;
 
-use super::operation::{Answer, Condition, Operation, Ticket};
+use super::operation::{ClaimTicket, Condition, Operation, Response};
 use super::state::{Foreign, ForeignLease, Leading, LineEntry, RegisterState, StoredRecord};
 use super::view::{Bounds, Turn, View};
 use crate::line::{self, Share};
@@ -18,9 +18,9 @@ const RECHECK: Duration = Duration::from_mins(1);
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Plan {
     /// These answers need no write. They count only if the view was read for these operations.
-    Answer(Vec<Answer>),
+    Answer(Vec<Response>),
     /// These answers count if the write is acknowledged.
-    Write(Update, Vec<Answer>),
+    Write(Update, Vec<Response>),
     /// There is no register. Create this empty one, and decide again. The absence of a register is
     /// a version that comes back, so a delayed creation must not carry a claim.
     Create(Update),
@@ -77,7 +77,7 @@ pub fn decide<'a>(
     beat: u64,
     is_in_doubt: bool,
 ) -> Plan {
-    let mut step = Step::begin(view, bounds, now, beat);
+    let mut step = Transaction::begin(view, bounds, now, beat);
     let (mut answers, mut needs_line, mut leaves) = (Vec::new(), false, false);
     for operation in operations {
         answers.push(step.apply(operation));
@@ -108,7 +108,7 @@ pub fn decide<'a>(
 #[must_use]
 pub fn turn(view: &View, id: ClaimId, bounds: &Bounds) -> Turn {
     let now = view.answered();
-    let Step { state, .. } = Step::begin(view, bounds, now, 0);
+    let Transaction { state, .. } = Transaction::begin(view, bounds, now, 0);
     let at = state.line.iter().position(|entry| entry.id == id);
     if state.is_granted(id) || (at.is_none() && state.has_room(bounds.longest_line)) {
         return Turn::Now;
@@ -123,7 +123,7 @@ pub fn turn(view: &View, id: ClaimId, bounds: &Bounds) -> Turn {
     Turn::Later { rank, lapse: lapses.chain(foreign).min() }
 }
 
-struct Step<'a> {
+struct Transaction<'a> {
     view: &'a View,
     bounds: &'a Bounds,
     now: Moment,
@@ -137,7 +137,7 @@ struct Step<'a> {
     leads: bool,
 }
 
-impl<'a> Step<'a> {
+impl<'a> Transaction<'a> {
     fn begin(view: &'a View, bounds: &'a Bounds, now: Moment, beat: u64) -> Self {
         let mut state = view.state.clone().unwrap_or_default();
         state.line.retain(|entry| view.lapses_at(entry, bounds) > now);
@@ -168,46 +168,46 @@ impl<'a> Step<'a> {
         Update { state: RegisterState { identity, foreign: None, ..self.state }, changes_shown }
     }
 
-    fn apply(&mut self, operation: &Operation) -> Answer {
+    fn apply(&mut self, operation: &Operation) -> Response {
         match operation {
             Operation::Enter(ticket, enter, terms) => {
                 self.restamp();
-                self.enter(ticket, *enter, terms.as_ref()).unwrap_or_else(Answer::NoEntry)
+                self.enter(ticket, *enter, terms.as_ref()).unwrap_or_else(Response::NoEntry)
             }
             Operation::Renew(ticket) => self.change(self.usable(ticket), Self::renew),
             Operation::RenewHold(ticket) => self.change(self.held(ticket), Self::renew),
-            Operation::Leave(ticket) => Answer::Left(self.leave(ticket)),
+            Operation::Leave(ticket) => Response::Left(self.leave(ticket)),
             Operation::Amend(ticket) => self.change(self.held(ticket), |step, at| {
                 let entry = &mut step.state.line[at];
                 entry.note = ticket.claim.note.clone();
                 entry.share.units = entry.share.units.min(ticket.claim.units());
             }),
             Operation::Reserve(ticket, count) => {
-                Answer::Reserved(self.held(ticket).map(|_| self.draw(*count)))
+                Response::Reserved(self.held(ticket).map(|_| self.draw(*count)))
             }
             Operation::Revoke(id) => {
                 let at = self.state.line.iter().position(|entry| entry.id == *id);
                 self.change(at, |step, at| drop(step.state.line.remove(at)))
             }
-            Operation::Write(condition, record) => Answer::Done(self.write(condition, record)),
+            Operation::Write(condition, record) => Response::Done(self.write(condition, record)),
             Operation::Read => {
                 let at = Some(self.view.estimate(self.now));
-                Answer::Record(Reading { written: self.record().cloned(), at })
+                Response::Record(Reading { written: self.record().cloned(), at })
             }
-            Operation::Inspect => Answer::Line(self.inspect()),
+            Operation::Inspect => Response::Line(self.inspect()),
         }
     }
 
-    fn change(&mut self, at: Option<usize>, change: impl FnOnce(&mut Self, usize)) -> Answer {
-        Answer::Done(at.map(|at| change(self, at)).is_some())
+    fn change(&mut self, at: Option<usize>, change: impl FnOnce(&mut Self, usize)) -> Response {
+        Response::Done(at.map(|at| change(self, at)).is_some())
     }
 
     fn enter(
         &mut self,
-        ticket: &Ticket,
+        ticket: &ClaimTicket,
         enter: Enter,
         terms: Option<&Terms>,
-    ) -> Result<Answer, NoEntry> {
+    ) -> Result<Response, NoEntry> {
         let at = if self.state.line.iter().any(|entry| entry.id == ticket.claim.id) {
             self.usable(ticket).ok_or(NoEntry::NoClaim)?
         } else if enter == Enter::Stay {
@@ -221,8 +221,8 @@ impl<'a> Step<'a> {
             if !self.state.has_room(self.bounds.longest_line) {
                 let ahead = self.ahead(None);
                 return Ok(match enter {
-                    Enter::Try => Answer::Place(Place::Refused(ahead)),
-                    _ => Answer::Outside(ahead),
+                    Enter::Try => Response::Place(Place::Refused(ahead)),
+                    _ => Response::Outside(ahead),
                 });
             }
             self.join(ticket, terms)
@@ -231,17 +231,17 @@ impl<'a> Step<'a> {
             Some(fence) => Place::Held(fence),
             None if enter == Enter::Try => {
                 self.state.line.remove(at);
-                return Ok(Answer::Place(Place::Refused(self.ahead(Some(at)))));
+                return Ok(Response::Place(Place::Refused(self.ahead(Some(at)))));
             }
             None => Place::Waiting(Waiting { ahead: self.ahead(Some(at)), recheck: RECHECK }),
         };
         // The caller counts its lease from this request, so the answer needs a write.
         self.renew(at);
-        Ok(Answer::Place(place))
+        Ok(Response::Place(place))
     }
 
     /// Puts a claim at the end of the line. It has no lease until it is renewed.
-    fn join(&mut self, ticket: &Ticket, terms: &Terms) -> usize {
+    fn join(&mut self, ticket: &ClaimTicket, terms: &Terms) -> usize {
         self.state.line.push(LineEntry {
             id: ticket.claim.id,
             session: ticket.session,
@@ -270,7 +270,7 @@ impl<'a> Step<'a> {
         self.leads |= entry.fence.is_some();
     }
 
-    fn leave(&mut self, ticket: &Ticket) -> Left {
+    fn leave(&mut self, ticket: &ClaimTicket) -> Left {
         let Some(at) = self.find(ticket) else { return Left::Gone };
         let entry = self.state.line.remove(at);
         match entry.fence {
@@ -325,28 +325,31 @@ impl<'a> Step<'a> {
         }
     }
 
-    /// The next fences. The server's time is their floor, so they grow through a deletion.
+    /// Up to `count` new fences. They end at the server's time, and not ahead of it, so the fences
+    /// after a deletion are greater.
     fn draw(&mut self, count: NonZeroU32) -> Fences {
-        let floor = u64::try_from(self.view.estimate(self.now).as_micros()).unwrap_or_default();
-        let fences = Fences { first: Fence::new(floor.max(self.state.fence + 1)), count };
-        self.state.fence = fences.last().get();
-        fences
+        let time = u64::try_from(self.view.estimate(self.now).as_micros()).unwrap_or_default();
+        let last = time.max(self.state.fence + 1);
+        let free = u32::try_from(last - self.state.fence).ok().and_then(NonZeroU32::new);
+        let count = free.map_or(count, |free| free.min(count));
+        self.state.fence = last;
+        Fences { first: Fence::new(last + 1 - u64::from(count.get())), count }
     }
 
     fn latest(&self) -> Duration {
         self.view.latest(self.now, self.bounds)
     }
 
-    fn find(&self, ticket: &Ticket) -> Option<usize> {
+    fn find(&self, ticket: &ClaimTicket) -> Option<usize> {
         let mut line = self.state.line.iter();
         line.position(|entry| (entry.id, entry.session) == (ticket.claim.id, ticket.session))
     }
 
-    fn usable(&self, ticket: &Ticket) -> Option<usize> {
+    fn usable(&self, ticket: &ClaimTicket) -> Option<usize> {
         self.find(ticket).filter(|at| self.view.is_usable(&self.state.line[*at]))
     }
 
-    fn held(&self, ticket: &Ticket) -> Option<usize> {
+    fn held(&self, ticket: &ClaimTicket) -> Option<usize> {
         self.usable(ticket).filter(|at| self.state.line[*at].fence.is_some())
     }
 

@@ -325,7 +325,9 @@ impl<'a> DetachedClaim<'a> {
 
     /// The answer to the caller, if the deadline of the lease allows it.
     async fn accept(&mut self, end: End) -> Result<Claimed> {
-        let has_line = self.client.store_of(&self.grant).guarantees().has(Property::Line);
+        let guarantees = self.client.store_of(&self.grant).guarantees();
+        let is_outside =
+            |ahead: &Ahead| ahead.rank.is_none() && guarantees.longest_line < usize::MAX;
         match end {
             End::Held(fences) => {
                 self.take_notices_down();
@@ -336,7 +338,7 @@ impl<'a> DetachedClaim<'a> {
             }
             // This asks the store nothing, because the store may be in trouble. The last renewal
             // keeps the place.
-            End::InLine(ahead) if has_line => {
+            End::InLine(ahead) if guarantees.has(Property::Line) && !is_outside(&ahead) => {
                 self.grant.is_place = true;
                 Ok(Claimed::Waiting(self.grant.clone(), self.deadline()?, ahead))
             }
