@@ -272,6 +272,60 @@ export interface Job {
   code: number | null;
   failures: number;
   next_unix_ms: number | null;
+  // A gateway of an earlier release lacks the next fields.
+  /** The worst that applies. */
+  health?: "failed" | "overdue" | "too_long" | "fine";
+  last_success_unix_ms?: number;
+  /** From when the job counts as overdue. A version never does. */
+  overdue_unix_ms?: number;
+  /** The oldest comes first. */
+  runs?: PastRun[];
+}
+
+export interface PastRun {
+  state: "running" | "succeeded" | "failed" | "interrupted" | "died" | "missed";
+  period: string;
+  is_periodic: boolean;
+  owner: string;
+  fence: number | null;
+  started_unix_ms: number;
+  ended_unix_ms: number | null;
+  duration_ms: number | null;
+  code: number | null;
+  /** Which try of its period this was, from 1. */
+  tries: number;
+  /** How many periods in a row a `missed` run stands for. */
+  missed: number;
+}
+
+export interface PastHold {
+  /** Nobody knows how a hold with `ended` has ended. */
+  state: "held" | "released" | "lost" | "broken" | "died" | "ended";
+  owner: string;
+  note: string;
+  fence: number | null;
+  units: number;
+  limit: number;
+  began_unix_ms: number;
+  /** It was certainly held until this time. */
+  seen_unix_ms: number;
+  /** For `died`, the latest possible end. */
+  ended_unix_ms: number | null;
+  waited_ms: number | null;
+  broken_by: string | null;
+  reason: string | null;
+}
+
+export interface History {
+  key: string;
+  kind: "lock" | "job" | "office";
+  now_unix_ms: number;
+  /** The oldest comes first. Those of an office are its leaders. */
+  holds: PastHold[];
+  runs: PastRun[];
+  /** How many holds are missing. If this is not exact, there may be more. */
+  left_out: number;
+  left_out_is_exact: boolean;
 }
 
 export interface Line {
@@ -305,6 +359,13 @@ export interface ClientOptions {
   tls?: { ca?: string; cert?: string; key?: string };
   /** For a store: the properties that it must have, such as "survives-failover". */
   demand?: string | string[];
+  /** For a store: it keeps the last holds and runs of this client. A gateway does so by default. */
+  history?: boolean;
+  /**
+   * For a store: the client keeps a released lock for this time, so that its next lock needs no
+   * request. Others wait longer. It must be shorter than each TTL. Default: 0.
+   */
+  linger?: number;
 }
 
 /** Access to the locks of one store: directly, or through one or several gateways. */
@@ -315,7 +376,7 @@ export class Client {
    * The store of `leasehold run`: that of `LEASEHOLD_STORE`, or else of the configuration file, or
    * else the embedded file of this user.
    */
-  static default(options?: Pick<ClientOptions, "demand">): Client;
+  static default(options?: Pick<ClientOptions, "demand" | "history" | "linger">): Client;
   /**
    * Plain data for another thread or process, which calls `new Client(...settings)`. They contain
    * the token or the password.
@@ -347,10 +408,15 @@ export class Client {
   /** The holders and the waiters of a key. */
   inspect(key: string): Promise<Line>;
   /**
-   * Ends the hold with this fence, or all holds of the key, and returns their holders. They learn
-   * of it at their next renewal, and may act until then.
+   * The last holds and runs of a lock, a job or an office. `at` leaves those that went on at this
+   * time, and `since` also the later ones. Both are times as from `Date.now()`.
    */
-  breakLock(key: string, options?: { fence?: number }): Promise<Party[]>;
+  history(key: string, options?: { at?: number; since?: number }): Promise<History>;
+  /**
+   * Ends the hold with this fence, or all holds of the key, and returns their holders. They learn
+   * of it at their next renewal, and may act until then. The history gets the `reason`.
+   */
+  breakLock(key: string, options?: { fence?: number; reason?: string }): Promise<Party[]>;
   /** Becomes the leader. `note` is its address. */
   campaign(key: string, note?: string, options?: HoldOptions): Promise<Leader>;
   /** Leads while `work` runs. Throws Lost at its end if another may lead already. */
@@ -388,6 +454,6 @@ export class Client {
     work: (turn: Turn) => Promise<unknown> | unknown,
     options: JobOptions,
   ): Promise<boolean>;
-  /** The jobs whose keys begin with `prefix`, each with its last run. */
+  /** The jobs whose keys begin with `prefix`, each with its health and its last runs. */
   jobs(prefix?: string): Promise<Job[]>;
 }

@@ -35,6 +35,8 @@ function isAnswer(/** @type {string} */ path, /** @type {Answer} */ answer) {
       return "leader" in answer;
     case "jobs":
       return Array.isArray(answer.jobs);
+    case "history":
+      return Array.isArray(answer.holds) && Array.isArray(answer.runs);
     case "locks":
     case "break":
       return Array.isArray(answer.holders);

@@ -6,7 +6,7 @@ const { JobFailed, JobMissed, Nested, Unsupported, lost } = require("./errors.cj
 const { Gateways } = require("./gateways.cjs");
 const { Held, HeldAll, Leader, Turn } = require("./held.cjs");
 const { HttpWay } = require("./http.cjs");
-const { OPTIONS, checkKey, checkKeys, checkOptions, share } = require("./input.cjs");
+const { OPTIONS, checkKey, checkKeys, checkOptions, share, whole } = require("./input.cjs");
 const { NativeWay, defaultStore } = require("./native.cjs");
 const { sleep } = require("./time.cjs");
 
@@ -23,6 +23,17 @@ const NESTED = 1_000;
 const isStore = (address) =>
   typeof address === "string" && /^\s*(?!https?:)[a-z][a-z\d+-]*:(?!\d+\/?$)/i.test(address);
 
+/** @param {import("./way.js").StoreOptions} options */
+function refuseForGateways({ demand, history, linger }) {
+  const refusal = (/** @type {string} */ said) => new Unsupported(said, 501);
+  if (demand) throw refusal("a gateway chooses its store: give `leasehold serve --demand` there");
+  if (history !== undefined) {
+    throw refusal("`history` is for the URL of a store: a gateway keeps the history of its " +
+      "clients, unless it has `leasehold serve --no-history`");
+  }
+  if (linger) throw refusal("`linger` is for the URL of a store: a gateway keeps no idle hold");
+}
+
 class Client {
   /** @type {import("./way.js").Way} */
   #way;
@@ -37,8 +48,8 @@ class Client {
    * @param {import("../leasehold-client.mjs").ClientOptions} options
    */
   constructor(given, options = {}) {
-    checkOptions(options, ["token", "tls", "demand"]);
-    const { token = null, tls = {} } = options;
+    checkOptions(options, ["token", "tls", ...OPTIONS.store]);
+    const { token = null, tls = {}, history, linger } = options;
     checkOptions(tls, ["ca", "cert", "key"]);
     const demand = [options.demand ?? []].flat().join(",") || undefined;
     let addresses = [given].flat();
@@ -47,23 +58,20 @@ class Client {
         throw new TypeError("`token` and `tls` are for gateways: a store has its login and its " +
           "certificates in its URL");
       }
-      const way = (this.#way = new NativeWay(addresses[0], demand));
+      const way = (this.#way = new NativeWay(addresses[0], { demand, history, linger }));
       addresses = [way.url];
     } else {
       this.#gateways = new Gateways(addresses, token, { ...tls });
-      if (demand) {
-        const said = "a gateway chooses its store: give `leasehold serve --demand` there";
-        throw new Unsupported(said, 501);
-      }
+      refuseForGateways({ demand, history, linger });
       this.#way = new HttpWay(this.#gateways, (...request) => this._ask(...request));
     }
-    const own = { token, tls: { ...tls }, demand };
+    const own = { token, tls: { ...tls }, demand, history, linger };
     this.#settings = { addresses: addresses.map(String), options: own };
   }
 
-  /** @param {{ demand?: string | string[] }} options */
+  /** @param {import("../leasehold-client.mjs").ClientOptions} options */
   static default(options = {}) {
-    checkOptions(options, ["demand"]);
+    checkOptions(options, OPTIONS.store);
     return new this(defaultStore(), options);
   }
 
@@ -169,11 +177,20 @@ class Client {
     return { key, holders, waiters, record };
   }
 
-  /** @param {string} key @param {{ fence?: number }} options */
-  async breakLock(key, options = {}) {
-    checkOptions(options, ["fence"]);
+  /** @param {string} key @param {{ at?: number, since?: number }} options */
+  async history(key, options = {}) {
+    checkOptions(options, ["at", "since"]);
     checkKey(key);
-    return this.#way.breakLock(key, options.fence);
+    const history = await this.#way.history(key, whole(options.at), whole(options.since));
+    delete history.isDoubtful;
+    return history;
+  }
+
+  /** @param {string} key @param {{ fence?: number, reason?: string }} options */
+  async breakLock(key, options = {}) {
+    checkOptions(options, ["fence", "reason"]);
+    checkKey(key);
+    return this.#way.breakLock(key, options.fence, options.reason);
   }
 
   async jobs(prefix = "") {

@@ -110,9 +110,17 @@ class HttpWay {
     return this.#get(pathOf("locks", key));
   }
 
+  /** @type {Way["history"]} */
+  history(key, at, since) {
+    const times = Object.entries({ at, since }).filter(([, time]) => time !== undefined);
+    const query = times.map(([name, time]) => `${name}_unix_ms=${time}`).join("&");
+    return this.#get(pathOf("locks", key, "history") + (query && `?${query}`));
+  }
+
   /** @type {Way["breakLock"]} */
-  async breakLock(key, fence) {
-    return (await this.#link.ask(pathOf("locks", key, "break"), { fence }, ANSWER)).answer.holders;
+  async breakLock(key, fence, reason) {
+    const path = pathOf("locks", key, "break");
+    return (await this.#link.ask(path, { fence, reason }, ANSWER)).answer.holders;
   }
 
   /** @type {Way["follow"]} */

@@ -14,15 +14,17 @@ const OPTIONS = {
   locks: [...TERMS, ...SHARE, "failOnDeadlock"],
   office: [...TERMS, "failOnDeadlock"],
   job: [...TERMS, ...SCHEDULE],
+  store: ["demand", "history", "linger"],
   rate: ["permits", "burst", "wait", "signal", "away"],
 };
 
 const NUMBERS = new Set([
   "ttl", "wait", "maxHold", "slots", "units", "every", "atLeast", "retries", "noLaterThan",
-  "permits", "burst", "fence",
+  "permits", "burst", "fence", "linger", "at", "since",
 ]);
 
-const SWITCHES = new Set(["failOnDeadlock"]);
+const SWITCHES = new Set(["failOnDeadlock", "history"]);
+const NEVER_NEGATIVE = new Set(["linger", "at", "since"]);
 
 /**
  * With `timeout` in place of `wait`, a caller would wait for ever. With "3000" or NaN, a wait would
@@ -46,6 +48,7 @@ function checkOptions(options, names) {
     if (SWITCHES.has(name) && typeof value !== "boolean") {
       throw new TypeError(`\`${name}\` is true or false, and not ${inspect(value)}`);
     }
+    if (NEVER_NEGATIVE.has(name) && value < 0) throw new TypeError(`\`${name}\` is at least 0`);
     if (name === "maxHold" && value <= 0) throw new TypeError("`maxHold` is more than 0");
     if (name === "away" && value !== "open" && value !== "closed") {
       throw new TypeError(`\`away\` is "open" or "closed", and not ${inspect(value)}`);

@@ -90,13 +90,15 @@ class NativeLease {
 class NativeWay {
   #engine;
 
-  /** @param {string} url @param {string | undefined} demand */
-  constructor(url, demand) {
+  /** @param {string} url @param {import("./way.js").StoreOptions} options */
+  constructor(url, { demand, history = false, linger = 0 }) {
     const { bridge } = connect("the URL of a store");
+    // The engine takes 32 bits. Each call refuses a linger that is longer than its TTL.
+    const settings = [url, demand, history, Math.min(Math.ceil(linger), 2 ** 32 - 1)];
     // A path may be relative, and each `memory:` is another store.
-    const name = JSON.stringify([url, demand, url.startsWith("sqlite:") && process.cwd()]);
+    const name = JSON.stringify([...settings, url.startsWith("sqlite:") && process.cwd()]);
     const isShared = !url.startsWith("memory:");
-    const opened = engines.get(name) ?? valueOf(JSON.parse(bridge.open(url, demand)));
+    const opened = engines.get(name) ?? valueOf(JSON.parse(bridge.open(...settings)));
     if (isShared) engines.set(name, opened);
     this.#engine = opened.engine;
     /** @type {string} The URL for other processes. */
@@ -187,9 +189,14 @@ class NativeWay {
     return valueOf(await this.#ask("inspect", { key }));
   }
 
+  /** @type {Way["history"]} */
+  async history(key, at, since) {
+    return valueOf(await this.#ask("history", { key, at, since }));
+  }
+
   /** @type {Way["breakLock"]} */
-  async breakLock(key, fence) {
-    return valueOf(await this.#ask("break", { key, fence }));
+  async breakLock(key, fence, reason) {
+    return valueOf(await this.#ask("break", { key, fence, reason }));
   }
 
   /** @param {"locks" | "elections"} kind @param {string} key @param {AbortSignal} [signal] */

@@ -4,6 +4,13 @@ import type { JobOptions, LockOptions, RateOptions } from "../leasehold-client.m
 
 export type { JobOptions, LockOptions, RateOptions };
 
+/** The options of a client that only the native engine has. */
+export interface StoreOptions {
+  demand?: string;
+  history?: boolean;
+  linger?: number;
+}
+
 /** The options of a call, for its way. */
 export interface Claiming extends LockOptions {
   /**
@@ -49,7 +56,8 @@ export interface Way {
   leader(key: string): Promise<any>;
   jobs(prefix: string): Promise<any[]>;
   inspect(key: string): Promise<Answer>;
-  breakLock(key: string, fence?: number): Promise<any[]>;
+  history(key: string, at?: number, since?: number): Promise<Answer>;
+  breakLock(key: string, fence?: number, reason?: string): Promise<any[]>;
   follow(kind: "locks" | "elections", key: string, signal?: AbortSignal): AsyncGenerator<any>;
 }
 

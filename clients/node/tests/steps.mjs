@@ -102,7 +102,7 @@ const VERBS = {
     })(1);
     return wasHeld;
   },
-  break: (client, key) => client.breakLock(key),
+  break: (client, key, options) => client.breakLock(key, options),
   retry_after: async (client, key, rate) => (await client.decide(key, rate)).retryAfter,
   async child(_, ...words) {
     const scenes = fileURLToPath(new URL("scenes.mjs", import.meta.url));
@@ -132,7 +132,8 @@ const program = {
   alarm(ms) {
     program.limit = AbortSignal.timeout(ms);
   },
-  client: (address, { tls }) => new Client(address, tls ? { tls: { ca: "any" } } : {}),
+  client: (address, { tls, ...options }) =>
+    new Client(address, tls ? { ...options, tls: { ca: "any" } } : options),
   copy: (client) => new Client(...structuredClone(client.settings())),
 };
 

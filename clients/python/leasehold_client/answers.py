@@ -51,6 +51,8 @@ def is_answer(path: str, answer: Answer) -> bool:
         return has_fields(answer, left_ms=int) if rest else has_fields(answer, holds=list)
     if verb == "jobs":
         return has_fields(answer, jobs=list)
+    if verb == "history":
+        return has_fields(answer, holds=list, runs=list)
     if verb in ("locks", "break"):
         return has_fields(answer, holders=list)
     return is_decision(answer) if verb == "take" else "key" in answer

@@ -13,7 +13,16 @@ from .outer import OUTER, holds_around, refuse_nesting
 from .process import this_process
 from .steps import Cancel, Steps, raise_if
 from .way import Grip, Way
-from .wishes import Decision, JobWish, LockWish, RateWish, Terms, check_call
+from .wishes import (
+    Decision,
+    JobWish,
+    LockWish,
+    RateWish,
+    StoreOptions,
+    Terms,
+    check_call,
+    check_times,
+)
 
 if TYPE_CHECKING:
     import ssl
@@ -30,8 +39,14 @@ class Calls:
         token: str | None,
         tls: ssl.SSLContext | None,
         demand: str | None,
+        history: bool | None = None,
+        linger: float = 0.0,
     ) -> None:
-        self.addresses, self.token, self.tls, self.demand = addresses, token, tls, demand
+        check_times(linger=linger)
+        if history is not None and not isinstance(history, bool):
+            raise TypeError(f"`history` is True or False, and not {type(history).__name__}")
+        self.addresses, self.token, self.tls = addresses, token, tls
+        self.options = StoreOptions(demand, history, linger or 0.0)
         scheme, colon, rest = addresses[0].strip().partition(":")
         # `host:7600` is the address of a gateway that lacks its scheme.
         is_url = bool(colon) and scheme[:1].isalpha() and not rest.partition("/")[0].isdigit()
@@ -45,6 +60,14 @@ class Calls:
             self._context = checked_tls(addresses, token, tls)
             if demand is not None:
                 raise Unsupported("a gateway demands for its clients: `leasehold serve --demand`")
+            if history is not None:
+                raise Unsupported(
+                    "`history` is for the URL of a store: a gateway keeps the history of its "
+                    "clients, unless it has `leasehold serve --no-history`"
+                )
+            if linger:
+                said = "`linger` is for the URL of a store: a gateway keeps no idle hold"
+                raise Unsupported(said)
         self.way()
 
     def way(self) -> Way:
@@ -56,7 +79,7 @@ class Calls:
         if self._is_store:
             from .engine import EngineWay
 
-            way = EngineWay(self.addresses[0], self.demand)
+            way = EngineWay(self.addresses[0], self.options)
             self.addresses = (way.engine.url_for_others(self.addresses[0]),)
         else:
             from .remote import GatewayWay
@@ -204,6 +227,10 @@ class Calls:
         """The way for a call that only has a key."""
         check_call(key)
         return self.way()
+
+    def history(self, key: str, at: float | None, since: float | None) -> Steps[Any]:
+        check_times(at=at, since=since)
+        return self.about(key).history(key, at, since)
 
     def close(self) -> Steps[None]:
         way = self.way()

@@ -30,7 +30,9 @@ class Client:
     works in a forked child, and it can be pickled.
 
     The URL of a store, such as redis://localhost, needs the native package. `demand` then names the
-    properties that the store must have, as in "line,survives-crash".
+    properties that the store must have, as in "line,survives-crash". With `history=True` the store
+    keeps the last holds and runs of this client. With `linger`, the client keeps a released lock
+    for so many seconds, so that its next lock needs no request, and others wait longer.
 
     For addresses with https, `tls` can have an authority or a certificate of your own.
     """
@@ -41,6 +43,8 @@ class Client:
         token: str | None = None,
         tls: ssl.SSLContext | None = None,
         demand: str | Iterable[str] | None = None,
+        history: bool | None = None,
+        linger: float = 0.0,
     ) -> None:
         if not gateways:
             raise ValueError(
@@ -51,20 +55,26 @@ class Client:
             raise TypeError("give each address as an argument: Client(one, another)")
         if demand is not None and not isinstance(demand, str):
             demand = ",".join(demand)
-        self._calls = Calls(gateways, token, tls, demand or None)
+        self._calls = Calls(gateways, token, tls, demand or None, history, linger)
 
     @classmethod
-    def default(cls, *, demand: str | Iterable[str] | None = None) -> Client:
+    def default(
+        cls,
+        *,
+        demand: str | Iterable[str] | None = None,
+        history: bool | None = None,
+        linger: float = 0.0,
+    ) -> Client:
         """A client of the store that `leasehold run` uses: the embedded store of this user, unless
         LEASEHOLD_STORE or the configuration file names another. Needs the native package."""
-        return cls(native_module().default_store(), demand=demand)
+        return cls(native_module().default_store(), demand=demand, history=history, linger=linger)
 
     def __getstate__(self) -> dict[str, Any]:
         """The settings, with the password or the token. Holds stay in their process."""
         calls = self._calls
         if calls.tls is not None:
             raise TypeError("an SSLContext cannot be pickled: make the client in the worker")
-        return {**vars(self), "_calls": (calls.addresses, calls.token, None, calls.demand)}
+        return {**vars(self), "_calls": (calls.addresses, calls.token, None, *calls.options)}
 
     def __setstate__(self, state: dict[str, Any]) -> None:
         settings = state["_calls"]
@@ -186,13 +196,30 @@ class Client:
         """`inspect` for asyncio."""
         return cast("Answer", await run_async(self._calls.about(key).inspect(key)))
 
-    def break_lock(self, key: str, *, fence: int | None = None) -> list[Answer]:
-        """Ends the hold with this fence, or all holds, by force. Returns their holders."""
-        return cast("list[Answer]", run(self._calls.about(key).break_holds(key, fence)))
+    def history(self, key: str, *, at: float | None = None, since: float | None = None) -> Answer:
+        """The last holds and runs of a lock, a job or an office: a dict with `holds` and `runs`,
+        the oldest first. `at` leaves those that went on at this time, and `since` also the later
+        ones. Both are times as from `time.time()`."""
+        return cast("Answer", run(self._calls.history(key, at, since)))
 
-    async def break_lock_async(self, key: str, *, fence: int | None = None) -> list[Answer]:
+    async def history_async(
+        self, key: str, *, at: float | None = None, since: float | None = None
+    ) -> Answer:
+        """`history` for asyncio."""
+        return cast("Answer", await run_async(self._calls.history(key, at, since)))
+
+    def break_lock(self, key: str, *, fence: int | None = None, reason: str = "") -> list[Answer]:
+        """Ends the hold with this fence, or all holds, by force. Returns their holders. The history
+        of the key gets the `reason`."""
+        steps = self._calls.about(key).break_holds(key, fence, reason or "")
+        return cast("list[Answer]", run(steps))
+
+    async def break_lock_async(
+        self, key: str, *, fence: int | None = None, reason: str = ""
+    ) -> list[Answer]:
         """`break_lock` for asyncio."""
-        return cast("list[Answer]", await run_async(self._calls.about(key).break_holds(key, fence)))
+        steps = self._calls.about(key).break_holds(key, fence, reason or "")
+        return cast("list[Answer]", await run_async(steps))
 
     def events(self, key: str, *, cancel: threading.Event | None = None) -> Stream:
         """Yields the present holders and waiters and then every change, until `cancel` is set:
@@ -347,7 +374,8 @@ class Client:
         return await run_async(self._calls.begin(key, **options))
 
     def jobs(self, prefix: str = "") -> list[Answer]:
-        """The jobs whose keys begin with `prefix`, each with its last run."""
+        """The jobs whose keys begin with `prefix`, each with its last run, its `health` and its
+        earlier `runs`."""
         return cast("list[Answer]", run(self._calls.about(prefix).jobs(prefix)))
 
     async def jobs_async(self, prefix: str = "") -> list[Answer]:

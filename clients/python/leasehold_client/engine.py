@@ -25,7 +25,7 @@ from .process import this_process
 from .steps import LOOK, PIECE, Cancel, Pending, Steps, now, raise_if
 from .version import __version__
 from .way import Feed, Grip
-from .wishes import JobWish, LockWish, RateWish, Terms
+from .wishes import JobWish, LockWish, RateWish, StoreOptions, Terms
 
 if TYPE_CHECKING:
     from leasehold_native import _native
@@ -180,10 +180,11 @@ def for_engine(wish: LockWish) -> tuple[Any, ...]:
 class EngineWay:
     """A store that this process has opened."""
 
-    def __init__(self, url: str, demand: str | None) -> None:
+    def __init__(self, url: str, options: StoreOptions) -> None:
         self.module = native_module()
+        demand, history, linger = options
         try:
-            self.engine: _native.Engine = self.module.Engine(url, demand)
+            self.engine: _native.Engine = self.module.Engine(url, demand, bool(history), linger)
         except Invalid as error:
             raise ValueError(str(error)) from None
         self.name = self.engine.url_for_others(url)
@@ -237,8 +238,11 @@ class EngineWay:
     def inspect(self, key: str) -> Steps[Any]:
         return self.call(self.engine.inspect, key)
 
-    def break_holds(self, key: str, fence: int | None) -> Steps[Any]:
-        return self.call(self.engine.break_holds, key, fence)
+    def history(self, key: str, at: float | None, since: float | None) -> Steps[Any]:
+        return self.call(self.engine.history, key, at, since)
+
+    def break_holds(self, key: str, fence: int | None, reason: str) -> Steps[Any]:
+        return self.call(self.engine.break_holds, key, fence, reason)
 
     def follow(self, key: str, is_office: bool) -> Feed:
         return EngineFeed(self, self.engine.follow(key, is_office))

@@ -72,5 +72,6 @@ def holds_around(way: Way) -> tuple[OuterHold, ...]:
     for owner, held, _ in OUTER.get():
         if not held._is_over() and held._way.name == way.name and waits_for(owner(), caller()):
             grips = getattr(held._grip, "_grips", (held._grip,))
-            holds += zip(getattr(held, "fences", (held.key,)), grips)
+            keys = getattr(held, "fences", (held.key,))
+            holds += [(key, grips[at]) for at, key in enumerate(keys)]
     return tuple(holds[-MOST_OUTER:])

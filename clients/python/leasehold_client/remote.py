@@ -304,8 +304,14 @@ class GatewayWay:
     def inspect(self, key: str) -> Steps[Any]:
         return self._read(f"locks/{quoted(key)}", None)
 
-    def break_holds(self, key: str, fence: int | None) -> Steps[Any]:
-        return self._read(f"locks/{quoted(key)}/break", "holders", {"fence": fence})
+    def history(self, key: str, at: float | None, since: float | None) -> Steps[Any]:
+        times = {"at_unix_ms": millis(at), "since_unix_ms": millis(since)}
+        query = "&".join(f"{name}={time}" for name, time in times.items() if time is not None)
+        return self._read(f"locks/{quoted(key)}/history{query and '?'}{query}", None)
+
+    def break_holds(self, key: str, fence: int | None, reason: str) -> Steps[Any]:
+        body = {"fence": fence, "reason": reason}
+        return self._read(f"locks/{quoted(key)}/break", "holders", body)
 
     def follow(self, key: str, is_office: bool) -> Feed:
         kind = "elections" if is_office else "locks"

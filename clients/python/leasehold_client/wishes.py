@@ -59,6 +59,14 @@ class RateOptions(TypedDict, total=False):
     away: Literal["open", "closed"]
 
 
+class StoreOptions(NamedTuple):
+    """The options of a client that only the native engine has."""
+
+    demand: str | None = None
+    history: bool | None = None
+    linger: float = 0.0
+
+
 class Terms(NamedTuple):
     ttl: float
     owner: str | None
@@ -117,6 +125,16 @@ def check_call(key: str, wait: float | None = None) -> None:
         raise TypeError(f"a key is a string, and not {type(key).__name__}")
     if wait is not None and math.isnan(wait):  # the wait would never end
         raise ValueError("`wait` is a number of seconds or None, and not NaN")
+
+
+def check_times(**times: float | None) -> None:
+    for name, value in times.items():
+        if value is None:
+            continue
+        if isinstance(value, bool) or not isinstance(value, (int, float)):
+            raise TypeError(f"`{name}` is a number of seconds, and not {type(value).__name__}")
+        if not 0 <= value < math.inf:
+            raise ValueError(f"`{name}` is a number of seconds from 0, and not {value}")
 
 
 def end_of(wait: float | None, start: float) -> float:

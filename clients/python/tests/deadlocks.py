@@ -6,6 +6,7 @@ import subprocess
 import sys
 
 from leasehold_client import Deadlock, Invalid
+
 from tests.site import PATIENCE, Meddling, SiteTest, gateway_only, until
 from tests.standing import Standing, deadlock, why
 

@@ -11,6 +11,7 @@ import threading
 from concurrent.futures import Future
 
 from leasehold_client import log
+
 from tests.site import PATIENCE, until
 
 

@@ -83,8 +83,9 @@ class Program:
         signal.signal(signal.SIGALRM, ring)
         signal.setitimer(signal.ITIMER_REAL, millis / 1000)
 
-    def client(self, address, tls):
-        return Client(address, tls=ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT) if tls else None)
+    def client(self, address, tls=False, **options):
+        context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT) if tls else None
+        return Client(address, tls=context, **options)
 
     def copy(self, client):
         return pickle.loads(pickle.dumps(client))

@@ -33,12 +33,25 @@ impl Default for Terms {
     }
 }
 
+/// The options of an [`Engine`], for all its calls.
+#[derive(Debug, Clone, Default)]
+pub struct EngineOptions {
+    /// The properties that the store must have, as in `line,wakes`.
+    pub demand: Option<String>,
+    /// As [`ClientBuilder::history`].
+    pub history: bool,
+    /// As [`ClientBuilder::linger`].
+    pub linger: Duration,
+}
+
 /// The access to one store. All its calls share the connections.
 #[derive(Debug)]
 pub struct Engine {
     store: Arc<dyn Store>,
     demand: Properties,
-    /// For calls that hold nothing.
+    has_history: bool,
+    linger: Duration,
+    /// For calls that hold nothing. All clients write their history through it.
     pub(crate) reader: Client,
     /// Calls with the same terms share a session, and a queue for each key.
     clients: Mutex<VecDeque<(Terms, Client)>>,
@@ -47,14 +60,16 @@ pub struct Engine {
 }
 
 impl Engine {
-    /// The store at `url`, which must have the properties in `demand` (as in `line,wakes`). No IO
-    /// happens yet.
-    pub fn open(url: &str, demand: Option<&str>) -> Result<Self> {
-        let demand = demand.map(str::parse).transpose()?.unwrap_or(Properties::NONE);
+    /// The store at `url`. No IO happens yet.
+    pub fn open(url: &str, options: &EngineOptions) -> Result<Self> {
+        let (has_history, linger) = (options.history, options.linger);
+        let demand =
+            options.demand.as_deref().map(str::parse).transpose()?.unwrap_or(Properties::NONE);
         // With the URL, the error can name an option that gives a missing property.
-        let reader = Client::builder().url(url).demand(demand).build()?;
+        let reader = Client::builder().url(url).demand(demand).history(has_history).build()?;
         let store = Arc::clone(reader.store());
-        Ok(Self { store, demand, reader, clients: Mutex::default(), limiters: Mutex::default() })
+        let (clients, limiters) = (Mutex::default(), Mutex::default());
+        Ok(Self { store, demand, has_history, linger, reader, clients, limiters })
     }
 
     /// The name of the store, without a password.
@@ -68,6 +83,14 @@ impl Engine {
     pub fn url_for_others(&self, url: &str) -> String {
         // The other process may have another directory, or another home.
         if url.starts_with("sqlite:") { self.name() } else { url.to_owned() }
+    }
+
+    /// A client that writes the history, even if the engine does not.
+    pub(crate) fn historian(&self) -> Result<Client> {
+        if self.has_history {
+            return Ok(self.reader.clone());
+        }
+        Ok(Client::builder().shared_store(Arc::clone(&self.store)).history(true).build()?)
     }
 
     pub(crate) fn client(&self, terms: &Terms) -> Result<Client> {
@@ -89,6 +112,7 @@ impl Engine {
     fn build(&self, terms: &Terms) -> Result<Client> {
         let mut builder = Client::builder().shared_store(Arc::clone(&self.store));
         builder = builder.demand(self.demand).ttl(terms.ttl).detached(terms.detached);
+        builder = builder.history_of(&self.reader).linger(self.linger);
         if let Some(owner) = &terms.owner {
             builder = builder.owner(owner);
         }
@@ -107,5 +131,6 @@ impl Engine {
                 tracing::debug!(%error, "a session ends with its TTL");
             }
         }
+        self.reader.flush_history().await;
     }
 }

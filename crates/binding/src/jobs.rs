@@ -92,10 +92,10 @@ impl Engine {
         }
     }
 
-    /// The jobs whose keys begin with `prefix`, each with its last run.
+    /// The jobs whose keys begin with `prefix`, each with its health and its last runs.
     pub async fn jobs(&self, prefix: &str) -> Result<Value> {
-        let jobs = within(ANSWER, self.reader.jobs(prefix)).await?.into_iter();
-        Ok(jobs.map(|(key, run)| json!(shape::Job::new(&key, run))).collect())
+        let jobs = within(ANSWER, self.reader.job_statuses(prefix)).await?.into_iter();
+        Ok(jobs.map(|job| json!(shape::Job::from(job))).collect())
     }
 }
 

@@ -21,7 +21,7 @@ mod rates;
 mod runtime;
 
 pub use default_store::default_store;
-pub use engine::{Engine, Terms};
+pub use engine::{Engine, EngineOptions, Terms};
 pub use events::Events;
 pub use hold::Hold;
 pub use jobs::{Begun, JobWish};

@@ -1,7 +1,9 @@
-//! Looks at a key, and ends the holds of others.
+//! Looks at a key and its past, and ends the holds of others.
 
-use leasehold::Property;
-use leasehold_json::{Leader, Party};
+use std::time::Duration;
+
+use leasehold::{Note, Property};
+use leasehold_json::{History, Leader, Party};
 use serde_json::{Value, json};
 
 use crate::engine::Engine;
@@ -35,24 +37,45 @@ impl Engine {
         }))
     }
 
-    /// Ends the hold with this fence, or all holds of the key. Returns their holders.
-    pub async fn break_holds(&self, key: &str, fence: Option<u64>) -> Result<Value> {
-        let (key, store) = (valid(key)?, self.reader.store());
-        let mut chosen = within(ANSWER, store.inspect(&key)).await?.holders;
+    /// The last holds and runs of a key: only those that went on at the time `at`, or at `since` or
+    /// later. These times count from 1970.
+    pub async fn history(
+        &self,
+        key: &str,
+        at: Option<Duration>,
+        since: Option<Duration>,
+    ) -> Result<Value> {
+        let mut history = within(ANSWER, self.reader.history(valid(key)?)).await?;
+        if let Some(since) = since {
+            history = history.since(since);
+        }
+        if let Some(at) = at {
+            history = history.at(at);
+        }
+        Ok(json!(History::from(history)))
+    }
+
+    /// Ends the hold with this fence, or all holds of the key. Returns their holders. A `reason`
+    /// goes into the history, also if the engine keeps none.
+    pub async fn break_holds(&self, key: &str, fence: Option<u64>, reason: &str) -> Result<Value> {
+        let key = valid(key)?;
+        Note::new(reason).map_err(|error| Problem::invalid(format!("the reason: {error}")))?;
+        let client = if reason.is_empty() { self.reader.clone() } else { self.historian()? };
+        let mut chosen = within(ANSWER, client.store().inspect(&key)).await?.holders;
         chosen.retain(|it| fence.is_none_or(|fence| it.fences().any(|own| own.get() == fence)));
-        let claims: Option<Vec<_>> = chosen.iter().map(|holder| holder.claim).collect();
-        let claims = claims.ok_or_else(|| {
-            Problem::invalid(format!(
+        if chosen.iter().any(|holder| holder.claim.is_none()) {
+            return Err(Problem::invalid(format!(
                 "{key:?} is held by another program, not by a leasehold client; end this hold with \
                  the tool that took it"
-            ))
-        })?;
+            )));
+        }
         let mut ended = Vec::new();
-        for (holder, claim) in chosen.iter().zip(claims) {
-            if within(ANSWER, store.revoke(&key, &claim)).await? {
+        for holder in &chosen {
+            if within(ANSWER, client.revoke(&key, holder, client.owner(), reason)).await? {
                 ended.push(Party::shown(holder));
             }
         }
+        client.flush_history().await;
         Ok(json!(ended))
     }
 }

@@ -31,6 +31,7 @@ enum StoreVerb {
     Leader,
     Jobs,
     Inspect,
+    History,
     Break,
     Events,
     Observe,
@@ -84,6 +85,9 @@ pub(crate) struct Call {
     away: Option<String>,
     token: Option<String>,
     fence: Option<u64>,
+    reason: Option<String>,
+    at: Option<u64>,
+    since: Option<u64>,
     ok: Option<bool>,
     code: Option<i32>,
 }
@@ -179,7 +183,14 @@ impl Call {
             StoreVerb::Leader => Work::of(async move { engine.leader(&key).await }),
             StoreVerb::Jobs => Work::of(async move { engine.jobs(&key).await }),
             StoreVerb::Inspect => Work::of(async move { engine.inspect(&key).await }),
-            StoreVerb::Break => Work::of(async move { engine.break_holds(&key, self.fence).await }),
+            StoreVerb::History => {
+                let [at, since] = [self.at, self.since].map(|time| time.map(Duration::from_millis));
+                Work::of(async move { engine.history(&key, at, since).await })
+            }
+            StoreVerb::Break => {
+                let (fence, reason) = (self.fence, self.reason.unwrap_or_default());
+                Work::of(async move { engine.break_holds(&key, fence, &reason).await })
+            }
             StoreVerb::Events => Work::done(things.follow(engine.events(&key)?)),
             StoreVerb::Observe => Work::done(things.follow(engine.observe(&key)?)),
         })

@@ -10,8 +10,9 @@ mod things;
 
 use std::path::PathBuf;
 use std::sync::Arc;
+use std::time::Duration;
 
-use leasehold_binding::{Problem, default_store, fence};
+use leasehold_binding::{EngineOptions, Problem, default_store, fence};
 use napi::Env;
 use napi::bindgen_prelude::{Function, Uint8Array};
 use napi_derive::napi;
@@ -70,11 +71,14 @@ impl Bridge {
         answer(sql.map(Value::from)).to_string()
     }
 
-    /// Answers with the number of a store, and with its URL for other processes.
+    /// Answers with the number of a store, and with its URL for other processes. `linger` is in
+    /// milliseconds.
     #[napi(catch_unwind)]
     #[must_use]
-    pub fn open(&self, url: String, demand: Option<String>) -> String {
-        answer(self.desk.things.open(&url, demand.as_deref())).to_string()
+    pub fn open(&self, url: String, demand: Option<String>, history: bool, linger: u32) -> String {
+        let options =
+            EngineOptions { demand, history, linger: Duration::from_millis(linger.into()) };
+        answer(self.desk.things.open(&url, &options)).to_string()
     }
 
     /// Begins a call. Returns its answer if it is there at once or, with `lingers`, in a moment.

@@ -3,7 +3,7 @@
 use std::collections::HashMap;
 use std::sync::Arc;
 
-use leasehold_binding::{Engine, Events, Hold, Problem, Result};
+use leasehold_binding::{Engine, EngineOptions, Events, Hold, Problem, Result};
 use parking_lot::Mutex;
 use serde_json::{Value, json};
 
@@ -41,8 +41,8 @@ impl<T> Numbered<T> {
 }
 
 impl Things {
-    pub(crate) fn open(&self, url: &str, demand: Option<&str>) -> Result<Value> {
-        let engine = Engine::open(url, demand)?;
+    pub(crate) fn open(&self, url: &str, options: &EngineOptions) -> Result<Value> {
+        let engine = Engine::open(url, options)?;
         let url = engine.url_for_others(url);
         Ok(json!({ "engine": self.engines.lock().add(engine), "url": url }))
     }

@@ -2,7 +2,9 @@
 
 use std::sync::Arc;
 
-use leasehold_binding::{self as binding, Begun, JobWish, LockWish, RateWish, Terms};
+use leasehold_binding::{
+    self as binding, Begun, EngineOptions, JobWish, LockWish, RateWish, Terms,
+};
 use pyo3::IntoPyObjectExt as _;
 use pyo3::prelude::*;
 use serde_json::Value;
@@ -41,8 +43,16 @@ impl Engine {
 #[pymethods]
 impl Engine {
     #[new]
-    fn new(py: Python<'_>, url: &str, demand: Option<&str>) -> PyResult<Self> {
-        let engine = binding::Engine::open(url, demand).map_err(|problem| raised(py, &problem))?;
+    fn new(
+        py: Python<'_>,
+        url: &str,
+        demand: Option<String>,
+        history: bool,
+        linger: f64,
+    ) -> PyResult<Self> {
+        let options = EngineOptions { demand, history, linger: seconds(linger) };
+        let engine =
+            binding::Engine::open(url, &options).map_err(|problem| raised(py, &problem))?;
         Ok(Self(Some(Arc::new(engine))))
     }
 
@@ -132,9 +142,14 @@ impl Engine {
         Call::of(async move { engine.inspect(&key).await.map(json) })
     }
 
-    fn break_holds(&self, key: String, fence: Option<u64>) -> Call {
+    fn history(&self, key: String, at: Option<f64>, since: Option<f64>) -> Call {
+        let (engine, at, since) = (self.shared(), at.map(seconds), since.map(seconds));
+        Call::of(async move { engine.history(&key, at, since).await.map(json) })
+    }
+
+    fn break_holds(&self, key: String, fence: Option<u64>, reason: String) -> Call {
         let engine = self.shared();
-        Call::of(async move { engine.break_holds(&key, fence).await.map(json) })
+        Call::of(async move { engine.break_holds(&key, fence, &reason).await.map(json) })
     }
 
     fn follow(&self, py: Python<'_>, key: &str, is_office: bool) -> PyResult<Events> {

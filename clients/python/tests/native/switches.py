@@ -1,0 +1,42 @@
+"""The options `history` and `linger` of the native engine."""
+
+import os
+import pickle
+import unittest
+
+from leasehold_client import Client, Invalid, NotAcquired
+
+from tests.site import program
+
+STORE = os.environ["STORE"]
+
+
+class SwitchesTest(unittest.TestCase):
+    def test_the_end_of_a_program_writes_its_history_and_ends_its_linger(self):
+        code = """if True:
+            import sys, leasehold_client
+            with leasehold_client.Client(sys.argv[1]).lock("silent"):
+                pass
+            client = leasehold_client.Client(sys.argv[1], history=True, linger=600)
+            with client.lock("told", note="nightly", ttl=3600):
+                pass
+        """
+        self.assertEqual(program(code, STORE).returncode, 0)
+        client = Client(STORE)
+        holds = client.history("told")["holds"]
+        self.assertEqual([(it["note"], it["state"]) for it in holds], [("nightly", "released")])
+        self.assertEqual(client.history("silent")["holds"], [])
+        client.acquire("told", wait=0).release()
+
+    def test_a_released_lock_lingers_also_in_a_copy_of_the_client(self):
+        client = pickle.loads(pickle.dumps(Client(STORE, linger=600)))
+        with client.lock("lingers", ttl=3600) as first:
+            pass
+        with self.assertRaises(NotAcquired):
+            Client(STORE).acquire("lingers", wait=0)
+        with client.lock("lingers", ttl=3600) as second:
+            self.assertGreater(second.fence, first.fence)
+        with self.assertRaisesRegex(Invalid, "not shorter than the TTL"):
+            client.acquire("lingers")
+        client.close()
+        Client(STORE).acquire("lingers", wait=0).release()
