@@ -65,6 +65,18 @@ fn the_history_says_who_held_a_key_and_how_it_ended() {
 }
 
 #[test]
+fn the_history_of_a_long_key_is_at_its_shard() {
+    let servers = [(); 2].map(|()| Redis::start());
+    let urls = servers.each_ref().map(|server| format!("{}?prefix=team/", server.url()));
+    let lab = Lab::at(format!("shard:{}", urls.join(",")));
+    for key in ["a".to_owned(), "b".to_owned(), "c".to_owned(), "k".repeat(500)] {
+        assert_eq!(lab.run(&["run", &key, "--", "true"]).code, Some(0));
+        let holds = &lab.run(&["history", &key, "--json"]).json()["holds"];
+        assert_eq!(each(holds, "state"), json!(["released"]), "{key}");
+    }
+}
+
+#[test]
 fn a_history_that_is_off_or_unwritable_changes_no_run() {
     let lab = Lab::new();
     assert_eq!(lab.run(&["run", "k", "--no-history", "--", "true"]).code, Some(0));

@@ -13,6 +13,7 @@ use super::statistics;
 use super::stored::{self, StoredHistory};
 use crate::clock;
 use crate::error::{Effect, Result};
+use crate::random;
 use crate::records::{self, millis};
 use crate::session::Handle;
 use crate::store::Store;
@@ -27,8 +28,10 @@ const NEW_KEYS: u32 = 20_000;
 const DAY: Duration = Duration::from_hours(24);
 /// How many keys use the store at the same time. The rest of its time is for locks.
 const AT_ONCE: usize = 16;
-/// How often a write is repeated at once when another client was faster.
-const RACES: usize = 16;
+/// How often a write is repeated when another client was faster, and the bounds of the pauses.
+/// Many readers of a key may end at the same moment.
+const RACES: usize = 64;
+const RACE_PAUSES: (Duration, Duration) = (Duration::from_millis(2), Duration::from_millis(100));
 /// After so many failures in a row, about ten minutes, the news are dropped.
 const FAILURES: u32 = 25;
 const LONGEST_PAUSE: Duration = Duration::from_secs(30);
@@ -182,7 +185,12 @@ impl Writer {
         news: &News,
         mut known: Option<Snapshot>,
     ) -> Result<Option<Duration>> {
-        for _ in 0..RACES {
+        let mut backoff = random::backoff(RACE_PAUSES);
+        for race in 0..RACES {
+            // The first write may be based on an old reading.
+            if race > 1 {
+                tokio::time::sleep(backoff.next_wait()).await;
+            }
             let read = match known.take() {
                 Some(read) => read,
                 None => self.read(key, name).await?,
