@@ -20,10 +20,21 @@ const READ: &str = "read the record of";
 /// How often a new lease is requested if the grant takes too long.
 const GRANTS: u32 = 4;
 const WRITE: &str = "write the record of";
+/// The keys of histories have this behind the prefix of their store. A short process reads such a
+/// record in the background, and waits for its write when it ends. So the read prepares the write.
+const HISTORY_OF: &str = "leasehold:history:";
 
 impl EtcdCluster {
     pub(super) async fn read(&self, key: &Key) -> Result<Reading> {
         let found = self.find_record(READ, key).await?;
+        let prepares = key.as_str().contains(HISTORY_OF) && self.shelves.is_empty();
+        if let Some(lease) = found.as_ref().filter(|_| prepares).map(|kv| LeaseId(kv.lease)) {
+            // The write would otherwise have to read the record again, and then ask this.
+            let from = clock::now();
+            if let Ok(Some(left)) = self.time_left(lease).await {
+                self.shelves.see(lease, from, left);
+            }
+        }
         let written = found.map(|kv| Written {
             version: Version::new(kv.mod_revision.unsigned_abs()),
             value: kv.value.into(),

@@ -15,7 +15,11 @@ use super::layout::LeaseId;
 
 /// The leases of one store handle, by the class of their time to keep.
 #[derive(Debug, Default)]
-pub(super) struct Shelves(Mutex<HashMap<u64, Shelf>>);
+pub(super) struct Shelves {
+    by_class: Mutex<HashMap<u64, Shelf>>,
+    /// The lease of a record that was read, whose class is not known.
+    seen: Mutex<Option<Shelf>>,
+}
 
 /// A lease that lasts at least for `span` after `from`, by the server's clock.
 #[derive(Debug, Clone, Copy)]
@@ -59,20 +63,32 @@ impl Shelves {
     }
 
     fn find_at(&self, now: Moment, wanted: WantedLease) -> Option<LeaseId> {
-        let kept = *self.0.lock().get(&wanted.class)?;
+        let own = self.by_class.lock().get(&wanted.class).copied();
+        let seen = self.seen.lock().filter(|seen| wanted.is_met_by(seen.span));
         // The server's clock may run faster than ours, by up to a tenth.
-        let elapsed = now.since(kept.from) * 11 / 10;
-        (elapsed + wanted.least <= kept.span).then_some(kept.lease)
+        let lasts = |kept: &Shelf| now.since(kept.from) * 11 / 10 + wanted.least <= kept.span;
+        own.into_iter().chain(seen).find(lasts).map(|kept| kept.lease)
+    }
+
+    /// Whether this handle knows no lease yet.
+    pub(super) fn is_empty(&self) -> bool {
+        self.seen.lock().is_none() && self.by_class.lock().is_empty()
+    }
+
+    /// Records the lease of a record that was read. It lasts for `span` after `from`.
+    pub(super) fn see(&self, lease: LeaseId, from: Moment, span: Duration) {
+        *self.seen.lock() = Some(Shelf { lease, from, span });
     }
 
     /// Records a lease that lasts for `span` after `from`.
     pub(super) fn put(&self, wanted: WantedLease, lease: LeaseId, from: Moment, span: Duration) {
-        self.0.lock().insert(wanted.class, Shelf { lease, from, span });
+        self.by_class.lock().insert(wanted.class, Shelf { lease, from, span });
     }
 
     /// Forgets a lease that is gone.
     pub(super) fn forget(&self, gone: LeaseId) {
-        self.0.lock().retain(|_, shelf| shelf.lease != gone);
+        self.by_class.lock().retain(|_, shelf| shelf.lease != gone);
+        self.seen.lock().take_if(|shelf| shelf.lease == gone);
     }
 }
 
@@ -102,6 +118,22 @@ mod tests {
             prop_assert!(second.span <= keep * 5 + slack + Duration::from_secs(7));
             prop_assert!(shelves.find_at(from, first).is_some(), "a new one lasts long enough");
         }
+    }
+
+    #[test]
+    fn the_lease_of_a_record_serves_only_while_it_fits() {
+        let (from, shelves, seconds) =
+            (Moment::from_nanos(1), Shelves::default(), Duration::from_secs);
+        shelves.see(LeaseId(7), from, seconds(100));
+        let find = |after, keep| {
+            shelves.find_at(from + seconds(after), WantedLease::new(seconds(keep), seconds(6)))
+        };
+        assert_eq!(
+            [find(0, 64), find(30, 64), find(0, 99), find(0, 8)],
+            [Some(LeaseId(7)), None, None, None]
+        );
+        shelves.forget(LeaseId(7));
+        assert!(shelves.is_empty());
     }
 
     #[test]
