@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use leasehold::store::{Provided, Record};
 use leasehold::{Client, Key};
-use leasehold_testbed::Redis;
+use leasehold_testbed::{Etcd, Postgres, Redis, ZooKeeper};
 use serde_json::{Value, json};
 
 use crate::lab::{Finished, Lab, Process, eventually};
@@ -62,6 +62,32 @@ fn the_history_says_who_held_a_key_and_how_it_ended() {
         assert_eq!(lab.run(&["forget", "k"]).code, Some(0));
         assert_eq!(history(lab)["holds"], json!([]));
     });
+}
+
+fn keeps_the_holds_of_short_runs(store: String) {
+    let lab = Lab::at(store);
+    for script in ["true", "true", "true", "sleep 0.2"] {
+        assert_eq!(lab.run(&["run", "k", "--", "sh", "-c", script]).code, Some(0));
+    }
+    assert_eq!(each(&history(&lab)["holds"], "state"), json!(vec!["released"; 4]));
+}
+
+#[test]
+fn etcd_keeps_the_holds_of_short_runs() {
+    let server = Etcd::start();
+    keeps_the_holds_of_short_runs(server.url());
+}
+
+#[test]
+fn zookeeper_keeps_the_holds_of_short_runs() {
+    let server = ZooKeeper::start();
+    keeps_the_holds_of_short_runs(server.url());
+}
+
+#[test]
+fn postgres_keeps_the_holds_of_short_runs() {
+    let server = Postgres::start();
+    keeps_the_holds_of_short_runs(server.url());
 }
 
 #[test]

@@ -343,8 +343,7 @@ impl Client {
     /// ends the holds.
     pub async fn close(self) -> Result<()> {
         let has_guards = self.recorder().is_some_and(|recorder| recorder.has_guards());
-        if !has_guards && self.store.guarantees().connects_sessions {
-            // The history uses the connection of the session.
+        if !has_guards && self.recorder().is_some_and(|recorder| recorder.needs_a_session()) {
             self.flush_history().await;
         }
         let closing = join_all(self.handles.iter().map(|handle| handle.close()));

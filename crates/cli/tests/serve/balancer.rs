@@ -12,7 +12,8 @@ const HOUR: u64 = 3_600_000;
 /// Takes and releases locks beside one hold that stays. `sessions` counts what the server keeps.
 fn only_live_holds_are_kept(store: String, locks: usize, sessions: impl Fn() -> usize) {
     let lab = Lab::at(store);
-    let gateways = [lab.gateway(&[]), lab.gateway(&[])];
+    // The records of etcd have leases, too.
+    let gateways = [(); 2].map(|()| lab.gateway(&["--no-history"]));
     let stays = json!({ "token": gateways[0].take("stays", HOUR)["token"] });
     let before = sessions();
     for number in 0..locks {

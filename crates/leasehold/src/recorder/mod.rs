@@ -43,12 +43,22 @@ impl Recorder {
 
     /// Notes that a claim begins.
     pub(crate) fn expect(&self, key: &Key) {
+        if !self.needs_a_session() {
+            self.read_ahead(key);
+        }
+    }
+
+    /// Whether the store makes a connection for each request that comes without a session.
+    pub(crate) fn needs_a_session(&self) -> bool {
+        self.0.store.guarantees().connects_sessions
+    }
+
+    fn read_ahead(&self, key: &Key) {
         let mut state = self.0.state.lock();
         let is_early = state.read_ahead < READ_AHEAD;
         state.read_ahead += usize::from(is_early);
         drop(state);
-        // Such a store would make a connection only for this request.
-        if is_early && !self.0.store.guarantees().connects_sessions {
+        if is_early {
             self.0.note(key, false, |backlog| backlog.reads_ahead = true);
         }
     }
@@ -56,6 +66,9 @@ impl Recorder {
     /// Notes the grant of a task that asked at `asked`.
     pub(crate) fn granted(self: &Arc<Self>, hold: &Hold, asked: Moment) -> RecordedHold {
         let (handle, entry) = (Arc::clone(hold.handle()), Arc::clone(hold.entry()));
+        if self.needs_a_session() {
+            self.read_ahead(&entry.claim.key);
+        }
         let owner = &handle.settings().terms.owner;
         let hold = beginning(&entry.claim, Some(hold.fence()), owner, asked);
         self.report(&entry.claim.key, hold.clone(), Some(&entry));
