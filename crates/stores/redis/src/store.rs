@@ -1,6 +1,7 @@
 //! The implementation of the contract.
 
 use std::num::NonZeroU32;
+use std::sync::Arc;
 
 use async_trait::async_trait;
 use futures::stream::{self, StreamExt, TryStreamExt};
@@ -116,11 +117,14 @@ impl Store for Redis {
             .try_fold(None, async |first: Option<Error>, error| Ok(first.or(error)))
             .await;
         if heard {
-            // The session has ended even if this fails. The server then only keeps a
-            // subscription that nobody uses.
-            if let Err(failure) = self.servers.end(&terms).await {
-                tracing::debug!(?failure, store = %self, "could not unsubscribe");
-            }
+            // Nobody waits for this, because the session has ended even if it fails. The server then
+            // only keeps a subscription that nobody uses, until the connection ends.
+            let servers = Arc::clone(&self.servers);
+            tokio::spawn(async move {
+                if let Err(failure) = servers.end(&terms).await {
+                    tracing::debug!(?failure, store = %servers.config(), "could not unsubscribe");
+                }
+            });
         }
         closed?.map_or(Ok(()), Err)
     }

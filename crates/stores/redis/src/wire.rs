@@ -19,8 +19,8 @@ mod search;
 mod sentinel;
 mod topology;
 
-use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, mpsc};
 use std::time::Duration;
 
 use ::redis::aio::MultiplexedConnection;
@@ -89,8 +89,8 @@ pub struct Wire {
 }
 
 impl Wire {
-    /// Connects, does the handshake, loads the scripts and subscribes to `channels`. This takes two
-    /// round trips.
+    /// Connects, does the handshake and subscribes to `channels`. This takes two round trips, and a
+    /// third one if the server does not know the scripts yet.
     ///
     /// `heard` is called with each message that the server sends by itself. `ended` is called once,
     /// when the connection has ended by itself.
@@ -118,9 +118,11 @@ impl Wire {
             .set_pipeline_buffer_size(1024)
             .set_push_sender(push);
         let permissions = refusal::permissions(config);
+        // The driver does not return the answer to its `HELLO`, which is the first answer.
+        let (copies, received) = mpsc::channel();
         let connecting = async {
             let (stream, ends) = dial::dial(address, config.tls.as_ref()).await?;
-            let (stream, pulse) = Felt::new(stream);
+            let (stream, pulse) = Felt::new(stream, copies);
             let made = MultiplexedConnection::new_with_config(&introduction, stream, options).await;
             made.map(|made| (made, pulse, ends)).map_err(|error| {
                 config.explain(refused(error, &config.place).cured_by(&permissions))
@@ -135,6 +137,8 @@ impl Wire {
             }
             Address::Unix(_) => connecting.await?,
         };
+        let received: Vec<u8> = { received }.try_iter().flatten().collect();
+        check(&config.place, &::redis::parse_redis_value(&received).unwrap_or(Value::Nil))?;
         let driver = tokio::spawn(async move {
             driver.await;
             ended();
@@ -147,37 +151,34 @@ impl Wire {
         Ok(wire)
     }
 
-    /// The second round trip of a connection, and with the option `quarantine` a third one.
+    /// The requests after the handshake.
     async fn greet(
         &mut self,
         config: &Config,
         channels: &[String],
         ends: Option<Ends>,
     ) -> Result<(), Failure> {
-        // A sentinel runs no scripts, and a server of a quorum runs others.
-        let runs_these = !matches!(config.place, Location::Sentinel(_)) && !config.votes();
-        let form = if config.quarantine.is_some() { Form::Guarded } else { Form::Plain };
-        let scripts = scripts::all().into_iter().filter(|_| runs_these);
-        let loads =
-            scripts.map(|script| cmd("SCRIPT").arg("LOAD").arg(&script.source(form).text).take());
+        let loading = async {
+            // A sentinel runs no scripts, and a server of a quorum runs others.
+            if !matches!(config.place, Location::Sentinel(_)) && !config.votes() {
+                let form = if config.quarantine.is_some() { Form::Guarded } else { Form::Plain };
+                self.load_scripts(form).await;
+            }
+        };
         let is_local = async {
-            let is_fixed = config.quarantine.is_some() && matches!(config.place, Location::At(_));
+            let is_fixed = matches!(config.place, Location::At(_));
             let ends = ends.filter(|(_, other)| is_fixed && other.ip().is_loopback())?;
             let client = self.ask(cmd("CLIENT").arg("INFO").take()).await.ok()??;
             Some(quarantine::is_local(&decode::<String>(client).ok()?, ends))
         };
-        let (hello, _, subscribed, is_local) = futures::join!(
-            self.send(cmd("HELLO")),
-            // Without the permission to load scripts, each script is sent in full once.
-            join_all(loads.map(|load| self.send(load))),
-            join_all(channels.iter().map(|channel| self.subscribe(channel))),
-            is_local,
-        );
-        check(&config.place, &hello?)?;
+        let meeting = async {
+            let grace = config.quarantine?;
+            Some(self.meet_life(grace, is_local.await == Some(true)).await)
+        };
+        let subscribing = join_all(channels.iter().map(|channel| self.subscribe(channel)));
+        let ((), subscribed, life) = futures::join!(loading, subscribing, meeting);
         subscribed.into_iter().collect::<Result<(), _>>()?;
-        if let Some(grace) = config.quarantine {
-            self.life = Some(self.meet_life(grace, is_local == Some(true)).await?);
-        }
+        self.life = life.transpose()?;
         Ok(())
     }
 

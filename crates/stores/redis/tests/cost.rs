@@ -132,6 +132,8 @@ async fn a_place_in_line_goes_on_elsewhere_without_a_look_at_the_line() {
         [(); 2].map(|()| Client::builder().url(&server.url()).ttl(TTL).build().unwrap());
     let waits = soon(here.claim(&here.mutex("job").unwrap(), None, ready(()))).await.unwrap();
     let Claimed::Waiting(place, ..) = waits else { panic!("{waits:?}") };
+    // The connection is not part of the cost.
+    soon(elsewhere.store().keys("none/")).await.unwrap();
     server.cli(&["CONFIG", "RESETSTAT"]);
     let mutex = elsewhere.mutex("job").unwrap();
     let waits = soon(elsewhere.claim(&mutex, Some(place), ready(()))).await.unwrap();

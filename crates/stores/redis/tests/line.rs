@@ -132,13 +132,23 @@ async fn the_owner_of_a_revoked_claim_in_line_hears_of_it() {
     assert_eq!(node.renew(&waiting).await, Renewed::Extended { lost: vec![waiting.id] });
 }
 
+async fn until_channels(server: &Redis, count: usize) {
+    let mut raw = Raw::new(server);
+    soon(async {
+        while raw.run::<Vec<String>>(&["PUBSUB", "CHANNELS"]).len() != count {
+            // sleep: a subscription ends in the background, so the test asks again.
+            tokio::time::sleep(Duration::from_millis(10)).await;
+        }
+    })
+    .await;
+}
+
 #[tokio::test]
 async fn a_closed_session_leaves_no_subscription() {
     let server = Redis::start();
     let (node, _other) = (Node::new(&server.url()).await, Node::new(&server.url()).await);
     node.store.close(&node.session).await.unwrap();
-    let channels: Vec<String> = Raw::new(&server).run(&["PUBSUB", "CHANNELS"]);
-    assert_eq!(channels.len(), 1, "{channels:?}");
+    until_channels(&server, 1).await;
 }
 
 /// The data beside a key may be damaged, or a node of a cluster may be away. Once, the end of a
@@ -160,7 +170,7 @@ async fn a_closed_session_releases_each_claim_that_it_can() {
     let error = soon(node.store.close(&node.session)).await.unwrap_err();
     assert_eq!(error.kind(), ErrorKind::Corrupt, "{error}");
     assert_eq!(raw.run::<Vec<String>>(&["KEYS", "whole/*"]), [""; 0]);
-    assert_eq!(raw.run::<Vec<String>>(&["PUBSUB", "CHANNELS"]), [""; 0]);
+    until_channels(&server, 0).await;
 }
 
 /// The same if the server refuses all writes for a while.
@@ -172,7 +182,7 @@ async fn a_session_that_releases_nothing_leaves_no_subscription() {
     server.cli(&["CONFIG", "SET", "min-replicas-to-write", "1"]);
     let error = node.store.close(&node.session).await.unwrap_err();
     assert_eq!(error.kind(), ErrorKind::Unavailable, "{error}");
-    assert_eq!(Raw::new(&server).run::<Vec<String>>(&["PUBSUB", "CHANNELS"]), [""; 0]);
+    until_channels(&server, 0).await;
 }
 
 #[tokio::test]

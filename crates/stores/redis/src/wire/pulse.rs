@@ -8,6 +8,7 @@
 use std::io;
 use std::pin::Pin;
 use std::sync::Arc;
+use std::sync::mpsc::Sender;
 use std::task::{Context, Poll};
 use std::time::Duration;
 
@@ -137,12 +138,14 @@ impl Pulse {
 pub(super) struct Felt {
     stream: Box<dyn Stream>,
     pulse: Arc<Pulse>,
+    /// Gets a copy of all bytes that are received, until its receiver is dropped.
+    copies: Option<Sender<Vec<u8>>>,
 }
 
 impl Felt {
-    pub(super) fn new(stream: Box<dyn Stream>) -> (Self, Arc<Pulse>) {
+    pub(super) fn new(stream: Box<dyn Stream>, copies: Sender<Vec<u8>>) -> (Self, Arc<Pulse>) {
         let pulse = Pulse::new();
-        (Self { stream, pulse: Arc::clone(&pulse) }, pulse)
+        (Self { stream, pulse: Arc::clone(&pulse), copies: Some(copies) }, pulse)
     }
 }
 
@@ -156,6 +159,7 @@ impl AsyncRead for Felt {
         let read = Pin::new(&mut self.stream).poll_read(context, buffer);
         if buffer.filled().len() > before {
             self.pulse.heard();
+            self.copies.take_if(|copies| copies.send(buffer.filled()[before..].to_vec()).is_err());
         }
         read
     }

@@ -3,7 +3,8 @@
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
-use ::redis::{Cmd, ToRedisArgs, Value};
+use ::redis::{Cmd, ToRedisArgs, Value, cmd};
+use futures::future::join_all;
 use leasehold_store::error::ErrorKind;
 use parking_lot::Mutex;
 
@@ -54,6 +55,20 @@ impl Wire {
         let answer = self.send(call("EVAL", script, keys, &arguments)).await?;
         let (life, quarantine) = Life::read(answer)?;
         Ok(KnownLife { grace, life: Mutex::new(life), quarantine })
+    }
+
+    /// Loads all scripts, unless an earlier connection has. A script that is missing all the same is
+    /// sent in full at its first use, so no failure matters here.
+    pub(super) async fn load_scripts(&self, form: Form) {
+        let (marker, nothing) = (scripts::marker(form), &[""; 0]);
+        let found = self.driver_send(call("EVALSHA", &marker.hash, nothing, nothing)).await;
+        if found.is_err_and(|error| error.code() == Some("NOSCRIPT")) {
+            let texts = scripts::all().map(|script| &script.source(form).text);
+            let loads = texts.map(|text| cmd("SCRIPT").arg("LOAD").arg(text).take());
+            // A user who may not load scripts can run the marker, and so tries only once.
+            let marks = call("EVAL", &marker.text, nothing, nothing);
+            join_all(loads.into_iter().chain([marks]).map(|command| self.send(command))).await;
+        }
     }
 
     /// Runs a script. During a quarantine, the script grants nothing.

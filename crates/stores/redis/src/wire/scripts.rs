@@ -27,6 +27,12 @@ pub(super) struct Source {
     pub(super) hash: String,
 }
 
+impl Source {
+    fn new(text: String) -> Self {
+        Self { hash: ::redis::Script::new(&text).get_hash().to_owned(), text }
+    }
+}
+
 impl Script {
     pub fn new(body: &'static str) -> Self {
         Self { body, forms: Default::default() }
@@ -40,8 +46,7 @@ impl Script {
                 Form::Guarded => (GUARD, true),
                 Form::Careful => (GUARD, false),
             };
-            let text = format!("{guard}local GRANTS = {grants}\n{}", self.body);
-            Source { hash: ::redis::Script::new(&text).get_hash().to_owned(), text }
+            Source::new(format!("{guard}local GRANTS = {grants}\n{}", self.body))
         })
     }
 }
@@ -74,6 +79,13 @@ pub static TAKE: LazyLock<Script> = script!("common", "record", "take");
 /// These two are for the quarantine only, so they are not loaded in advance.
 pub static LIFE: LazyLock<Script> = script!("life");
 pub static RECLAIM: LazyLock<Script> = script!("common", "line", "reclaim");
+
+/// A script that does nothing. It is sent after [`all`] scripts and names them, so a server that
+/// knows it has got the others too.
+pub(super) fn marker(form: Form) -> Source {
+    let hashes = all().map(|script| script.source(form).hash.as_str());
+    Source::new(format!("return 1 -- leasehold {}", hashes.join(" ")))
+}
 
 pub fn all() -> [&'static Script; 14] {
     [
