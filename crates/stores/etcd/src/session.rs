@@ -1,8 +1,10 @@
 //! Sessions: a lease of the server, and a key that exists as long as the lease.
 
+use std::pin::pin;
 use std::sync::Arc;
 use std::time::Duration;
 
+use futures::future::{FutureExt as _, try_join};
 use futures::stream::{self, StreamExt, TryStreamExt};
 use leasehold_core::{Claim, ClaimId, Renewed, Terms};
 use leasehold_store::error::{ErrorKind, Result};
@@ -29,22 +31,17 @@ const AT_ONCE: usize = 8;
 const SHORT_ROLL: usize = 1000;
 const EACH: u32 = 3;
 
+/// A server begins requests that arrive together in any order. After this time it keeps their order.
+const HEAD_START: Duration = Duration::from_millis(2);
+
 const OPEN: &str = "open a session";
 const RENEW: &str = "renew the session";
 
 impl EtcdCluster {
     pub(super) async fn open(self: &Arc<Self>, terms: &Terms) -> Result<LeaseId> {
         self.wire.hurry(terms.ttl);
-        self.checked.get_or_try_init(|| self.check_version()).await?;
-        let lease = self.new_lease(OPEN, seconds(terms.ttl)).await?;
-        let put = PutRequest {
-            key: lease.session_key(),
-            value: self.signature(),
-            lease: lease.0,
-            ignore_lease: false,
-        };
-        let revision = self.wire.call(OPEN, &PUT, put).await?.body.header;
-        let epoch = revision.map_or(0, |header| header.revision);
+        let lease = LeaseId(random::positive()?);
+        let epoch = self.make_session(lease, seconds(terms.ttl)).await?;
         self.mailbox.expect_session(&lease.session());
         let restores = self.wire.history.seen().restores;
         let registration = Registration {
@@ -58,6 +55,47 @@ impl EtcdCluster {
         // The session has no claims yet, so it does not matter if an event came before.
         self.sessions.add(lease, terms, epoch, restores, watch);
         Ok(lease)
+    }
+
+    /// Makes the lease and the key of a session. Returns the revision of the key.
+    ///
+    /// No transaction can make a lease. So the first session of a handle, which a short program
+    /// waits for, sends its key a moment after its lease. If the key arrives first all the same, the
+    /// server refuses it, and it is sent again.
+    async fn make_session(&self, lease: LeaseId, ttl: i64) -> Result<i64> {
+        let is_first = !self.checked.initialized();
+        let mut granting = pin!(try_join(
+            self.checked.get_or_try_init(|| self.check_version()),
+            self.make_lease(OPEN, GrantRequest { ttl, id: lease.0 }),
+        ));
+        let head_start = async {
+            self.wire.reached().await;
+            tokio::time::sleep(HEAD_START).await;
+        };
+        tokio::select! {
+            biased;
+            granted = &mut granting => {
+                granted?;
+            }
+            () = head_start, if is_first => {
+                match try_join(granting, self.put_session(lease).map(Ok)).await? {
+                    (_, Err(error)) if error.kind() == ErrorKind::SessionEnded => {}
+                    (_, written) => return written,
+                }
+            }
+        }
+        self.put_session(lease).await
+    }
+
+    async fn put_session(&self, lease: LeaseId) -> Result<i64> {
+        let put = PutRequest {
+            key: lease.session_key(),
+            value: self.signature(),
+            lease: lease.0,
+            ignore_lease: false,
+        };
+        let header = self.wire.call(OPEN, &PUT, put).await?.body.header;
+        Ok(header.map_or(0, |header| header.revision))
     }
 
     /// Makes a lease that lasts for `ttl` seconds.
