@@ -42,7 +42,7 @@ pub(super) struct Lane {
     pub(super) pooled: bool,
     client: Arc<Client>,
     /// The prepared statements, each with the call of a function that does the same.
-    prepared: Mutex<Vec<(String, Statement)>>,
+    prepared: Arc<Mutex<Vec<(String, Statement)>>>,
     ends: Ends,
     suspicion: Duration,
     owed: Arc<Mutex<OwedAnswers>>,
@@ -126,7 +126,7 @@ impl Dialer {
             config: Arc::clone(config),
             pooled,
             client: Arc::new(client),
-            prepared: Mutex::default(),
+            prepared: Arc::default(),
             ends,
             suspicion: SUSPICION + lock_wait,
             owed: Arc::default(),
@@ -173,6 +173,19 @@ impl Lane {
         let statement = self.watch(self.client.prepare_typed(&sql, &types)).await?;
         self.prepared.lock().push((call, statement));
         Ok(())
+    }
+
+    /// Like [`Lane::prepare`], in the background. Without a statement, `ask` sends the call. These
+    /// requests do not count as unanswered, because the process would seem busy.
+    pub(super) fn prepare_later(&self, shortcuts: impl IntoIterator<Item = Shortcut>) {
+        for Shortcut { call, sql, types } in shortcuts {
+            let (client, prepared) = (Arc::clone(&self.client), Arc::clone(&self.prepared));
+            tokio::spawn(tokio::time::timeout(self.config.request_timeout, async move {
+                if let Ok(statement) = client.prepare_typed(&sql, &types).await {
+                    prepared.lock().push((call, statement));
+                }
+            }));
+        }
     }
 
     fn prepared(&self, call: &str) -> Option<Statement> {

@@ -33,7 +33,7 @@ use super::failure::{Failure, FailureExt as _};
 use super::lane::{Dialer, Lane};
 use super::params::Param;
 use super::queues::StatementQueues;
-use super::reclaim::{ServerLife, put_back, read_life};
+use super::reclaim::{LifeReading, ServerLife, put_back, read_life};
 use super::setup;
 
 /// How much longer an answer may take after another connection was made.
@@ -110,9 +110,10 @@ pub(super) struct ServerLink {
 }
 
 impl ServerLink {
-    async fn connect(dialer: Dialer) -> Result<Self, Failure> {
-        Ok(Self {
-            control: Arc::new(setup::establish(&dialer).await?),
+    async fn connect(dialer: Dialer) -> Result<(Self, LifeReading), Failure> {
+        let (control, reading) = setup::establish(&dialer).await?;
+        let link = Self {
+            control: Arc::new(control),
             claims: SpareLane::default(),
             patient: SpareLane::default(),
             queues: StatementQueues::default(),
@@ -122,7 +123,8 @@ impl ServerLink {
             dialer: Arc::new(dialer),
             life: ServerLife::default(),
             runtime: Handle::current(),
-        })
+        };
+        Ok((link, reading))
     }
 
     /// Whether new requests need other connections.
@@ -384,8 +386,9 @@ impl Wire {
                 };
                 linking.boxed()
             };
-            let (at, mut link) = race(order, attempt).await.map_err(Failure::of_hosts)?;
-            link.life = put_back(&link.control, &holds, &inbox.channel, &life).await?;
+            let (at, (mut link, reading)) =
+                race(order, attempt).await.map_err(Failure::of_hosts)?;
+            link.life = put_back(&link.control, reading, &holds, &inbox.channel, &life).await?;
             last.store(at, Ordering::Relaxed);
             pooled.store(link.is_pooled(), Ordering::Relaxed);
             Ok::<_, Failure>(Arc::new(link))

@@ -16,29 +16,39 @@ use crate::holds::{ForgottenSession, Holds};
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(super) struct ServerLife(Option<Arc<str>>);
 
-/// Reads the life of the server, and how long its quarantine still lasts.
-pub(super) async fn read_life(lane: &Lane) -> Result<(ServerLife, Duration), Failure> {
-    let sql = format!(
-        "SELECT life, (extract(epoch FROM grants_from - clock_timestamp()) * 1000000)::bigint \
-         FROM {}.life",
+/// The life of a server, and how long its quarantine still lasts.
+pub(super) type LifeReading = (ServerLife, Duration);
+
+pub(super) async fn read_life(lane: &Lane) -> Result<LifeReading, Failure> {
+    let rows = lane.look(&life_sql(lane)).await?;
+    Ok(rows.first().and_then(|row| life_in(row.get(0)?)).unwrap_or_default())
+}
+
+/// The query whose one value [`life_in`] reads.
+pub(super) fn life_sql(lane: &Lane) -> String {
+    format!(
+        "SELECT (extract(epoch FROM grants_from - clock_timestamp()) * 1000000)::bigint::text \
+             || ' ' || life::text FROM {}.life LIMIT 1",
         lane.config.schema
-    );
-    let rows = lane.look(&sql).await?;
-    let column = |at: usize| rows.first().and_then(|row| row.get(at));
+    )
+}
+
+pub(super) fn life_in(text: &str) -> Option<LifeReading> {
+    let (left, life) = text.split_once(' ')?;
     // After the end, the number is negative.
-    let left = column(1).and_then(|micros| micros.parse().ok()).unwrap_or_default();
-    Ok((ServerLife(column(0).map(Arc::from)), Duration::from_micros(left)))
+    let left = Duration::from_micros(left.parse().unwrap_or_default());
+    Some((ServerLife(Some(Arc::from(life))), left))
 }
 
 /// Puts back the sessions of `holds`, if the server may have forgotten them. Returns the life of
 /// the server, and first writes it to `latest`.
 pub(super) async fn put_back(
     lane: &Lane,
+    (life, quarantine): LifeReading,
     holds: &Holds,
     channel: &str,
     latest: &Mutex<ServerLife>,
 ) -> Result<ServerLife, Failure> {
-    let (life, quarantine) = read_life(lane).await?;
     latest.lock().clone_from(&life);
     if !quarantine.is_zero() {
         metrics::quarantined(quarantine);

@@ -6,6 +6,7 @@ use leasehold_store::error::ErrorKind;
 
 use super::failure::{Failure, FailureExt as _};
 use super::lane::{Dialer, Lane};
+use super::reclaim::{LifeReading, life_in, life_sql, read_life};
 use super::{shortcuts, tables};
 
 /// The oldest version with all functions that are used, in the format of `server_version_num`.
@@ -20,9 +21,18 @@ const SERVER: &str = "SELECT current_setting('server_encoding'), pg_is_in_recove
      current_setting('default_transaction_read_only')";
 
 /// Connects to one server, and checks that it can keep the promises of the store. Returns the
-/// connection for sessions and notifications.
-pub(super) async fn establish(dialer: &Dialer) -> Result<Lane, Failure> {
-    let control = begin(dialer).await?;
+/// connection for sessions and notifications, and the life of the server.
+pub(super) async fn establish(dialer: &Dialer) -> Result<(Lane, LifeReading), Failure> {
+    let mut control = match dialer.dial(false, SHORT_WAIT).await {
+        Err(failure) if failure.may_refuse_options() => dialer.dial(true, SHORT_WAIT).await?,
+        first => first?,
+    };
+    if let Some(reading) = in_one_request(&control, &dialer.inbox.channel).await? {
+        // The first request of a session does not need them.
+        control.prepare_later(shortcuts::of(&control.config.schema));
+        return Ok((control, reading));
+    }
+    control.pooled = !check_server(&control).await?;
     tables::prepare(&control).await?;
     let Dialer { config, inbox, .. } = dialer;
     if control.pooled {
@@ -37,7 +47,33 @@ pub(super) async fn establish(dialer: &Dialer) -> Result<Lane, Failure> {
         let listen = format!("LISTEN {}", inbox.channel);
         tokio::try_join!(control.run(&listen), prepare(&control))?;
     }
-    Ok(control)
+    let reading = read_life(&control).await?;
+    Ok((control, reading))
+}
+
+/// The checks and the steps of [`establish`] for the usual case: a good server without a pooler,
+/// and present tables of trusted owners. `None`, without an effect, for any other case. The single
+/// steps then find out what is wrong, or make the tables.
+async fn in_one_request(lane: &Lane, channel: &str) -> Result<Option<LifeReading>, Failure> {
+    if lane.pooled {
+        return Ok(None);
+    }
+    let (tables, life) = (tables::prepare_if_current(lane), life_sql(lane));
+    // An `EXCEPTION` clause would give the row of a new life the id of a subtransaction.
+    let sql = format!(
+        "DO $$ BEGIN PERFORM set_config('lh.life', '', true); \
+         IF NOT EXISTS (SELECT FROM ({SERVER}) s(charset, is_standby, number, is_own, read_only) \
+             WHERE charset = 'UTF8' AND NOT is_standby AND number >= {OLDEST} AND is_own \
+                 AND read_only = 'off') THEN RETURN; END IF; \
+         {tables} LISTEN {channel}; PERFORM set_config('lh.life', ({life}), true); \
+         END $$; SELECT current_setting('lh.life', true)"
+    );
+    match lane.look(&sql).await {
+        Ok(rows) => Ok(rows.first().and_then(|row| life_in(row.get(0)?))),
+        Err(failure) if lane.is_retired() => Err(failure),
+        Err(failure) if failure.kind.is_transient() && !failure.is_locked() => Err(failure),
+        Err(_) => Ok(None),
+    }
 }
 
 /// Prepares the statements for a lock that nobody else wants. A pooler would give them to others.
@@ -47,16 +83,6 @@ pub(super) async fn prepare(lane: &Lane) -> Result<(), Failure> {
     }
     let [enter, leave] = shortcuts::of(&lane.config.schema);
     tokio::try_join!(lane.prepare(enter), lane.prepare(leave)).map(drop)
-}
-
-/// Makes the first connection, and finds out whether there is a pooler.
-async fn begin(dialer: &Dialer) -> Result<Lane, Failure> {
-    let mut lane = match dialer.dial(false, SHORT_WAIT).await {
-        Err(failure) if failure.may_refuse_options() => dialer.dial(true, SHORT_WAIT).await?,
-        first => first?,
-    };
-    lane.pooled = !check_server(&lane).await?;
-    Ok(lane)
 }
 
 /// Checks that the server can keep the promises of the store. Returns whether the backend belongs

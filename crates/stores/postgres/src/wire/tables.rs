@@ -83,6 +83,26 @@ pub(super) async fn prepare(lane: &Lane) -> Result<(), Failure> {
     Ok(())
 }
 
+/// [`prepare`] for tables that need no change, as statements of a `DO` block. They leave the block
+/// otherwise. The server looks at a statement only when it gets there, so nothing of the schema is
+/// used before its owners were checked.
+pub(super) fn prepare_if_current(lane: &Lane) -> String {
+    let (schema, owners, contents) = (&lane.config.schema, owners_sql(lane), contents_sql(lane));
+    // No role has the empty name. The bytes are numbers, because a name may contain any quote.
+    let trusted = lane.config.owner.as_deref().unwrap_or_default().bytes();
+    let trusted = trusted.map(|byte| format!("{byte:02x}")).collect::<Vec<_>>().concat();
+    format!(
+        "IF EXISTS (SELECT FROM ({owners}) o(owner, who, what, is_trusted) \
+             WHERE is_trusted IS NOT TRUE \
+                 AND encode(convert_to(owner::text, 'UTF8'), 'hex') IS DISTINCT FROM '{trusted}') \
+         THEN RETURN; END IF; \
+         IF NOT EXISTS (SELECT FROM ({contents}) c(has_state, has_functions, has_newest) \
+             WHERE has_state AND has_functions AND has_newest) THEN RETURN; END IF; \
+         IF (SELECT version FROM {schema}.state) IS DISTINCT FROM {VERSION} THEN RETURN; END IF; \
+         PERFORM {schema}.begin_life(); PERFORM {schema}.raise_fences();"
+    )
+}
+
 /// SQL that waits for the upgrade of another client, and then fails as if it had made a table
 /// twice.
 fn unless_done(schema: &str) -> String {
@@ -189,26 +209,7 @@ async fn insist(lane: &Lane, sql: &str) -> Result<Vec<SimpleQueryRow>, Failure> 
 /// the owner of a trigger's function, because `GRANT ALL` on a table includes the right to make
 /// triggers. Returns whether the schema exists.
 async fn check_owners(lane: &Lane) -> Result<bool, Failure> {
-    let name = lane.config.schema_name();
-    let sql = format!(
-        "SELECT pg_get_userbyid(o.owner), current_user, (array_agg(o.what ORDER BY o.nth))[1], \
-                coalesce(bool_or(r.rolsuper), false) OR pg_get_userbyid(o.owner) = current_user, \
-                has_schema_privilege('{name}', 'USAGE') \
-         FROM (SELECT 1 AS nth, nspowner AS owner, 'the schema ' || nspname AS what \
-                 FROM pg_namespace WHERE nspname = '{name}' \
-               UNION ALL SELECT 2, proowner, 'the function ' || proname \
-                 FROM pg_proc p JOIN pg_namespace n ON n.oid = pronamespace \
-                 WHERE nspname = '{name}' \
-               UNION ALL SELECT 3, relowner, 'the table ' || relname \
-                 FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace \
-                 WHERE nspname = '{name}' AND relkind <> 'i' \
-               UNION ALL SELECT 4, proowner, 'the function of the trigger ' || tgname \
-                 FROM pg_trigger t JOIN pg_proc p ON p.oid = tgfoid \
-                 JOIN pg_class c ON c.oid = tgrelid JOIN pg_namespace n ON n.oid = relnamespace \
-                 WHERE nspname = '{name}' AND NOT tgisinternal) o \
-         LEFT JOIN pg_roles r ON r.oid = o.owner GROUP BY o.owner ORDER BY 3"
-    );
-    let rows = insist(lane, &sql).await?;
+    let rows = insist(lane, &owners_sql(lane)).await?;
     for row in &rows {
         let column = |at| row.get(at).ok_or_else(Failure::not_postgres);
         let (owner, user, what, trusted) = (column(0)?, column(1)?, column(2)?, column(3)?);
@@ -234,19 +235,8 @@ async fn check_owners(lane: &Lane) -> Result<bool, Failure> {
 
 /// Looks into the schema. Fails for tables that this build must leave alone.
 async fn contents(lane: &Lane) -> Result<Contents, Failure> {
-    let (schema, name) = (lane.config.schema.as_str(), lane.config.schema_name());
-    // An application may have a table with the name `state` too.
-    let sql = format!(
-        "SELECT EXISTS (SELECT FROM pg_attribute WHERE attrelid = to_regclass('{schema}.state') \
-                 AND attname = 'fence_base'), \
-             to_regprocedure('{schema}.begin_life()') IS NOT NULL \
-                 AND to_regproc('{schema}.leave_each') IS NOT NULL, \
-             to_regproc('{schema}.{NEWEST_FUNCTION}') IS NOT NULL, \
-             (SELECT relname FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace \
-                 WHERE nspname = '{name}' AND relkind IN ('r', 'p', 'f', 'v', 'm') \
-                 ORDER BY relname LIMIT 1)"
-    );
-    let rows = insist(lane, &sql).await?;
+    let schema = lane.config.schema.as_str();
+    let rows = insist(lane, &contents_sql(lane)).await?;
     let row = rows.first().ok_or_else(Failure::not_postgres)?;
     let [has_state, has_functions, has_newest] = [0, 1, 2].map(|at| row.get(at) == Some("t"));
     if !has_state {
@@ -294,4 +284,45 @@ fn damaged(lane: &Lane, why: &str) -> Failure {
         lane.config.schema
     );
     Failure::new(ErrorKind::Corrupt, detail)
+}
+
+/// A row for each owner of something in the schema: its name, the present user, one of its things,
+/// whether it is trusted without the option `owner`, and whether the user may use the schema.
+fn owners_sql(lane: &Lane) -> String {
+    let name = lane.config.schema_name();
+    format!(
+        "SELECT pg_get_userbyid(o.owner), current_user, (array_agg(o.what ORDER BY o.nth))[1], \
+                coalesce(bool_or(r.rolsuper), false) OR pg_get_userbyid(o.owner) = current_user, \
+                has_schema_privilege('{name}', 'USAGE') \
+         FROM (SELECT 1 AS nth, nspowner AS owner, 'the schema ' || nspname AS what \
+                 FROM pg_namespace WHERE nspname = '{name}' \
+               UNION ALL SELECT 2, proowner, 'the function ' || proname \
+                 FROM pg_proc p JOIN pg_namespace n ON n.oid = pronamespace \
+                 WHERE nspname = '{name}' \
+               UNION ALL SELECT 3, relowner, 'the table ' || relname \
+                 FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace \
+                 WHERE nspname = '{name}' AND relkind <> 'i' \
+               UNION ALL SELECT 4, proowner, 'the function of the trigger ' || tgname \
+                 FROM pg_trigger t JOIN pg_proc p ON p.oid = tgfoid \
+                 JOIN pg_class c ON c.oid = tgrelid JOIN pg_namespace n ON n.oid = relnamespace \
+                 WHERE nspname = '{name}' AND NOT tgisinternal) o \
+         LEFT JOIN pg_roles r ON r.oid = o.owner GROUP BY o.owner ORDER BY 3"
+    )
+}
+
+/// One row: whether the schema has the table `state`, the functions and the newest function, and
+/// the name of any table.
+fn contents_sql(lane: &Lane) -> String {
+    let (schema, name) = (lane.config.schema.as_str(), lane.config.schema_name());
+    // An application may have a table with the name `state` too.
+    format!(
+        "SELECT EXISTS (SELECT FROM pg_attribute WHERE attrelid = to_regclass('{schema}.state') \
+                 AND attname = 'fence_base'), \
+             to_regprocedure('{schema}.begin_life()') IS NOT NULL \
+                 AND to_regproc('{schema}.leave_each') IS NOT NULL, \
+             to_regproc('{schema}.{NEWEST_FUNCTION}') IS NOT NULL, \
+             (SELECT relname FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace \
+                 WHERE nspname = '{name}' AND relkind IN ('r', 'p', 'f', 'v', 'm') \
+                 ORDER BY relname LIMIT 1)"
+    )
 }
