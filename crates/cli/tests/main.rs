@@ -32,6 +32,8 @@ mod redis;
 mod redlock;
 #[cfg(all(feature = "serve", feature = "sqlite", feature = "redis"))]
 mod rights;
+#[cfg(all(feature = "redlock", feature = "postgres", feature = "etcd", feature = "zookeeper"))]
+mod round_trips;
 mod run;
 #[cfg(all(feature = "s3", feature = "serve", feature = "sqlite", feature = "redis"))]
 mod s3;

@@ -2,7 +2,7 @@
 
 use std::io;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering::SeqCst};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering::SeqCst};
 
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
@@ -26,6 +26,14 @@ enum End {
     Dropped,
 }
 
+/// Bytes on their way.
+struct Chunk {
+    due: Instant,
+    /// The number of the round trip that they belong to.
+    turn: u64,
+    bytes: Vec<u8>,
+}
+
 struct Connection {
     shared: Arc<Shared>,
     switch: watch::Receiver<Switch>,
@@ -35,13 +43,16 @@ struct Connection {
     holed: AtomicBool,
     /// Whether the next answer will be lost.
     doomed: AtomicBool,
+    /// The round trip of the last request.
+    turn: AtomicU64,
 }
 
 pub(super) async fn serve(mut client: TcpStream, shared: Arc<Shared>) {
     let switch = shared.switch.subscribe();
     let (holed, doomed) = (AtomicBool::new(false), AtomicBool::new(false));
     let forgets = switch.borrow().forgets;
-    let connection = Connection { shared: shared.clone(), switch, forgets, holed, doomed };
+    let turn = AtomicU64::new(0);
+    let connection = Connection { shared: shared.clone(), switch, forgets, holed, doomed, turn };
     shared.open.fetch_add(1, SeqCst);
     let end = connection.run(&mut client).await;
     shared.open.fetch_sub(1, SeqCst);
@@ -130,7 +141,7 @@ impl Connection {
         &self,
         direction: Direction,
         mut from: ReadHalf<'_>,
-        chunks: mpsc::Sender<(Instant, Vec<u8>)>,
+        chunks: mpsc::Sender<Chunk>,
     ) -> Result<(), End> {
         let mut buffer = vec![0; 64 * 1024];
         loop {
@@ -144,7 +155,11 @@ impl Connection {
                 return Ok(());
             }
             let due = Instant::now() + self.switch.borrow().delay[direction as usize];
-            if chunks.send((due, buffer[..read].to_vec())).await.is_err() {
+            if direction == Direction::Requests {
+                self.turn.store(self.shared.round_trips.load(SeqCst) + 1, SeqCst);
+            }
+            let turn = self.turn.load(SeqCst);
+            if chunks.send(Chunk { due, turn, bytes: buffer[..read].to_vec() }).await.is_err() {
                 return Err(End::Reset);
             }
         }
@@ -154,10 +169,10 @@ impl Connection {
         &self,
         direction: Direction,
         mut to: WriteHalf<'_>,
-        mut chunks: mpsc::Receiver<(Instant, Vec<u8>)>,
+        mut chunks: mpsc::Receiver<Chunk>,
     ) -> Result<(), End> {
         let mut switch = self.switch.clone();
-        while let Some((due, chunk)) = chunks.recv().await {
+        while let Some(Chunk { due, turn, bytes: chunk }) = chunks.recv().await {
             sleep_until(due).await;
             let held = switch.wait_for(|switch| switch.mode != Mode::Hold).await;
             let Switch { mode, forgets, .. } = *held.map_err(|_| End::Reset)?;
@@ -184,6 +199,9 @@ impl Connection {
             // Before the write, because its receiver may read the counts at once.
             let bytes = u64::try_from(chunk.len()).expect("a chunk is small");
             self.shared.bytes[direction as usize].fetch_add(bytes, SeqCst);
+            if direction == Direction::Replies {
+                self.shared.round_trips.fetch_max(turn, SeqCst);
+            }
             to.write_all(&chunk).await.map_err(|_| End::Reset)?;
         }
         // The end of a stream is held back like its bytes.

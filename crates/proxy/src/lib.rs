@@ -87,6 +87,7 @@ struct Shared {
     connections: AtomicU64,
     open: AtomicU64,
     bytes: [AtomicU64; 2],
+    round_trips: AtomicU64,
     dropped_replies: watch::Sender<u64>,
 }
 
@@ -131,6 +132,7 @@ impl Proxy {
             connections: AtomicU64::new(0),
             open: AtomicU64::new(0),
             bytes: [AtomicU64::new(0), AtomicU64::new(0)],
+            round_trips: AtomicU64::new(0),
             dropped_replies: watch::Sender::new(0),
         });
         let runtime = Builder::new_multi_thread()
@@ -195,6 +197,17 @@ impl Proxy {
         let wait = dropped.wait_for(|count| *count >= replies);
         let waited = tokio::time::timeout(Duration::from_mins(1), wait).await;
         waited.expect("no reply was dropped for a minute").expect("the proxy runs");
+    }
+
+    /// The longest chain so far of answers in which each request was sent after the answer before
+    /// it, over all connections. Requests that are under way at the same time count once.
+    ///
+    /// The proxy cannot see whether a client needed an answer for its next request. So the number
+    /// may be too great, but never too small. [Delay](Proxy::delay) the replies, so that a client
+    /// has time to send all requests that need no answer.
+    #[must_use]
+    pub fn round_trips(&self) -> u64 {
+        self.shared.round_trips.load(SeqCst)
     }
 
     /// The traffic so far.

@@ -1,0 +1,76 @@
+//! The round trips of `leasehold run KEY -- true`, from the connection to the exit. The page about
+//! performance says what each of them is for.
+
+use std::time::Duration;
+
+use leasehold_proxy::{Direction, Proxy};
+use leasehold_testbed::{Etcd, Postgres, Redis, ZooKeeper};
+
+use crate::lab::Lab;
+
+/// On a busy machine a proxy may count too many round trips, but never too few. So the least count
+/// of several runs is the true one.
+const RUNS: u32 = 12;
+
+/// `url` makes the URL of the store from the ports of the proxies before its `servers`.
+fn assert_round_trips(expected: u64, servers: &[u16], url: impl Fn(&[u16]) -> String) {
+    let run = |ports: &[u16]| {
+        let done = Lab::at(url(ports)).run(&["run", "k", "--", "true"]);
+        assert_eq!(done.code, Some(0), "{done:?}");
+    };
+    run(servers);
+    let mut counts = Vec::new();
+    for number in 1..=RUNS {
+        let proxies: Vec<_> = servers.iter().map(|port| Proxy::before(*port)).collect();
+        for proxy in &proxies {
+            proxy.delay(Direction::Replies, Duration::from_millis(100) * number.min(3));
+        }
+        run(&proxies.iter().map(Proxy::port).collect::<Vec<_>>());
+        counts.extend(proxies.iter().map(Proxy::round_trips).max());
+        if counts.iter().any(|count| *count <= expected) {
+            break;
+        }
+    }
+    assert_eq!(counts.iter().min(), Some(&expected), "{counts:?}");
+}
+
+#[test]
+fn redis_needs_four_and_gets_one_hello_and_no_scripts() {
+    let redis = Redis::start();
+    assert_round_trips(4, &[redis.port()], |ports| redis.url_on(ports[0]));
+    redis.cli(&["CONFIG", "RESETSTAT"]);
+    assert_eq!(Lab::at(redis.url()).run(&["run", "k", "--", "true"]).code, Some(0));
+    let stats = redis.cli(&["INFO", "commandstats"]);
+    assert!(stats.contains("cmdstat_hello:calls=1,"), "{stats}");
+    assert!(!stats.contains("cmdstat_script") && !stats.contains("cmdstat_eval:"), "{stats}");
+}
+
+#[test]
+fn redlock_needs_four() {
+    let servers = Redis::options().start_quorum(3);
+    let ports: Vec<_> = servers.iter().map(Redis::port).collect();
+    assert_round_trips(4, &ports, |ports| servers.url_on(|index, _| ports[index]));
+}
+
+#[test]
+fn postgres_needs_six_and_two_more_for_a_password() {
+    let server = Postgres::start();
+    let url = |ports: &[u16]| format!("{}?sslmode=disable", server.url_on(ports[0]));
+    assert_round_trips(8, &[server.port()], url);
+    std::fs::write(server.psql("SHOW hba_file"), "local all all trust\nhost all all all trust\n")
+        .unwrap();
+    server.psql("SELECT pg_reload_conf()");
+    assert_round_trips(6, &[server.port()], url);
+}
+
+#[test]
+fn etcd_needs_four() {
+    let etcd = Etcd::start();
+    assert_round_trips(4, etcd.ports(), |ports| etcd.url_on(ports));
+}
+
+#[test]
+fn zookeeper_needs_six() {
+    let server = ZooKeeper::start();
+    assert_round_trips(6, &[server.port(0)], |ports| server.url_on(ports[0]));
+}
