@@ -14,8 +14,17 @@ const RUNS: u32 = 12;
 
 /// `url` makes the URL of the store from the ports of the proxies before its `servers`.
 fn assert_round_trips(expected: u64, servers: &[u16], url: impl Fn(&[u16]) -> String) {
+    assert_round_trips_with(&[], expected, servers, url);
+}
+
+fn assert_round_trips_with(
+    options: &[&str],
+    expected: u64,
+    servers: &[u16],
+    url: impl Fn(&[u16]) -> String,
+) {
     let run = |ports: &[u16]| {
-        let done = Lab::at(url(ports)).run(&["run", "k", "--", "true"]);
+        let done = Lab::at(url(ports)).run(&[&["run", "k"], options, &["--", "true"]].concat());
         assert_eq!(done.code, Some(0), "{done:?}");
     };
     run(servers);
@@ -64,13 +73,16 @@ fn postgres_needs_six_and_two_more_for_a_password() {
 }
 
 #[test]
-fn etcd_needs_four() {
+fn etcd_needs_four_and_one_more_for_the_history() {
     let etcd = Etcd::start();
-    assert_round_trips(4, etcd.ports(), |ports| etcd.url_on(ports));
+    assert_round_trips_with(&["--no-history"], 4, etcd.ports(), |ports| etcd.url_on(ports));
+    assert_round_trips(5, etcd.ports(), |ports| etcd.url_on(ports));
 }
 
 #[test]
-fn zookeeper_needs_six() {
+fn zookeeper_needs_six_and_two_more_for_the_history() {
     let server = ZooKeeper::start();
-    assert_round_trips(6, &[server.port(0)], |ports| server.url_on(ports[0]));
+    let url = |ports: &[u16]| server.url_on(ports[0]);
+    assert_round_trips_with(&["--no-history"], 6, &[server.port(0)], url);
+    assert_round_trips(8, &[server.port(0)], url);
 }
