@@ -16,6 +16,7 @@ pub use self::builder::ClientBuilder;
 use crate::election::Election;
 use crate::error::{Error, ErrorKind, Result};
 use crate::job::{self, Job, JobStatus, Run, Schedule};
+use crate::key_list::{KeyList, or_nothing};
 use crate::limiter::{Away, Limiter, Limiters};
 use crate::lock::Lock;
 use crate::property::Property;
@@ -127,6 +128,22 @@ impl Client {
         Job::new(lock, schedule)
     }
 
+    /// The offices whose leaders kept a [history](ClientBuilder::history), in order, also those
+    /// without a leader. The list has room for some hundred offices.
+    ///
+    /// Cancel safe: it only reads.
+    ///
+    /// # Errors
+    ///
+    /// As for [`Client::jobs`].
+    pub async fn offices(&self) -> Result<Vec<Key>> {
+        let listed = self.of_all_shards(|handle| async move {
+            let keys = or_nothing(KeyList::OFFICES.keys(handle).await)?;
+            Ok(keys.iter().filter_map(|key| Some((Key::new(key).ok()?, ()))).collect())
+        });
+        Ok(listed.await?.into_iter().map(|(key, ())| key).collect())
+    }
+
     /// The jobs whose keys begin with `prefix`, in order, each with its last run. The list has room
     /// for some hundred jobs. Further jobs run, but are not listed.
     ///
@@ -149,7 +166,7 @@ impl Client {
         Ok(jobs.into_iter().map(|(_, status)| status).collect())
     }
 
-    /// The jobs that `list` finds at each shard, in order.
+    /// The keys that `list` finds at each shard, in order.
     async fn of_all_shards<'a, T, F: Future<Output = Result<Vec<(Key, T)>>>>(
         &'a self,
         list: impl Fn(&'a Handle) -> F,

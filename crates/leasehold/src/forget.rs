@@ -7,6 +7,7 @@ use leasehold_core::{Ahead, Key, Provided, Record, Version};
 use crate::client::Client;
 use crate::error::{ErrorKind, Result};
 use crate::job;
+use crate::key_list::{KeyList, or_nothing};
 use crate::lock::Attempt;
 use crate::recorder::{statistics, stored};
 use crate::records;
@@ -77,6 +78,7 @@ impl Client {
             forgotten = Forgotten::Done;
         }
         job::unlist(handle, key).await?;
+        or_nothing(KeyList::OFFICES.remove(handle, key).await)?;
         Ok(forgotten)
     }
 }

@@ -17,6 +17,7 @@ mod guard;
 pub mod guide;
 mod history;
 mod job;
+mod key_list;
 pub mod limiter;
 mod lock;
 mod many;

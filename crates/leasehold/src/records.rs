@@ -25,6 +25,7 @@ const AT_ONCE: usize = 32;
 /// The keys of leasehold's own records. Their prefix is that of all names of leasehold's own in
 /// Redis, so the rights on the store's page cover them.
 pub(crate) const JOBS: &str = "leasehold:jobs";
+pub(crate) const OFFICES: &str = "leasehold:offices";
 pub(crate) const EXPERIENCES: &str = "leasehold:experiences";
 /// The key of a lock follows these prefixes.
 pub(crate) const HISTORY_OF: &str = "leasehold:history:";
@@ -86,7 +87,7 @@ pub(crate) fn ensure_not_internal(
 ) -> Result<()> {
     let name = key.as_str();
     let is_of_a_lock = name.starts_with(EXPERIENCE_OF) || name.starts_with(HISTORY_OF);
-    if ![JOBS, EXPERIENCES, Shards::LIST].contains(&name) && !is_of_a_lock {
+    if ![JOBS, OFFICES, EXPERIENCES, Shards::LIST].contains(&name) && !is_of_a_lock {
         return Ok(());
     }
     let detail = "leasehold keeps a record of its own under this key; use a key that does not begin \
