@@ -236,6 +236,16 @@ impl Caller {
         if self.can(verb, "") { Ok(()) } else { Err(self.refusal(verb, "all keys")) }
     }
 
+    /// Refuses the request unless the caller may do this with some keys.
+    pub(crate) fn must_somewhere(&self, verb: Verb) -> Result<(), Problem> {
+        let has_verb = |token: &Token| token.allow.iter().any(|scope| scope.verbs.contains(&verb));
+        if self.token.as_deref().is_none_or(has_verb) {
+            Ok(())
+        } else {
+            Err(self.refusal(verb, "any key"))
+        }
+    }
+
     /// Refuses the request unless the caller may do this with the key.
     pub(crate) fn must(&self, verb: Verb, key: &Key) -> Result<(), Problem> {
         if self.can(verb, key.as_str()) {

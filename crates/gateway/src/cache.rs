@@ -11,7 +11,8 @@ use leasehold::store::Store;
 use leasehold::{Error, ErrorKind, Examination, JobStatus, Key, Moment, WaitGraph, clock};
 use tokio::sync::{Mutex, OwnedMutexGuard};
 
-use crate::reading::{READING, read_in_time, record_of};
+use crate::leaders::Leaders;
+use crate::reading::{READING, is_office, read_in_time};
 use crate::survey::Survey;
 use crate::{Gateway, late};
 
@@ -49,6 +50,7 @@ pub(crate) struct Cache {
     jobs: LastAnswer<Vec<JobStatus>>,
     lines: LastAnswer<WaitGraph>,
     survey: SlowAnswer<Survey>,
+    leaders: SlowAnswer<Leaders>,
     /// When [`Self::answers`] asked the store, the last time that it got an answer.
     answered: Mutex<Option<Moment>>,
 }
@@ -119,6 +121,13 @@ impl Cache {
         self.lines.gather(LINES_COUNT, reading).await
     }
 
+    /// The offices, and whether each has a leader.
+    pub(crate) async fn leaders(&self, gateway: &Gateway) -> leasehold::Result<Arc<Leaders>> {
+        let (keys, client) = (self.keys(gateway, "").await?, gateway.client.clone());
+        let finding = async move { Leaders::find(client, keys.keys.clone()).await };
+        self.leaders.gather(LINES_COUNT, finding).await
+    }
+
     /// The beginnings of the lines of all keys.
     pub(crate) async fn survey(&self, gateway: &Gateway) -> leasehold::Result<Arc<Survey>> {
         let (keys, sessions) = (self.keys(gateway, "").await?, Arc::clone(&gateway.sessions));
@@ -161,10 +170,8 @@ async fn find_offices(store: Arc<dyn Store>) -> leasehold::Result<OfficeKeys> {
     let read = move |key: Key| {
         let store = Arc::clone(&store);
         async move {
-            let record = record_of(&store, &key).await?;
-            let kind = record.as_ref().and_then(|record| record["leasehold"].as_str());
-            let is_office = kind.is_some_and(|kind| kind.starts_with("election/"));
-            Ok::<_, Error>((key, is_office))
+            let found = is_office(&store, &key).await?;
+            Ok::<_, Error>((key, found))
         }
     };
     let (mut found, are_complete) = read_in_time(keys, read).await?;

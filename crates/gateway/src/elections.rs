@@ -184,6 +184,9 @@ pub(crate) struct OfficePage {
     found: usize,
     /// A page of them, in the order of their keys.
     offices: Vec<Office>,
+    /// The offices that were searched for and have neither a leader nor candidates. Only offices
+    /// whose leaders kept a history are known.
+    vacant: Vec<String>,
     /// Whether the gateway could read the records of all keys in time. If not, some offices are
     /// missing.
     is_complete: bool,
@@ -205,14 +208,18 @@ pub(crate) async fn list(
         let detail = "this store keeps no records, which distinguish an office from a lock";
         return Err(Problem::new(Kind::Unsupported, detail));
     }
-    let all = gateway.ask(gateway.cache.offices(&gateway)).await?;
+    let (all, leaders) = (gateway.cache.offices(&gateway), gateway.cache.leaders(&gateway));
+    let (all, leaders) = gateway.ask(async { futures::try_join!(all, leaders) }).await?;
+    let vacant = leaders.is_led.iter().filter(|(key, is_led)| !**is_led && !all.keys.contains(key));
+    let vacant: Vec<_> = vacant.map(|(key, _)| key.clone()).collect();
+    let vacant = lookup.found(&caller.readable(&vacant)).iter().map(ToString::to_string).collect();
     let (found, shown) = lookup.page(&caller.readable(&all.keys));
     let looking = stream::iter(shown).map(async |key| {
         let leader = gateway.client.election(key.clone())?.leader().await?;
         Ok(Office::new(&key, leader))
     });
     let offices = gateway.ask(looking.buffered(AT_ONCE).try_collect()).await?;
-    Ok(Json(OfficePage { found, offices, is_complete: all.are_complete }))
+    Ok(Json(OfficePage { found, offices, vacant, is_complete: all.are_complete }))
 }
 
 /// Show the leader

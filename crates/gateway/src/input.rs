@@ -52,21 +52,41 @@ pub(crate) fn key(text: &str) -> Result<Key, Problem> {
     Key::new(text).map_err(|error| Problem::new(Kind::Invalid, format!("the key: {error}")))
 }
 
-/// The keys to list.
-#[derive(Debug, Deserialize, IntoParams)]
-#[serde(deny_unknown_fields)]
+/// The jobs to list.
+#[derive(Debug, Default, Deserialize, IntoParams)]
+#[serde(deny_unknown_fields, default)]
 #[into_params(parameter_in = Query)]
 pub(crate) struct Wanted {
     /// Only keys that begin with this.
-    #[serde(default)]
     pub(crate) prefix: String,
+    /// Only jobs that have this text in their key, or in the owner or the version of their last
+    /// run. Upper and lower case are the same.
+    pub(crate) text: String,
+    /// The order: by `key` (the default), or the worst `health` first.
+    #[param(inline)]
+    pub(crate) sort: JobOrder,
+    /// How many of these jobs to pass over.
+    pub(crate) skip: usize,
+    /// How many of them to show. Default: all.
+    pub(crate) most: Option<usize>,
+}
+
+/// The order of a list of jobs.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Deserialize, ToSchema)]
+#[serde(rename_all = "lowercase")]
+pub(crate) enum JobOrder {
+    #[default]
+    Key,
+    Health,
 }
 
 impl<S: Send + Sync> FromRequestParts<S> for Wanted {
     type Rejection = Problem;
 
     async fn from_request_parts(parts: &mut Parts, _: &S) -> Result<Self, Problem> {
-        query(parts, "the only parameter is `prefix`, once, in percent-encoding")
+        let known = "the parameters are `prefix` and `text`, in percent-encoding; `sort` (key or \
+                     health); and the numbers `skip` and `most`";
+        query(parts, known)
     }
 }
 

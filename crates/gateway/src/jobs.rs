@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use axum::Json;
 use axum::extract::State;
-use leasehold::{Begin, Claimed, Fence, Key, Schedule, clock};
+use leasehold::{Begin, Claimed, Fence, JobStatus, Key, Schedule, clock};
 use leasehold_json::{Job, Party, Times};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
@@ -13,7 +13,7 @@ use utoipa::ToSchema;
 use crate::Gateway;
 use crate::access::{Caller, Verb};
 use crate::hold_log::HoldKind;
-use crate::input::{Input, Name, Wanted};
+use crate::input::{Input, JobOrder, Name, Wanted};
 use crate::locks::{self, Granted};
 use crate::problem::{Kind, Problem};
 use crate::sessions::Unanswered;
@@ -21,13 +21,15 @@ use crate::sessions::Unanswered;
 /// Some jobs.
 #[derive(Debug, Serialize, ToSchema)]
 pub(crate) struct Jobs {
-    /// The jobs, in the order of their keys.
+    /// How many jobs were searched for.
+    found: usize,
+    /// The jobs, in the order of `sort`.
     jobs: Vec<Job>,
 }
 
 /// List the jobs with their last runs
 ///
-/// Only the jobs that the caller may read.
+/// Only the jobs that the caller may read. With `sort=health` the list may be a second old.
 #[utoipa::path(
     get, path = "/v1/jobs", tag = "jobs", operation_id = "list_jobs", params(Wanted),
     responses((status = 200, description = "The jobs", body = Jobs), Problem),
@@ -35,11 +37,27 @@ pub(crate) struct Jobs {
 pub(crate) async fn list(
     State(gateway): State<Arc<Gateway>>,
     caller: Caller,
-    Wanted { prefix }: Wanted,
+    Wanted { prefix, text, sort, skip, most }: Wanted,
 ) -> Result<Json<Jobs>, Problem> {
-    let jobs = gateway.ask(gateway.client.job_statuses(&prefix)).await?.into_iter();
-    let jobs = jobs.filter(|job| caller.can(Verb::Read, job.key.as_str()));
-    Ok(Json(Jobs { jobs: jobs.map(Job::from).collect() }))
+    // Dashboards ask for this order again and again, and share the answer.
+    let all = match sort {
+        JobOrder::Health => gateway.ask(gateway.cache.jobs(&gateway)).await?,
+        JobOrder::Key => Arc::new(gateway.ask(gateway.client.job_statuses(&prefix)).await?),
+    };
+    let text = text.to_lowercase();
+    let is_wanted = |job: &&JobStatus| {
+        let version = if job.last.period_begins.is_some() { "" } else { job.last.period.as_str() };
+        let (key, owner) = (job.key.as_str(), job.last.owner.as_str());
+        key.starts_with(&prefix)
+            && caller.can(Verb::Read, key)
+            && [key, owner, version].iter().any(|it| it.to_lowercase().contains(&text))
+    };
+    let mut found: Vec<_> = all.iter().filter(is_wanted).collect();
+    if sort == JobOrder::Health {
+        found.sort_by_key(|job| job.health());
+    }
+    let shown = found.iter().skip(skip).take(most.unwrap_or(usize::MAX));
+    Ok(Json(Jobs { found: found.len(), jobs: shown.map(|&job| job.clone().into()).collect() }))
 }
 
 /// The job that a caller wants to run. All callers give the same schedule.

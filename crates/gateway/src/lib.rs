@@ -6,6 +6,7 @@
 //! of them answers for any hold.
 
 mod access;
+mod attention;
 mod cache;
 mod connections;
 mod crowd;
@@ -20,6 +21,7 @@ mod input;
 mod job_metrics;
 mod jobs;
 mod known;
+mod leaders;
 mod leases;
 mod limits;
 mod locks;
@@ -257,6 +259,7 @@ fn router(gateway: &Arc<Gateway>) -> Router {
         .routes(routes!(operator::why))
         .routes(routes!(operator::advise))
         .routes(routes!(operator::r#break))
+        .routes(routes!(attention::overview))
         .routes(routes!(overview::health))
         .routes(routes!(events::watch))
         .routes(routes!(elections::leader))

@@ -64,6 +64,13 @@ pub(crate) async fn record_of(
     Ok(fields.filter(|fields: &Map<_, _>| fields.contains_key("leasehold")))
 }
 
+/// Whether the record of a key is that of an election.
+pub(crate) async fn is_office(store: &Arc<dyn Store>, key: &Key) -> leasehold::Result<bool> {
+    let record = record_of(store, key).await?;
+    let kind = record.as_ref().and_then(|record| record["leasehold"].as_str());
+    Ok(kind.is_some_and(|kind| kind.starts_with("election/")))
+}
+
 #[cfg(test)]
 mod tests {
     use leasehold::{Error, ErrorKind};

@@ -90,6 +90,12 @@ export class Browser {
     if (loaderId !== undefined) await loaded;
   }
 
+  async reload() {
+    const loaded = new Promise((resolve) => { this.#loaded = resolve; });
+    await this.#send("Page.reload");
+    await loaded;
+  }
+
   /** The value of an expression in the page. */
   async evaluate(expression) {
     const options = { expression, awaitPromise: true, returnByValue: true };

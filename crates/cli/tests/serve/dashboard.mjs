@@ -7,6 +7,7 @@ import { Browser } from "./browser.mjs";
 
 const [walk, address, profile, picture] = process.argv.slice(2);
 const home = `http://${address}/`;
+const locks = `${home}#/locks`;
 const text = (selector) =>
   `(document.querySelector(${JSON.stringify(selector)})?.innerText ?? "")`;
 
@@ -27,6 +28,8 @@ const walks = {
     const traced = { ...ask, note: "traceparent=00-1-2-01" };
     await post(`v1/locks/${"long".repeat(100)}/acquire`, traced);
     await browser.go(home);
+    await browser.until(`${text(".verdict")} === "All is well."`);
+    await browser.click(".counts a", "2 keys in use");
     const row = await browser.until(text("tr[data-key='jobs/42']"));
     assert.ok(row.includes("<img src=x onerror=alert(1)>\\u{202e}") && row.includes("n1"), row);
     assert.doesNotMatch(await browser.until(text("tr[data-key^=long]")), /traceparent/);
@@ -43,14 +46,23 @@ const walks = {
     await browser.click("dialog button", "Break the hold");
     await browser.until(`${text("#news")}.includes("was broken")`);
     await browser.until(`${text("main")}.includes("Nobody holds this key")`);
-    const past = await browser.until("document.querySelector('.timeline title')?.textContent");
-    assert.match(past, /^<img .* held for .* s, fence \d+, then it was broken$/);
+    await browser.reload();
+    await browser.until(`${text("table[aria-label=Holds]")}.includes("by 127.0.0.1: it hangs")`);
+    const past = await browser.evaluate("document.querySelector('.timeline title').textContent");
+    assert.match(past, /^<img .* held for .*s from .*, fence \d+, then it was broken$/);
     assert.equal((await post("v1/locks/jobs%2F42/check", { token })).status, 410);
 
     // Nobody renews this one.
     await post("v1/locks/jobs%2F42/acquire", { ttl_ms: 20_000 });
     const titles = "[...document.querySelectorAll('.timeline title')].map((it) => it.textContent)";
-    await browser.until(`${titles}.some((title) => title.endsWith("then its lease ran out"))`);
+    // Its bar reaches up to the present, without a gap.
+    await browser.until(`${titles}.length === 2`);
+    const edge = await browser.evaluate(`(() => {
+      const right = (all) => [...document.querySelectorAll(all)].at(-1).getBoundingClientRect().right;
+      return right(".timeline") - right(".timeline .hold");
+    })()`);
+    assert.ok(edge < 10, `${edge}`);
+    await browser.until(`${titles}.some((title) => /lease ran out|holder died/.test(title))`);
     assert.deepEqual(browser.errors, []);
   },
 
@@ -62,11 +74,13 @@ const walks = {
     await post("v1/locks/other/acquire", {});
     await browser.click("nav a", "Elections");
     await browser.until(`${text("tr[data-key=boss]")}.includes("10.0.0.8:80")`);
-    assert.equal(await browser.evaluate("document.querySelectorAll('tbody tr').length"), 1);
+    assert.equal(await browser.evaluate("document.querySelector('tr[data-key=other]')"), null);
     await post("v1/elections/boss/resign", { token });
     await browser.go(`${home}#/locks/scheduler`);
     const changes = text("table[aria-label='Changes of leader']");
     await browser.until(`${changes}.includes("10.0.0.7:8080")`);
+    await browser.click("nav a", "Overview");
+    await browser.until(`${text("[data-kind=vacant_office]")}.includes("boss")`);
     for (let asked = 0; asked < 2; asked += 1) await post("v1/limits/api/take", { rate: "1/h" });
     await browser.click("nav a", "Rates");
     await browser.until(`${text("tbody")}.includes("0 of 1")`);
@@ -82,7 +96,7 @@ const walks = {
     await claim("c", "web-1:7");
     await claim("a", "web-1:1");
     await browser.go(`${home}#/locks/a`);
-    await browser.until(`${text("main")}.includes("No leasehold inside the command")`);
+    await browser.until(`${text("main")}.includes("is not known to wait")`);
     await browser.until(`${text("main")}.includes("Use a TTL of 2 min in place of 30 s")`);
     await browser.until(`${text("table[aria-label=TTLs]")}.includes("advised")`);
     const lengths = "[aria-label='How long the holds lasted'] title";
@@ -106,7 +120,7 @@ const walks = {
     await browser.evaluate("document.querySelector('button[data-break]').focus()");
     await browser.press("Tab");
     assert.match(await browser.evaluate("document.activeElement.getAttribute('aria-label')"),
-      /^b, held by web-2:2<b> for \d+ s\. Its command waits for \d+ s$/);
+      /^b, held by web-2:2<b> for \d+ s\. It waits for \d+ s$/);
     await browser.press("Tab");
     await browser.press("Enter");
     await browser.until(`${text("h1")} === "a"`);
@@ -119,7 +133,7 @@ const walks = {
 
   /** With the keyboard only. */
   async "a token is asked for and a key is found"(browser) {
-    await browser.go(home);
+    await browser.go(locks);
     const asked = "document.getElementById('token').open";
     await browser.until(asked);
     assert.equal(await browser.evaluate("document.querySelector('.banner')"), null);
@@ -145,7 +159,8 @@ const walks = {
     await browser.press("/");
     await browser.type("KEY-119");
     await browser.until(`${rows} === 1 && document.activeElement.id === "search"`);
-    await browser.press("Tab");
+    // Four heads of columns come before the key.
+    for (let tabs = 0; tabs < 5; tabs += 1) await browser.press("Tab");
     await browser.press("Enter");
     await browser.click("button", "Break");
     await browser.type("for the test");
@@ -165,7 +180,7 @@ const walks = {
       assert.ok(await browser.evaluate("document.documentElement.scrollWidth") <= width, title);
       assert.deepEqual(await browser.nameless(), [], title);
     };
-    await browser.go(home);
+    await browser.go(`${home}#/?prefix=jobs`);
     await browser.until(`${text(".pages")}.includes("1–50 of 10,000")`);
     await fits("Locks");
     await browser.click(".groups a", "jobs/ 10,000");
@@ -176,7 +191,7 @@ const walks = {
     await browser.until("document.querySelectorAll('tbody tr').length === 1");
     await browser.click("a.key", "jobs/7/9997");
     await fits("jobs/7/9997");
-    for (const title of ["Elections", "Jobs", "Rates", "Store"]) {
+    for (const title of ["Overview", "Elections", "Jobs", "Rates", "Store"]) {
       await browser.click("nav a", title);
       await fits(title);
     }
@@ -184,9 +199,65 @@ const walks = {
     assert.deepEqual(browser.errors.filter((error) => !/status of 503/.test(error)), []);
   },
 
+  /** `overview.rs` has the scene. The browser is in Tokyo. */
+  async "trouble comes first"(browser) {
+    const all = (selector, what) =>
+      `[...document.querySelectorAll(${JSON.stringify(selector)})].map((it) => it.${what})`;
+    const look = async (name) => {
+      for (const [width, dark] of [[390, false], [1280, true], [1280, false]]) {
+        await browser.resize({ width, height: 800, dark });
+        await browser.until(`document.documentElement.scrollWidth <= ${width}`);
+        const file = picture.replace(/.png$/, ` ${name} ${width}${dark ? " dark" : ""}.png`);
+        fs.writeFileSync(file, await browser.screenshot());
+      }
+      assert.deepEqual(await browser.nameless(), [], name);
+      assert.equal(await browser.evaluate("document.querySelector('main img, main b')"), null);
+      assert.doesNotMatch(await browser.evaluate(text("main")), /\b\d{13}\b|\u202e|undefined|null/);
+    };
+    await browser.go(home);
+    const kinds = "deadlock,failed_job,missed_job,vacant_office,long_wait,finding";
+    await browser.until(`${all(".concerns li", "dataset.kind")}.join().startsWith("${kinds}")`);
+    assert.match(await browser.evaluate(text("[data-kind=long_wait]")), /zz.hot\s+15 clients wait/);
+    await look("overview");
+
+    const firstRow = "document.querySelector('tbody tr')?.dataset.key";
+    await browser.click("nav a", "Locks");
+    await browser.click("th a", "Waiting");
+    await browser.until(`${firstRow} === "zz/hot"`);
+    await browser.click(".choice", "Has waiters");
+    await browser.until(`${all("tbody tr", "dataset.key")}.length === 3`);
+    await look("locks");
+    await browser.press("/");
+    await browser.type("WORKER-15");
+    await browser.until(`${all("tbody tr", "dataset.key")}.join() === "zz/hot"`);
+    await browser.reload();
+    await browser.until(`${text(".head")}.includes("1 found")`);
+    assert.equal(await browser.evaluate(text("th[aria-sort=descending]")), "Waiting");
+    await browser.go(`${locks}?sort=age`);
+    await browser.until(`${firstRow}?.startsWith("orders/")`);
+
+    await browser.click("nav a", "Jobs");
+    await browser.until(`${all("tbody tr", "dataset.key")}.join() === "report,tick,backup"`);
+    const runs = await browser.evaluate(all("tr[data-key=report] .runs title", "textContent"));
+    assert.match(runs.join("\n"), /: succeeded, \d.*s, on .*\n.*: failed with exit code 3, \d/);
+    await look("jobs");
+    await browser.click("#search");
+    await browser.type("repo");
+    await browser.until(`${all("tbody tr", "dataset.key")}.join() === "report"`);
+    await browser.press("Tab");
+    await browser.press("Enter");
+    await browser.until(`${text("table[aria-label=Runs]")}.includes("exit code 3")`);
+    const [moment, shown] = await browser.evaluate(
+      "((time) => [time.dateTime, time.textContent])(document.querySelector('time'))");
+    const inTokyo = new Date(Date.parse(moment) + 9 * 3_600_000).toISOString().slice(11, 19);
+    assert.ok(shown.endsWith(inTokyo), `${moment} is shown as ${shown}`);
+    await look("job");
+    assert.deepEqual(browser.errors.filter((error) => !/status of 503/.test(error)), []);
+  },
+
   async "a gateway that is gone is told"(browser) {
     await post("v1/locks/k/acquire", { ttl_ms: 600_000, owner: "web-1" });
-    await browser.go(home);
+    await browser.go(locks);
     await browser.until(`${text("tr[data-key=k]")}.includes("web-1")`);
     console.log("kill it");
     await browser.until(`${text(".banner")}.includes("does not answer")`);

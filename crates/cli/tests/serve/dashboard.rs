@@ -5,13 +5,14 @@ use std::time::Duration;
 
 use leasehold::store::{Claim, ClaimId, Terms, Together};
 use leasehold::{Client, Key, Note};
-use leasehold_testbed::{Output, Process, require};
+use leasehold_testbed::{Output, Process, Redis, require};
 use serde_json::json;
 
 use crate::advise::note_holds;
 use crate::lab::Lab;
 use crate::serve::access::{entry, guarded};
 use crate::serve::gateway::{Gateway, eventually};
+use crate::serve::overview::make_trouble;
 
 /// Starts a walk of `dashboard.mjs`. A picture of its end stays in `target/tmp`.
 fn walk(lab: &Lab, gateway: &Gateway, name: &str) -> Process {
@@ -23,7 +24,7 @@ fn walk(lab: &Lab, gateway: &Gateway, name: &str) -> Process {
     let arguments = [script.into(), name.into(), address, profile.into(), picture.into()];
     let log = lab.path("walk.log");
     // The browser keeps files in the home directory, too.
-    let env = [("HOME".into(), lab.path("").into())];
+    let env = [("HOME".into(), lab.path("").into()), ("TZ".into(), "Asia/Tokyo".into())];
     Process::start(&require("node", "nodejs"), &arguments, &env, &log, Output::Lines)
 }
 
@@ -89,7 +90,7 @@ fn take_many(lab: &Lab, keys: impl Iterator<Item = String>) {
     runtime.block_on(async {
         let client = Client::open(&lab.store()).unwrap();
         let session = client.store().open(&terms).await.unwrap();
-        for some in claims.chunks(500) {
+        for some in claims.chunks(50) {
             let entered = client.store().enter_all(&session, some).await.unwrap();
             assert!(matches!(entered, Together::Held(_)), "{entered:?}");
         }
@@ -102,6 +103,16 @@ fn ten_thousand_keys_fit_on_a_phone() {
     take_many(&lab, (0..10_000).map(|number| format!("jobs/{}/{number}", number % 10)));
     let gateway = lab.gateway(&[]);
     succeeds(walk(&lab, &gateway, "ten thousand keys fit on a phone"));
+}
+
+#[test]
+fn the_first_screen_shows_the_trouble_among_many_keys() {
+    let server = Redis::start();
+    let lab = Lab::at(format!("{}?timeout=20s", server.url()));
+    take_many(&lab, (0..5_000).map(|number| format!("orders/{number}")));
+    let gateway = lab.gateway(&[]);
+    make_trouble(&lab, &gateway);
+    succeeds(walk(&lab, &gateway, "trouble comes first"));
 }
 
 #[test]

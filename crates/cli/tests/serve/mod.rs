@@ -15,6 +15,7 @@ mod insight;
 mod jobs;
 mod locks;
 mod outside;
+mod overview;
 mod proxy;
 mod stores;
 mod systemd;

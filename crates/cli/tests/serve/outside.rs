@@ -149,7 +149,7 @@ fn the_gateway_serves_the_explanation_of_every_problem() {
     let code = std::fs::read_to_string(Path::new(REPOSITORY).join("crates/gateway/src/problem.rs"));
     let code = code.unwrap();
     let kinds: Vec<_> = code.lines().filter_map(|line| line.split_once(", page!(\"")).collect();
-    assert_eq!(kinds.len(), 18, "{kinds:?}");
+    assert_eq!(kinds.len(), 19, "{kinds:?}");
     for (before, after) in kinds {
         let (status, name) = (&before[before.len() - 3..], after.split('"').next().unwrap());
         let explained = format!("<h2 id=\"{name}\">{name}</h2>\n<p>Status {status}.");

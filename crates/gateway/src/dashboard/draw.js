@@ -58,13 +58,18 @@ function patchAttributes(live, next) {
   }
 }
 
-/** A table. A head that begins with `#` is for numbers. Each row is a list of cells. */
+/**
+ * A table. A head that begins with `#` is for numbers, and a head may be `sortable`. Each row is a
+ * list of cells.
+ */
 export function table(label, heads, rows) {
-  const classes = heads.map((head) => (head.startsWith("#") ? "number" : null));
-  const names = heads.map((head) => head.replace("#", ""));
+  const columns = heads.map((head) => (typeof head === "string" ? { head } : head));
+  const classes = columns.map(({ head }) => (head.startsWith("#") ? "number" : null));
+  const names = columns.map(({ head }) => head.replace("#", ""));
   // On a narrow screen the cells are laid out in another way, and browsers then forget their roles.
-  const head = names.map((name, column) =>
-    make("th", { scope: "col", role: "columnheader", class: classes[column] }, name));
+  const head = columns.map(({ href, direction = false }, column) => make("th", {
+    scope: "col", role: "columnheader", class: classes[column], "aria-sort": direction,
+  }, href === undefined ? names[column] : make("a", { href }, names[column])));
   const body = rows.map(({ key, cells }) =>
     make("tr", { role: "row", "data-key": key }, cells.map((cell, column) =>
       make("td", { role: "cell", class: classes[column], "data-head": names[column] }, cell))));
@@ -128,9 +133,21 @@ export function count(number, one, many) {
   return `${number.toLocaleString("en")} ${number === 1 ? one : many}`;
 }
 
-/** A moment, in the zone of the reader. */
-export function time(ms) {
-  const format = { dateStyle: "medium", timeStyle: "medium", hourCycle: "h23" };
-  return make("time", { datetime: new Date(ms).toISOString() },
-    new Date(ms).toLocaleString("en-GB", format));
-}
+/** A duration that may be shorter than a second. */
+export const took = (ms) =>
+  ms < 1_000 ? `${Math.max(0, ms)} ms` : ms < 10_000 ? `${(ms / 1_000).toFixed(1)} s` : span(ms);
+
+/** A state in a word. Its colour only repeats the word. */
+export const badge = (state) => make("span", { class: `badge ${state.replace(" ", "-")}` }, state);
+
+const TIME = new Intl.DateTimeFormat("en-GB", {
+  dateStyle: "medium", timeStyle: "medium", hourCycle: "h23",
+});
+
+/** The name of the reader's time zone. */
+export const ZONE = TIME.resolvedOptions().timeZone;
+
+/** A moment, in the zone of the reader. A record may have a number that is no moment. */
+export const timeText = (ms) => (new Date(ms).toJSON() === null ? String(ms) : TIME.format(ms));
+
+export const time = (ms) => make("time", { datetime: new Date(ms).toJSON() }, timeText(ms));

@@ -1,9 +1,7 @@
-// The pages with the elections, the jobs, the rates, and the findings about the store.
+// The pages with the elections, the rates, and the findings about the store.
 
 import { ask } from "./ask.js";
-import { PAGE, count, keyLink, make, pages, skipped, span, table, time, visible } from "./draw.js";
-
-const badge = (state) => make("span", { class: `badge ${state}` }, state);
+import { PAGE, badge, count, keyLink, make, pages, skipped, span, table, visible } from "./draw.js";
 
 export const elections = {
   // The gateway reads the records of all keys for this.
@@ -11,11 +9,12 @@ export const elections = {
   title: () => "Elections",
   ask: (_, query) => ask(`v1/elections?skip=${skipped(query)}&most=${PAGE}`),
 
-  draw({ found, offices, is_complete: isComplete }, _, __, query) {
-    const rows = offices.map(({ key, leader }) => ({
+  draw({ found, offices, vacant, is_complete: isComplete }, _, __, query) {
+    const first = skipped(query) > 0 ? [] : vacant.map((key) => ({ key, leader: null }));
+    const rows = [...first, ...offices].map(({ key, leader }) => ({
       key,
       cells: leader === null
-        ? [keyLink(key), "vacant", "", ""]
+        ? [keyLink(key), badge("vacant"), "", ""]
         : [
           keyLink(key), visible(leader.note), visible(leader.owner),
           make("span", { class: "fence" }, String(leader.fence ?? "")),
@@ -24,58 +23,16 @@ export const elections = {
     return [
       make("div", { class: "head" },
         make("h1", {}, "Elections"),
-        make("p", { class: "faint" }, count(found, "office", "offices"),
+        make("p", { class: "faint" }, count(found + vacant.length, "office", "offices"),
           !isComplete && ". There are too many keys to find all of them.")),
-      found > 0
+      rows.length > 0
         ? table("Elections", ["Office", "Address", "Leader", "#Term"], rows)
         : make("p", { class: "empty" }, "No office has a leader. Try ",
           make("code", {}, "leasehold elect scheduler --as 10.0.0.7:8080 -- ./scheduler")),
-      pages(found, skipped(query), (first) => `#/elections?skip=${first}`),
+      pages(found, skipped(query), (skip) => `#/elections?skip=${skip}`),
     ];
   },
 };
-
-export const jobs = {
-  every: 5_000,
-  title: () => "Jobs",
-  ask: () => ask("v1/jobs"),
-
-  draw({ jobs }) {
-    const rows = jobs.map((job) => ({ key: job.key, cells: cellsOf(job) }));
-    const heads = ["Job", "Last run", "Began", "#Took", "Ran on", "Next"];
-    return [
-      make("div", { class: "head" },
-        make("h1", {}, "Jobs"),
-        make("p", { class: "faint" }, count(jobs.length, "job", "jobs"))),
-      rows.length > 0
-        ? table("Jobs", heads, rows)
-        : make("p", { class: "empty" }, "No job has run yet. Try ",
-          make("code", {}, "leasehold once report --every 1h -- ./report.sh")),
-    ];
-  },
-};
-
-function cellsOf(job) {
-  const exit = job.code !== null && job.code !== 0 && ` exit code ${job.code}`;
-  const failures = job.failures > 1 && `, ${job.failures} times`;
-  const version = !job.is_periodic && make("span", { class: "tag" }, visible(job.period));
-  return [
-    [keyLink(job.key), version],
-    [badge(job.state), exit, failures],
-    time(job.started_unix_ms),
-    job.ended_unix_ms === null ? "" : took(job.ended_unix_ms - job.started_unix_ms),
-    visible(job.owner),
-    job.next_unix_ms === null
-      ? ""
-      : [time(job.next_unix_ms), isOverdue(job) && make("span", { class: "tag" }, "overdue")],
-  ];
-}
-
-// A host that asks with --cron five minutes after the time of the job has missed it.
-const isOverdue = ({ state, next_unix_ms: next }) =>
-  state !== "running" && Date.now() - next > 300_000;
-
-const took = (ms) => (ms < 1_000 ? `${ms} ms` : span(ms));
 
 export const rates = {
   every: 5_000,

@@ -2,32 +2,25 @@
 
 import { advice } from "./advice.js";
 import { Problem, ask } from "./ask.js";
-import { PAGE, count, keyLink, make, pages, skipped, span, table, time, visible } from "./draw.js";
-import { heat, longestLeft, note, noteBreak, timeline } from "./history.js";
+import { addressWith, choice, searchField, sortable } from "./controls.js";
+import {
+  PAGE, badge, count, keyLink, make, pages, skipped, span, table, time, visible,
+} from "./draw.js";
+import { past } from "./timeline.js";
 import { deadlock, graph } from "./waits.js";
 
 // How many holders and how many waiters the page of a key shows. A line may have thousands.
 const MOST = 100;
 
-/** The address of a page of the table. `prefix` is the group of the keys. */
-export function tableAddress({ prefix = "", search = "", skip = 0 }) {
-  const query = new URLSearchParams();
-  if (prefix !== "") query.set("prefix", prefix);
-  if (search !== "") query.set("search", search);
-  if (skip > 0) query.set("skip", skip);
-  return `#/${query.size > 0 ? `?${query}` : ""}`;
-}
-
 // --- the table -----------------------------------------------------------------------------------
 
-function timeLeft(key, party, elapsed) {
-  if (party.left_ms === null) return make("span", { class: "faint" }, "unknown");
-  const left = Math.max(0, party.left_ms - elapsed);
-  const most = Math.max(longestLeft(key, party), left, 1);
-  const low = left < most / 3;
-  const bar = { max: most, value: left, "aria-hidden": "true", class: low ? "low" : null };
+function timeLeft({ left_ms: then, lease_ms: lease, is_late: isLate = false }, elapsed) {
+  if (then === null) return make("span", { class: "faint" }, "unknown");
+  const left = Math.max(0, then - elapsed);
+  const most = Math.max(lease ?? then, 1);
+  const bar = { max: most, value: left, "aria-hidden": "true", class: isLate && "low" };
   return make("span", { class: "left" }, make("progress", bar), make("span", {}, span(left)),
-    low && make("span", { class: "unseen" }, ", the renewal is late"));
+    isLate && badge("late"));
 }
 
 const whose = (party, more = null) => [
@@ -48,63 +41,74 @@ function row({ key, record, holders, waiters, holder }, elapsed) {
     : [
       whose(holder, more),
       holder.age_ms === null ? "" : span(holder.age_ms + elapsed),
-      timeLeft(key, holder, elapsed),
+      timeLeft(holder, elapsed),
       fence(holder),
     ];
   const line = waiters > 0 && make("strong", {}, waiters.toLocaleString("en"));
-  return { key, cells: [[keyLink(key), kind], ...held, [heat(key), line]] };
+  return { key, cells: [[keyLink(key), kind], ...held, line] };
 }
 
 export const locks = {
   every: 2_000,
   title: () => "Locks",
 
-  async ask(_, query) {
-    const lookup = new URLSearchParams(query);
-    lookup.set("most", PAGE);
-    const page = await ask(`v1/lines?${lookup}`);
-    for (const { key, holder, waiters } of page.lines) {
-      note(key, holder === null ? [] : [holder], waiters);
+  ask(_, query) {
+    const wanted = { text: query.get("search") ?? "", skip: skipped(query), most: PAGE };
+    for (const name of ["prefix", "sort", "reverse", "waiting"]) {
+      if (query.get(name)) wanted[name] = query.get(name);
     }
-    return page;
+    return ask(`v1/lines?${new URLSearchParams(wanted)}`);
   },
 
   draw(page, elapsed, _, query) {
     const [prefix, search] = ["prefix", "search"].map((name) => query.get(name) ?? "");
-    const input = {
-      id: "search", type: "search", value: search, placeholder: "Search keys",
-      "aria-label": "Search keys", autocomplete: "off", spellcheck: "false",
-    };
-    const isAll = prefix === "" && search === "";
+    const isWaiting = query.get("waiting") === "true";
+    const isAll = prefix === "" && search === "" && !isWaiting;
     const found = isAll ? "" : `, ${page.found.toLocaleString("en")} found`;
-    const heads = ["Key", "Held by", "#Since", "Time left", "#Fence", "#Waiting"];
+    const heads = [
+      sortable("Key", query, "", false), "Held by", sortable("#Since", query, "age", true),
+      sortable("Time left", query, "left", false), "#Fence",
+      sortable("#Waiting", query, "waiters", true),
+    ];
     const rows = page.lines.map((line) => row(line, elapsed));
     return [
       prefix !== "" && make("p", { class: "path", "data-key": "path" },
-        make("a", { href: tableAddress({ search }) }, "Locks"), ` / ${visible(prefix)}`),
+        make("a", { href: addressWith({ prefix: "" }) }, "Locks"), ` / ${visible(prefix)}`),
       make("div", { class: "head" },
         make("h1", {}, "Locks"),
         make("p", { class: "faint" }, count(page.keys, "key", "keys") + found),
-        make("input", input)),
+        make("div", { class: "tools" },
+          choice("Has waiters", isWaiting, { waiting: !isWaiting && "true" }),
+          searchField(query, "Search keys, owners and notes"))),
       page.groups.length > 0 && make("nav", {
         class: "groups", "aria-label": "Groups of keys", "data-key": "groups",
-      }, page.groups.map((group) => groupLink(group, search))),
-      rows.length > 0 ? table("Locks", heads, rows) : nothing(search, page.found),
-      pages(page.found, skipped(query), (first) => tableAddress({ prefix, search, skip: first })),
+      }, page.groups.map(groupLink)),
+      doubt(page, elapsed),
+      rows.length > 0 ? table("Locks", heads, rows) : nothing(search, isWaiting, page.found),
+      pages(page.found, skipped(query), (skip) => addressWith({ skip })),
     ];
   },
 };
 
-const groupLink = ({ prefix, keys }, search) =>
-  make("a", { href: tableAddress({ prefix, search }), class: "button" },
+const groupLink = ({ prefix, keys }) =>
+  make("a", { href: addressWith({ prefix }), class: "button" },
     make("span", { class: "key" }, visible(prefix)), ` ${keys.toLocaleString("en")}`);
 
-function nothing(search, found) {
+/** Says so if the search and the order go by lines that are missing or old. */
+function doubt({ is_complete: isComplete, age_ms: age }, elapsed) {
+  if (isComplete && age < 10_000) return null;
+  return make("p", { class: "faint legend", "data-key": "doubt" }, isComplete
+    ? `The search and the order go by lines that are up to ${span(age + elapsed)} old.`
+    : "The gateway has not read all keys yet, so some keys are missing or come last.");
+}
+
+function nothing(search, isWaiting, found) {
   const empty = { class: "empty" };
   if (found > 0) return make("p", empty, "The list has become shorter than this page.");
+  if (isWaiting) return make("p", empty, "Nobody waits for such a key.");
   if (search !== "") {
-    return make("p", empty, "No key that is in use contains this text. A free key may have the ",
-      "record of a rate, a job or an election: ", keyLink(search));
+    return make("p", empty, "No key in use, owner or note contains this text. A free key may ",
+      "have a history: ", keyLink(search));
   }
   return make("p", empty, "Nobody holds a lock, and nobody waits. Try ",
     make("code", {}, "leasehold run demo -- sleep 60"), " at the same store.");
@@ -118,32 +122,38 @@ function share({ units, limit }) {
   return `${units} of ${limit}`;
 }
 
-// The answers that cost the store more than the line: they are about all keys, or change slowly.
-// They come later than the line, and are asked for less often.
-const STUDY_MS = 10_000;
+// The answers that cost the store more than the line, and the time between two requests for each.
+// They come later than the line.
+const STUDIES = { history: 1_500, why: 10_000, advice: 10_000 };
 let study = { key: null };
 
-async function learn(key) {
-  const began = performance.now();
-  if (study.key === key && began < study.next) return;
-  const own = { key, next: Infinity };
-  study = { ...study.key === key && study, ...own };
-  const about = (what) =>
-    ask(`v1/locks/${encodeURIComponent(key)}/${what}`).catch((problem) => problem);
-  const [why, advised] = await Promise.all([about("why"), about("advice")]);
-  if (study.key !== key) return; // Another page was opened meanwhile.
-  const next = performance.now() + Math.max(STUDY_MS, 10 * (performance.now() - began));
-  study = { key, next, answered: began, why, advised };
+function learn(key, redraw) {
+  if (study.key !== key) study = { key };
+  // Another page may be opened before the answers come.
+  const own = study;
+  for (const [name, every] of Object.entries(STUDIES)) {
+    const began = performance.now();
+    if (began < own[name]?.next) continue;
+    own[name] = { ...own[name], next: Infinity };
+    const asking = ask(`v1/locks/${encodeURIComponent(key)}/${name}`);
+    asking.catch((problem) => problem).then((answer) => {
+      const next = began + Math.max(every, 10 * (performance.now() - began));
+      own[name] = { answer, answered: began, next };
+      redraw();
+    });
+  }
 }
+
+const answerTo = (key, name) => (study.key === key ? study[name]?.answer : undefined);
 
 /** A part of the page that is there as soon as its answer is. */
 function studied(key, title, name, draw) {
-  const answer = study.key === key ? study[name] : undefined;
+  const answer = answerTo(key, name);
   if (answer === undefined) return null;
   const told = answer instanceof Problem
-    ? make("p", { class: "trouble" }, answer.message)
-    : draw(answer, performance.now() - study.answered);
-  return [make("h2", {}, title), told].flat();
+    ? make("p", { class: answer.status === 501 ? "faint" : "trouble" }, answer.message)
+    : draw(answer, performance.now() - study[name].answered);
+  return make("section", { "data-key": name }, make("h2", {}, title), told);
 }
 
 export const lock = {
@@ -152,20 +162,20 @@ export const lock = {
 
   async ask(key, _, redraw) {
     const line = await ask(`v1/locks/${encodeURIComponent(key)}?most=${MOST}`);
-    note(key, line.holders, line.waiters.length + line.more_waiters);
-    learn(key).then(redraw);
+    learn(key, redraw);
     return line;
   },
 
-  draw(line, elapsed, key) {
+  draw(line, elapsed, key, query) {
     const isHeld = line.holders.length > 0;
     const room = document.getElementById("view").clientWidth - 40;
+    const [why, history] = ["why", "history"].map((name) => answerTo(key, name));
     const age = (party) => (party.age_ms === null ? "" : span(party.age_ms + elapsed));
     const id = (party, index) => party.fence ?? `${index} ${party.owner}`;
     const holders = line.holders.map((party, index) => ({
       key: id(party, index),
       cells: [
-        whose(party), age(party), timeLeft(key, party, elapsed), share(party),
+        whose(party), age(party), timeLeft(party, elapsed), share(party),
         fence(party), breakButton(key, party),
       ],
     }));
@@ -174,11 +184,11 @@ export const lock = {
       cells: [whose(party), String(index + 1), age(party), share(party)],
     }));
     return [
-      make("p", { class: "path" }, make("a", { href: "#/" }, "Locks"), " /"),
+      make("p", { class: "path" }, make("a", { href: "#/locks" }, "Locks"), " /"),
       make("div", { class: "head" },
         make("h1", { class: "key" }, visible(key)),
         make("p", { class: "faint" }, isHeld ? "held" : "free")),
-      isHeld && study.key === key && study.why?.links && deadlock(study.why),
+      isHeld && why?.links && deadlock(why),
       make("h2", {}, count(line.holders.length + line.more_holders, "holder", "holders")),
       isHeld
         ? table("Holders", ["Held by", "#Since", "Time left", "Share", "#Fence", ""], holders)
@@ -191,9 +201,9 @@ export const lock = {
         : "Nobody waits"),
       waiters.length > 0 && table("Waiters", ["Who", "#Place", "#Since", "Share"], waiters),
       others(line.more_waiters),
-      timeline(key, room),
-      studied(key, "TTL", "advised", advice),
-      record(line.record),
+      studied(key, "History", "history", (answer) => past(answer, query, room)),
+      studied(key, "TTL", "advice", advice),
+      history !== undefined && record(line.record, history),
     ];
   },
 };
@@ -210,11 +220,17 @@ function breakButton(key, party) {
   }, "Break…");
 }
 
-function record(fields) {
+// The fields of the record of a job that are moments.
+const MOMENTS = ["period_begins", "started", "ended", "next"];
+
+/** The record of a key, unless its history says the same. */
+function record(fields, { runs = [], holds = [] }) {
   if (fields === null) return null;
   const { leasehold: format, ...rest } = fields;
   const kind = format.split("/")[0];
+  if (kind === "job" && runs.length > 0) return null;
   if (format === "election/1") {
+    if (holds.some((hold) => hold.state !== "held")) return null;
     const heads = ["#Term", "Address", "Leader"];
     const rows = fields.changes.toReversed().map(({ term, note, owner, resigned }, index) => ({
       key: `${fields.last - index}`,
@@ -228,10 +244,15 @@ function record(fields) {
     return [make("h2", {}, "Rate"), make("p", {}, `${permits} in ${period / 1e9} s. `,
       `At the last request, ${left} of ${burst} permits were left: `, time(at / 1_000))];
   }
-  const rows = Object.entries(rest).map(([name, value]) => [
-    make("dt", {}, name),
-    make("dd", {}, visible(typeof value === "string" ? value : JSON.stringify(value))),
-  ]);
+  const shown = (name, value) => {
+    if (kind === "job" && MOMENTS.includes(name)) return time(value);
+    if (name === "period" && "period_begins" in rest) return time(rest.period_begins);
+    return visible(typeof value === "string" ? value : JSON.stringify(value));
+  };
+  // A job also lists its earlier periods, for programs.
+  const plain = Object.entries(rest).filter(([, value]) => kind !== "job" || !Array.isArray(value));
+  const rows = plain.map(([name, value]) =>
+    [make("dt", {}, name), make("dd", {}, shown(name, value))]);
   return [make("h2", {}, `Record: ${kind}`), make("dl", {}, rows.flat())];
 }
 
@@ -258,7 +279,6 @@ export function askToBreak(key, hold, told) {
     button.disabled = true;
     try {
       const { holders } = await ask(`v1/locks/${encodeURIComponent(key)}/break`, body);
-      if (holders.length > 0) noteBreak(key, hold);
       dialog.close();
       told(holders.length > 0 ? `The hold of ${owner} was broken.` : "The hold had ended already.");
     } catch (error) {

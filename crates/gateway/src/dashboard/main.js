@@ -2,25 +2,32 @@
 //
 // The dashboard asks again and again, because a stream of events could not carry the token in a
 // header, and not every proxy lets a stream through. It asks only while somebody can see it, and
-// spends at most a tenth of its time with requests, so that a slow store is not made slower.
+// pauses for longer after a slow answer, so that a slow store is not made slower.
 
 import { Problem, keepToken } from "./ask.js";
-import { make, patch, span } from "./draw.js";
-import { elections, jobs, rates, store } from "./lists.js";
-import { askToBreak, lock, locks, tableAddress } from "./locks.js";
+import { addressWith } from "./controls.js";
+import { ZONE, make, patch, span } from "./draw.js";
+import { jobs } from "./jobs.js";
+import { elections, rates, store } from "./lists.js";
+import { askToBreak, lock, locks } from "./locks.js";
+import { overview } from "./overview.js";
 
 const view = document.getElementById("view");
 const state = document.getElementById("state");
 const news = document.getElementById("news");
 
-const pages = { elections, jobs, rates, store };
+const pages = { "": overview, locks, elections, jobs, rates, store };
+// After a slow answer, the next request waits at most so long.
+const LONGEST_PAUSE_MS = 15_000;
 
 /** The page that the address names, with the key and the query in it. */
 function route() {
   const [path, query] = location.hash.replace(/^#\/?/, "").split("?");
   const place = { argument: null, query: new URLSearchParams(query) };
+  // The table of locks also has the address `#/?search=…`.
+  if (path === "" && query) return { ...place, page: locks };
   if (Object.hasOwn(pages, path)) return { ...place, page: pages[path] };
-  if (!path.startsWith("locks/")) return { ...place, page: locks };
+  if (!path.startsWith("locks/")) return { ...place, page: overview };
   try {
     return { ...place, page: lock, argument: decodeURIComponent(path.slice("locks/".length)) };
   } catch {
@@ -73,7 +80,8 @@ async function look() {
   draw();
   if (document.hidden || document.getElementById("token").open) return;
   clearTimeout(timer);
-  timer = setTimeout(look, Math.max(asked.page.every, 10 * (performance.now() - began)));
+  const rest = Math.min(10 * (performance.now() - began), LONGEST_PAUSE_MS);
+  timer = setTimeout(look, Math.max(asked.page.every, rest));
 }
 
 function go() {
@@ -88,7 +96,7 @@ function go() {
   const title = open.page.title(open.argument);
   document.title = `${title} · leasehold`;
   for (const link of document.querySelectorAll("header nav a")) {
-    const page = pages[link.getAttribute("href").slice("#/".length)] ?? locks;
+    const page = pages[link.getAttribute("href").slice("#/".length)];
     const isOpen = page === open.page || (page === locks && open.page === lock);
     if (isOpen) link.setAttribute("aria-current", "page");
     else link.removeAttribute("aria-current");
@@ -140,8 +148,8 @@ view.addEventListener("input", ({ target }) => {
   if (target.id !== "search") return;
   clearTimeout(typing);
   typing = setTimeout(() => {
-    const prefix = open.query.get("prefix") ?? "";
-    history.replaceState(null, "", tableAddress({ prefix, search: target.value }));
+    if (!target.isConnected) return; // Another page was opened meanwhile.
+    history.replaceState(null, "", addressWith({ search: target.value }));
     go();
   }, 200);
 });
@@ -155,6 +163,8 @@ addEventListener("keydown", (event) => {
   event.preventDefault();
   search.focus();
 });
+
+document.getElementById("zone").textContent = `Times are in ${ZONE}.`;
 
 // Times go on between two answers.
 setInterval(() => document.hidden || draw(), 1_000);

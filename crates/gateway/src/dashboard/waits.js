@@ -1,4 +1,4 @@
-// The wait graph of a key: its holder, the key that the command of the holder waits for, and so on.
+// The wait graph of a key: its holder, the key that this holder waits for, and so on.
 
 import { make, shape, shorten, span, visible } from "./draw.js";
 
@@ -28,7 +28,7 @@ export function deadlock({ links, deadlock, closed_by: last }) {
 export function graph({ links, deadlock, is_complete: isComplete }, elapsed, room) {
   if (links.length < 2 && deadlock.length === 0) {
     return make("p", { class: "faint" }, isComplete
-      ? "No leasehold inside the command of the holder waits for another key."
+      ? "The holder is not known to wait for another key."
       : "Not known: the gateway could not look at all keys with waiters in time.");
   }
   const step = WIDTH + BESIDE;
@@ -60,7 +60,7 @@ const since = (party, elapsed) =>
 /** A hold. A name that is too long is cut off at the edge of the card. */
 function card({ key, holder, waiter }, { x, y }, elapsed, isStuck) {
   const says = `${visible(key)}, held by ${visible(holder.owner)}${since(holder, elapsed)}`
-    + (waiter === null ? "" : `. Its command waits${since(waiter, elapsed)}`);
+    + (waiter === null ? "" : `. It waits${since(waiter, elapsed)}`);
   const line = (name, top, text) => shape("text", { class: name, x: 12, y: top }, text);
   const note = holder.note === "" ? "" : ` · ${shorten(holder.note, 16)}`;
   return shape("a", {

@@ -1,0 +1,144 @@
+// The page of the jobs, and the past runs of a job.
+
+import { ask } from "./ask.js";
+import { addressWith, choice, searchField } from "./controls.js";
+import {
+  PAGE, badge, count, keyLink, make, pages, shape, skipped, table, time, timeText, took, visible,
+} from "./draw.js";
+
+/**
+ * @typedef {object} Run
+ * @property {string} state
+ * @property {string} period
+ * @property {boolean} is_periodic
+ * @property {string} owner
+ * @property {number} started_unix_ms
+ * @property {number | null} duration_ms
+ * @property {number | null} code
+ * @property {number} tries
+ * @property {number} missed
+ */
+
+// How many runs the strip has, and the size of their columns.
+const RUNS = 20;
+const STEP = 9;
+const HIGH = 22;
+
+// The marks below the columns, so that the colour is not needed.
+const MARKS = {
+  failed: "M0 0l6 6m0-6l-6 6", died: "M0 0l6 6m0-6l-6 6", interrupted: "M0 3h6",
+  missed: "M0 0h6v6h-6z", running: "M1 0l4 3l-4 3",
+};
+
+/**
+ * How a run ended, as the rest of a sentence.
+ * @param {{ state: string, code: number | null }} run
+ */
+export function outcome({ state, code }) {
+  if (state === "died") return "died with its runner";
+  if (state === "running" || state === "interrupted") return `is ${state}`;
+  return code === null || code === 0 ? state : `${state} with exit code ${code}`;
+}
+
+/** @param {Run} run */
+function says(run) {
+  const when = timeText(run.started_unix_ms);
+  if (run.state === "missed") return `${when}: ${count(run.missed, "period", "periods")} missed`;
+  const length = run.duration_ms === null ? "" : `, ${took(run.duration_ms)}`;
+  return `${when}: ${outcome(run)}${length}, on ${visible(run.owner)}`;
+}
+
+/**
+ * The last runs, the newest at the right. The longer a run took, the higher is its column.
+ * @param {Run[]} all
+ */
+export function strip(all) {
+  const runs = all.slice(-RUNS);
+  const longest = Math.max(1, ...runs.map((run) => run.duration_ms ?? 0));
+  const columns = runs.map((run, index) => {
+    const x = index * STEP + 1;
+    const height = run.duration_ms === null ? HIGH : Math.max(4, run.duration_ms / longest * HIGH);
+    return shape("g", { class: run.state, role: "img", "aria-label": says(run) },
+      shape("title", {}, says(run)),
+      shape("rect", { x, y: 1 + HIGH - height, width: STEP - 3, height, rx: 1 }),
+      run.state in MARKS
+        && shape("path", { d: MARKS[run.state], transform: `translate(${x} ${HIGH + 5})` }));
+  });
+  const size = { width: runs.length * STEP, height: HIGH + 13 };
+  const about = { role: "group", "aria-label": "Past runs" };
+  return shape("svg", { class: "runs", ...size, ...about }, columns);
+}
+
+/**
+ * The runs of a job, the newest first.
+ * @param {Run[]} runs
+ */
+export function runTable(runs) {
+  const rows = runs.map((run) => ({
+    key: `${run.started_unix_ms} ${run.state} ${run.tries}`,
+    cells: [
+      [
+        badge(run.state), run.code !== null && run.code !== 0 && `exit code ${run.code}`,
+        run.missed > 1 && count(run.missed, "period", "periods"),
+        run.tries > 1 && make("span", { class: "tag" }, `try ${run.tries}`),
+      ],
+      time(run.started_unix_ms),
+      run.duration_ms === null ? "" : took(run.duration_ms),
+      visible(run.owner),
+      run.is_periodic ? time(Number(run.period)) : visible(run.period),
+    ],
+  }));
+  return table("Runs", ["Result", "Began", "#Took", "Ran on", "Period"], rows.toReversed());
+}
+
+const TROUBLE = { overdue: "overdue", too_long: "too long" };
+
+function cellsOf(job) {
+  const exit = job.code !== null && job.code !== 0 && `exit code ${job.code}`;
+  const failures = job.failures > 1 && `${job.failures} times`;
+  const detail = [exit, failures, job.health === "overdue" && `last run ${job.state}`];
+  const version = !job.is_periodic && make("span", { class: "tag" }, visible(job.period));
+  return [
+    [keyLink(job.key), version],
+    [
+      badge(TROUBLE[job.health] ?? job.state),
+      make("span", { class: "note" }, detail.filter(Boolean).join(", ")),
+    ],
+    strip(job.runs),
+    [time(job.started_unix_ms), make("span", { class: "note" }, `on ${visible(job.owner)}`)],
+    job.ended_unix_ms === null ? "" : took(job.ended_unix_ms - job.started_unix_ms),
+    job.next_unix_ms === null ? "" : time(job.next_unix_ms),
+  ];
+}
+
+export const jobs = {
+  every: 5_000,
+  title: () => "Jobs",
+
+  ask(_, query) {
+    const [text, sort] = [query.get("search") ?? "", query.get("sort") ?? "health"];
+    return ask(`v1/jobs?${new URLSearchParams({ text, sort, skip: skipped(query), most: PAGE })}`);
+  },
+
+  draw({ jobs, found }, _, __, query) {
+    const rows = jobs.map((job) => ({ key: job.key, cells: cellsOf(job) }));
+    const heads = ["Job", "State", "Past runs", "Last run", "#Took", "Next"];
+    const [isByKey, isSearch] = [query.get("sort") === "key", Boolean(query.get("search"))];
+    const none = isSearch || found > 0
+      ? ["No job was found."]
+      : ["No job has run yet. Try ",
+        make("code", {}, "leasehold once report --every 1h -- ./report.sh")];
+    return [
+      make("div", { class: "head" },
+        make("h1", {}, "Jobs"),
+        make("p", { class: "faint" }, count(found, "job", "jobs"), isSearch && " found"),
+        make("div", { class: "tools" },
+          choice("Failures first", !isByKey, { sort: !isByKey && "key" }),
+          searchField(query, "Search jobs and hosts"))),
+      rows.length > 0 ? table("Jobs", heads, rows) : make("p", { class: "empty" }, none),
+      pages(found, skipped(query), (skip) => addressWith({ skip })),
+      rows.length > 0 && make("p", { class: "faint legend", "data-key": "legend" },
+        "The longer a run, the higher its column. × failed, □ missed, – interrupted, › running."),
+    ];
+  },
+};
