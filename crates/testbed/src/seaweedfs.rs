@@ -15,7 +15,7 @@ use crate::port::Port;
 use crate::postgres::PASSWORD;
 use crate::server::{Server, Spec};
 
-/// Each part of the server speaks gRPC at a port that is greater by so much.
+/// Each part of the server speaks `gRPC` at a port that is greater by so much.
 const GRPC: u16 = 10_000;
 const PARTS: [&str; 4] = ["master", "volume", "filer", "s3"];
 

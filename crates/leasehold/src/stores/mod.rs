@@ -165,6 +165,11 @@ fn without_prefix(url: &str) -> Result<Arc<dyn Store>> {
              `all-stores`"
         )));
     }
+    if scheme == "https" {
+        let detail = "its scheme is no store of this build; for a bucket, write \
+                      s3://BUCKET/PREFIX?endpoint=https://HOST, or gs:// or az://";
+        return Err(unsupported(detail.to_owned()));
+    }
     // The text before the colon may be a part of a password, so it is not repeated.
     let schemes = kinds.iter().flat_map(|kind| kind.schemes).filter(|known| **known != "memory");
     let schemes: Vec<_> =

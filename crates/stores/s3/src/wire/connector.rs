@@ -9,6 +9,7 @@ use async_trait::async_trait;
 use futures::TryStreamExt as _;
 use http::Extensions;
 use leasehold_register::ServerTime;
+use leasehold_store::error::in_full;
 use leasehold_store::failure::{Failure, NO_CONNECTION};
 use leasehold_store::{ErrorKind, tls};
 use object_store::ClientOptions;
@@ -181,6 +182,11 @@ fn host_of(request: &HttpRequest) -> String {
 fn broken(error: HttpError) -> Failure {
     if let Some(detail) = tls::refused_certificate(&error, "ca") {
         Failure::new(ErrorKind::Denied, detail)
+    } else if in_full(&error).ends_with("InvalidContentType") {
+        Failure::new(
+            ErrorKind::Unavailable,
+            "the server has no TLS; begin the endpoint with http://",
+        )
     } else if error.kind() == HttpErrorKind::Connect {
         Failure::new(ErrorKind::Unavailable, NO_CONNECTION).because(error)
     } else {
