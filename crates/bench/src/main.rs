@@ -37,6 +37,7 @@ mod raw_etcd;
 mod raw_scripts;
 mod raw_zookeeper;
 mod recording;
+mod registers;
 mod report;
 mod run;
 mod runtimes;
@@ -143,6 +144,7 @@ fn main() {
         report.add(&mut subjects, effort, server_time::measure).await;
         report.add(&mut subjects, effort, crowd::measure).await;
         if stores.is_empty() {
+            report.add_alone(registers::NAME, registers::measure(effort)).await;
             report.add_alone(leases::NAME, leases::measure(effort)).await;
         }
     });

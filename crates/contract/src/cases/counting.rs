@@ -130,7 +130,8 @@ pub(crate) async fn a_semaphore_of_a_hundred_never_exceeds_its_limit(bench: &dyn
         tasks.push(tokio::spawn(async move {
             let units = 1 + n % 3;
             let hold = share("k", units, LIMIT);
-            actor.until_held(&hold).await;
+            // The time limit of the case bounds this wait: a hundred contenders need a while.
+            actor.held_at_last(&hold).await;
             let now = inside.fetch_add(units, Ordering::SeqCst) + units;
             assert!(now <= LIMIT, "{now} of {LIMIT} units held");
             tokio::task::yield_now().await;
