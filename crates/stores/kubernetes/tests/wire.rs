@@ -83,6 +83,20 @@ async fn a_refused_token_is_read_again() {
 }
 
 #[tokio::test]
+async fn a_login_that_has_worked_is_tried_again() {
+    let answers = [(404, DATE, MISSING), (401, DATE, "")];
+    let Script { leases, home, .. } = script(&answers).await;
+    let (token, away) = (home.path().join("token"), home.path().join("away"));
+    fs::rename(&token, &away).unwrap();
+    assert_eq!(leases.read(&key("k")).await.unwrap_err().kind, ErrorKind::Denied);
+    fs::rename(&away, &token).unwrap();
+    leases.read(&key("k")).await.unwrap();
+    fs::rename(&token, &away).unwrap();
+    let failure = leases.read(&key("k")).await.unwrap_err();
+    assert!(failure.kind.is_transient() && failure.detail.contains("no login"), "{failure}");
+}
+
+#[tokio::test]
 async fn a_write_that_may_have_arrived_is_sent_once() {
     for status in [500, 503, 504] {
         let mut script = script(&[(status, DATE, ""), (409, DATE, "")]).await;

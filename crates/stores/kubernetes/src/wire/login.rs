@@ -1,6 +1,7 @@
 //! Finds the cluster and the credentials: those of the pod, or those of a kubeconfig.
 
 use std::env;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
@@ -49,6 +50,7 @@ pub(super) struct Login {
     config: Config,
     chosen: Arc<OnceLock<Chosen>>,
     present: Mutex<Option<Arc<Connection>>>,
+    has_worked: AtomicBool,
     attempts: Flights<(), Arc<Connection>, Failure>,
 }
 
@@ -58,6 +60,7 @@ impl Login {
             config,
             chosen: Arc::default(),
             present: Mutex::default(),
+            has_worked: AtomicBool::new(false),
             attempts: Flights::default(),
         }
     }
@@ -77,7 +80,14 @@ impl Login {
                 connected.map(Arc::new)
             }
         };
-        let connection = self.attempts.join(&(), attempt).await?;
+        let connection = self.attempts.join(&(), attempt).await.map_err(|mut failure| {
+            // A plugin may fail during an outage of the network, and a waiter has to outlast this.
+            if self.has_worked.load(Ordering::Relaxed) {
+                failure.kind = ErrorKind::Unavailable;
+            }
+            failure
+        })?;
+        self.has_worked.store(true, Ordering::Relaxed);
         *self.present.lock() = Some(Arc::clone(&connection));
         Ok(connection)
     }
@@ -188,6 +198,8 @@ fn client(config: &kube::Config) -> Result<kube::Client, Failure> {
     let mut tcp = HttpConnector::new();
     tcp.enforce_http(false);
     tcp.set_nodelay(true);
+    // A watch may be silent for minutes.
+    tcp.set_keepalive(Some(Duration::from_secs(30)));
     let https = config.rustls_https_connector_with_connector(tcp).map_err(unusable)?;
     let mut pool = hyper_util::client::legacy::Client::builder(TokioExecutor::new());
     let service = ServiceBuilder::new()
