@@ -61,9 +61,9 @@ impl Server for Namespace {
     }
 }
 
-fn run(cases: impl Iterator<Item = &'static str>) {
+fn run(cases: impl Iterator<Item = &'static str>, at_once: usize) {
     let cluster = Arc::new(Kubernetes::start());
-    run_each(cases, 4, async || {
+    run_each(cases, at_once, async || {
         ServiceBench(Namespace { name: cluster.namespace(), cluster: Arc::clone(&cluster) })
     });
 }
@@ -88,17 +88,36 @@ fn cheap_cases() -> impl Iterator<Item = &'static str> {
 
 #[test]
 fn exclusion_and_the_other_essential_cases_hold() {
-    run(cheap_cases());
+    run(cheap_cases(), 4);
 }
 
 /// All other cases, in parts that end within the time of a test.
 mod nightly {
     use super::{cheap_cases, run};
 
+    /// These cases need all that the server can do, so no other case runs beside them.
+    const HEAVY: [&str; 5] = [
+        "a_hundred_contenders_hold_one_at_a_time",
+        "a_semaphore_of_a_hundred_never_exceeds_its_limit",
+        "contention_is_not_taken_for_a_store_that_is_away",
+        "a_guard_outlives_its_ttl_and_renewals_are_shared",
+        "five_thousand_keys_at_once",
+    ];
+
     fn part(number: usize) {
         let all = leasehold_contract::CASES.iter().map(|case| case.name);
         let others = all.filter(|case| cheap_cases().all(|cheap| cheap != *case));
-        run(others.skip(number).step_by(4));
+        run(others.filter(|case| !HEAVY.contains(case)).skip(number).step_by(4), 4);
+    }
+
+    #[test]
+    fn exclusion_holds_under_heavy_load_on_one_key() {
+        run(HEAVY.into_iter().take(3), 1);
+    }
+
+    #[test]
+    fn exclusion_holds_under_heavy_load_on_many_keys() {
+        run(HEAVY.into_iter().skip(3), 1);
     }
 
     #[test]
