@@ -76,6 +76,8 @@ pub(crate) fn written(key: &Key, before: Option<&Lease>, value: &Value<'_>) -> J
     metadata["annotations"][STATE] = value.text.into();
     if before.is_none() || metadata["labels"].get(NEEDED).is_some() {
         metadata["labels"][NEEDED] = value.needed_until.0.div_ceil(MICROS).to_string().into();
+        // This ends the record of who owns which field, which slows each update down.
+        metadata["managedFields"] = json!([{}]);
     }
     show(&mut lease["spec"], value.leading, value.time);
     lease
