@@ -127,13 +127,14 @@ async fn only_a_wait_that_allows_it_gives_way() {
     assert_eq!(gave_way([early, closing]).await, [true, false]);
 }
 
-/// Each reader waits for the writer, and the writer for both. Its error is enough.
+/// Each reader waits for the writer, and the writer for both. Its error is enough, although its
+/// wait is the oldest.
 #[tokio::test(start_paused = true)]
 async fn the_wait_that_frees_the_most_gives_way() {
     let [hub, one, other] = programs();
     let shared = |client: &Client| client.rwlock("shared").unwrap();
     let reader =
-        |client: &Client| nested(shared(client).reader().clone(), 1, failing(client, "hub"));
+        |client: &Client| nested(shared(client).reader().clone(), 2, failing(client, "hub"));
     let writer = nested(failing(&hub, "hub"), 1, shared(&hub).writer().clone().fail_on_deadlock());
     assert_eq!(gave_way([writer, reader(&one), reader(&other)]).await, [true, false, false]);
 }

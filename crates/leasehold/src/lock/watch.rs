@@ -54,8 +54,9 @@ pub(super) async fn of_task(lock: &Lock, taken: &[Guard]) -> Error {
     loop {
         match Notices::post(&lock.handle, |id| watch.claims(id, false)).await {
             Ok((id, notices)) => tokio::select! {
-                deadlock = watch.until_it_gives_way(id) => return deadlock,
+                biased;
                 () = notices.lost() => {}
+                deadlock = watch.until_it_gives_way(id) => return deadlock,
             },
             Err(error) => tracing::debug!(%error, "a wait could not name the holds around it"),
         }
