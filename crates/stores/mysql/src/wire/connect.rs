@@ -5,10 +5,10 @@ use std::sync::atomic::Ordering;
 
 use futures::FutureExt as _;
 use leasehold_store::failure::Failure;
-use leasehold_store::url::without_zone;
+use leasehold_store::url::{Password, without_zone};
 use leasehold_store::{ErrorKind, tls};
 use mysql_async::{ClientIdentity, Conn, DriverError, Error, OptsBuilder, SslOpts};
-use secrecy::ExposeSecret as _;
+use secrecy::ExposeSecret;
 
 use super::{Trouble, Wire, failure};
 use crate::config::{Address, Config, SslMode};
@@ -45,10 +45,10 @@ impl Wire {
 
 /// The files are read for each connection, so that they can be replaced while the process runs.
 fn options(config: &Config, is_plain: bool) -> Result<OptsBuilder, Trouble> {
-    let password = config.password.as_ref().map(|password| password.read()).transpose()?;
+    let password = config.password.as_ref().map(Password::read).transpose()?;
     let options = OptsBuilder::default()
         .user(config.user.as_deref())
-        .pass(password.as_ref().map(|password| password.expose_secret()))
+        .pass(password.as_ref().map(ExposeSecret::expose_secret))
         .db_name(config.database.as_deref())
         // Otherwise the driver would change to a socket that the server names.
         .prefer_socket(false)
