@@ -8,8 +8,8 @@ use leasehold::store::{Claim, Enter, Place, Store};
 use leasehold::{Claimed, Client, ErrorKind, Note, Released, clock};
 use leasehold_register::{MemoryRegister, RegisterStore};
 
-use crate::faulty::Faulty;
-use crate::process::{Process, TTL, claim, key, like_http, pass, server, text};
+use crate::faulty::{Fault, Faulty};
+use crate::process::{Process, TTL, claim, key, like_http, pass, requests, server, text};
 
 /// Each of the clients holds `turns` times for longer than its TTL. A slow network makes most
 /// writes meet others.
@@ -99,4 +99,22 @@ async fn long_notes_keep_a_line_within_its_bytes() {
     }
     assert!((10..64).contains(&readers), "{readers}");
     assert!(text(&server, "k").await.unwrap().len() <= 128 * 1024);
+}
+
+#[tokio::test(start_paused = true)]
+async fn after_a_conflict_only_a_waiter_pauses() {
+    let mut connection = Faulty::new(&server());
+    connection.latency = Duration::from_millis(5);
+    let round_trip = connection.latency * 2;
+    let (alice, hold, waiter) = (Process::over(connection).await, claim("k"), claim("k"));
+    alice.tries(&hold).await.unwrap();
+    alice.enter(&waiter, Enter::Wait).await;
+    for (claim, pauses) in [(&hold, false), (&waiter, true)] {
+        requests(&alice.store);
+        alice.store.register().planned.lock().extend([Fault::Repeated; 3]);
+        let began = clock::now();
+        assert!(alice.renews(claim).await);
+        let sent = u32::try_from(requests(&alice.store).iter().sum::<usize>()).unwrap();
+        assert_eq!(clock::now().since(began) > round_trip * sent, pauses);
+    }
 }
