@@ -39,7 +39,7 @@ fn the_verbs_the_manifests_and_a_torture_work_in_kubernetes() {
     a_torture_outlasts_the_server(&cluster, &Lab::at(url));
 }
 
-/// Returns their namespace. The server refuses an unknown field, and warns of a pod with more rights.
+/// Returns their namespace. The server refuses an unknown field, and warns of a privileged pod.
 fn apply_the_manifests(cluster: &Kubernetes) -> String {
     let namespace = cluster.namespace();
     cluster.kubectl(&[

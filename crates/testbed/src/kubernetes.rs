@@ -138,7 +138,7 @@ impl Kubernetes {
         self.home.path().join("admin")
     }
 
-    /// A new kubeconfig for the server at `port`. `user` has the fields of a user, in YAML's braces.
+    /// A new kubeconfig for the server at `port`. `user` has fields of YAML, as in `token: a`.
     #[must_use]
     pub fn kubeconfig(&self, port: u16, user: &str) -> PathBuf {
         let name = format!("kubeconfig-{}", self.next.fetch_add(1, Ordering::Relaxed));

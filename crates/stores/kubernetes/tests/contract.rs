@@ -19,7 +19,7 @@ impl Service for Namespace {
         self.cluster.url(&self.name)
     }
 
-    /// Empties the holder, as client-go does when it resigns, and takes the holders out of the line.
+    /// Empties the holder, as client-go does when it resigns, and takes it out of the line.
     fn sever(&self, key: &Key) {
         let lease = ["-n", &self.name, "get", "lease", key.as_str(), "-o", "json"];
         let lease: Value = serde_json::from_str(&self.cluster.kubectl_says(&lease)).unwrap();

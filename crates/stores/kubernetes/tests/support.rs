@@ -12,7 +12,7 @@ const PATIENCE: Duration = Duration::from_secs(90);
 /// A case that needs an API server.
 type Case = for<'a> fn(&'a Kubernetes) -> LocalBoxFuture<'a, ()>;
 
-/// Runs each case on a thread of its own, because `kubectl` blocks. Clients renew on another thread.
+/// Runs each case on a thread of its own, because `kubectl` blocks. Clients renew on a worker.
 pub(crate) fn side_by_side(cluster: &Kubernetes, cases: &[Case]) {
     std::thread::scope(|scope| {
         for case in cases {
