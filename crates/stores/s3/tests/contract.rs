@@ -60,10 +60,16 @@ pub(crate) async fn start() -> ServiceBench<Folder> {
     Folder::at(&Arc::new(SeaweedFs::start()))
 }
 
+/// SeaweedFS stalls racing writes for seconds, so these cases get a server of their own in the
+/// nightly run. The tests of the program run `doctor` too.
+const RACES: [&str; 2] =
+    ["a_hundred_contenders_hold_one_at_a_time", "an_examination_measures_and_judges"];
+
 /// Each restart takes 15 s, so one test for all cases would take too long.
 fn run_a_third(first: usize) {
     let server = Arc::new(SeaweedFs::start());
-    run_each(essential_cases().skip(first).step_by(3), 4, async || Folder::at(&server));
+    let cases = essential_cases().skip(first).step_by(3).filter(|case| !RACES.contains(case));
+    run_each(cases, 4, async || Folder::at(&server));
 }
 
 #[test]
