@@ -73,16 +73,15 @@ fn postgres_needs_six_and_two_more_for_a_password() {
 }
 
 #[test]
-fn etcd_needs_four_and_one_more_for_the_history() {
+fn etcd_needs_four() {
     let etcd = Etcd::start();
-    assert_round_trips_with(&["--no-history"], 4, etcd.ports(), |ports| etcd.url_on(ports));
-    assert_round_trips(5, etcd.ports(), |ports| etcd.url_on(ports));
+    assert_round_trips(4, etcd.ports(), |ports| etcd.url_on(ports));
 }
 
 #[test]
-fn zookeeper_needs_six_and_two_more_for_the_history() {
+fn zookeeper_needs_six_and_four_without_the_history() {
     let server = ZooKeeper::start();
     let url = |ports: &[u16]| server.url_on(ports[0]);
-    assert_round_trips_with(&["--no-history"], 6, &[server.port(0)], url);
-    assert_round_trips(8, &[server.port(0)], url);
+    assert_round_trips_with(&["--no-history"], 4, &[server.port(0)], url);
+    assert_round_trips(6, &[server.port(0)], url);
 }

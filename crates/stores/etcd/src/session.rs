@@ -31,7 +31,8 @@ const AT_ONCE: usize = 8;
 const SHORT_ROLL: usize = 1000;
 const EACH: u32 = 3;
 
-/// A server begins requests that arrive together in any order. After this time it keeps their order.
+/// A server begins requests that arrive together in any order. After this time it keeps their
+/// order.
 const HEAD_START: Duration = Duration::from_millis(2);
 
 const OPEN: &str = "open a session";
@@ -60,8 +61,8 @@ impl EtcdCluster {
     /// Makes the lease and the key of a session. Returns the revision of the key.
     ///
     /// No transaction can make a lease. So the first session of a handle, which a short program
-    /// waits for, sends its key a moment after its lease. If the key arrives first all the same, the
-    /// server refuses it, and it is sent again.
+    /// waits for, sends its key a moment after its lease. If the key arrives first all the same,
+    /// the server refuses it, and it is sent again.
     async fn make_session(&self, lease: LeaseId, ttl: i64) -> Result<i64> {
         let is_first = !self.checked.initialized();
         let mut granting = pin!(try_join(

@@ -117,8 +117,8 @@ impl Store for Redis {
             .try_fold(None, async |first: Option<Error>, error| Ok(first.or(error)))
             .await;
         if heard {
-            // Nobody waits for this, because the session has ended even if it fails. The server then
-            // only keeps a subscription that nobody uses, until the connection ends.
+            // Nobody waits for this, because the session has ended even if it fails. The server
+            // then only keeps a subscription that nobody uses, until the connection ends.
             let servers = Arc::clone(&self.servers);
             tokio::spawn(async move {
                 if let Err(failure) = servers.end(&terms).await {

@@ -160,25 +160,26 @@ impl ZooKeeper {
         let ttl = terms.ttl;
         let refused = |detail| Err(Error::new(ErrorKind::Invalid, ATTEMPT, detail));
         GUARANTEES.admit(ttl)?;
-        let tick = self.tick(ttl).await.map_err(|failure| failure.into_error(ATTEMPT))?;
-        if ttl < tick * TICKS_MIN {
-            let min = tick * TICKS_MIN;
-            return refused(format!(
-                "a TTL of {ttl:?} is too short for servers with a tickTime of {tick:?}: at least \
-                 {min:?}; if their tickTime is shorter than that, say so by `?tick=`"
-            ));
+        if let Some(detail) = self.known_tick().and_then(|tick| too_short(ttl, tick)) {
+            return refused(detail);
         }
-        let opened = self.link(None, terms, tick).await;
+        let opened = self.link(None, terms).await;
         let (session, granted) = opened.map_err(|failure| failure.into_error(ATTEMPT))?;
         let id = session_id(&session.credentials, ttl);
-        if granted < ttl {
+        let too_long = || {
+            (granted < ttl).then(|| {
+                format!(
+                    "the servers grant sessions of at most {granted:?}, not {ttl:?}; shorten the \
+                     TTL, or raise their maxSessionTimeout (20 ticks unless configured)"
+                )
+            })
+        };
+        let unfit = self.known_tick().and_then(|tick| too_short(ttl, tick)).or_else(too_long);
+        if let Some(detail) = unfit {
             self.forget(&id);
             // The session would also lapse by itself.
             let _ = session.close().await;
-            return refused(format!(
-                "the servers grant sessions of at most {granted:?}, not {ttl:?}; shorten the TTL, \
-                 or raise their maxSessionTimeout (20 ticks unless configured)"
-            ));
+            return refused(detail);
         }
         self.shared.sessions.lock().insert(id.clone(), Arc::new(session));
         Ok(id)
@@ -204,10 +205,9 @@ impl ZooKeeper {
             return Ok(session);
         }
         let (credentials, ttl) = credentials(id).ok_or(Failure::ended())?;
-        let tick = self.tick(ttl).await?;
         // The process that opened the session gave it away.
         let terms = Terms { ttl, owner: Note::default(), detached: true };
-        let (session, _) = self.link(Some(credentials), &terms, tick).await?;
+        let (session, _) = self.link(Some(credentials), &terms).await?;
         let session = Arc::new(session);
         self.shared.sessions.lock().insert(id.clone(), Arc::clone(&session));
         Ok(session)
@@ -232,7 +232,6 @@ impl ZooKeeper {
         &self,
         resumed: Option<Credentials>,
         terms: &Terms,
-        tick: Duration,
     ) -> Result<(Session, Duration), Failure> {
         let Terms { ttl, owner, detached } = terms.clone();
         let is_resumed = resumed.is_some();
@@ -251,8 +250,9 @@ impl ZooKeeper {
         let pace = LinkTimes { timeout: ttl, patience: patience(ttl), detached };
         let config = Arc::clone(&self.shared.config);
         let preferred = Arc::clone(&self.shared.preferred);
-        let Opened { link, credentials, timeout } =
-            wire::open(Arc::clone(&config), preferred, resumed, pace, listener).await?;
+        let opening = wire::open(Arc::clone(&config), preferred, resumed, pace, listener);
+        let (tick, Opened { link, credentials, timeout }) =
+            futures::future::try_join(self.tick(ttl), opening).await?;
         let id = session_id(&credentials, ttl);
         self.mailbox().expect_session(&id);
         let _ = claims.session.set(id);
@@ -265,6 +265,10 @@ impl ZooKeeper {
         Ok((session, timeout))
     }
 
+    fn known_tick(&self) -> Option<Duration> {
+        self.config().tick.or_else(|| self.shared.tick.get().copied())
+    }
+
     /// The servers' `tickTime`. It comes from the URL, or is half of the shortest session timeout
     /// that the servers grant. That is right unless their configuration differs.
     async fn tick(&self, ttl: Duration) -> Result<Duration, Failure> {
@@ -274,7 +278,8 @@ impl ZooKeeper {
         let asking = async {
             let shortest = Duration::from_millis(1);
             let (link, granted) = self.passing_link(shortest, patience(ttl)).await?;
-            let _ = link.ask(wire::Request::close()).await;
+            // Nobody waits for this, because the session also lapses within two ticks.
+            tokio::spawn(async move { link.ask(wire::Request::close()).await });
             Ok(granted / 2)
         };
         self.shared.tick.get_or_try_init(|| asking).await.copied()
@@ -309,6 +314,17 @@ impl ZooKeeper {
         let opened = wire::open(config, preferred, None, pace, Box::new(|_| {})).await?;
         Ok((opened.link, opened.timeout))
     }
+}
+
+/// The reason why servers with this `tick` cannot keep a session with this TTL.
+fn too_short(ttl: Duration, tick: Duration) -> Option<String> {
+    let min = tick * TICKS_MIN;
+    (ttl < min).then(|| {
+        format!(
+            "a TTL of {ttl:?} is too short for servers with a tickTime of {tick:?}: at least \
+             {min:?}; if their tickTime is shorter than that, say so by `?tick=`"
+        )
+    })
 }
 
 /// The timeout of a session for a single request.

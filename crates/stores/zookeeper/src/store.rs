@@ -37,10 +37,9 @@ fn unless_ended<T>(answer: LinkResult<T>, otherwise: T) -> LinkResult<T> {
 #[async_trait]
 impl Store for ZooKeeper {
     fn guarantees(&self) -> Guarantees {
-        let tick = self.config().tick.or_else(|| self.shared.tick.get().copied());
         // A session ends at a full tick.
         let mut guarantees = GUARANTEES;
-        guarantees.lapse_delay = tick.unwrap_or(USUAL_TICK);
+        guarantees.lapse_delay = self.known_tick().unwrap_or(USUAL_TICK);
         guarantees
     }
 

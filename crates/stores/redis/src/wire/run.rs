@@ -57,8 +57,8 @@ impl Wire {
         Ok(KnownLife { grace, life: Mutex::new(life), quarantine })
     }
 
-    /// Loads all scripts, unless an earlier connection has. A script that is missing all the same is
-    /// sent in full at its first use, so no failure matters here.
+    /// Loads all scripts, unless an earlier connection has. A script that is missing all the same
+    /// is sent in full at its first use, so no failure matters here.
     pub(super) async fn load_scripts(&self, form: Form) {
         let (marker, nothing) = (scripts::marker(form), &[""; 0]);
         let found = self.driver_send(call("EVALSHA", &marker.hash, nothing, nothing)).await;
