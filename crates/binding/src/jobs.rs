@@ -34,6 +34,7 @@ pub struct JobWish {
 
 /// Whether the caller runs the job now.
 #[derive(Debug)]
+#[expect(clippy::large_enum_variant, reason = "the caller takes it apart at once")]
 pub enum Begun {
     /// It does.
     Turn(Hold),

@@ -72,6 +72,7 @@ fn was_told_to_end(ended: Ended) -> bool {
     }
 }
 
+#[expect(clippy::large_enum_variant, reason = "a process has one")]
 pub(crate) enum CommandHold {
     Locks(Guard, Vec<Guard>),
     Office(Leader),

@@ -209,7 +209,7 @@ pub(crate) async fn list(
         return Err(Problem::new(Kind::Unsupported, detail));
     }
     let (all, leaders) = (gateway.cache.offices(&gateway), gateway.cache.leaders(&gateway));
-    let (all, leaders) = gateway.ask(async { futures::try_join!(all, leaders) }).await?;
+    let (all, leaders) = gateway.ask(Box::pin(async { futures::try_join!(all, leaders) })).await?;
     let vacant = leaders.is_led.iter().filter(|(key, is_led)| !**is_led && !all.keys.contains(key));
     let vacant: Vec<_> = vacant.map(|(key, _)| key.clone()).collect();
     let vacant = lookup.found(&caller.readable(&vacant)).iter().map(ToString::to_string).collect();

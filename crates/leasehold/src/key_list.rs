@@ -43,7 +43,7 @@ impl KeyList {
                     tracing::debug!(%error, ?key, list, "the key was not listed");
                 }
                 Ok(Err(error)) => {
-                    tracing::warn!(%error, ?key, list, "the key is missing in a list")
+                    tracing::warn!(%error, ?key, list, "the key is missing in a list");
                 }
                 Err(_) => tracing::debug!(?key, list, ?limit, "the key was not listed in time"),
             }

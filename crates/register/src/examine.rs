@@ -100,7 +100,7 @@ async fn race<R: Register>(register: &R, key: &Key) -> Result<usize, Failure> {
         for swapped in join_all((0..RACERS).map(|_| write())).await {
             match swapped {
                 Ok(Swapped::Written { version, .. }) => {
-                    (winners, last) = (winners + 1, Some(version))
+                    (winners, last) = (winners + 1, Some(version));
                 }
                 Ok(Swapped::Conflict) => {}
                 Err(failure) => failed = Some(failure),

@@ -103,11 +103,11 @@ fn human(history: &KeyHistory, at: Option<Duration>) -> String {
 fn hold_row(hold: &PastHold) -> [String; 8] {
     let is_same_day = |time| local(time, "%F") == local(hold.began, "%F");
     let time = |time| local(time, if is_same_day(time) { "%T" } else { DAY_AND_TIME });
-    let held = show(hold.seen.saturating_sub(hold.began));
-    let (ended, held) = match hold.ended {
-        None => ("-".to_owned(), held),
-        Some(ended) if ended == hold.seen => (time(ended), held),
-        Some(ended) => (format!("by {}", time(ended)), format!("{held} or more")),
+    let length = show(hold.seen.saturating_sub(hold.began));
+    let (ended, length) = match hold.ended {
+        None => ("-".to_owned(), length),
+        Some(ended) if ended == hold.seen => (time(ended), length),
+        Some(ended) => (format!("by {}", time(ended)), format!("{length} or more")),
     };
     let owner = match (hold.units, hold.limit) {
         (units, limit) if units == limit => printable(&hold.owner),
@@ -118,7 +118,7 @@ fn hold_row(hold: &PastHold) -> [String; 8] {
     [
         local(hold.began, DAY_AND_TIME),
         ended,
-        held,
+        length,
         hold.waited.map_or_else(|| "-".to_owned(), show),
         owner,
         hold.fence.map_or_else(|| "-".to_owned(), |fence| fence.to_string()),

@@ -47,6 +47,7 @@ enum Phase {
     Writes { sent: u64, number: u64, value: Value, answer: Option<Response> },
 }
 
+#[expect(clippy::large_enum_variant, reason = "the caller takes it apart at once")]
 enum Progress {
     Next(Phase),
     /// `None` if the outcome is unknown.
@@ -131,7 +132,7 @@ impl Client {
         };
         match self.advance(&operation, phase, world) {
             Progress::Next(phase) => {
-                self.call = Some(Call { operation, began, is_too_late, phase })
+                self.call = Some(Call { operation, began, is_too_late, phase });
             }
             Progress::Done(answer) => self.conclude(answer, began, is_too_late, world)?,
         }

@@ -232,9 +232,10 @@ impl RecordedHold {
         }
         hold.state = if self.entry.is_good(now) { HoldState::Released } else { HoldState::Lost };
         hold.until = local(now.min(self.entry.deadline()));
-        let held = Duration::from_millis(local(now).saturating_sub(hold.began.unwrap_or_default()));
-        if held >= LONG {
-            let seen = statistics::of_a_hold(&self.handle, held);
+        let length =
+            Duration::from_millis(local(now).saturating_sub(hold.began.unwrap_or_default()));
+        if length >= LONG {
+            let seen = statistics::of_a_hold(&self.handle, length);
             let key = &self.entry.claim.key;
             self.recorder.0.note(key, true, |backlog| backlog.news.add_experience(&seen));
         }

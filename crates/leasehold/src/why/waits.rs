@@ -31,7 +31,7 @@ pub(super) struct InnerWait<'a> {
 pub(super) struct Waits<'a> {
     holds: Vec<(&'a Key, &'a Party)>,
     of_key: BTreeMap<&'a Key, Range<usize>>,
-    waits: Vec<InnerWait<'a>>,
+    inner: Vec<InnerWait<'a>>,
     /// For each hold, the indexes of the waits inside of it.
     inside: Vec<Vec<usize>>,
 }
@@ -76,10 +76,10 @@ impl<'a> Waits<'a> {
                 all.holds.push((key, holder));
             }
             all.of_key.insert(key, first..all.holds.len());
-            all.waits.extend(inner_waits(key, line, boards.get(key).map_or(&[], Vec::as_slice)));
+            all.inner.extend(inner_waits(key, line, boards.get(key).map_or(&[], Vec::as_slice)));
         }
         let mut inside = vec![Vec::new(); all.holds.len()];
-        for (at, wait) in all.waits.iter().enumerate() {
+        for (at, wait) in all.inner.iter().enumerate() {
             let runs = outer_names(&wait.waiter).filter_map(|name| of_owner.get(name));
             let named = wait.notice.iter().flat_map(|notice| &notice.within);
             let named = named.filter_map(|named| all.find(named, &wait.waiter));
@@ -103,7 +103,7 @@ impl<'a> Waits<'a> {
 
     /// Whether a wait does not fit beside these holds, even if all other claims end.
     fn is_blocked(&self, wait: usize, by: &Holds) -> bool {
-        let InnerWait { key, waiter, .. } = &self.waits[wait];
+        let InnerWait { key, waiter, .. } = &self.inner[wait];
         let stay = by.range(self.holds_of(key)).map(|hold| self.holds[*hold].1);
         let share = |party: &Party| Share { units: party.units, limit: party.limit };
         let together: Vec<Share> = stay.chain([waiter]).map(share).collect();
@@ -138,7 +138,7 @@ impl<'a> Waits<'a> {
             let [mut onward, mut back] = [(); 2].map(|()| BTreeMap::<_, Vec<_>>::new());
             for hold in &stuck {
                 for wait in self.blocked(*hold, &stuck) {
-                    let (held, awaited) = (self.holds[*hold].0, self.waits[wait].key);
+                    let (held, awaited) = (self.holds[*hold].0, self.inner[wait].key);
                     onward.entry(held).or_default().push(awaited);
                     back.entry(awaited).or_default().push(held);
                 }
@@ -164,7 +164,7 @@ impl<'a> Waits<'a> {
     pub(super) fn members(&self, deadlock: &Holds) -> Vec<(usize, &InnerWait<'a>)> {
         let waits = deadlock.iter().flat_map(|hold| self.blocked(*hold, deadlock));
         let waits: BTreeSet<usize> = waits.collect();
-        waits.into_iter().map(|at| (at, &self.waits[at])).collect()
+        waits.into_iter().map(|at| (at, &self.inner[at])).collect()
     }
 
     /// The one wait that gives way. All waiters of the deadlock come to the same result: of those
@@ -207,7 +207,7 @@ impl<'a> Waits<'a> {
             // A claim of the whole key needs the end of every hold. Another claim may need only one
             // of them.
             let needs_all = last.is_none_or(|wait| {
-                let waiter = &self.waits[wait].waiter;
+                let waiter = &self.inner[wait].waiter;
                 waiter.units == waiter.limit || self.is_blocked(wait, stuck)
             });
             let found = if needs_all {
@@ -219,7 +219,7 @@ impl<'a> Waits<'a> {
             let blocked = self.blocked(hold, stuck).next();
             are_stuck.push(blocked.is_some());
             last = blocked.or(self.inside[hold].first().copied());
-            let ((key, holder), wait) = (self.holds[hold], last.map(|wait| &self.waits[wait]));
+            let ((key, holder), wait) = (self.holds[hold], last.map(|wait| &self.inner[wait]));
             let waiter = wait.map(|wait| wait.waiter.clone());
             why.links.push(Link { key: key.clone(), holder: holder.clone(), waiter });
             let Some(wait) = wait else { return why };

@@ -43,11 +43,11 @@ fn members(hello: &Document) -> (&'static str, Finding) {
     const TOPIC: &str = "members";
     let count = |field| hello.get_array(field).map_or(0, Vec::len);
     let (with_data, arbiters) = (count("hosts") + count("passives"), count("arbiters"));
-    if hello.get_str("msg") == Ok("isdbgrid") {
+    if hello.get_str("msg").ok() == Some("isdbgrid") {
         let says = "The server is a router. The clocks of all routers and of the shard must agree \
                     within the option `skew`.";
         ("router", Finding::note(TOPIC, says))
-    } else if hello.get_bool("isWritablePrimary") != Ok(true) {
+    } else if hello.get_bool("isWritablePrimary").ok() != Some(true) {
         let finding = Finding::danger(TOPIC, "The server is no primary. Locks need writes.");
         ("secondary", finding.change("Remove `directConnection` from the URL."))
     } else if !hello.contains_key("setName") {

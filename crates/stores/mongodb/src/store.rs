@@ -12,7 +12,7 @@ use leasehold_store::property::{Properties, Property};
 use leasehold_store::{ErrorKind, random};
 
 use crate::config::Config;
-use crate::wire::{COLLECTION, Concern, DateTime, Document, Wire, doc};
+use crate::wire::{Bson, COLLECTION, Concern, DateTime, Document, Wire, doc};
 
 /// The properties of this store. The page has their conditions.
 pub(crate) const PROPERTIES: Properties = Properties::of(&[
@@ -100,11 +100,9 @@ impl Register for Collection {
         let version = random::token().map_err(|error| {
             Failure::new(ErrorKind::Unavailable, "no version can be drawn").because(error)
         })?;
-        let query = match expected {
-            Some(old) => doc! { "_id": key.as_str(), "version": old },
-            // A document that exists does not match, and its `_id` then refuses the insertion.
-            None => doc! { "_id": key.as_str(), "version": { "$exists": false } },
-        };
+        // A document that exists does not match `None`, and its `_id` then refuses the insertion.
+        let old = expected.map_or_else(|| doc! { "$exists": false }.into(), Bson::from);
+        let query = doc! { "_id": key.as_str(), "version": old };
         let needed_until = date(value.needed_until.0);
         let update = doc! {
             "$set": { "version": &version, "value": value.text, "needed_until": needed_until },

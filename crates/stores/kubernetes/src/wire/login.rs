@@ -14,7 +14,7 @@ use leasehold_store::flight::Flights;
 use leasehold_store::input::{quoted, shown};
 use leasehold_store::{ErrorKind, tls};
 use parking_lot::Mutex;
-use secrecy::ExposeSecret as _;
+use secrecy::ExposeSecret;
 use tower::{BoxError, ServiceBuilder};
 
 use crate::config::Config;
@@ -181,7 +181,7 @@ fn unusable_kubeconfig(error: KubeconfigError) -> Failure {
 /// and the other would log each failure as an error.
 fn client(config: &kube::Config) -> Result<kube::Client, Failure> {
     // The driver panics on such a token.
-    let token = config.auth_info.token.as_ref().map(|token| token.expose_secret());
+    let token = config.auth_info.token.as_ref().map(ExposeSecret::expose_secret);
     if let Some(Err(error)) = token.map(http::HeaderValue::from_str) {
         return Err(unusable_credentials(&AuthError::InvalidBearerToken(error)));
     }

@@ -9,7 +9,7 @@ use std::sync::atomic::Ordering;
 use futures::TryStreamExt as _;
 use leasehold_store::ErrorKind;
 use leasehold_store::failure::Failure;
-pub(crate) use mongodb::bson::{DateTime, Document, doc};
+pub(crate) use mongodb::bson::{Bson, DateTime, Document, doc};
 use mongodb::error::Error;
 use parking_lot::Mutex;
 use tokio::sync::OnceCell;

@@ -83,7 +83,7 @@ impl Live {
 
     /// Another connection to the same server, for one request that waits for replicas.
     async fn lane(&self) -> Result<Lane<'_>, Failure> {
-        let connect = Wire::connect(&self.config, &[], |_| {}, || {});
+        let connect = Box::pin(Wire::connect(&self.config, &[], |_| {}, || {}));
         self.lanes.take(self.config.timeout / 4, connect).await
     }
 }
