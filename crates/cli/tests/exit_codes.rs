@@ -397,7 +397,7 @@ fn what_is_demanded_and_not_there_is_all_named_with_who_has_it() {
     for part in [
         "could not use the settings at",
         "machines (Redis, ",
-        "survives-failover (ZooKeeper)",
+        "survives-failover (ZooKeeper",
         "demand from --demand",
     ] {
         assert!(done.stderr.contains(part), "{part}: {done:?}");

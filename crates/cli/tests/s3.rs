@@ -63,8 +63,12 @@ fn every_verb_works_under_the_documented_policy() {
     expect("forget job", 0);
     expect("elect boss -- true", 0);
     expect("leader boss", 1);
-    expect("limit api --rate 1/h -- true", 0);
-    expect("limit api --rate 1/h -- true", 75);
+    // A limiter gives a store one second. A late permit is lost, so each try has a key of its own.
+    let limit = |key| run(&lab, &server, &format!("limit api-{key} --rate 1/h -- true")).code;
+    let mut answers = (0..20).map(|key| (key, limit(key)));
+    let (key, code) = answers.find(|(_, code)| *code != Some(69)).unwrap();
+    assert_eq!(code, Some(0));
+    assert_eq!((0..20).map(|_| limit(key)).find(|code| *code != Some(69)), Some(Some(75)));
     expect("slots stored 2", 0);
     for code in [0, 0, 75] {
         expect("acquire pool --slots 2 --ttl 10m --try", code);

@@ -8,7 +8,7 @@ use leasehold_core::{Key, Record};
 use serde::{Deserialize, Serialize};
 use tokio::task::JoinHandle;
 
-use crate::error::{ErrorKind, Result};
+use crate::error::{Error, ErrorKind, Result};
 use crate::records;
 use crate::session::Handle;
 
@@ -39,7 +39,7 @@ impl KeyList {
             let adding = self.change(&handle, &key, |keys| keys.insert(key.to_string()));
             match tokio::time::timeout(limit, adding).await {
                 Ok(Ok(())) => {}
-                Ok(Err(error)) if error.is_transient() => {
+                Ok(Err(error)) if error.is_transient() || self.may_be_denied(&error) => {
                     tracing::debug!(%error, ?key, list, "the key was not listed");
                 }
                 Ok(Err(error)) => {
@@ -48,6 +48,11 @@ impl KeyList {
                 Err(_) => tracing::debug!(?key, list, ?limit, "the key was not listed in time"),
             }
         })
+    }
+
+    /// The list of offices belongs to the history, and a leader needs no right to that.
+    fn may_be_denied(self, error: &Error) -> bool {
+        self.key == records::OFFICES && error.kind() == ErrorKind::Denied
     }
 
     pub(crate) async fn remove(self, handle: &Handle, key: &Key) -> Result<()> {

@@ -233,7 +233,7 @@ impl<R: Register> Store for RegisterStore<R> {
     async fn leave(&self, session: &SessionId, claim: &Claim) -> Result<Left> {
         self.sessions.lock().set_held(session, claim.id, false);
         let leave = Operation::Leave(ticket(session, claim));
-        let left = answer!(Left, self.ask("leave the line of", &claim.key, leave).await?);
+        let left = answer!(Left, self.ask("release", &claim.key, leave).await?);
         self.sessions.lock().forget_claim(session, claim.id);
         Ok(left)
     }

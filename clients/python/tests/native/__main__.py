@@ -8,6 +8,7 @@ import time
 from concurrent.futures import ThreadPoolExecutor
 
 from test_leasehold_client import FILES, HERE, run
+
 from tests.site import kept_port
 
 ABOUT_HTTP = ("answers.py", "garbage.py", "gateways.py")
