@@ -151,7 +151,7 @@ impl<R: Register> Worker<R> {
                     return Ok(Attempt::Over);
                 };
                 base = self.publish(read?);
-                self.recognise_writes(&base.nonces);
+                self.recognise_writes(&base);
                 (is_read, needs_read) = (true, false);
             }
             let (nonce, bounds) = (service::nonce()?, self.service.bounds());
@@ -247,10 +247,14 @@ impl<R: Register> Worker<R> {
     }
 
     /// Answers the operations that must not be repeated, if one of their writes has arrived.
-    fn recognise_writes(&mut self, nonces: &Nonces) {
+    fn recognise_writes(&mut self, read: &Snapshot<R::Version>) {
+        let (nonces, line) = (&read.nonces, read.view.state().map_or(&[][..], |state| &state.line));
         for pending in std::mem::take(&mut self.batch) {
             let arrived = pending.writes.iter().find(|(nonce, _)| nonces.contains(*nonce));
-            let is_known = pending.before.as_ref().is_none_or(|it| nonces.reach_back_to(it));
+            // A claim that is still there shows that its release has not arrived.
+            let is_known = pending.before.as_ref().is_none_or(|it| nonces.reach_back_to(it))
+                || matches!(&pending.request.operation, Some(Operation::Leave(ticket))
+                    if line.iter().any(|entry| entry.id == ticket.claim.id));
             match arrived.map(|(_, answer)| answer.clone()) {
                 Some(answer) if pending.answers_once() => pending.answer(Some(answer)),
                 None if pending.answers_once() && !is_known => {

@@ -33,6 +33,18 @@ async fn a_write_with_a_fault_has_one_effect_and_a_true_answer() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn a_lost_release_is_repeated_after_many_other_writers() {
+    let server = server();
+    let (alice, hold) = (Process::on(&server).await, claim("k"));
+    alice.tries(&hold).await.unwrap();
+    for _ in 0..20 {
+        Process::on(&server).await.enter(&claim("k"), Enter::Wait).await;
+    }
+    plan(&alice, &[Lost]);
+    assert_eq!(alice.store.leave(&alice.session, &hold).await.unwrap(), Left::Released);
+}
+
+#[tokio::test(start_paused = true)]
 async fn a_release_stops_an_enter_that_is_still_under_way() {
     let (alice, hold) = (Process::on(&server()).await, claim("k"));
     alice.pair("k").await;

@@ -42,6 +42,8 @@ pub(crate) enum Fault {
 const AT_RANDOM: [Fault; 5] =
     [Fault::Lost, Fault::Unanswered, Fault::Late, Fault::Overtaken, Fault::Repeated];
 
+static TURN: tokio::sync::Mutex<()> = tokio::sync::Mutex::const_new(());
+
 pub(crate) struct Faulty {
     server: MemoryRegister,
     pub(crate) profile: Profile,
@@ -190,6 +192,8 @@ impl Register for Faulty {
     ) -> Result<Swapped<u64>, Failure> {
         self.writes.fetch_add(1, Ordering::Relaxed);
         self.travel().await;
+        // No other thread writes between a fault and the read that is pinned after it.
+        let turn = if self.is_random { Some(TURN.lock().await) } else { None };
         let (has_failed, mut delayed) = self.with(key, |it| (it.has_failed, it.delayed.take()));
         let drawn = (!has_failed && self.strikes()).then(|| AT_RANDOM[random::below(5)]);
         let fault = self.planned.lock().pop().or(drawn);
@@ -208,6 +212,7 @@ impl Register for Faulty {
                 it.seen = seen;
             }
         });
+        drop(turn);
         self.travel().await;
         swapped.map(|swapped| match swapped {
             Swapped::Written { version, time } => {
