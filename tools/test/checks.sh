@@ -44,6 +44,8 @@ dependencies() {
 feature_matrix() {
     local store features stores=() beside=()
     for store in crates/stores/*; do
+        # The drivers of the stores over a register would take minutes for another set of features.
+        [[ $tier == nightly ]] || ! grep -q '^leasehold-register' "$store/Cargo.toml" || continue
         stores+=("${store##*/}")
         # Beside all stores, the dependencies have the same features each time, and are checked
         # once. So only the nightly run notices a store that relies on the features of another.
