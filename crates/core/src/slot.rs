@@ -7,6 +7,8 @@ use crate::shard::hashed_part;
 /// The number of slots of every cluster.
 pub const SLOTS: u16 = 16384;
 
+const DIGITS: &[u8; 36] = b"0123456789abcdefghijklmnopqrstuvwxyz";
+
 /// The slot of a key in a cluster.
 /// <https://redis.io/docs/latest/operate/oss_and_stack/reference/cluster-spec/#hash-tags>
 #[must_use]
@@ -29,12 +31,18 @@ pub fn tag(key: &str) -> &'static str {
 static TAGS: LazyLock<Vec<[u8; 4]>> = LazyLock::new(|| {
     let mut tags = vec![[0; 4]; usize::from(SLOTS)];
     let mut missing = SLOTS;
-    for number in 0_u32.. {
-        let tag = base36(number);
-        let place = &mut tags[usize::from(crc16(trimmed(&tag)) % SLOTS)];
-        if *place == [0; 4] {
-            *place = tag;
-            missing -= 1;
+    // Each short program pays for this search. So 36 numbers share the checksum of their beginning.
+    for tens in 0_u32.. {
+        let mut tag = base36(tens * 36);
+        let beginning = trimmed(&tag);
+        let beginning = crc16(&beginning[..beginning.len() - 1]);
+        for digit in DIGITS {
+            let place = &mut tags[usize::from(crc16_step(beginning, *digit) % SLOTS)];
+            if *place == [0; 4] {
+                tag[3] = *digit;
+                *place = tag;
+                missing -= 1;
+            }
         }
         if missing == 0 {
             break;
@@ -45,7 +53,11 @@ static TAGS: LazyLock<Vec<[u8; 4]>> = LazyLock::new(|| {
 
 /// CRC-16/XMODEM.
 fn crc16(bytes: &[u8]) -> u16 {
-    bytes.iter().fold(0, |crc, byte| (crc << 8) ^ CRC[usize::from((crc >> 8) as u8 ^ byte)])
+    bytes.iter().copied().fold(0, crc16_step)
+}
+
+fn crc16_step(crc: u16, byte: u8) -> u16 {
+    (crc << 8) ^ CRC[usize::from((crc >> 8) as u8 ^ byte)]
 }
 
 /// The remainder of each byte.
@@ -69,7 +81,7 @@ const CRC: [u16; 256] = {
 fn base36(mut number: u32) -> [u8; 4] {
     let mut digits = [0; 4];
     for digit in digits.iter_mut().rev() {
-        *digit = b"0123456789abcdefghijklmnopqrstuvwxyz"[(number % 36) as usize];
+        *digit = DIGITS[(number % 36) as usize];
         number /= 36;
         if number == 0 {
             break;
