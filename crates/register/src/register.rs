@@ -191,8 +191,8 @@ pub struct Value<'a> {
     pub text: &'a str,
     /// The time of the write, estimated from the last answer of the server.
     pub time: ServerTime,
-    /// The end of the last claim and of the record, and at least `time`. Keep it for
-    /// [`Register::idle`].
+    /// The end of the last claim and of the record, and at least `time`, rounded up to ten minutes.
+    /// Keep it for [`Register::idle`].
     pub needed_until: ServerTime,
     /// The holder that other programs must see. A service without such programs ignores it.
     pub leading: Leading<'a>,

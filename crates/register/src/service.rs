@@ -13,6 +13,9 @@ use tokio::sync::{OnceCell, Semaphore};
 use crate::format::{self, Nonces};
 use crate::register::{Loaded, Register, ServerTime, Swapped, Value};
 
+/// The step of [`Value::needed_until`]: ten minutes, in microseconds.
+const COARSE: u64 = 600_000_000;
+
 /// How many requests of a handle are under way at the same time.
 pub(crate) const AT_ONCE: usize = 32;
 /// A handle cleans up after its first creation, and then after so many. It deletes up to twice as
@@ -96,7 +99,9 @@ impl<R: Register> Service<R> {
         let _permit = self.permits.acquire().await;
         let sent = clock::now();
         let mut value = Value::new(&text, base.view.estimate(sent).into());
-        value.needed_until = value.time.max(update.state.needed_until().into());
+        // Most writes then leave the index on this time alone.
+        let needed_until = value.time.max(update.state.needed_until().into());
+        value.needed_until = ServerTime(needed_until.0.div_ceil(COARSE).saturating_mul(COARSE));
         value.leading = update.leading();
         let swapped = self.register.swap(key, base.version.as_ref(), value).await?;
         let Swapped::Written { version, time } = swapped else { return Ok(None) };
