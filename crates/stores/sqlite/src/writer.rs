@@ -3,7 +3,7 @@
 //!
 //! **Short commands** run on the thread of the caller if nobody uses the file, because a change to
 //! another thread and back costs more than the transaction. On the caller's thread a command never
-//! waits for a lock and does not sync. So it takes some tens of microseconds, like any small write
+//! sleeps for a lock and does not sync. So it takes some tens of microseconds, like any small write
 //! to a file. There are two exceptions. The kernel may hold up a write longer if the disk is
 //! overloaded. And `SQLite` syncs the first commit of a new log. The checkpoint makes this commit
 //! itself, but a command can come some microseconds before it. At most one call a second pays for

@@ -82,8 +82,8 @@ pub(super) enum OnDisk {
 pub(super) struct Wire {
     conn: Connection,
     _files: FilesInUse,
-    /// The longest pause between two tries to get the write lock, in microseconds. 0 means a single
-    /// try.
+    /// The longest pause between two tries to get the write lock, in microseconds. 0 means a few
+    /// tries without a sleep.
     pause: Arc<AtomicU64>,
     pub(super) place: DatabaseFile,
     boot: Boot,
@@ -199,8 +199,8 @@ impl Wire {
         ready
     }
 
-    /// Takes the write lock if it is free and nothing must be synced first. Returns whether it did.
-    /// After a failure, [`Wire::begin`] finds the same problem and reports it.
+    /// Takes the write lock if it is free in a moment and nothing must be synced first. Returns
+    /// whether it did. After a failure, [`Wire::begin`] reports the same problem.
     pub(super) fn begin_at_once(&mut self, on_disk: OnDisk) -> bool {
         self.pause.store(0, Ordering::Relaxed);
         let ready = self

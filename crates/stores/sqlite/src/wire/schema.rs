@@ -25,6 +25,10 @@ use crate::place::{DatabaseFile, is_mounted_read_only};
 /// The size of a page, in bytes. Rows are small, and a commit writes whole pages.
 pub(super) const PAGE: u64 = 1024;
 
+/// For how long a transaction that must not sleep tries to get a lock. The transaction of another
+/// process ends sooner than a hop to another thread and a sleep there.
+const SPIN: Duration = Duration::from_micros(250);
+
 /// Marks a database as one of leasehold: "lhld" as a number.
 const APPLICATION: i32 = 0x6c68_6c64;
 
@@ -85,7 +89,7 @@ INSERT INTO counter VALUES (1, 0, 0, 0, '', '');
 ";
 
 /// Opens the database. Makes its tables if it is empty, and migrates an earlier layout. `pause` is
-/// the longest pause between two tries to get a lock, in microseconds. 0 means a single try.
+/// the longest pause between two tries to get a lock, in microseconds. 0 means a [`SPIN`].
 pub(super) fn open(
     place: &DatabaseFile,
     boot: &Boot,
@@ -121,8 +125,12 @@ fn wait_for_others(calls: i32, since: &mut Moment, longest: u64) -> bool {
     if calls == 0 {
         *since = clock::now();
     }
-    if longest == 0 || clock::now().since(*since) > PATIENCE {
+    if clock::now().since(*since) > if longest == 0 { SPIN } else { PATIENCE } {
         return false;
+    }
+    if longest == 0 {
+        thread::yield_now();
+        return true;
     }
     let micros = 50_u64 << calls.clamp(0, 6);
     thread::sleep(Duration::from_micros(micros.min(longest)));
