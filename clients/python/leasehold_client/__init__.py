@@ -45,7 +45,7 @@ from .errors import (
     Unavailable,
     Unsupported,
 )
-from .errors import log as log
+from .errors import logger
 from .holds import Held, HeldAll, Leader, Turn
 from .steps import now as now
 from .version import __version__ as __version__
@@ -81,3 +81,9 @@ __all__ = [
     "fence_sql",
     "write_fenced",
 ]
+
+
+def __getattr__(name: str) -> object:
+    if name == "log":
+        return logger()
+    raise AttributeError(f"module {__name__!r} has no attribute {name!r}")

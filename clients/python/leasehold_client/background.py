@@ -8,7 +8,7 @@ import threading
 import time
 from typing import Any
 
-from .errors import Error, log
+from .errors import Error, logger
 from .steps import LOOK, Abandoned, Pending, Steps, now, poll_sockets
 
 
@@ -105,7 +105,7 @@ class Background:
         except (StopIteration, Abandoned, Error):
             pass
         except Exception:
-            log.exception("a bug in the client ended some work in the background")
+            logger().exception("a bug in the client ended some work in the background")
         del self._jobs[steps]
         self._chores.discard(steps)
 

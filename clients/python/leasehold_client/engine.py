@@ -18,7 +18,7 @@ from .errors import (
     NotAcquired,
     Unsupported,
     error_of,
-    log,
+    logger,
     not_acquired,
 )
 from .process import this_process
@@ -52,7 +52,8 @@ def native_module() -> Any:
             f"leasehold-native has the version {module.VERSION}, and the client {__version__}: "
             f"pip install 'leasehold-client[native]=={__version__}', and start the program again"
         )
-    module.connect(error_of, tell_line, tell_loss, log.isEnabledFor(10))
+    is_verbose = "logging" in sys.modules and logger().isEnabledFor(10)
+    module.connect(error_of, tell_line, tell_loss, is_verbose)
     if module.dismiss_courier not in this_process().last_words:
         this_process().last_words.append(module.dismiss_courier)
     return module
@@ -63,9 +64,9 @@ def tell_line(level: int, line: str) -> None:
     a thread can fail, so a greenlet logs the line under gevent."""
     loop = getattr(HUBS.get(os.getpid()), "loop", None)
     if loop is None:
-        log.log(level, line)
+        logger().log(level, line)
     else:
-        loop.run_callback_threadsafe(sys.modules["gevent"].spawn, log.log, level, line)
+        loop.run_callback_threadsafe(sys.modules["gevent"].spawn, logger().log, level, line)
 
 
 def tell_loss(number: int) -> None:

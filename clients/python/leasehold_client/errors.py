@@ -2,12 +2,19 @@
 
 from __future__ import annotations
 
-import logging
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
-log = logging.getLogger("leasehold")
+if TYPE_CHECKING:
+    import logging
 
 Answer = dict[str, Any]
+
+
+def logger() -> logging.Logger:
+    """Importing `logging` takes longer than the first lock, and most programs log nothing here."""
+    import logging
+
+    return logging.getLogger("leasehold")
 
 
 class Error(Exception):

@@ -8,7 +8,17 @@ import socket
 import urllib.parse
 from typing import TYPE_CHECKING, Any
 
-from .errors import AWAY, Answer, Error, Invalid, Lost, Unavailable, holder_in, log, not_acquired
+from .errors import (
+    AWAY,
+    Answer,
+    Error,
+    Invalid,
+    Lost,
+    Unavailable,
+    holder_in,
+    logger,
+    not_acquired,
+)
 from .feeds import GatewayFeed
 from .gateways import ANSWER, PROMPT, Gateways, Probe, quoted
 from .nesting import QUIET, Nesting
@@ -231,7 +241,7 @@ class GatewayWay:
             raise error
         if not self._was_late:  # the next grants probably come late, too
             self._was_late = True
-            log.warning("a lock was granted too late: %s", error)
+            logger().warning("a lock was granted too late: %s", error)
         yield pause.rest(until)
         return False
 
