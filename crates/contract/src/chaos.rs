@@ -289,6 +289,11 @@ impl Store for Chaos {
         self.through(Call::Open, |store| async move { store.open(&terms).await }).await
     }
 
+    async fn open_for(&self, terms: &Terms, claim: &Claim) -> Result<SessionId> {
+        let (terms, claim) = (terms.clone(), claim.clone());
+        self.through(Call::Open, |store| async move { store.open_for(&terms, &claim).await }).await
+    }
+
     async fn renew(&self, session: &SessionId, roll: &[Claim]) -> Result<Renewed> {
         let (session, roll) = (session.clone(), roll.to_vec());
         self.through(Call::Renew, |store| async move { store.renew(&session, &roll).await }).await

@@ -35,6 +35,7 @@ pub mod register;
 pub mod schedule;
 pub mod shard;
 pub mod slot;
+pub mod sole;
 pub mod table;
 #[doc(hidden)]
 pub mod text;

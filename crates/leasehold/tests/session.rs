@@ -110,7 +110,6 @@ impl Caught {
 }
 
 #[async_trait]
-#[deny(clippy::missing_trait_methods)]
 impl Store for Caught {
     fn guarantees(&self) -> Guarantees {
         self.memory.guarantees()

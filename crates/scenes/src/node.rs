@@ -150,6 +150,14 @@ pub async fn pass_through(mutex: &Lock, tasks: usize) {
     assert_eq!(guard.release().await.unwrap(), Released::Held);
 }
 
+/// Takes and releases a detached hold on `k`, as a gateway does.
+pub async fn detached_pair(client: &Client) {
+    let claimed = client.try_claim(&client.mutex("k").unwrap()).await.unwrap();
+    let leasehold::Claimed::Held(grant, _) = claimed else { panic!("{claimed:?}") };
+    assert_eq!(client.release(&grant).await.unwrap(), leasehold::Released::Held);
+    client.end(&grant).await.unwrap();
+}
+
 pub fn terms(ttl: Duration) -> Terms {
     Terms { ttl, owner: Note::new("node:1").unwrap(), detached: false }
 }

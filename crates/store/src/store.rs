@@ -79,6 +79,16 @@ pub trait Store: Examine + fmt::Debug + fmt::Display + Send + Sync + 'static {
     /// ([`Guarantees::admit`]), and a server that cannot keep the promises above.
     async fn open(&self, terms: &Terms) -> Result<SessionId>;
 
+    /// Begins a detached session that lasts only as long as `claim`. The first request in it is an
+    /// [`enter`](Store::enter) of this claim, and no task waits for [`Store::disturbed`].
+    ///
+    /// A store may begin the session in that request, and end it when the claim is refused or left
+    /// ([`leasehold_core::sole`]). If that request was lost, the next `enter` fails with
+    /// [`ErrorKind::SessionEnded`]. The caller still closes the session.
+    async fn open_for(&self, terms: &Terms, _claim: &Claim) -> Result<SessionId> {
+        self.open(terms).await
+    }
+
     /// Extends the session and the claims of `roll`, and returns the lost ones. The roll has all
     /// claims of the caller, held or waiting, or as many as [`Guarantees::renew_batch`] allows.
     ///

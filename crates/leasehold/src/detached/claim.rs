@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use futures::FutureExt as _;
 use futures::future::{OptionFuture, join_all, maybe_done};
-use leasehold_core::acquire::{Course, End, Event, Question};
+use leasehold_core::acquire::{Course, End, Event, Question, Round, Rounds, Setback};
 use leasehold_core::backoff::Backoff;
 use leasehold_core::line::Share;
 use leasehold_core::{Ahead, Claim, Enter, Moment, Place, Renewed, Terms, Waiting};
@@ -57,7 +57,7 @@ impl Client {
     ///
     /// If the store cannot be reached or refuses. The claim is then given up in the background.
     pub async fn try_claim(&self, lock: &Lock) -> Result<Claimed> {
-        let lock = lock.with_present_share(Enter::Try).await?;
+        let lock = Box::pin(lock.with_present_share(Enter::Try)).await?;
         self.begin(&lock, Enter::Try, std::future::ready(())).await
     }
 
@@ -95,10 +95,21 @@ impl Client {
         place: Option<Grant>,
         patience: impl Future<Output = ()>,
     ) -> Result<Claimed> {
-        let Some(mut grant) = place else {
-            let lock = &lock.with_present_share(Enter::Try).await?;
+        // The rare steps are on the heap, so that thousands of claims that wait stay small.
+        let Some(grant) = place else {
+            let lock = &Box::pin(lock.with_present_share(Enter::Try)).await?;
             return self.begin(lock, Enter::Wait, patience).await;
         };
+        self.go_on(lock, grant, patience).await
+    }
+
+    /// Goes on with the claim of a token.
+    async fn go_on(
+        &self,
+        lock: &Lock,
+        mut grant: Grant,
+        patience: impl Future<Output = ()>,
+    ) -> Result<Claimed> {
         let share = Share::from(&grant.claim);
         let lock = &lock.as_claimed(share);
         // A token has whole milliseconds.
@@ -116,7 +127,7 @@ impl Client {
             // Some stores turn to another server only when their caller gives up.
             let is_last = (&mut patience).now_or_never().is_some();
             let limit = if is_last { grant.ttl() } else { short_limit(grant.ttl()) };
-            match self.goes_on(&grant, limit).await {
+            match Box::pin(self.renew_place(&grant, limit)).await {
                 Ok(true) => break sent,
                 Ok(false) => return Err(gone(lock)),
                 Err(error) => next_try.after(error, &mut patience).await?,
@@ -147,7 +158,7 @@ impl Client {
     }
 
     /// Renews the session of a claim that others know. Returns `false` if the claim has ended.
-    async fn goes_on(&self, grant: &Grant, limit: Duration) -> Result<bool> {
+    async fn renew_place(&self, grant: &Grant, limit: Duration) -> Result<bool> {
         let store = self.store_of(grant);
         if store.guarantees().lease == LeaseScope::Claim {
             // The question for the place renews the lease, and fails if the claim has ended.
@@ -158,30 +169,47 @@ impl Client {
         Ok(is_extended(&renewed))
     }
 
-    /// Opens a session and claims in it.
+    /// Opens a session and claims in it. A store may begin the session with the first request of
+    /// the claim. If this request is lost, a new claim begins.
     async fn begin(
         &self,
         lock: &Lock,
         enter: Enter,
         patience: impl Future<Output = ()>,
     ) -> Result<Claimed> {
+        let (mut next_try, mut rounds) = (NextTry::new(), Rounds::new(enter, false));
+        let mut patience = pin!(maybe_done(patience));
+        loop {
+            let mut claim = match Box::pin(self.open_claim(lock)).await {
+                Ok(claim) => claim,
+                Err(error) => {
+                    next_try.after(error.about(lock.key()), &mut patience).await?;
+                    continue;
+                }
+            };
+            let claimed = claim.settle(Course::detached(enter), &mut patience).await;
+            claim.is_known = matches!(claimed, Ok(Claimed::Held(..) | Claimed::Waiting(..)));
+            let is_lost = claimed.as_ref().is_err_and(|error| error.kind() == ErrorKind::Lost);
+            if !is_lost || claim.is_answered {
+                return claimed;
+            }
+            drop(claim);
+            if rounds.after_failure(Setback::Lapsed) != Round::Quietly {
+                let detail = "the store did not get the claim; ask again";
+                let error = lock.error(ErrorKind::Unavailable, ATTEMPT, detail);
+                next_try.after(error, &mut patience).await?;
+            }
+        }
+    }
+
+    /// A new claim with its session.
+    async fn open_claim<'a>(&'a self, lock: &'a Lock) -> Result<DetachedClaim<'a>> {
         let terms = Terms { detached: true, ..self.settings().terms.clone() };
         let handle = self.handle_of(lock.key());
-        let mut next_try = NextTry::new();
-        let mut patience = pin!(patience);
-        let (extended, session) = loop {
-            let sent = clock::now();
-            let opening = handle.store().open(&terms);
-            match handle.shared.answered(ATTEMPT, opening).await {
-                Ok(session) => break (sent, session),
-                Err(error) => next_try.after(error.about(lock.key()), &mut patience).await?,
-            }
-        };
-        let grant = Grant::new(session, handle.claim(&lock.wanted())?, self.timing());
-        let mut claim = DetachedClaim::new(self, lock, grant, extended);
-        let claimed = claim.settle(Course::detached(enter), &mut patience).await;
-        claim.is_known = matches!(claimed, Ok(Claimed::Held(..) | Claimed::Waiting(..)));
-        claimed
+        let (claim, sent) = (handle.claim(&lock.wanted())?, clock::now());
+        let opening = handle.store().open_for(&terms, &claim);
+        let session = handle.shared.answered(ATTEMPT, opening).await?;
+        Ok(DetachedClaim::new(self, lock, Grant::new(session, claim, self.timing()), sent))
     }
 }
 
@@ -233,6 +261,8 @@ struct DetachedClaim<'a> {
     is_known: bool,
     /// Whether the store may know the claim.
     has_entered: bool,
+    /// Whether the store has answered a request for the claim.
+    is_answered: bool,
     /// The claims that name the holds around this claim, once it has waited.
     notices: Option<Vec<Claim>>,
 }
@@ -259,8 +289,9 @@ impl Claimant for DetachedClaim<'_> {
             self.extended = sent;
         }
         self.has_entered = !matches!(place, Place::Refused(_));
+        self.is_answered = true;
         if matches!(place, Place::Waiting(_)) {
-            self.post_notices().await;
+            Box::pin(self.post_notices()).await;
         }
         Ok(place.into())
     }
@@ -285,7 +316,8 @@ impl Claimant for DetachedClaim<'_> {
 
 impl<'a> DetachedClaim<'a> {
     const fn new(client: &'a Client, lock: &'a Lock, grant: Grant, extended: Moment) -> Self {
-        Self { client, lock, grant, extended, is_known: false, has_entered: false, notices: None }
+        let (is_known, has_entered, is_answered) = (false, false, false);
+        Self { client, lock, grant, extended, is_known, has_entered, is_answered, notices: None }
     }
 
     /// Asks the store until the claim holds or is refused, or `patience` is ready.
@@ -383,7 +415,8 @@ impl<'a> DetachedClaim<'a> {
         }
         let roll = std::slice::from_ref(&grant.claim);
         let renewing = || client.store_of(grant).renew(&grant.session, roll);
-        let LastAnswer { body, sent, .. } = client.insist(grant, ATTEMPT, renewing).await?;
+        let LastAnswer { body, sent, .. } =
+            Box::pin(client.insist(grant, ATTEMPT, renewing)).await?;
         if !is_extended(&body) {
             return Err(gone(self.lock));
         }

@@ -116,6 +116,10 @@ impl Store for Hosted {
         self.there(self.store.open(terms)).await
     }
 
+    async fn open_for(&self, terms: &Terms, claim: &Claim) -> Result<SessionId> {
+        self.there(self.store.open_for(terms, claim)).await
+    }
+
     async fn renew(&self, session: &SessionId, roll: &[Claim]) -> Result<Renewed> {
         self.there(self.store.renew(session, roll)).await
     }

@@ -105,6 +105,10 @@ impl Store for Prefixed {
         self.told(self.store.open(terms).await)
     }
 
+    async fn open_for(&self, terms: &Terms, claim: &Claim) -> Result<SessionId> {
+        self.told(self.store.open_for(terms, &self.claim(claim)?).await)
+    }
+
     async fn renew(&self, session: &SessionId, roll: &[Claim]) -> Result<Renewed> {
         self.told(self.store.renew(session, &self.claims(roll)?).await)
     }

@@ -15,6 +15,7 @@ use super::layout::{self, Contender, Label, LeaseId};
 use super::line::{self, InTheWay, Judgement};
 use super::procedure::{RANGE, TXN};
 use super::proto::{KeyValue, Operation, RangeResponse, TxnRequest, TxnResponse};
+use super::sessions::NO_KEY;
 use super::txn::{self, absent, none_after};
 use super::watch::{ClaimInLine, Registration, WatchPurpose};
 
@@ -120,7 +121,9 @@ impl Entering<'_> {
         {
             place = Err(error);
         }
-        if !matches!(place, Ok(Place::Waiting(_))) {
+        if matches!(place, Ok(Place::Waiting(_))) {
+            self.cluster.watch_session(self.lease);
+        } else {
             self.cluster.mailbox.forget(self.claim.id);
         }
         place
@@ -139,6 +142,10 @@ impl Entering<'_> {
             if !reply.succeeded {
                 epoch = self.epoch_in(reply.ranges().next())?;
                 continue;
+            }
+            if epoch == NO_KEY {
+                epoch = revision;
+                self.cluster.sessions.advance(self.lease, epoch);
             }
             let alone = reply.inner().ok_or_else(|| self.strange_answer())?;
             if alone.succeeded {
@@ -225,7 +232,11 @@ impl Entering<'_> {
         // transactions, and a user who may enter but not leave must not enter.
         let probe = txn::take(&self.lease.unused_key(&self.claim.key));
         let otherwise = vec![Operation::Range(txn::get(&session)), probe];
-        txn::in_epoch(&session, epoch, Vec::new(), vec![Operation::Txn(alone)], otherwise)
+        let mut then = vec![Operation::Txn(alone)];
+        if epoch == NO_KEY {
+            then.push(txn::put(&session, self.cluster.signature(), self.lease.0));
+        }
+        txn::in_epoch(&session, epoch, Vec::new(), then, otherwise)
     }
 
     /// Writes the claim as a holder.

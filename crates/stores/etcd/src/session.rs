@@ -16,6 +16,7 @@ use super::procedure::{GRANT, KEEP_ALIVE, PUT, RANGE, REVOKE, STATUS, TXN};
 use super::proto::{
     GrantRequest, LeaseRequest, Operation, PutRequest, RangeRequest, StatusResponse,
 };
+use super::sessions::NO_KEY;
 use super::txn;
 use super::watch::{Registration, WatchPurpose};
 use super::wire::{Reply, Sign};
@@ -43,8 +44,33 @@ impl EtcdCluster {
         self.wire.hurry(terms.ttl);
         let lease = LeaseId(random::positive()?);
         let epoch = self.make_session(lease, seconds(terms.ttl)).await?;
+        self.add_session(lease, terms, epoch);
+        // The session has no claims yet, so it does not matter if an event came before.
+        self.watch_session(lease);
+        Ok(lease)
+    }
+
+    /// Makes only the lease of a session. Its first claim makes its key, in the epoch [`NO_KEY`].
+    pub(super) async fn open_without_key(&self, terms: &Terms) -> Result<LeaseId> {
+        self.wire.hurry(terms.ttl);
+        let checking = self.checked.get_or_try_init(|| self.check_version());
+        let request = GrantRequest { ttl: seconds(terms.ttl), id: random::positive()? };
+        let ((), Reply { body: lease, copies }) =
+            try_join(checking, self.make_lease(OPEN, request)).await?;
+        // Late copies of both requests could make the lease and the claim again after their end.
+        let epoch = if copies { self.put_session(lease).await? } else { NO_KEY };
+        self.add_session(lease, terms, epoch);
+        Ok(lease)
+    }
+
+    fn add_session(&self, lease: LeaseId, terms: &Terms, epoch: i64) {
         self.mailbox.expect_session(&lease.session());
-        let restores = self.wire.history.seen().restores;
+        self.sessions.add(lease, terms, epoch, self.wire.history.seen().restores);
+    }
+
+    /// Watches the key of a session of this handle, unless it is watched.
+    pub(super) fn watch_session(self: &Arc<Self>, lease: LeaseId) {
+        let Some(epoch) = self.sessions.unwatched(lease) else { return };
         let registration = Registration {
             key: lease.session_key(),
             end: Vec::new(),
@@ -52,10 +78,7 @@ impl EtcdCluster {
             begun: false,
             purpose: WatchPurpose::Session(lease),
         };
-        let watch = self.watches.watch(registration, &self.wire, self);
-        // The session has no claims yet, so it does not matter if an event came before.
-        self.sessions.add(lease, terms, epoch, restores, watch);
-        Ok(lease)
+        self.sessions.watched(lease, self.watches.watch(registration, &self.wire, self));
     }
 
     /// Makes the lease and the key of a session. Returns the revision of the key.
@@ -105,15 +128,22 @@ impl EtcdCluster {
     /// id of its lease, and a lease is renewed by its id. So a caller of the gateway could renew
     /// the leases of strangers. Nobody can guess a random id.
     pub(super) async fn new_lease(&self, attempt: &'static str, ttl: i64) -> Result<LeaseId> {
-        self.make_lease(attempt, GrantRequest { ttl, id: random::positive()? }).await
+        Ok(self.make_lease(attempt, GrantRequest { ttl, id: random::positive()? }).await?.body)
     }
 
     /// Makes the lease of `request`, unless a copy of the request has made it. A copy may also
     /// arrive after the end of the lease. The lease is then made again, without keys, and lapses.
-    async fn make_lease(&self, attempt: &'static str, request: GrantRequest) -> Result<LeaseId> {
-        let granted = match self.wire.send(&GRANT, request).await {
-            Ok(reply) => reply.body,
-            Err(failure) if failure.sign == Sign::Exists => return Ok(LeaseId(request.id)),
+    async fn make_lease(
+        &self,
+        attempt: &'static str,
+        request: GrantRequest,
+    ) -> Result<Reply<LeaseId>> {
+        let body = LeaseId(request.id);
+        let Reply { body: granted, copies } = match self.wire.send(&GRANT, request).await {
+            Ok(reply) => reply,
+            Err(failure) if failure.sign == Sign::Exists => {
+                return Ok(Reply { body, copies: true });
+            }
             Err(failure) => return Err(failure.during(attempt, self.wire.config(), None)),
         };
         if granted.id != request.id || granted.ttl < request.ttl {
@@ -124,7 +154,7 @@ impl EtcdCluster {
             );
             return Err(self.wire.error(ErrorKind::Unsupported, attempt, detail));
         }
-        Ok(LeaseId(request.id))
+        Ok(Reply { body, copies })
     }
 
     async fn check_version(&self) -> Result<()> {
@@ -295,7 +325,7 @@ mod tests {
         let request = GrantRequest { ttl: 600, id: 7 };
         for _ in 0..2 {
             let lease = opened.cluster.make_lease(OPEN, request).await;
-            assert_eq!(lease.unwrap(), LeaseId(7));
+            assert_eq!(lease.unwrap().body, LeaseId(7));
         }
     }
 

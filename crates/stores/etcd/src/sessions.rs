@@ -8,6 +8,9 @@ use parking_lot::Mutex;
 use super::layout::LeaseId;
 use super::watch::WatchHandle;
 
+/// The epoch of a session whose key is not made yet. A key that does not exist has this revision.
+pub(super) const NO_KEY: i64 = 0;
+
 /// A session of this handle.
 #[derive(Debug)]
 struct OwnSessionState {
@@ -19,7 +22,8 @@ struct OwnSessionState {
     epoch: i64,
     /// How often the cluster had gone back to older data when the session was opened.
     restores: u32,
-    _watch: WatchHandle,
+    /// A session with a sole claim is watched only if the claim waits.
+    watch: Option<WatchHandle>,
     /// How often another client touched the session, and how many of these events a roll call has
     /// covered.
     suspicions: u64,
@@ -31,25 +35,30 @@ struct OwnSessionState {
 pub(super) struct Sessions(Mutex<HashMap<LeaseId, OwnSessionState>>);
 
 impl Sessions {
-    pub(super) fn add(
-        &self,
-        lease: LeaseId,
-        terms: &Terms,
-        epoch: i64,
-        restores: u32,
-        watch: WatchHandle,
-    ) {
+    pub(super) fn add(&self, lease: LeaseId, terms: &Terms, epoch: i64, restores: u32) {
         let known = OwnSessionState {
             owner: terms.owner.clone(),
             detached: terms.detached,
             epoch,
             restores,
-            _watch: watch,
+            watch: None,
             suspicions: 0,
             allayed: 0,
             renewals: 0,
         };
         self.0.lock().insert(lease, known);
+    }
+
+    /// The epoch of a session whose key is not watched.
+    pub(super) fn unwatched(&self, lease: LeaseId) -> Option<i64> {
+        self.0.lock().get(&lease).filter(|known| known.watch.is_none()).map(|known| known.epoch)
+    }
+
+    /// Keeps the watch on the key of a session until the session is forgotten.
+    pub(super) fn watched(&self, lease: LeaseId, watch: WatchHandle) {
+        if let Some(known) = self.0.lock().get_mut(&lease) {
+            known.watch = Some(watch);
+        }
     }
 
     /// Whether only this handle asks for the claims of the session.

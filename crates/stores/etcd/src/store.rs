@@ -30,6 +30,12 @@ impl Store for Etcd {
         Ok(self.cluster.open(terms).await?.session())
     }
 
+    /// No transaction can make or end a lease. So only the key of the session comes with the claim.
+    async fn open_for(&self, terms: &Terms, _claim: &Claim) -> Result<SessionId> {
+        GUARANTEES.admit(terms.ttl).map_err(|error| error.at(self))?;
+        Ok(self.cluster.open_without_key(terms).await?.session())
+    }
+
     async fn renew(&self, session: &SessionId, roll: &[Claim]) -> Result<Renewed> {
         let _hurry = self.cluster.wire.for_a_hold();
         self.cluster.renew(LeaseId::of(session), roll).await

@@ -79,6 +79,16 @@ async fn an_uncontended_pair_is_two_requests_and_two_commits() {
     assert_eq!(etcd.revision() - before, 20);
 }
 
+/// No transaction can make or end a lease.
+#[tokio::test]
+async fn a_detached_pair_adds_only_the_requests_of_its_lease() {
+    let etcd = Etcd::start();
+    let gateway = leasehold::Client::open(&etcd.url()).unwrap();
+    let spent = cost(&etcd, leasehold_scenes::node::detached_pair(&gateway)).await;
+    let each = ["DeleteRange", "LeaseGrant", "LeaseRevoke", "Txn"].map(|name| (name, 1));
+    assert_eq!(spent, calls_of(&each));
+}
+
 /// A grant survives a loss of power, because the server syncs its log before it answers.
 #[tokio::test]
 async fn a_grant_is_synced_before_it_is_answered() {

@@ -72,7 +72,7 @@ impl Redis {
                     return Ok(Place::Held(fence));
                 }
                 Entered::Behind(behind) if enter != Enter::Try => {
-                    let subscription = self.hear(&terms, claim).await;
+                    let subscription = Box::pin(self.hear(&terms, claim)).await;
                     let subscription =
                         subscription.map_err(|failure| failed(failure.outcome_unknown()))?;
                     if subscription != Subscription::New {

@@ -65,7 +65,10 @@ impl Servers {
             Self::One(connection) => {
                 connection.request(|live| request(Visit { live, asking: false })).await
             }
-            Self::Many(cluster) => cluster.request(Purpose::Requests, slot(name), request).await,
+            // This is on the heap, so that the futures of requests to one server stay small.
+            Self::Many(cluster) => {
+                Box::pin(cluster.request(Purpose::Requests, slot(name), request)).await
+            }
         }
     }
 
@@ -77,10 +80,11 @@ impl Servers {
         }
     }
 
-    /// Connects, and listens to the channel of a session.
-    pub(super) async fn begin(&self, terms: &SessionTerms) -> Result<(), Failure> {
+    /// Connects, and subscribes to the channel of a session that `listens`.
+    pub(super) async fn begin(&self, terms: &SessionTerms, listens: bool) -> Result<(), Failure> {
         let channel = channel_name(terms.channel());
         match self {
+            _ if !listens => self.request(&channel, async |_| Ok(())).await,
             Self::One(connection) => {
                 connection.request(async |live| live.subscribe(&channel).await).await.map(drop)
             }
@@ -93,7 +97,7 @@ impl Servers {
         let channel = channel_name(terms.channel());
         match self {
             Self::One(connection) => {
-                connection.request(async |live| live.wire.unsubscribe(&channel).await).await
+                connection.request(async |live| live.unsubscribe(&channel).await).await
             }
             Self::Many(cluster) => cluster.unhear(&channel).await,
         }

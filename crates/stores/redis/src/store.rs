@@ -27,6 +27,17 @@ const AT_ONCE: usize = 256;
 const MOST_RESERVED: NonZeroU32 = NonZeroU32::new(100_000).unwrap();
 
 impl Redis {
+    /// Opens a session, which `listens` to its channel from the beginning, or not.
+    async fn begin(&self, terms: &Terms, listens: bool) -> Result<SessionId> {
+        GUARANTEES.admit(terms.ttl).map_err(|error| error.at(self))?;
+        self.servers.config().admit(terms.ttl).map_err(|error| error.at(self))?;
+        let terms = SessionTerms::new(random::token()?, terms);
+        let opening = self.inbox.begin(&terms);
+        let begun = self.servers.begin(&terms, listens).await;
+        begun.map_err(|failure| failure.during("open a session", self, None))?;
+        Ok(opening.done())
+    }
+
     /// Sends a request about a key. Its error says what was attempted. `request` makes the future,
     /// which has 3 KB. A future as an argument would be copied twice.
     async fn about<T, F: Future<Output = Result<T, Failure>>>(
@@ -65,13 +76,12 @@ impl Store for Redis {
     }
 
     async fn open(&self, terms: &Terms) -> Result<SessionId> {
-        GUARANTEES.admit(terms.ttl).map_err(|error| error.at(self))?;
-        self.servers.config().admit(terms.ttl).map_err(|error| error.at(self))?;
-        let terms = SessionTerms::new(random::token()?, terms);
-        let opening = self.inbox.begin(&terms);
-        let begun = self.servers.begin(&terms).await;
-        begun.map_err(|failure| failure.during("open a session", self, None))?;
-        Ok(opening.done())
+        self.begin(terms, true).await
+    }
+
+    /// The claim listens to the channel of the session only if it has to wait.
+    async fn open_for(&self, terms: &Terms, _claim: &Claim) -> Result<SessionId> {
+        self.begin(terms, false).await
     }
 
     async fn renew(&self, session: &SessionId, roll: &[Claim]) -> Result<Renewed> {

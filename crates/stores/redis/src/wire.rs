@@ -221,7 +221,7 @@ impl Wire {
         self.connection.clone().subscribe(channel).await.map_err(|error| self.failed(&error))
     }
 
-    pub async fn unsubscribe(&self, channel: &str) -> Result<(), Failure> {
+    pub(super) async fn unsubscribe(&self, channel: &str) -> Result<(), Failure> {
         if self.sharded {
             return self.send(cmd("SUNSUBSCRIBE").arg(channel).take()).await.map(drop);
         }

@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use leasehold::{Claimed, Client};
 use leasehold_core::{Key, Place};
+use leasehold_scenes::node::detached_pair;
 use leasehold_testbed::Redis;
 
 use crate::raw::Raw;
@@ -159,6 +160,20 @@ async fn fences_are_reserved_in_one_round_trip_however_many() {
         assert_eq!(counted(&server), expected(&calls));
     }
     assert_eq!(node.acquire(&held).await, fence, "its own fence stays");
+}
+
+#[tokio::test]
+async fn a_detached_lock_and_its_release_are_two_requests() {
+    let server = Redis::start();
+    let gateway = Client::open(&server.url()).unwrap();
+    gateway.store().keys("").await.unwrap();
+    server.cli(&["CONFIG", "RESETSTAT"]);
+    for _ in 0..2 {
+        detached_pair(&gateway).await;
+    }
+    let spent = counted(&server);
+    assert_eq!(spent["evalsha"], 4);
+    assert!(!server.cli(&["INFO", "commandstats"]).contains("subscribe"), "{spent:?}");
 }
 
 #[tokio::test]

@@ -32,6 +32,8 @@ fn asks_in(recheck: Duration) -> Place {
 #[derive(Debug)]
 pub(super) struct Inbox {
     pub(super) sessions: Sessions,
+    /// The sessions that do not listen to their channels yet.
+    pub(super) deaf: Mutex<HashSet<SessionId>>,
     servers: usize,
     state: Mutex<InboxState>,
 }
@@ -82,7 +84,12 @@ pub(super) struct ServerInbox {
 
 impl Inbox {
     pub(super) fn new(servers: usize) -> Self {
-        Self { sessions: Sessions::default(), servers, state: Mutex::default() }
+        Self {
+            sessions: Sessions::default(),
+            deaf: Mutex::default(),
+            servers,
+            state: Mutex::default(),
+        }
     }
 
     /// Notes a claim that this handle is about to request, or a hold of another process that it

@@ -40,6 +40,23 @@ const SCAN: Duration = Duration::from_mins(10);
 const PASSING: (Duration, Duration) = (Duration::from_millis(200), Duration::from_millis(20));
 
 impl Redlock {
+    /// The terms of a new session, if the store supports them.
+    fn admit_terms(&self, terms: &Terms) -> Result<SessionTerms> {
+        GUARANTEES.admit(terms.ttl).map_err(|error| error.at(self))?;
+        self.quorum.config.common().admit(terms.ttl).map_err(|error| error.at(self))?;
+        Ok(SessionTerms::new(random::token()?, terms))
+    }
+
+    /// Listens to the channel of a session, at a majority at least.
+    async fn listen(&self, attempt: &'static str, terms: &SessionTerms) -> Result<()> {
+        let channel = channel_name(terms.channel());
+        let mut answers = self.quorum.ask(self.quorum.config.common().timeout, |server| {
+            let channel = channel.clone();
+            async move { server.subscribe(channel).await }
+        });
+        answers.of_majority(attempt, &self.quorum).await
+    }
+
     /// Refuses claims that this store does not support.
     fn admit(&self, claim: &Claim) -> Result<()> {
         if claim.limit() > 1 {
@@ -113,17 +130,18 @@ impl Store for Redlock {
     }
 
     async fn open(&self, terms: &Terms) -> Result<SessionId> {
-        GUARANTEES.admit(terms.ttl).map_err(|error| error.at(self))?;
-        self.quorum.config.common().admit(terms.ttl).map_err(|error| error.at(self))?;
-        let terms = SessionTerms::new(random::token()?, terms);
+        let terms = self.admit_terms(terms)?;
         let opening = self.quorum.inbox.sessions.begin(&terms);
-        let channel = channel_name(terms.channel());
-        let mut answers = self.quorum.ask(self.quorum.config.common().timeout, |server| {
-            let channel = channel.clone();
-            async move { server.subscribe(channel).await }
-        });
-        answers.of_majority("open a session", &self.quorum).await?;
+        self.listen("open a session", &terms).await?;
         Ok(opening.done())
+    }
+
+    /// The claim listens to the channel of the session only if it has to wait.
+    async fn open_for(&self, terms: &Terms, _claim: &Claim) -> Result<SessionId> {
+        let terms = self.admit_terms(terms)?;
+        let session = self.quorum.inbox.sessions.begin(&terms).done();
+        self.quorum.inbox.deaf.lock().insert(session.clone());
+        Ok(session)
     }
 
     async fn renew(&self, session: &SessionId, roll: &[Claim]) -> Result<Renewed> {
@@ -147,6 +165,7 @@ impl Store for Redlock {
         let Some(terms) = SessionTerms::of(session) else { return Ok(()) };
         let sessions = &self.quorum.inbox.sessions;
         let heard = sessions.close(session, &terms);
+        self.quorum.inbox.deaf.lock().remove(session);
         let patience = self.quorum.patience(terms.ttl(), 2);
         let left = stream::iter(sessions.claims_of(session))
             .map(async |(claim, key)| self.ask_to_leave(&key, claim, Some(&terms), patience).await)
@@ -176,7 +195,14 @@ impl Store for Redlock {
         match outcome.map_err(|error| error.about(&claim.key))? {
             AttemptOutcome::Granted(fence) => Ok(Place::Held(fence)),
             AttemptOutcome::Contended(view, before) if enter == Enter::Wait => {
-                let recheck = inbox.waits(claim.id, &view, before);
+                let mut recheck = inbox.waits(claim.id, &view, before);
+                if inbox.deaf.lock().contains(session) {
+                    let heard = self.listen(ENTER, &terms).await;
+                    heard.map_err(|error| error.about(&claim.key).outcome_unknown())?;
+                    inbox.deaf.lock().remove(session);
+                    // The message about a release may have come before.
+                    recheck = Duration::ZERO;
+                }
                 Ok(Place::Waiting(Waiting { ahead: view.ahead(), recheck }))
             }
             AttemptOutcome::Contended(view, _) => {

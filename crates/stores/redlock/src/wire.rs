@@ -302,7 +302,7 @@ impl Server {
     }
 
     pub(super) async fn unsubscribe(&self, channel: &str) -> Result<(), Failure> {
-        self.connection.request(async |live| live.wire.unsubscribe(channel).await).await
+        self.connection.request(async |live| live.unsubscribe(channel).await).await
     }
 
     pub(super) async fn live(&self) -> Result<Arc<Live>, Failure> {

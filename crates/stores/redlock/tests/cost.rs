@@ -114,3 +114,21 @@ async fn a_renewal_of_a_hundred_holds_is_one_request_to_each_server() {
     let renewal = [("evalsha", 1), ("get", 200), ("pexpire", 100), ("set", 100), ("time", 1)];
     costs(&servers, "a renewal of a hundred", &renewal).await;
 }
+
+#[tokio::test]
+async fn a_detached_claim_listens_only_if_it_waits() {
+    let servers = Redis::options().start_quorum(3);
+    let gateway = leasehold::Client::open(&servers.url()).unwrap();
+    let listeners = || {
+        let listens = |redis: &&Redis| redis.cli(&["INFO", "commandstats"]).contains("_subscribe");
+        servers.iter().filter(listens).count()
+    };
+    // A new connection listens for all sessions.
+    gateway.store().keys("").await.unwrap();
+    leasehold_scenes::node::detached_pair(&gateway).await;
+    let mutex = gateway.mutex("awaited").unwrap();
+    gateway.try_claim(&mutex).await.unwrap();
+    assert_eq!(listeners(), 0);
+    gateway.claim(&mutex, None, std::future::ready(())).await.unwrap();
+    assert!(listeners() >= 2);
+}

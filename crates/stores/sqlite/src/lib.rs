@@ -22,7 +22,8 @@ use std::path::{Path, PathBuf};
 use std::sync::{Arc, Weak};
 use std::time::Duration;
 
-use leasehold_core::{ClaimId, SessionId, Timing};
+use leasehold_core::sole::SoleSessions;
+use leasehold_core::{ClaimId, Moment, SessionId, Timing};
 use leasehold_store::Descriptor;
 use leasehold_store::error::Result;
 use leasehold_store::mailbox::Mailbox;
@@ -107,6 +108,9 @@ struct LockFile {
     /// The sessions that this handle opened. Each has the descriptor that lets other processes see
     /// the session alive. The descriptor is gone once they see it dead.
     lifelines: Mutex<HashMap<SessionId, Weak<OwnedFd>>>,
+    sole: Mutex<SoleSessions>,
+    /// Until then no session with a sole claim has to clear the traces of others.
+    tidy_until: Mutex<Moment>,
 }
 
 impl LockFile {
@@ -118,6 +122,8 @@ impl LockFile {
             mailbox,
             watches: Arc::default(),
             lifelines: Mutex::default(),
+            sole: Mutex::default(),
+            tidy_until: Mutex::new(Moment::ORIGIN),
         }
     }
 

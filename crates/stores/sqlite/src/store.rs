@@ -30,6 +30,10 @@ const RECHECK: Duration = Duration::from_secs(1);
 /// How often the others in line ask without a message.
 const SELDOM: Duration = Duration::from_secs(10);
 
+/// How often a handle opens a session with a sole claim like any other, and so clears the traces
+/// of dead processes. This takes too long for the thread of the caller.
+const TIDY: Duration = Duration::from_secs(1);
+
 /// A request with more claims takes too long for its caller's thread.
 const FEW: usize = 8;
 
@@ -74,17 +78,22 @@ impl Sqlite {
         Error::new(kind, ENTER, detail).about(&claim.key).at(self)
     }
 
-    /// Enters a line, and says whether this handle is told of changes.
+    /// Enters a line, and says whether this handle is told of changes. With `terms`, the session
+    /// begins in the same transaction.
     async fn ask_line(
         &self,
         session: &SessionId,
         claim: &Claim,
         enter: Enter,
         on_disk: OnDisk,
+        terms: Option<Terms>,
     ) -> Result<Result<(Entered, bool, Arc<Directory>), Refusal>> {
         let (id, asked) = (session.clone(), claim.clone());
         let work = move |wire: &mut Wire, now| {
-            let entered = wire.enter(now, &id, &asked, enter)?;
+            let entered = match &terms {
+                Some(terms) => wire.enter_sole(now, &id, terms, &asked, enter)?,
+                None => wire.enter(now, &id, &asked, enter)?,
+            };
             let waits = entered.as_ref().is_ok_and(|it| matches!(it.place, Place::Waiting(_)));
             // This comes before the commit. Until the commit no other process knows the claim, so
             // no wake-up is missed.
@@ -95,10 +104,15 @@ impl Sqlite {
     }
 
     async fn enter_line(&self, session: &SessionId, claim: &Claim, enter: Enter) -> Result<Place> {
-        let on_disk = if enter == Enter::Try { OnDisk::Fences } else { OnDisk::Nothing };
-        let mut entered = self.ask_line(session, claim, enter, on_disk).await?;
+        let terms = self.file.sole.lock().begin(session, claim.id);
+        let begins = terms.is_some();
+        let on_disk = if enter == Enter::Try || begins { OnDisk::Fences } else { OnDisk::Nothing };
+        let mut entered = self.ask_line(session, claim, enter, on_disk, terms).await?;
+        if begins && matches!(entered, Ok((Entered { place: Place::Refused(_), .. }, ..))) {
+            self.file.sole.lock().ended(session);
+        }
         if matches!(entered, Err(Refusal::NoFences)) {
-            entered = self.ask_line(session, claim, enter, OnDisk::Fences).await?;
+            entered = self.ask_line(session, claim, enter, OnDisk::Fences, None).await?;
         }
         let (mut entered, told, directory) =
             entered.map_err(|refusal| self.no_entry(claim, refusal))?;
@@ -138,6 +152,18 @@ impl Store for Sqlite {
         Ok(session)
     }
 
+    async fn open_for(&self, terms: &Terms, claim: &Claim) -> Result<SessionId> {
+        let now = clock::now();
+        if !terms.detached || *self.file.tidy_until.lock() <= now {
+            *self.file.tidy_until.lock() = now + TIDY;
+            return self.open(terms).await;
+        }
+        GUARANTEES.admit(terms.ttl).map_err(|error| error.at(self))?;
+        let session = SessionId::new(&random::token()?);
+        self.file.sole.lock().name(session.clone(), claim.id, terms.clone());
+        Ok(session)
+    }
+
     async fn renew(&self, session: &SessionId, roll: &[Claim]) -> Result<Renewed> {
         // Another request may be opening the new file, and this renewal would have to wait for it.
         if self.file.is_over(session) {
@@ -153,6 +179,9 @@ impl Store for Sqlite {
     }
 
     async fn close(&self, session: &SessionId) -> Result<()> {
+        if !self.file.sole.lock().close(session) {
+            return Ok(());
+        }
         let id = session.clone();
         let work = move |wire: &mut Wire, now| wire.end_session(now, &id);
         self.run(Manner { brief: false, ..Manner::RELEASE }, "close the session", None, work)
@@ -204,8 +233,15 @@ impl Store for Sqlite {
     async fn leave(&self, session: &SessionId, claim: &Claim) -> Result<Left> {
         self.file.forget(claim.id);
         let (id, left) = (session.clone(), claim.clone());
-        let work = move |wire: &mut Wire, now| wire.leave(now, &id, &left);
-        self.run(Manner::RELEASE, "release", Some(&claim.key), work).await
+        let is_sole = self.file.sole.lock().ends_with(session, claim.id);
+        let work = move |wire: &mut Wire, now| {
+            if is_sole { wire.leave_sole(now, &id, &left) } else { wire.leave(now, &id, &left) }
+        };
+        let left = self.run(Manner::RELEASE, "release", Some(&claim.key), work).await?;
+        if is_sole {
+            self.file.sole.lock().ended(session);
+        }
+        Ok(left)
     }
 
     async fn amend(&self, session: &SessionId, claim: &Claim) -> Result<bool> {

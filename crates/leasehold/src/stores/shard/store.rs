@@ -75,6 +75,13 @@ impl Store for Shards {
         Ok(SessionId::new(&names.join(&BETWEEN.to_string())))
     }
 
+    /// A client uses one shard for a claim. With several, the session needs a part at each of them.
+    async fn open_for(&self, terms: &Terms, claim: &Claim) -> Result<SessionId> {
+        let [only] = &*self.members else { return self.open(terms).await };
+        self.guarantees().admit(terms.ttl).map_err(|error| error.at(self))?;
+        only.agreed().await?.open_for(terms, claim).await
+    }
+
     async fn renew(&self, session: &SessionId, roll: &[Claim]) -> Result<Renewed> {
         if let [only] = &*self.members {
             return only.store.renew(session, roll).await;

@@ -73,7 +73,7 @@ impl Cluster {
     pub(in super::super) async fn unhear(self: &Arc<Self>, channel: &str) -> Result<(), Failure> {
         let slot = slot(channel);
         let unhear = self.request(Purpose::Messages, slot, async |visit: Visit| {
-            visit.live.wire.unsubscribe(channel).await
+            visit.live.unsubscribe(channel).await
         });
         unhear.await
     }

@@ -3,7 +3,7 @@
 use std::collections::HashSet;
 use std::fmt;
 use std::sync::Arc;
-use std::sync::atomic::AtomicBool;
+use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::time::Duration;
 
 use ::redis::{ToRedisArgs, Value};
@@ -58,6 +58,8 @@ pub struct Live {
     pub(super) number: u64,
     /// The subscriptions that the server confirmed, in the order of its answers.
     pub(super) subscribed: Arc<Mutex<HashSet<Vec<u8>>>>,
+    /// How many requests for a subscription have had no answer.
+    pub(super) subscribing: AtomicUsize,
     /// The connections of the requests that wait for replicas.
     pub(super) lanes: Lanes,
     /// How to reach this server.
@@ -76,9 +78,18 @@ impl Live {
     pub async fn subscribe(&self, channel: &str) -> Result<bool, Failure> {
         let known = self.subscribed.lock().contains(channel.as_bytes());
         if !known {
+            self.subscribing.fetch_add(1, Ordering::Relaxed);
             self.wire.subscribe(channel).await?;
+            self.subscribing.fetch_sub(1, Ordering::Relaxed);
         }
         Ok(!known)
+    }
+
+    /// Ends the subscription to a channel, if there may be one.
+    pub async fn unsubscribe(&self, channel: &str) -> Result<(), Failure> {
+        let may_be = self.subscribing.load(Ordering::Relaxed) > 0
+            || self.subscribed.lock().contains(channel.as_bytes());
+        if may_be { self.wire.unsubscribe(channel).await } else { Ok(()) }
     }
 
     /// Another connection to the same server, for one request that waits for replicas.

@@ -212,6 +212,7 @@ impl Search {
             wire,
             number,
             subscribed,
+            subscribing: 0.into(),
             lanes: Lanes::new(self.inbox.pace()),
             config,
             over,

@@ -32,7 +32,7 @@ impl Part {
     }
 
     pub(super) fn open(&mut self, session: SessionId, detached: bool) {
-        self.sessions.insert(session, SessionPart { detached, claims: HashMap::new() });
+        self.sessions.entry(session).or_insert(SessionPart { detached, claims: HashMap::new() });
     }
 
     /// Forgets a session that ended. A handle without sessions does not need a peer.

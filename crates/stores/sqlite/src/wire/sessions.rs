@@ -1,17 +1,18 @@
 //! The operations on sessions, each within one transaction.
 
-use leasehold_core::{Claim, Key, Renewed, SessionId, Terms};
+use leasehold_core::{Claim, Enter, Key, Left, Place, Renewed, SessionId, Terms};
 use rusqlite::params;
 
 use super::Wire;
 use super::line::key_of;
+use super::operations::{Entered, Refusal};
 use crate::failure::Failure;
 
 /// How many dead sessions and how many expired records an opener deletes.
 const SWEEP: i64 = 64;
 
 /// For how long a handle does not look for dead sessions again, in nanoseconds. It reads all
-/// sessions for this, and a gateway opens a session for each request.
+/// sessions for this.
 const SWEPT_FOR: i64 = 1_000_000_000;
 
 /// A session with more claims than this ends with one look at all claims of the file.
@@ -29,6 +30,53 @@ impl Wire {
             self.sweep(now)?;
         }
         self.sweep_records(now, SWEEP)?;
+        self.add_session(now, id, terms, peer)
+    }
+
+    /// Begins a session with its sole claim, and ends it if the claim is refused. The session needs
+    /// a peer only if the claim waits.
+    pub(in super::super) fn enter_sole(
+        &mut self,
+        now: i64,
+        id: &SessionId,
+        terms: &Terms,
+        claim: &Claim,
+        enter: Enter,
+    ) -> Result<Result<Entered, Refusal>, Failure> {
+        self.add_session(now, id, terms, "")?;
+        // The part has to know the session before it can remember the claim.
+        self.part.open(id.clone(), true);
+        let entered = self.enter(now, id, claim, enter)?;
+        match entered.as_ref().map(|entered| &entered.place) {
+            Ok(Place::Refused(_)) => self.end_session(now, id)?,
+            // Without a peer, the claim asks again and again.
+            Ok(Place::Waiting(_)) if let Ok(peer) = self.be_seen() => {
+                self.run("UPDATE sessions SET peer = ?2 WHERE id = ?1", [id.as_str(), &peer])?;
+            }
+            _ => {}
+        }
+        Ok(entered)
+    }
+
+    /// Ends a sole claim, and its session.
+    pub(in super::super) fn leave_sole(
+        &mut self,
+        now: i64,
+        id: &SessionId,
+        claim: &Claim,
+    ) -> Result<Left, Failure> {
+        let left = self.leave(now, id, claim)?;
+        self.end_session(now, id)?;
+        Ok(left)
+    }
+
+    fn add_session(
+        &mut self,
+        now: i64,
+        id: &SessionId,
+        terms: &Terms,
+        peer: &str,
+    ) -> Result<(), Failure> {
         let ttl = i64::try_from(terms.ttl.as_nanos()).unwrap_or(i64::MAX);
         self.run(
             "INSERT INTO sessions VALUES (?1, ?2, ?3, ?4, ?5, ?6)",
