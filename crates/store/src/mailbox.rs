@@ -20,6 +20,7 @@ pub struct Mailbox {
 #[derive(Debug, Default)]
 struct Slot {
     told: Notify,
+    nudged: Notify,
     place: Mutex<Option<Place>>,
 }
 
@@ -68,6 +69,35 @@ impl Mailbox {
         }
     }
 
+    /// [`Mailbox::tell`] for the answer to a request that is sent now, and that is read by another
+    /// task. If the claim has entered again by then, the place may be old, and is left out.
+    pub fn tell_later(self: &Arc<Self>, claim: ClaimId) -> impl FnOnce(Option<Place>) + use<> {
+        let (mailbox, asked) = (Arc::clone(self), self.claims.lock().get(&claim).cloned());
+        move |place| {
+            if let Some(slot) = mailbox.claims.lock().get(&claim) {
+                let is_same = asked.is_some_and(|asked| Arc::ptr_eq(&asked, slot));
+                *slot.place.lock() = place.filter(|_| is_same);
+                slot.told.notify_one();
+            }
+        }
+    }
+
+    /// Tells a claim that it still waits, and that the line moves. Any other message counts more.
+    pub fn nudge(&self, claim: ClaimId) {
+        if let Some(slot) = self.claims.lock().get(&claim) {
+            slot.nudged.notify_one();
+        }
+    }
+
+    /// Resolves when the claim is [nudged](Mailbox::nudge); never for an unknown claim.
+    pub async fn nudged(&self, claim: ClaimId) {
+        let slot = self.claims.lock().get(&claim).cloned();
+        match slot {
+            Some(slot) => slot.nudged.notified().await,
+            None => std::future::pending().await,
+        }
+    }
+
     /// Tells all claims to ask again, because the connection was interrupted and messages may be
     /// lost.
     #[allow(dead_code, reason = "a build without a store that needs it")]
@@ -84,6 +114,11 @@ impl Mailbox {
         let slot = self.claims.lock().get(&claim).cloned()?;
         slot.told.notified().await;
         slot.place.lock().take()
+    }
+
+    /// How many claims expect a message.
+    pub fn expected(&self) -> usize {
+        self.claims.lock().len()
     }
 
     /// Whether nobody expects a message.
@@ -123,5 +158,27 @@ impl Mailbox {
             Some(notify) => notify.notified().await,
             None => std::future::pending().await,
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use futures::FutureExt as _;
+    use leasehold_core::Fence;
+
+    use super::*;
+
+    /// An operator may have ended the grant, and the claim may wait anew.
+    #[test]
+    fn a_late_grant_for_an_earlier_request_is_only_a_hint() {
+        let (mailbox, claim) = (Arc::<Mailbox>::default(), ClaimId::from_random([1; 16]));
+        let held = Some(Place::Held(Fence::new(7)));
+        mailbox.expect(claim);
+        let [in_time, late] = [(); 2].map(|()| mailbox.tell_later(claim));
+        in_time(held.clone());
+        assert_eq!(mailbox.told(claim).now_or_never(), Some(held.clone()));
+        mailbox.expect(claim);
+        late(held);
+        assert_eq!(mailbox.told(claim).now_or_never(), Some(None));
     }
 }

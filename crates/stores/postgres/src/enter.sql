@@ -1,5 +1,6 @@
--- Takes a key whose lock is vacant: one row changes in place. In all other cases, leasehold.enter
--- decides, also about a claim that should stay ($7).
+-- Takes a key whose lock is vacant: one row changes in place. A mutex that has to wait takes the
+-- short way of leasehold.follow. In all other cases, leasehold.enter decides, also about a claim
+-- that should stay ($7).
 --
 -- If the statement waits for the row, it reads the row again, but no other row. So it depends on no
 -- other row that a grant changes. The fence could be drawn from an old fence_base then. So it is
@@ -15,5 +16,6 @@ WITH alone AS (
 )
 SELECT coalesce(
     (SELECT fence::text FROM alone),
+    CASE WHEN $5 = 1 AND $7 = 'wait' THEN leasehold.follow($1, $2, $3, $6) END,
     to_json(leasehold.enter($1, $2, $3, $4, $5, $6, $7))::text
 )

@@ -312,6 +312,36 @@ BEGIN
             how) j;
 END $$;
 
+-- Begins a kept session with its sole claim, and answers as leasehold.enter does. Unless the claim
+-- holds or waits, the session ends again.
+--
+-- With synchronous standbys, this only opens the session, and returns NULL. The commit of a hold
+-- may hang there, and would keep the row of leasehold.state from every new connection.
+CREATE OR REPLACE FUNCTION leasehold.enter_sole(
+    the_session uuid, the_claim uuid, the_key text, the_units bigint, the_limit bigint,
+    the_note text, how text, the_ttl bigint, the_owner text, the_channel text
+) RETURNS text
+LANGUAGE plpgsql VOLATILE SET search_path = pg_catalog, pg_temp AS $$
+DECLARE
+    told record;
+BEGIN
+    IF current_setting('synchronous_standby_names') <> '' THEN
+        PERFORM leasehold.open(the_session, the_ttl, the_owner, the_channel, true);
+        RETURN NULL;
+    END IF;
+    PERFORM leasehold.ready(), leasehold.begin_life(), leasehold.raise_fences(),
+        leasehold.add_session(the_session, the_ttl, the_owner, the_channel, true);
+    told := leasehold.enter(the_session, the_claim, the_key, the_units, the_limit, the_note, how);
+    IF told.outcome NOT IN ('held', 'waiting') THEN
+        PERFORM leasehold.close(the_session);
+    END IF;
+    -- Each of these calls deletes the remains of more than eight sessions.
+    IF random() < 0.125 THEN
+        PERFORM leasehold.reap(the_session), leasehold.sweep(64);
+    END IF;
+    RETURN to_json(told);
+END $$;
+
 -- Takes the locks of several keys, in the same order as every other transaction.
 CREATE OR REPLACE FUNCTION leasehold.lock_keys(keys text[]) RETURNS void
 LANGUAGE plpgsql VOLATILE SET search_path = pg_catalog, pg_temp AS $$

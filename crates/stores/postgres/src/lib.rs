@@ -11,12 +11,14 @@ use std::fmt;
 use std::sync::Arc;
 use std::time::Duration;
 
+use leasehold_core::sole::SoleSessions;
 use leasehold_store::Descriptor;
 use leasehold_store::error::Result;
 use leasehold_store::mailbox::Mailbox;
 use leasehold_store::property::{Properties, Property};
 use leasehold_store::random;
 use leasehold_store::store::{Guarantees, LeaseScope};
+use parking_lot::Mutex;
 
 use self::config::Config;
 use self::holds::Holds;
@@ -82,6 +84,7 @@ pub struct Postgres {
     batches: PostgresBatches,
     mailbox: Arc<Mailbox>,
     holds: Arc<Holds>,
+    sole: Mutex<SoleSessions>,
 }
 
 impl Postgres {
@@ -98,7 +101,8 @@ impl Postgres {
         let holds = Arc::new(Holds::default());
         let secret = random::token()?;
         let wire = Wire::new(config, Arc::clone(&mailbox), Arc::clone(&holds), &secret);
-        Ok(Self { wire: Arc::new(wire), batches: PostgresBatches::new(), mailbox, holds })
+        let (wire, batches) = (Arc::new(wire), PostgresBatches::new());
+        Ok(Self { wire, batches, mailbox, holds, sole: Mutex::default() })
     }
 }
 

@@ -376,6 +376,23 @@ BEGIN
         WHERE EXISTS (SELECT FROM leasehold.life WHERE grants_from <= clock_timestamp());
 END $$;
 
+-- Writes a new session. `lasting`: a crash must not forget it.
+CREATE OR REPLACE FUNCTION leasehold.add_session(
+    the_session uuid, the_ttl bigint, the_owner text, the_channel text, lasting boolean
+) RETURNS void
+LANGUAGE plpgsql VOLATILE AS $$
+DECLARE
+    span interval := the_ttl * interval '1 microsecond';
+BEGIN
+    WITH added AS (
+        INSERT INTO leasehold.sessions (id, owner, channel, ttl, expires, grants_from, kept)
+        SELECT the_session, the_owner, the_channel, span, clock_timestamp() + span, grants_from,
+            lasting
+        FROM leasehold.life RETURNING *
+    )
+    INSERT INTO leasehold.kept_sessions SELECT * FROM added WHERE kept;
+END $$;
+
 -- Opens a session. `lasting`: a crash must not forget the session. Returns whether a crash forgets
 -- it.
 CREATE OR REPLACE FUNCTION leasehold.open(
@@ -409,14 +426,11 @@ BEGIN
             PERFORM leasehold.durable();
         END IF;
     END IF;
-    INSERT INTO leasehold.sessions (id, owner, channel, ttl, expires, grants_from, kept)
-        SELECT the_session, the_owner, the_channel, span, clock_timestamp() + span, grants_from, lasting
-        FROM leasehold.life;
+    PERFORM leasehold.add_session(the_session, the_ttl, the_owner, the_channel, lasting);
     IF lasting THEN
         -- This need not wait for a standby. The commit of the first hold waits, and a standby that
         -- has this commit also has all earlier ones.
         PERFORM set_config('synchronous_commit', 'local', true);
-        INSERT INTO leasehold.kept_sessions SELECT * FROM leasehold.sessions WHERE id = the_session;
     END IF;
     PERFORM leasehold.sweep(64);
     RETURN NOT lasting;

@@ -19,6 +19,8 @@ pub const SCHEMA_SQL: &str = concat!(
     "\n",
     include_str!("batches.sql"),
     "\n",
+    include_str!("doorbell.sql"),
+    "\n",
     include_str!("records.sql"),
     "\n",
     include_str!("carry.sql"),

@@ -1,6 +1,7 @@
 //! The implementation of the contract.
 
 use std::num::NonZeroU32;
+use std::pin::pin;
 use std::time::Duration;
 
 use async_trait::async_trait;
@@ -30,6 +31,11 @@ const TOGETHER: usize = 256;
 /// the waiter ahead has settled the line by then.
 const STAGGER: Duration = Duration::from_millis(20);
 const STAGGER_CAP: Duration = Duration::from_secs(1);
+
+/// A new claim waits for its doorbell if fewer claims wait ahead, and the hold is younger than
+/// this. `doorbell.sql` has the same numbers.
+const NEAR: u32 = 32;
+const BRIEF: Duration = Duration::from_millis(50);
 
 const ENTER: &str = "enter the line of";
 
@@ -75,6 +81,15 @@ impl Postgres {
         {
             return Ok(Entered::Held(fence));
         }
+        let terms = self.sole.lock().begin(&session.session(), claim.id);
+        if let Some(terms) = terms
+            && let Some(entered) = self.wire.enter_sole(session, claim, enter, &terms).await?
+        {
+            if matches!(entered, Entered::Refused(_) | Entered::No(_)) {
+                self.sole.lock().ended(&session.session());
+            }
+            return Ok(entered);
+        }
         self.wire.enter(session, claim, enter).await
     }
 
@@ -88,16 +103,27 @@ impl Postgres {
         {
             return Ok(Left::Released);
         }
-        self.wire.leave(session, claim).await
+        if !self.sole.lock().ends_with(&session.session(), claim.id) {
+            return self.wire.leave(session, claim).await;
+        }
+        let (left, has_ended) = self.wire.leave_sole(session, claim).await?;
+        if has_ended {
+            self.sole.lock().ended(&session.session());
+        }
+        Ok(left)
     }
 
-    fn place(&self, claim: &Claim, entered: Entered) -> Result<Place> {
+    fn place(&self, session: SessionUuid, claim: &Claim, entered: Entered) -> Result<Place> {
         let place = match entered {
             Entered::Held(fence) => Ok(Place::Held(fence)),
             Entered::Refused(ahead) => Ok(Place::Refused(ahead)),
             Entered::No(refusal) => Err(Error::no_entry(claim, refusal).at(self)),
-            Entered::Waiting(ahead, lapse) => {
+            Entered::Waiting { ahead, lapse, rings } => {
                 let rank = ahead.rank.unwrap_or_default();
+                let age = ahead.holder.as_ref().and_then(|holder| holder.age);
+                if rings && rank < NEAR && age.is_some_and(|age| age < BRIEF) {
+                    self.wire.go_to_door(session, claim);
+                }
                 let longest = if self.wire.polls() {
                     // Each turn begins with a question, so it takes longer than STAGGER. Up to
                     // `limit` claims get their turn together.
@@ -140,6 +166,17 @@ impl Store for Postgres {
         Ok(session)
     }
 
+    async fn open_for(&self, terms: &Terms, claim: &Claim) -> Result<SessionId> {
+        if !terms.detached {
+            return self.open(terms).await;
+        }
+        self.guarantees().admit(terms.ttl).map_err(|error| error.at(self))?;
+        self.wire.reach().await.map_err(self.failed("open a session"))?;
+        let session = SessionUuid(random::claim_id()?).session();
+        self.sole.lock().name(session.clone(), claim.id, terms.clone());
+        Ok(session)
+    }
+
     async fn renew(&self, session: &SessionId, roll: &[Claim]) -> Result<Renewed> {
         self.extend(session, roll, true).await
     }
@@ -151,7 +188,7 @@ impl Store for Postgres {
     }
 
     async fn close(&self, session: &SessionId) -> Result<()> {
-        if let Some(uuid) = SessionUuid::of(session) {
+        if let Some(uuid) = SessionUuid::of(session).filter(|_| self.sole.lock().close(session)) {
             self.holds.closed(uuid);
             self.wire.close(uuid).await.map_err(self.failed("close the session"))?;
         }
@@ -173,7 +210,7 @@ impl Store for Postgres {
             // A claim that was revoked may ask again. A crash must not make it a hold.
             _ => self.holds.left(uuid, claim.id),
         }
-        self.place(claim, entered)
+        self.place(uuid, claim, entered)
     }
 
     async fn enter_all(&self, session: &SessionId, claims: &[Claim]) -> Result<Together> {
@@ -195,11 +232,19 @@ impl Store for Postgres {
     }
 
     async fn changed(&self, session: &SessionId, claim: &Claim) -> Result<Option<Place>> {
-        let place = self.mailbox.told(claim.id).await;
+        let Some(uuid) = SessionUuid::of(session) else { return Ok(None) };
+        let mut told = pin!(self.mailbox.told(claim.id));
+        let place = loop {
+            tokio::select! {
+                biased;
+                place = &mut told => break place,
+                () = self.mailbox.nudged(claim.id) => self.wire.go_to_door(uuid, claim),
+            }
+        };
         if place.is_some() {
             self.mailbox.forget(claim.id);
         }
-        if let (Some(Place::Held(fence)), Some(uuid)) = (&place, SessionUuid::of(session)) {
+        if let Some(Place::Held(fence)) = &place {
             self.holds.held(uuid, claim, *fence);
         }
         Ok(place)

@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use leasehold::Claimed;
 use leasehold_core::{Provided, Record};
 use leasehold_scenes::node::one_unit;
 use leasehold_testbed::Proxy;
@@ -101,6 +102,40 @@ async fn every_call_is_one_round_trip() {
     one("another session");
     node.store.close(&node.session).await.unwrap();
     one("the end of a session without claims");
+}
+
+#[tokio::test]
+async fn a_detached_lock_and_its_release_are_two_requests() {
+    let server = Server::start();
+    let (port, requests) = counting(&server).await;
+    let gateway = client(&format!("{}?sslmode=disable", server.url_on(port)));
+    let mutex = gateway.mutex("k").unwrap();
+    let mut spent = Vec::new();
+    for _ in 0..3 {
+        let before = requests.load(Ordering::SeqCst);
+        let Claimed::Held(grant, _) = gateway.try_claim(&mutex).await.unwrap() else { panic!() };
+        assert!(matches!(gateway.try_claim(&mutex).await.unwrap(), Claimed::Refused(_)));
+        assert_eq!(server.psql("SELECT count(*) FROM leasehold.kept_sessions"), "1");
+        gateway.release(&grant).await.unwrap();
+        gateway.end(&grant).await.unwrap();
+        spent.push(requests.load(Ordering::SeqCst) - before);
+    }
+    assert_eq!(spent[1..], [3, 3], "with the refusal");
+    assert_eq!(server.psql("SELECT count(*) FROM leasehold.sessions"), "0");
+}
+
+/// The request begins the session. It is not sent twice, because a late copy could revive the hold.
+#[tokio::test]
+async fn a_detached_claim_whose_request_is_lost_begins_anew() {
+    let server = Server::start();
+    let proxy = Proxy::before(server.port());
+    let gateway = client(&format!("{}?sslmode=disable", server.url_on(proxy.port())));
+    let mutex = gateway.mutex("k").unwrap();
+    gateway.store().inspect(mutex.key()).await.unwrap();
+    proxy.forget();
+    let claimed = soon(gateway.claim(&mutex, None, std::future::pending())).await.unwrap();
+    assert!(matches!(claimed, Claimed::Held(..)), "{claimed:?}");
+    assert_eq!(server.psql("SELECT count(*) FROM leasehold.sessions"), "1");
 }
 
 /// Each connection is a process of the server, and most clients want one lock.

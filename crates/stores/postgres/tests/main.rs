@@ -9,6 +9,7 @@ mod contract;
 mod copies;
 mod cost;
 mod cures;
+mod doorbell;
 mod examine;
 mod fences;
 mod full;

@@ -36,7 +36,7 @@ pub(super) struct NotificationInbox {
 }
 
 impl NotificationInbox {
-    /// Passes on a notification: `granted CLAIM FENCE`, or `revoked CLAIM SESSION`.
+    /// Passes on a notification: `granted CLAIM FENCE`, `soon CLAIM`, or `revoked CLAIM SESSION`.
     ///
     /// A message on a retired connection may be late, and the server may have crashed since. The
     /// claim may then wait anew on another connection. So the message is only a hint to ask again.
@@ -50,6 +50,11 @@ impl NotificationInbox {
                 if let (Some(claim), Ok(fence)) = (uuid(claim), fence.parse()) {
                     let place = (!is_retired).then(|| Place::Held(Fence::new(fence)));
                     self.mailbox.tell(claim, place);
+                }
+            }
+            ["soon", claim] => {
+                if let Some(claim) = uuid(claim).filter(|_| !is_retired) {
+                    self.mailbox.nudge(claim);
                 }
             }
             ["revoked", claim, session] => {

@@ -15,7 +15,7 @@ use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::time::Duration;
 
 use futures::FutureExt as _;
-use leasehold_core::Moment;
+use leasehold_core::{ClaimId, Key, Moment};
 use leasehold_store::clock;
 use leasehold_store::error::ErrorKind;
 use leasehold_store::flight::{self, Flight};
@@ -31,6 +31,7 @@ use super::super::holds::Holds;
 use super::drive::NotificationInbox;
 use super::failure::{Failure, FailureExt as _};
 use super::lane::{Dialer, Lane};
+use super::login::{LONG_WAIT, SHORT_WAIT};
 use super::params::Param;
 use super::queues::StatementQueues;
 use super::reclaim::{LifeReading, ServerLife, put_back, read_life};
@@ -102,6 +103,8 @@ pub(super) struct ServerLink {
     /// Whether a request of a caller was answered. A server may end each connection after its
     /// setup.
     pub(super) has_served: AtomicBool,
+    /// Whether a claim waits for its doorbell on the first connection.
+    pub(super) is_at_door: AtomicBool,
     dialer: Arc<Dialer>,
     /// The life of the server in which the holds were put back.
     life: ServerLife,
@@ -120,6 +123,7 @@ impl ServerLink {
             sharing: tokio::sync::Mutex::default(),
             probing: tokio::sync::Mutex::default(),
             has_served: AtomicBool::new(false),
+            is_at_door: AtomicBool::new(false),
             dialer: Arc::new(dialer),
             life: ServerLife::default(),
             runtime: Handle::current(),
@@ -128,7 +132,7 @@ impl ServerLink {
     }
 
     /// Whether new requests need other connections.
-    fn is_retired(&self) -> bool {
+    pub(super) fn is_retired(&self) -> bool {
         self.dialer.retired.is_cancelled()
     }
 
@@ -145,7 +149,7 @@ impl ServerLink {
         if self.is_pooled() {
             return self.claims_behind_pooler().await;
         }
-        if self.control.unanswered() < FEW {
+        if self.control.unanswered() < FEW && !self.is_at_door.load(Ordering::Relaxed) {
             return Arc::clone(&self.control);
         }
         self.busy().await
@@ -154,7 +158,7 @@ impl ServerLink {
     async fn claims_behind_pooler(&self) -> Arc<Lane> {
         let _turn = self.sharing.lock().await;
         while self.control.queued() >= FEW {
-            if let Some(lane) = self.claims.later(|| self.another(setup::SHORT_WAIT)) {
+            if let Some(lane) = self.claims.later(|| self.another(SHORT_WAIT)) {
                 return lane;
             }
             self.control.drained().await;
@@ -170,13 +174,13 @@ impl ServerLink {
     /// The connection for the claims of a busy process. If it cannot be made, the first connection
     /// is used.
     async fn busy(&self) -> Arc<Lane> {
-        let lane = self.claims.get(|| self.another(setup::SHORT_WAIT)).await;
+        let lane = self.claims.get(|| self.another(SHORT_WAIT)).await;
         lane.unwrap_or_else(|| Arc::clone(&self.control))
     }
 
     /// The connection for statements that must wait. It is made when it is first needed.
     pub(super) async fn patient(&self) -> Option<Arc<Lane>> {
-        let begin = || self.another(setup::LONG_WAIT);
+        let begin = || self.another(LONG_WAIT);
         if self.is_pooled() { self.patient.later(begin) } else { self.patient.get(begin).await }
     }
 
@@ -234,6 +238,8 @@ pub(in super::super) struct Wire {
     pooled: Arc<AtomicBool>,
     /// The host of the URL that served last. It is asked first.
     last: Arc<AtomicUsize>,
+    /// The last claim that had to wait, until another claim gets its key at once.
+    pub(super) waited: Mutex<Option<(Key, ClaimId)>>,
     /// The pauses between the attempts.
     pub(in super::super) pace: Pace,
 }
@@ -255,6 +261,7 @@ impl Wire {
             attempt: Mutex::default(),
             pooled: Arc::default(),
             last: Arc::default(),
+            waited: Mutex::default(),
             pace: Pace::default(),
         }
     }
@@ -282,6 +289,12 @@ impl Wire {
             return Err(Failure::of_past_life());
         }
         Ok(answer)
+    }
+
+    /// The connections, if there are working ones.
+    pub(super) fn made_link(&self) -> Option<Arc<ServerLink>> {
+        let attempt = self.attempt.lock().clone()?;
+        attempt.now_or_never()??.ok().filter(|link| !link.is_retired())
     }
 
     /// The connections. Makes them if there are no working ones.
@@ -356,7 +369,7 @@ impl Wire {
         }
         let ask = |host: Host| {
             let dialer = Dialer::new(&self.config, &host, &self.inbox);
-            async move { dialer.dial_apart(setup::SHORT_WAIT).await.map(drop) }.boxed()
+            async move { dialer.dial_apart(SHORT_WAIT).await.map(drop) }.boxed()
         };
         silent.trust().is_none()
             && race(self.config.hosts.clone(), ask).await.is_ok()

@@ -26,6 +26,11 @@ use super::failure::{Failure, FailureExt as _};
 use super::names::{BelowNames, Names};
 use super::tls;
 
+/// How long a statement may wait for a lock on a connection with other statements behind it.
+pub(super) const SHORT_WAIT: Duration = Duration::from_millis(50);
+/// How long a statement may wait for a lock on the connection for statements that wait.
+pub(super) const LONG_WAIT: Duration = Duration::from_millis(500);
+
 /// The stream below TLS.
 pub(super) struct Socket {
     stream: Either<TcpStream, UnixStream>,
@@ -208,6 +213,8 @@ pub(super) fn options(config: &Config, lock_wait: Duration) -> String {
         // A bitmap scan reads the whole line of a key, also if only its head is needed.
         "enable_bitmapscan=off",
         "jit=off",
+        // The connection for statements that wait takes no bells (doorbell.sql).
+        &format!("lh.patient={}", lock_wait == LONG_WAIT),
         // This setting has no meaning for the server. It shows that the backend has the settings
         // that were requested at the start. Then the backend belongs to this connection, because a
         // pooler refuses such settings or drops them.

@@ -1,6 +1,7 @@
 //! The SQL: one statement for each method of the contract. Only this folder uses the driver.
 
 mod batches;
+mod doorbell;
 mod drive;
 mod facts;
 mod failure;
@@ -39,11 +40,13 @@ use lane::Lane;
 use link::ServerLink;
 pub(super) use link::Wire;
 use params::{Id, Param};
-use shortcuts::{ENTER, LEAVE};
+use shortcuts::{ENTER, FOLLOW, HAND_OVER, LEAVE};
 use told::{Told, ToldLine};
 
 /// How often the first waiter asks again if it cannot be woken.
 pub(super) const POLL: Duration = Duration::from_millis(200);
+
+const ENTER_SOLE: &str = "SELECT leasehold.enter_sole($1, $2, $3, $4, $5, $6, $7, $8, $9, $10)";
 
 /// How many fences may be reserved at once, because every eighth of them is a draw of the sequence.
 const MOST_RESERVED: NonZeroU32 = NonZeroU32::new(4096).unwrap();
@@ -52,9 +55,13 @@ const MOST_RESERVED: NonZeroU32 = NonZeroU32::new(4096).unwrap();
 #[derive(Debug)]
 pub(super) enum Entered {
     Held(Fence),
-    /// The claim waits. Also contains how long it takes until the first lease ends, unless it is
-    /// renewed.
-    Waiting(Ahead, Duration),
+    Waiting {
+        ahead: Ahead,
+        /// How long it takes until the first lease ends, unless it is renewed.
+        lapse: Duration,
+        /// Whether the claim ahead has a doorbell.
+        rings: bool,
+    },
     Refused(Ahead),
     No(NoEntry),
 }
@@ -63,8 +70,7 @@ impl Wire {
     /// Opens a session. Returns whether a crash of the server forgets it.
     pub(super) async fn open(&self, session: SessionUuid, terms: &Terms) -> Result<bool, Failure> {
         let link = self.link().await?;
-        let ttl = i64::try_from(terms.ttl.as_micros()).unwrap_or(i64::MAX);
-        let owner = terms.owner.as_str();
+        let (ttl, owner) = (ttl_of(terms), terms.owner.as_str());
         let channel = self.channel(&link);
         // After a crash, a process that has ended cannot put its holds back. Behind a pooler a
         // handle does not notice the crash. So these sessions must be on the disk.
@@ -113,6 +119,31 @@ impl Wire {
         Ok(())
     }
 
+    /// Makes the connections, if there are none.
+    pub(super) async fn reach(&self) -> Result<(), Failure> {
+        self.link().await.map(drop)
+    }
+
+    /// Begins a session with its sole claim, and ends it unless the claim holds or waits. `None` if
+    /// the server only opened the session.
+    pub(super) async fn enter_sole(
+        &self,
+        session: SessionUuid,
+        claim: &Claim,
+        enter: Enter,
+        terms: &Terms,
+    ) -> Result<Option<Entered>, Failure> {
+        let link = self.link().await?;
+        let (units, limit) = (i64::from(claim.units()), i64::from(claim.limit()));
+        let (key, note, how) = (claim.key.as_str(), claim.note.as_str(), how(enter));
+        let (ttl, owner, channel) = (ttl_of(terms), terms.owner.as_str(), self.channel(&link));
+        let (session, id) = (Id(session.0), Id(claim.id));
+        let params: [&dyn Param; 10] =
+            [&session, &id, &key, &units, &limit, &note, &how, &ttl, &owner, &channel];
+        let row = self.one(&link, &*link.claims().await, key, ENTER_SOLE, &params).await?;
+        get::<Option<&str>>(&row, 0)?.map(|_| Self::entered(&row)).transpose()
+    }
+
     pub(super) async fn enter(
         &self,
         session: SessionUuid,
@@ -120,25 +151,33 @@ impl Wire {
         enter: Enter,
     ) -> Result<Entered, Failure> {
         let (units, limit) = (i64::from(claim.units()), i64::from(claim.limit()));
-        let (key, note) = (claim.key.as_str(), claim.note.as_str());
-        let how = match enter {
-            Enter::Try => "try",
-            Enter::Wait => "wait",
-            Enter::Stay => "stay",
-        };
+        let (key, note, how) = (claim.key.as_str(), claim.note.as_str(), how(enter));
         let params: [&dyn Param; 7] =
             [&Id(session.0), &Id(claim.id), &key, &units, &limit, &note, &how];
-        let row = self.row(key, ENTER, &params).await?;
+        let was_in_use = self.waited.lock().as_ref().is_some_and(|(last, _)| *last == claim.key);
+        let follows = was_in_use && limit == 1 && enter == Enter::Wait;
+        let row = self.row(key, if follows { FOLLOW } else { ENTER }, &params).await?;
+        let entered = Self::entered(&row)?;
+        let mut waited = self.waited.lock();
+        if matches!(entered, Entered::Waiting { .. }) {
+            *waited = Some((claim.key.clone(), claim.id));
+        } else {
+            waited.take_if(|(_, last)| follows && *last != claim.id);
+        }
+        Ok(entered)
+    }
+
+    fn entered(row: &Row) -> Result<Entered, Failure> {
         // The short way (enter.sql) answers with the fence alone.
-        if let Ok(held) = get::<&str>(&row, 0)?.parse() {
+        if let Ok(held) = get::<&str>(row, 0)?.parse() {
             return Ok(Entered::Held(fence(held)?));
         }
-        let told: Told<i64> = told::read(&row)?;
+        let told: Told<i64> = told::read(row)?;
         match told.outcome.as_str() {
             "held" => Ok(Entered::Held(fence(told.held.ok_or_else(Failure::strange_answer)?)?)),
             "waiting" => {
-                let lapse = micros(told.lapses.unwrap_or_default());
-                Ok(Entered::Waiting(told.ahead()?, lapse))
+                let (lapse, rings) = (micros(told.lapses.unwrap_or_default()), told.rings);
+                Ok(Entered::Waiting { ahead: told.ahead()?, lapse, rings })
             }
             "refused" => Ok(Entered::Refused(told.ahead()?)),
             _ => Ok(Entered::No(told.refusal()?)),
@@ -177,13 +216,22 @@ impl Wire {
 
     pub(super) async fn leave(&self, session: SessionUuid, claim: &Claim) -> Result<Left, Failure> {
         let key = claim.key.as_str();
-        let row = self.row(key, LEAVE, &[&Id(session.0), &Id(claim.id), &key]).await?;
-        match get::<&str>(&row, 0)? {
-            "released" => Ok(Left::Released),
-            "withdrawn" => Ok(Left::Withdrawn),
-            "gone" => Ok(Left::Gone),
-            _ => Err(Failure::strange_answer()),
-        }
+        let has_waited = self.waited.lock().as_ref().is_some_and(|(_, last)| *last == claim.id);
+        let sql = if has_waited { HAND_OVER } else { LEAVE };
+        let row = self.row(key, sql, &[&Id(session.0), &Id(claim.id), &key]).await?;
+        left(&row)
+    }
+
+    /// Ends a claim and its session. Also returns whether nothing of the session is left.
+    pub(super) async fn leave_sole(
+        &self,
+        session: SessionUuid,
+        claim: &Claim,
+    ) -> Result<(Left, bool), Failure> {
+        let (key, sql) =
+            (claim.key.as_str(), "SELECT leasehold.leave($1, $2, $3), leasehold.close($1)");
+        let row = self.row(key, sql, &[&Id(session.0), &Id(claim.id), &key]).await?;
+        Ok((left(&row)?, !get::<bool>(&row, 1)?))
     }
 
     pub(super) async fn amend(&self, session: SessionUuid, claim: &Claim) -> Result<bool, Failure> {
@@ -314,6 +362,27 @@ impl Wire {
         }
         rows.into_iter().next().ok_or_else(Failure::strange_answer)
     }
+}
+
+fn left(row: &Row) -> Result<Left, Failure> {
+    match get::<&str>(row, 0)? {
+        "released" => Ok(Left::Released),
+        "withdrawn" => Ok(Left::Withdrawn),
+        "gone" => Ok(Left::Gone),
+        _ => Err(Failure::strange_answer()),
+    }
+}
+
+const fn how(enter: Enter) -> &'static str {
+    match enter {
+        Enter::Try => "try",
+        Enter::Wait => "wait",
+        Enter::Stay => "stay",
+    }
+}
+
+fn ttl_of(terms: &Terms) -> i64 {
+    i64::try_from(terms.ttl.as_micros()).unwrap_or(i64::MAX)
 }
 
 fn fence(number: i64) -> Result<Fence, Failure> {

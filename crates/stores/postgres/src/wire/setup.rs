@@ -1,20 +1,15 @@
 //! Sets up and checks new connections before they are used.
 
-use std::time::Duration;
-
 use leasehold_store::error::ErrorKind;
 
 use super::failure::{Failure, FailureExt as _};
 use super::lane::{Dialer, Lane};
+use super::login::SHORT_WAIT;
 use super::reclaim::{LifeReading, life_in, life_sql, read_life};
 use super::{shortcuts, tables};
 
 /// The oldest version with all functions that are used, in the format of `server_version_num`.
 const OLDEST: i32 = 120_000;
-/// How long a statement may wait for a lock on a connection with other statements behind it.
-pub(super) const SHORT_WAIT: Duration = Duration::from_millis(50);
-/// How long a statement may wait for a lock on the connection for statements that wait.
-pub(super) const LONG_WAIT: Duration = Duration::from_millis(500);
 const SERVER: &str = "SELECT current_setting('server_encoding'), pg_is_in_recovery(), \
      current_setting('server_version_num')::int, \
      coalesce(current_setting('lh.own', true) = 'yes', false), \
@@ -76,13 +71,13 @@ async fn in_one_request(lane: &Lane, channel: &str) -> Result<Option<LifeReading
     }
 }
 
-/// Prepares the statements for a lock that nobody else wants. A pooler would give them to others.
+/// Prepares the statements of locks. A pooler would give them to others.
 pub(super) async fn prepare(lane: &Lane) -> Result<(), Failure> {
     if lane.pooled {
         return Ok(());
     }
-    let [enter, leave] = shortcuts::of(&lane.config.schema);
-    tokio::try_join!(lane.prepare(enter), lane.prepare(leave)).map(drop)
+    let each = shortcuts::of(&lane.config.schema).map(|shortcut| lane.prepare(shortcut));
+    futures::future::try_join_all(each).await.map(drop)
 }
 
 /// Checks that the server can keep the promises of the store. Returns whether the backend belongs

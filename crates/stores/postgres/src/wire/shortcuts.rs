@@ -1,5 +1,5 @@
-//! The statements for a lock that nobody else wants. On a connection without a pooler, they take
-//! the place of the calls of two functions.
+//! The statements that are prepared on a connection without a pooler. Two of them take the place of
+//! the calls of functions for a lock that nobody else wants.
 
 use tokio_postgres::types::Type;
 
@@ -7,6 +7,12 @@ use tokio_postgres::types::Type;
 pub(super) const ENTER: &str =
     "SELECT pg_catalog.to_json(leasehold.enter($1, $2, $3, $4, $5, $6, $7))::pg_catalog.text";
 pub(super) const LEAVE: &str = "SELECT leasehold.leave($1, $2, $3)";
+/// The same for a key that was in use, for which the attempt of a short way would be wasted.
+pub(super) const FOLLOW: &str = "SELECT coalesce(leasehold.follow($1, $2, $3, $6), \
+     pg_catalog.to_json(leasehold.enter($1, $2, $3, $4, $5, $6, $7))::pg_catalog.text)";
+pub(super) const HAND_OVER: &str =
+    "SELECT coalesce(leasehold.hand_over($1, $2, $3), leasehold.leave($1, $2, $3))";
+pub(super) const AWAIT_TURN: &str = "SELECT leasehold.await_turn($1, $2, $3)";
 
 /// A statement that is prepared for each connection.
 pub(super) struct Shortcut {
@@ -16,12 +22,15 @@ pub(super) struct Shortcut {
     pub(super) types: Vec<Type>,
 }
 
-/// The statements to enter a line and to leave it.
-pub(super) fn of(schema: &str) -> [Shortcut; 2] {
+/// The statements to enter a line, to wait there, and to leave it.
+pub(super) fn of(schema: &str) -> [Shortcut; 5] {
     let claim = [Type::UUID, Type::UUID, Type::TEXT];
     let share = [Type::INT8, Type::INT8, Type::TEXT, Type::TEXT];
     [
         (ENTER, include_str!("../enter.sql"), [&claim[..], &share].concat()),
+        (FOLLOW, FOLLOW, [&claim[..], &share].concat()),
+        (HAND_OVER, HAND_OVER, claim.to_vec()),
+        (AWAIT_TURN, AWAIT_TURN, claim.to_vec()),
         (LEAVE, include_str!("../leave.sql"), claim.to_vec()),
     ]
     .map(|(call, sql, types)| {

@@ -18,7 +18,7 @@ const VERSION: i32 = 6;
 /// The versions of earlier releases (upgrade.sql).
 const RELEASED: [i32; 2] = [3, 1];
 /// A function that only this version has. A dump of single tables has no functions.
-const NEWEST_FUNCTION: &str = "recovered";
+const NEWEST_FUNCTION: &str = "await_turn";
 
 /// How long an upgrade waits for a table. The clients of the old version wait behind it. But the
 /// server needs a second to end a deadlock with one of them.

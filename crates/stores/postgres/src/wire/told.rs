@@ -17,6 +17,9 @@ pub(super) struct Told<H> {
     pub(super) held: Option<H>,
     rank: Option<i64>,
     pub(super) lapses: Option<i64>,
+    /// Whether the claim ahead has a doorbell.
+    #[serde(default)]
+    pub(super) rings: bool,
     /// The index of the claim that is refused.
     pub(super) which: Option<usize>,
     holder: Option<Someone>,

@@ -1,0 +1,193 @@
+-- How a release wakes one process. Running this again is safe.
+--
+-- Before version 19, NOTIFY wakes every backend that listens, and each of them runs a transaction.
+-- An advisory lock wakes only the backend that waits for it. So it serves as a *doorbell* in a line
+-- that moves fast. The rows stay the lock: a stranger who takes a bell can delay a wake-up, and
+-- cannot cause a grant.
+--
+-- - The backend of a mutex that joins a line takes the claim's *bell* (leasehold.follow). The
+--   release gives it up with its commit (leasehold.hand_over).
+-- - The next claim waits for this bell (leasehold.await_turn). Meanwhile it has its *ear*, which
+--   tells the release that no NOTIFY is needed.
+-- - A statement that waits keeps its snapshot, so old versions of all rows stay. Therefore it waits
+--   for 50 ms at most, and the claim is told by NOTIFY afterwards.
+--
+-- A backend has one bell at a time. Behind a pooler, and for a role that may not take advisory
+-- locks, there are no bells. So these functions rely on the settings of the connection, also for
+-- their search_path.
+-- crates/core/tests/doorbell.rs shows that no wake-up is lost.
+
+CREATE OR REPLACE FUNCTION leasehold.bell(the_claim uuid) RETURNS bigint
+LANGUAGE sql IMMUTABLE AS $$ SELECT uuid_hash_extended(the_claim, 1) $$;
+
+CREATE OR REPLACE FUNCTION leasehold.ear(the_claim uuid) RETURNS bigint
+LANGUAGE sql IMMUTABLE AS $$ SELECT uuid_hash_extended(the_claim, 2) $$;
+
+CREATE OR REPLACE FUNCTION leasehold.micros(span interval) RETURNS bigint
+LANGUAGE sql IMMUTABLE AS $$ SELECT greatest(0, date_part('epoch', span) * 1000000)::bigint $$;
+
+-- Puts a new mutex at the end of a line in which a living mutex holds, and answers as
+-- leasehold.enter does. `rings`: the claim ahead has its bell. Returns NULL in all other cases.
+--
+-- The answer is read before the lock of the key is taken, because the next release waits for that
+-- lock. The line is read from its end, because deleted claims stay in the index until a vacuum, and
+-- most of them are before the head.
+CREATE OR REPLACE FUNCTION leasehold.follow(
+    the_session uuid, the_claim uuid, the_key text, the_note text
+) RETURNS text
+LANGUAGE plpgsql VOLATILE AS $$
+DECLARE
+    at timestamptz := clock_timestamp();
+    line record;
+    ahead uuid;
+    rings boolean;
+BEGIN
+    IF current_setting('lh.own', true) IS DISTINCT FROM 'yes' THEN
+        RETURN NULL;
+    END IF;
+    SELECT h.id, h.note, h.fence, h.granted, s.owner, s.expires,
+            ARRAY(SELECT c.ticket FROM leasehold.claims c
+                WHERE c.key = the_key COLLATE "C" AND c.ticket > h.ticket
+                ORDER BY c.ticket LIMIT 1000) AS waiting
+        INTO line
+        FROM (SELECT id, session, ticket, note, fence, granted, key_limit FROM leasehold.claims
+            WHERE key = the_key COLLATE "C" AND fence IS NOT NULL ORDER BY ticket DESC LIMIT 1) h
+        JOIN leasehold.sessions s ON s.id = h.session
+        WHERE h.key_limit = 1 AND NOT s.dead AND s.expires > at AND s.expires <= at + s.ttl
+            AND NOT EXISTS
+                (SELECT FROM leasehold.claims WHERE session = the_session AND id = the_claim);
+    IF NOT FOUND THEN
+        RETURN NULL;
+    END IF;
+    PERFORM FROM leasehold.locks WHERE id = leasehold.lock_of(the_key) FOR UPDATE;
+    -- Behind a mutex, each claim waits.
+    WITH last AS (SELECT id, ticket, key_limit FROM leasehold.claims
+        WHERE key = the_key COLLATE "C" ORDER BY ticket DESC LIMIT 1)
+    INSERT INTO leasehold.claims SELECT the_session, the_claim, the_key,
+            greatest((date_part('epoch', at) * 1000000)::bigint, last.ticket + 1), 1, 1, the_note, at
+        FROM last, leasehold.sessions s
+        WHERE last.key_limit = 1 AND s.id = the_session AND NOT s.dead AND NOT s.kept
+            AND s.expires > at AND s.grants_from <= at
+            AND NOT EXISTS
+                (SELECT FROM leasehold.claims WHERE session = the_session AND id = the_claim)
+        RETURNING (SELECT id FROM last) INTO ahead;
+    IF NOT FOUND THEN
+        RETURN NULL;
+    END IF;
+    BEGIN
+        -- The release will not come over the connection for statements that wait long.
+        rings := current_setting('lh.patient', true) IS DISTINCT FROM 'true'
+            AND pg_advisory_unlock_all() IS NOT NULL
+            AND pg_try_advisory_lock(leasehold.bell(the_claim))
+            AND NOT pg_try_advisory_xact_lock_shared(leasehold.bell(ahead));
+    EXCEPTION WHEN insufficient_privilege OR out_of_memory THEN
+        rings := false;
+    END;
+    RETURN format('{"outcome":"waiting","rank":%s,"rings":%s,"lapses":%s,"holder":%s}',
+        cardinality(line.waiting), rings::text, leasehold.micros(line.expires - at),
+        json_build_object(
+            'id', line.id, 'owner', line.owner, 'note', line.note, 'fence', line.fence,
+            'age', leasehold.micros(at - line.granted),
+            'remaining', leasehold.micros(line.expires - at), 'units', 1, 'key_limit', 1));
+END $$;
+
+-- Releases a mutex and grants the mutex behind it, if both sessions are alive and not kept. Answers
+-- as leasehold.leave does. Returns NULL in all other cases.
+CREATE OR REPLACE FUNCTION leasehold.hand_over(the_session uuid, the_claim uuid, the_key text)
+RETURNS text
+LANGUAGE plpgsql VOLATILE AS $$
+DECLARE
+    at timestamptz;
+    next record;
+    has_ear boolean;
+BEGIN
+    IF current_setting('lh.own', true) IS DISTINCT FROM 'yes' THEN
+        RETURN NULL;
+    END IF;
+    PERFORM FROM leasehold.locks WHERE id = leasehold.lock_of(the_key) FOR UPDATE;
+    at := clock_timestamp();
+    -- `|| ''`, as in leasehold.must_wait.
+    WITH released AS (
+        DELETE FROM leasehold.claims c USING leasehold.sessions own, leasehold.claims n,
+            leasehold.sessions s
+        WHERE c.session = the_session AND c.id = the_claim AND c.key || '' = the_key COLLATE "C"
+            AND c.fence IS NOT NULL AND c.key_limit = 1 AND NOT c.kept
+            AND own.id = the_session AND NOT own.dead AND own.expires > at AND own.grants_from <= at
+            AND n.ctid = (SELECT o.ctid FROM leasehold.claims o
+                WHERE o.key = the_key COLLATE "C" AND o.ticket > c.ticket ORDER BY o.ticket LIMIT 1)
+            AND n.fence IS NULL AND n.key_limit = 1 AND NOT n.kept
+            AND s.id = n.session AND NOT s.dead AND s.expires > at AND s.expires <= at + s.ttl
+            AND s.grants_from <= at
+        RETURNING n.session, n.id, s.channel, c.granted
+    )
+    UPDATE leasehold.claims n SET granted = at,
+            fence = (SELECT fence_base + nextval('leasehold.fences') FROM leasehold.state)
+        FROM released r WHERE n.session = r.session AND n.id = r.id
+        RETURNING n.id, n.ticket, n.fence, r.channel, r.granted AS earlier INTO next;
+    IF NOT FOUND THEN
+        RETURN NULL;
+    END IF;
+    BEGIN
+        -- The bell becomes a lock of this transaction, and so rings with the commit.
+        has_ear := pg_try_advisory_xact_lock(leasehold.bell(the_claim))
+            AND pg_advisory_unlock_all() IS NOT NULL
+            AND NOT pg_try_advisory_xact_lock_shared(leasehold.ear(next.id));
+    EXCEPTION WHEN insufficient_privilege OR out_of_memory THEN
+        has_ear := false;
+    END;
+    IF has_ear THEN
+        RETURN 'released';
+    END IF;
+    PERFORM leasehold.tell(next.channel, 'granted ' || next.id || ' ' || next.fence);
+    IF next.earlier > at - interval '50 ms' THEN
+        -- The line moves fast. Further messages in this commit wake no more backends.
+        PERFORM leasehold.tell(s.channel, 'soon ' || c.id)
+            FROM (SELECT id, session, key_limit, kept FROM leasehold.claims
+                WHERE key = the_key COLLATE "C" AND ticket > next.ticket ORDER BY ticket LIMIT 32) c
+            JOIN leasehold.sessions s ON s.id = c.session WHERE c.key_limit = 1 AND NOT c.kept;
+    END IF;
+    RETURN 'released';
+END $$;
+
+-- Waits for the bell of the claim ahead, for a moment. Returns the fence if the claim holds.
+-- Otherwise a NOTIFY will tell of its grant.
+CREATE OR REPLACE FUNCTION leasehold.await_turn(the_session uuid, the_claim uuid, the_key text)
+RETURNS bigint
+LANGUAGE plpgsql VOLATILE AS $$
+DECLARE
+    drawn bigint;
+    ahead uuid;
+    has_bell boolean;
+BEGIN
+    SELECT c.fence, (SELECT a.id FROM leasehold.claims a
+            WHERE c.fence IS NULL AND a.key = the_key COLLATE "C" AND a.ticket < c.ticket
+            ORDER BY a.ticket DESC LIMIT 1)
+        INTO drawn, ahead
+        FROM leasehold.claims c WHERE c.session = the_session AND c.id = the_claim;
+    IF ahead IS NULL THEN
+        RETURN drawn;
+    END IF;
+    -- An error gives up the locks of this block.
+    BEGIN
+        -- The claim may have no bell yet. If it has one here, the first lock keeps it from ringing.
+        has_bell := pg_try_advisory_xact_lock(leasehold.bell(the_claim))
+            AND pg_advisory_unlock_all() IS NOT NULL
+            AND pg_try_advisory_lock(leasehold.bell(the_claim));
+        IF pg_try_advisory_xact_lock(leasehold.ear(the_claim))
+            AND pg_advisory_xact_lock_shared(leasehold.bell(ahead)) IS NOT NULL
+        THEN
+            SELECT fence INTO drawn FROM leasehold.claims
+                WHERE session = the_session AND id = the_claim;
+        END IF;
+        IF drawn IS NOT NULL THEN
+            RETURN drawn;
+        END IF;
+        RAISE lock_not_available;
+    EXCEPTION WHEN lock_not_available OR deadlock_detected OR insufficient_privilege
+        OR out_of_memory
+    THEN
+        -- A release may have seen the ear, and not have committed yet.
+        PERFORM FROM leasehold.locks WHERE id = leasehold.lock_of(the_key) FOR SHARE;
+    END;
+    RETURN (SELECT fence FROM leasehold.claims WHERE session = the_session AND id = the_claim);
+END $$;
