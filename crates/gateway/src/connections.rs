@@ -11,6 +11,7 @@ use axum::Router;
 use axum::extract::ConnectInfo;
 use axum::http::{Request, header};
 use axum::response::IntoResponse;
+use futures::future::{FutureExt as _, select};
 use hyper::body::Incoming;
 use hyper::server::conn::http1;
 use hyper::service::service_fn;
@@ -95,13 +96,12 @@ pub(crate) async fn serve(
         let is_served = Arc::new(AtomicBool::new(false));
         let idling = idle(full.clone(), Arc::clone(&is_served));
         let connection = Connection { peer, watcher: connections.watcher(), is_served };
-        let serving = connection.serve(stream, tls.map(Tls::acceptor), app.clone());
-        tokio::spawn(async move {
-            tokio::select! {
-                () = serving => {}
-                () = idling => {}
-            }
-        });
+        // Each kind has its own size on the heap. A connection with TLS needs five times as much.
+        let serving = match tls {
+            Some(tls) => connection.secure(stream, tls.acceptor(), app.clone()).boxed(),
+            None => connection.answer(stream, app.clone()).boxed(),
+        };
+        tokio::spawn(select(serving, Box::pin(idling)).map(drop));
     }
     // New callers then turn to another gateway at once. Nobody would serve them here.
     drop(listener);
@@ -119,8 +119,8 @@ struct Connection {
 }
 
 impl Connection {
-    async fn serve(self, stream: TcpStream, tls: Option<TlsAcceptor>, app: Router) {
-        let Some(acceptor) = tls else { return self.answer(stream, app).await };
+    /// Answers the requests of the connection after the handshake of TLS.
+    async fn secure(self, stream: TcpStream, acceptor: TlsAcceptor, app: Router) {
         let (until, mut first) = (tokio::time::Instant::now() + HANDSHAKE, [0]);
         // A check of the port only connects.
         let Ok(Ok(1)) = timeout_at(until, stream.peek(&mut first)).await else { return };

@@ -8,6 +8,7 @@
 mod access;
 mod attention;
 mod cache;
+mod clients;
 mod connections;
 mod crowd;
 mod dapr;
@@ -50,7 +51,7 @@ use axum::http::{HeaderValue, Method, Uri, header};
 use axum::response::Response;
 use axum::routing::get;
 use axum::{Json, Router, middleware};
-use futures::future::OptionFuture;
+use futures::future::{FutureExt as _, OptionFuture};
 use leasehold::input::shown;
 use leasehold::metrics::DetachedMetrics;
 use leasehold::{Claimed, Client, Error, ErrorKind, Lock, Properties};
@@ -67,6 +68,7 @@ use utoipa_axum::routes;
 pub use access::Access;
 use access::Caller;
 use cache::Cache;
+use clients::RecentClients;
 use crowd::Crowd;
 use feeds::Feeds;
 pub use hold_log::{HoldEvent, HoldEvents};
@@ -161,6 +163,7 @@ struct Gateway {
     closing: CancellationToken,
     sessions: Arc<Sessions>,
     cache: Cache,
+    clients: RecentClients,
     feeds: Arc<Feeds>,
     limiters: Mutex<RecentLimiters>,
     trouble: Arc<StoreTrouble>,
@@ -179,7 +182,8 @@ impl Gateway {
 
     /// Claims a lock if it is free, and if the gateway has room for the claim.
     async fn try_claim(&self, client: &Client, lock: &Lock) -> Result<Claimed, Problem> {
-        self.sessions.claim(self.ask(client.try_claim(lock))).await
+        // Each function that takes a future keeps room for a copy of it.
+        self.sessions.claim(self.ask(Box::pin(client.try_claim(lock)))).await
     }
 
     /// Fails if the store does not answer the gateway. The log learns why.
@@ -197,17 +201,18 @@ impl Gateway {
         owner: Option<&str>,
     ) -> leasehold::Result<Client> {
         let ttl = ttl_ms.map_or_else(|| self.client.timing().ttl(), Duration::from_millis);
-        let store = Arc::clone(self.client.store());
         let owner = owner.unwrap_or(&caller.name);
-        Client::builder()
-            .shared_store(store)
-            .ttl(ttl)
-            .owner(owner)
-            .detached(true)
-            .history_of(&self.client)
-            .metric_keys(&self.settings.metric_keys)
-            .demand(self.settings.demand)
-            .build()
+        self.clients.get(owner, ttl, || {
+            Client::builder()
+                .shared_store(Arc::clone(self.client.store()))
+                .ttl(ttl)
+                .owner(owner)
+                .detached(true)
+                .history_of(&self.client)
+                .metric_keys(&self.settings.metric_keys)
+                .demand(self.settings.demand)
+                .build()
+        })
     }
 }
 
@@ -241,6 +246,7 @@ fn gateway(client: Client, settings: Settings, capacity: Capacity) -> Arc<Gatewa
         closing: CancellationToken::new(),
         sessions,
         cache: Cache::default(),
+        clients: RecentClients::default(),
         feeds: Arc::new(Feeds::new(Arc::clone(&trouble))),
         limiters: Mutex::default(),
         trouble,
@@ -309,13 +315,12 @@ fn router(gateway: &Arc<Gateway>) -> Router {
             Problem::new(Kind::NotAllowed, detail)
         })
         .layer(DefaultBodyLimit::max(LONGEST_BODY))
-        .layer(middleware::from_fn(metrics::measure))
-        .layer(middleware::map_response(uncached))
+        .layer(middleware::from_fn(|request, next| metrics::measure(request, next).map(uncached)))
         .with_state(Arc::clone(gateway))
 }
 
 /// A cache between the gateway and its callers could name a leader that does not lead any more.
-async fn uncached(mut response: Response) -> Response {
+fn uncached(mut response: Response) -> Response {
     let no_store = HeaderValue::from_static("no-store");
     response.headers_mut().entry(header::CACHE_CONTROL).or_insert(no_store);
     response

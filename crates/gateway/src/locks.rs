@@ -171,12 +171,13 @@ pub(crate) async fn claim(
     let wait = Duration::from_millis(wait_ms.unwrap_or_default());
     let wait = wait.min(gateway.settings.longest_wait);
     if wait.is_zero() && place.is_none() {
-        return gateway.try_claim(client, lock).await;
+        return Box::pin(gateway.try_claim(client, lock)).await;
     }
     let _seat = gateway.crowd.join(&caller.name)?;
     let is_new = place.is_none();
     let place = place.map(|place| gateway.sessions.go_on(place));
-    let patience = async {
+    // Futures that are passed on are on the heap, because each function keeps room for a copy.
+    let patience = Box::pin(async {
         if wait.is_zero() {
             return; // A timer would need a moment.
         }
@@ -184,18 +185,18 @@ pub(crate) async fn claim(
             () = tokio::time::sleep(wait) => {}
             () = gateway.closing.cancelled() => {}
         }
-    };
+    });
     // A claim in line answers in time by itself. This is for a store that has not answered yet.
     let limit = ANSWER.max(wait + AFTERWARDS);
     let mut gave_way = None;
-    let claiming = async {
+    let claiming = Box::pin(async {
         let claimed =
             tokio::time::timeout(limit, nesting.claim(client, lock, place, patience)).await;
         let claimed = claimed.unwrap_or_else(|_| Err(late()));
         gave_way = nesting.gave_way(caller, &claimed);
         gateway.trouble.note(&claimed);
         claimed
-    };
+    });
     let claimed = if is_new {
         gateway.sessions.claim(claiming).await
     } else {

@@ -83,13 +83,13 @@ impl Nesting {
         if self.on_deadlock == OnDeadlock::Fail {
             lock = lock.fail_on_deadlock();
         }
-        let patience = async {
+        let patience = Box::pin(async {
             tokio::select! {
                 () = patience => {}
                 _ = news.changed(), if self.on_deadlock == OnDeadlock::Tell => {}
             }
-        };
-        // This is on the heap, because the scope would otherwise double its size.
+        });
+        // Both are on the heap, because each function that takes them would double their size.
         let claiming = Box::pin(client.claim(&lock, place, patience));
         leasehold::inside(self.holds.clone(), claiming).await
     }

@@ -59,6 +59,8 @@ pub(crate) struct SessionsState {
     pub(crate) read: usize,
     /// How many sweeps of all claims have begun.
     pub(crate) sweeps: u64,
+    /// Whether the sweep found no claims, and sleeps until it is woken.
+    pub(crate) is_sweep_idle: bool,
     /// Whether a request waits for such a sweep.
     pub(crate) is_sweep_wanted: bool,
     /// Until then a full gateway refuses without a sweep, because the last one made no room.
@@ -166,7 +168,7 @@ impl Sessions {
         let (mut state, now) = (self.state.lock(), clock::now());
         let known = state.claims.entry(*grant.claim_id());
         let changed = change(known.or_insert_with(|| KnownClaim::new(grant, may_end, now)), now);
-        if state.claims.len() == 1 || self.growth(&state) >= 1 {
+        if std::mem::take(&mut state.is_sweep_idle) || self.growth(&state) >= 1 {
             self.wake.notify_one();
         }
         changed

@@ -41,7 +41,11 @@ async fn make_rounds(sessions: &Arc<Sessions>) {
     // A round that takes long goes on beside the next rounds.
     let mut rounds = JoinSet::new();
     loop {
-        let is_idle = sessions.state.lock().claims.is_empty();
+        let is_idle = {
+            let mut state = sessions.state.lock();
+            state.is_sweep_idle = state.claims.is_empty();
+            state.is_sweep_idle
+        };
         tokio::select! {
             () = sessions.wake.notified() => {}
             () = tokio::time::sleep(TICK), if !is_idle => {}

@@ -1,0 +1,34 @@
+//! The clients of the library that claim for callers. They share the connections of the store.
+
+use std::collections::HashMap;
+use std::time::Duration;
+
+use leasehold::Client;
+use parking_lot::Mutex;
+
+/// How many clients are kept. A caller may give each request another owner.
+const MOST: usize = 256;
+
+/// The clients of the last requests, by their owner and their TTL.
+#[derive(Debug, Default)]
+pub(crate) struct RecentClients(Mutex<HashMap<(String, Duration), Client>>);
+
+impl RecentClients {
+    pub(crate) fn get(
+        &self,
+        owner: &str,
+        ttl: Duration,
+        build: impl FnOnce() -> leasehold::Result<Client>,
+    ) -> leasehold::Result<Client> {
+        let (terms, mut clients) = ((owner.to_owned(), ttl), self.0.lock());
+        if let Some(client) = clients.get(&terms) {
+            return Ok(client.clone());
+        }
+        let client = build()?;
+        if clients.len() >= MOST {
+            clients.clear();
+        }
+        clients.insert(terms, client.clone());
+        Ok(client)
+    }
+}
