@@ -20,7 +20,7 @@ use crate::{pairs, rate};
 const TURNS: usize = 20;
 
 /// All steps of a store take turns.
-pub(crate) async fn measure(subjects: &mut [Subject], effort: Effort) -> Table<4> {
+pub(crate) async fn measure(subjects: &mut [Subject], effort: Effort) -> Table<5> {
     let mut rows = Vec::new();
     for subject in subjects.iter_mut().filter(|subject| subject.is_reachable()) {
         let client = Client::open(&subject.url).unwrap();
@@ -37,20 +37,27 @@ pub(crate) async fn measure(subjects: &mut [Subject], effort: Effort) -> Table<4
                 rates.push(rate(count, raw.pairs(count)).await);
             }
         }
-        let raw = &rates[0][TURNS..];
-        for ((step, _), rates) in steps.iter().zip(&rates) {
-            let rates = &rates[TURNS..];
-            let to_raw: Vec<f64> = rates.iter().zip(raw).map(|(own, raw)| own / raw).collect();
-            let to_raw = Ratio::over(medians(&to_raw, effort.rounds()));
-            let micros = 1e6 / median(rates.to_vec());
-            rows.push([subject.name.into(), (*step).into(), micros.into(), to_raw.into()]);
+        let fenced = steps.iter().position(|(step, _)| step.starts_with("a fence"));
+        for (at, (step, _)) in steps.iter().enumerate() {
+            let own = &rates[at][TURNS..];
+            let ratio = |other: usize| {
+                let each = own.iter().zip(&rates[other][TURNS..]).map(|(own, other)| own / other);
+                Ratio::over(medians(&each.collect::<Vec<_>>(), effort.rounds()))
+            };
+            rows.push([
+                subject.name.into(),
+                (*step).into(),
+                (1e6 / median(own.to_vec())).into(),
+                ratio(0).into(),
+                fenced.filter(|fenced| *fenced < at).map(ratio).into(),
+            ]);
         }
         client.close().await.unwrap();
     }
     Table {
         name: "ablation",
         title: "Acquire and release, one task: each row adds a part to the row before".to_owned(),
-        columns: ["store", "part", "µs a pair", "pairs / raw pairs"],
+        columns: ["store", "part", "µs a pair", "pairs / raw pairs", "pairs / those with a fence"],
         rows,
         plot: None,
     }

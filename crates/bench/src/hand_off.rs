@@ -75,8 +75,17 @@ pub(crate) fn start_waiter(url: &str) -> Partner {
     Partner::start(WAITER, url)
 }
 
+/// The median of the milliseconds from a release to the grant of the waiter.
+pub(crate) async fn median_wait(mutex: &Lock, waiter: &mut Partner, times: usize) -> f64 {
+    let mut waits = Vec::new();
+    for _ in 0..times {
+        waits.push(hand_off(mutex, waiter).await.0.as_secs_f64() * 1000.0);
+    }
+    median(waits)
+}
+
 /// The times from a release to the grant of the waiter, and to the end of the release.
-pub(crate) async fn hand_off(mutex: &Lock, waiter: &mut Partner) -> (Duration, Duration) {
+async fn hand_off(mutex: &Lock, waiter: &mut Partner) -> (Duration, Duration) {
     let guard = mutex.lock().await.unwrap();
     waiter.tell("wait").await;
     assert_eq!(waiter.hear().await, "waits");

@@ -2,13 +2,11 @@
 
 use std::time::Duration;
 
-use leasehold::{Client, Lock};
+use leasehold::Client;
 
 use crate::effort::Effort;
 use crate::fleet::{self, PROCESSES};
-use crate::hand_off::{KEY, hand_off, start_waiter};
-use crate::partner::Partner;
-use crate::ratio::median;
+use crate::hand_off::{KEY, median_wait, start_waiter};
 use crate::subject::Subject;
 use crate::table::Table;
 use crate::{Rates, compare, pairs};
@@ -33,9 +31,9 @@ pub(crate) async fn measure(subjects: &mut [Subject], effort: Effort) -> Table<9
         };
 
         let plain = Client::open(&subject.url).unwrap();
-        let mut waiter = start_waiter(&subject.url);
-        let without = median_wait(&plain.mutex(KEY).unwrap(), &mut waiter, effort).await;
-        let with = median_wait(&client.mutex(KEY).unwrap(), &mut waiter, effort).await;
+        let (mut waiter, hand_offs) = (start_waiter(&subject.url), effort.count(HAND_OFFS));
+        let without = median_wait(&plain.mutex(KEY).unwrap(), &mut waiter, hand_offs).await;
+        let with = median_wait(&client.mutex(KEY).unwrap(), &mut waiter, hand_offs).await;
         waiter.ends().await;
         rows.push([
             subject.name.into(),
@@ -71,13 +69,4 @@ pub(crate) async fn measure(subjects: &mut [Subject], effort: Effort) -> Table<9
         rows,
         plot: None,
     }
-}
-
-/// The median of the milliseconds from a release to the grant of the waiter.
-async fn median_wait(mutex: &Lock, waiter: &mut Partner, effort: Effort) -> f64 {
-    let mut waits = Vec::new();
-    for _ in 0..effort.count(HAND_OFFS) {
-        waits.push(hand_off(mutex, waiter).await.0.as_secs_f64() * 1000.0);
-    }
-    median(waits)
 }

@@ -1,8 +1,8 @@
 //! The cost of a lock: each store beside its raw driver, and beside a lock of another project, in
 //! the same run.
 //!
-//! After `cargo build --release`, `cargo bench -p leasehold-bench` prints its tables in
-//! Markdown, in 25 minutes. After `--`, `redis etcd` measures only these stores, `line hand-off`
+//! After the build that `docs/performance/README.md` names, `cargo bench -p leasehold-bench` prints
+//! its tables in Markdown. After `--`, `redis etcd` measures only these stores, `line hand-off`
 //! makes only these tables, `--quick` only shows that the benchmark runs, and `--write DIR` also
 //! writes the tables into this folder, with plots. `cargo test --all-targets` does the same as
 //! `--quick`.
@@ -13,6 +13,7 @@
 
 mod ablation;
 mod below;
+mod caller;
 mod crowd;
 mod effort;
 mod fleet;
@@ -20,11 +21,13 @@ mod hand_off;
 mod history;
 mod holds;
 mod http;
+mod http_waiters;
 mod keys;
 mod killed;
 mod leases;
 mod line;
 mod linger;
+mod network;
 mod node;
 mod others;
 mod partner;
@@ -78,6 +81,8 @@ async fn play_a_part() -> bool {
         holds::hold().await;
     } else if waiters::is_process() {
         waiters::tell_memory().await;
+    } else if http_waiters::is_server() {
+        http_waiters::answer_nobody().await;
     } else if others::is_process() {
         others::take_part().await;
     } else {
@@ -120,6 +125,7 @@ fn main() {
         }
         report.add(&mut subjects, effort, uncontended).await;
         report.add(&mut subjects, effort, ablation::measure).await;
+        report.add(&mut subjects, effort, network::measure).await;
         report.add(&mut subjects, effort, runtimes::measure).await;
         report.add(&mut subjects, effort, slow_server::measure).await;
         report.add(&mut subjects, effort, hot_key).await;
@@ -132,6 +138,8 @@ fn main() {
         report.add(&mut subjects, effort, below::measure).await;
         report.add(&mut subjects, effort, killed::measure).await;
         report.add(&mut subjects, effort, http::measure).await;
+        report.add(&mut subjects, effort, http::measure_many).await;
+        report.add(&mut subjects, effort, http_waiters::measure).await;
         report.add(&mut subjects, effort, run::measure).await;
         report.add(&mut subjects, effort, recording::measure).await;
         report.add(&mut subjects, effort, python::measure).await;

@@ -28,10 +28,11 @@ const PROCESSES: usize = 8;
 const ROUNDS: usize = 3;
 /// How long this may take. It takes 13 seconds, and the time to start the processes.
 const LIMIT: Duration = Duration::from_mins(1);
-const LIBRARY: &str = "leasehold";
+pub(crate) const LIBRARY: &str = "leasehold";
 const PROGRAM: &str = "leasehold run";
+const WITH_ROWS: &str = "pg_advisory_lock, with a row and a fence";
 /// The locks, each with its store, and with the part of leasehold that does the same.
-const LOCKS: [(&str, &str, &str); 10] = [
+const LOCKS: [(&str, &str, &str); 11] = [
     ("SQLite", "filelock", LIBRARY),
     ("SQLite", "flock", PROGRAM),
     ("Redis", "redis-py", LIBRARY),
@@ -39,6 +40,7 @@ const LOCKS: [(&str, &str, &str); 10] = [
     ("Redlock, 5 servers", "node-redlock", LIBRARY),
     ("Redlock, 5 servers", "rslock", LIBRARY),
     ("PostgreSQL", "pg_advisory_lock", LIBRARY),
+    ("PostgreSQL", WITH_ROWS, LIBRARY),
     ("etcd", "etcdctl lock", PROGRAM),
     ("ZooKeeper", "kazoo", LIBRARY),
     ("ZooKeeper", "curator", LIBRARY),
@@ -154,7 +156,7 @@ fn ratio(ours: &[f64], theirs: &[f64]) -> Ratio {
     Ratio::over(ours.iter().zip(theirs).map(|(ours, theirs)| ours / theirs).collect())
 }
 
-fn start(lock: &str, url: &str, program: &Path) -> Partner {
+pub(crate) fn start(lock: &str, url: &str, program: &Path) -> Partner {
     match lock {
         "filelock" => Partner::of(&mut measured(lock, &format!("{}.lock", place(url))).into()),
         "redis-py" | "python-redis-lock" | "node-redlock" | "kazoo" | "curator" => {
@@ -202,8 +204,9 @@ pub(crate) async fn take_part() {
             })
             .await;
         }
-        "pg_advisory_lock" => {
-            let mut advisory = Advisory::new(url.to_owned());
+        "pg_advisory_lock" | WITH_ROWS => {
+            let make = if lock == WITH_ROWS { Advisory::with_rows } else { Advisory::new };
+            let mut advisory = make(url.to_owned());
             answer(async || {
                 advisory.pairs(1, 1).await;
             })

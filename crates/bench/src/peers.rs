@@ -6,7 +6,7 @@ use std::path::PathBuf;
 use std::thread;
 use std::time::{Duration, Instant};
 
-use futures::future::{FutureExt, LocalBoxFuture, join_all};
+use futures::future::{FutureExt, LocalBoxFuture, join_all, try_join_all};
 use rslock::LockManager;
 use tokio_postgres::{NoTls, Statement};
 
@@ -21,6 +21,23 @@ pub(crate) trait Peer {
     /// `tasks` tasks want one lock, and take and release it `count` times together. Returns how
     /// often they did it in a second.
     fn pairs(&mut self, tasks: u32, count: u32) -> LocalBoxFuture<'_, f64>;
+
+    /// The time from a release to the grant of a waiter, if this is measured.
+    fn hand_off(&mut self) -> LocalBoxFuture<'_, Option<Duration>> {
+        async { None }.boxed_local()
+    }
+}
+
+/// The time from the beginning of `release` to the end of `wait`, which gets in line first.
+async fn hand_off(release: impl Future, wait: impl Future) -> Duration {
+    let releasing = async {
+        tokio::time::sleep(Duration::from_millis(20)).await;
+        let began = Instant::now();
+        release.await;
+        began
+    };
+    let (began, granted) = tokio::join!(releasing, wait.map(|_| Instant::now()));
+    granted - began
 }
 
 /// The crate `rslock` with its defaults, on one server or on a quorum.
@@ -59,18 +76,44 @@ impl Peer for Rslock {
         }
         .boxed_local()
     }
+
+    fn hand_off(&mut self) -> LocalBoxFuture<'_, Option<Duration>> {
+        let locks = &self.0;
+        async move {
+            let lock = async || locks.acquire_no_guard(b"peer", TTL).await.unwrap();
+            let (first, mut next) = (lock().await, None);
+            let took = hand_off(locks.unlock(&first), async { next = Some(lock().await) }).await;
+            locks.unlock(&next?).await;
+            Some(took)
+        }
+        .boxed_local()
+    }
 }
 
 /// PostgreSQL's advisory locks. Each task needs a connection of its own.
 pub(crate) struct Advisory {
     url: String,
-    /// The connections, each with the statements that take and release the lock.
-    clients: Vec<(tokio_postgres::Client, [Statement; 2])>,
+    sql: &'static [&'static str],
+    /// The connections, each with the statements of a pair.
+    clients: Vec<(tokio_postgres::Client, Vec<Statement>)>,
 }
 
 impl Advisory {
     pub(crate) fn new(url: String) -> Self {
-        Self { url, clients: Vec::new() }
+        let sql = &["SELECT pg_advisory_lock(1)", "SELECT pg_advisory_unlock(1)"];
+        Self { url, sql, clients: Vec::new() }
+    }
+
+    /// The least that a line in rows adds: a row for each claim, and a fence at its grant. There is
+    /// no lease, and nothing is checked.
+    pub(crate) fn with_rows(url: String) -> Self {
+        let sql = &[
+            "INSERT INTO line VALUES (pg_backend_pid())",
+            "UPDATE line SET fence = nextval('fences') \
+             WHERE id = pg_backend_pid() AND (SELECT pg_advisory_lock(1)) IS NOT NULL",
+            "DELETE FROM line WHERE id = pg_backend_pid() RETURNING pg_advisory_unlock(1)",
+        ];
+        Self { sql, ..Self::new(url) }
     }
 }
 
@@ -84,19 +127,34 @@ impl Peer for Advisory {
             while self.clients.len() < tasks as usize {
                 let (client, connection) = tokio_postgres::connect(&self.url, NoTls).await.unwrap();
                 tokio::spawn(connection);
-                let take = client.prepare("SELECT pg_advisory_lock(1)").await.unwrap();
-                let give = client.prepare("SELECT pg_advisory_unlock(1)").await.unwrap();
-                self.clients.push((client, [take, give]));
+                let statements = try_join_all(self.sql.iter().map(|sql| client.prepare(sql))).await;
+                self.clients.push((client, statements.unwrap()));
             }
-            let task = async |prepared: &(tokio_postgres::Client, [Statement; 2])| {
-                let (client, [take, give]) = prepared;
+            let task = async |prepared: &(tokio_postgres::Client, Vec<Statement>)| {
+                let (client, statements) = prepared;
                 for _ in 0..count.div_ceil(tasks) {
-                    client.execute(take, &[]).await.unwrap();
-                    client.execute(give, &[]).await.unwrap();
+                    for statement in statements {
+                        client.execute(statement, &[]).await.unwrap();
+                    }
                 }
             };
             let clients = self.clients.iter().take(tasks as usize);
             rate(count, join_all(clients.map(task)).map(drop)).await
+        }
+        .boxed_local()
+    }
+
+    fn hand_off(&mut self) -> LocalBoxFuture<'_, Option<Duration>> {
+        async move {
+            self.pairs(2, 2).await;
+            let run = async |client: usize, statement: usize| {
+                let (client, statements) = &self.clients[client];
+                client.execute(&statements[statement], &[]).await.unwrap();
+            };
+            run(0, 0).await;
+            let took = hand_off(run(0, 1), run(1, 0)).await;
+            run(1, 1).await;
+            Some(took)
         }
         .boxed_local()
     }

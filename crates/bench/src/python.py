@@ -1,8 +1,10 @@
 """A process of python.rs. It says one line of figures.
 
-URL turns PEER alone|threads|tasks SECONDS ROUNDS    pairs in a second, ours and theirs in turns
-URL holds|waiters COUNT                              KiB for each, and the threads of the process
-URL first                                            milliseconds for the import and a first lock
+URL turns PEER HOW SECONDS ROUNDS    pairs in a second, ours and theirs in turns
+URL holds|waiters COUNT              KiB for each, and the threads of the process
+URL first                            milliseconds for the import and a first lock
+
+HOW is alone, threads or tasks. With -engine behind it, the Python code of the client is left out.
 """
 
 import os
@@ -30,6 +32,7 @@ from concurrent.futures import ThreadPoolExecutor  # noqa: E402
 from typing import Any  # noqa: E402
 
 from leasehold_client import Client  # noqa: E402
+from leasehold_client.wishes import LockWish, Terms  # noqa: E402
 
 
 class Advisory:
@@ -41,6 +44,20 @@ class Advisory:
 
     def __exit__(self, *_: object) -> None:
         self.connection.execute("SELECT pg_advisory_unlock(1)")
+
+
+class EngineCalls:
+    """The two calls to the engine. Only the holder of the key changes `hold`."""
+
+    def __init__(self, client: Any) -> None:
+        self.acquire = client._calls.way().engine.acquire
+        self.arguments = (KEY, LockWish(), Terms(30.0, None, None, False), None)
+
+    def __enter__(self) -> None:
+        self.hold = self.acquire(*self.arguments).wait(60.0)
+
+    def __exit__(self, *_: object) -> None:
+        self.hold.release().wait(60.0)
 
 
 def lock_of(peer: str, how: str) -> Callable[[], Any]:
@@ -76,12 +93,14 @@ def turns(peer: str, how: str, seconds: float, rounds: int) -> list[float]:
         if how == "tasks":
             tasks = [loop.create_task(pairs_async(lock, end)) for _ in range(CROWD)]
             return sum(loop.run_until_complete(asyncio.gather(*tasks))) / seconds
-        if how == "threads":
+        if how.startswith("threads"):
             with ThreadPoolExecutor(CROWD) as pool:
                 return sum(pool.map(pairs, [lock] * CROWD, [end] * CROWD)) / seconds
         return pairs(lock, end) / seconds
 
-    locks = [lambda: client.lock(KEY), lock_of(peer, how)]
+    calls = EngineCalls(client)
+    ours = (lambda: calls) if how.endswith("-engine") else (lambda: client.lock(KEY))
+    locks: list[Callable[[], Any]] = [ours, lock_of(peer, how)]
     # In the first round they connect.
     return [rate(lock) for _ in range(rounds + 1) for lock in locks][2:]
 

@@ -21,7 +21,22 @@ const PEERS: [(&str, &str); 3] =
 /// The holds, and the waiters, whose memory is measured.
 const MANY: usize = 10_000;
 
-pub(crate) async fn measure(subjects: &mut [Subject], effort: Effort) -> Table<10> {
+const COLUMNS: [&str; 12] = [
+    "store",
+    "peer",
+    "one thread, pairs/s",
+    "one thread, ours / peer",
+    "one thread, the calls of the engine / peer",
+    "16 threads on one key, ours / peer",
+    "16 tasks on one key, ours / peer",
+    "16 threads, the calls of the engine / peer",
+    "KiB a hold",
+    "KiB a waiter",
+    "threads of the process",
+    "import and first lock, ms",
+];
+
+pub(crate) async fn measure(subjects: &mut [Subject], effort: Effort) -> Table<12> {
     let count = effort.count(MANY);
     let mut rows = Vec::new();
     for subject in subjects {
@@ -38,7 +53,7 @@ pub(crate) async fn measure(subjects: &mut [Subject], effort: Effort) -> Table<1
             }));
             continue;
         }
-        let (seconds, rounds) = (effort.watched().as_secs_f64() / 3.0, effort.rounds());
+        let (seconds, rounds) = (effort.watched().as_secs_f64() / 6.0, effort.rounds());
         let run = async |task: String| figures(packages.path(), &subject.url, &task).await;
         let turns = async |how: &str| {
             let rates = run(format!("turns {peer} {how} {seconds} {rounds}")).await;
@@ -47,9 +62,10 @@ pub(crate) async fn measure(subjects: &mut [Subject], effort: Effort) -> Table<1
         };
         let (pairs, alone) = turns("alone").await;
         // The other peers have no lock that threads or tasks could share.
-        let (mut threads, mut tasks) = (None, None);
+        let (mut threads, mut tasks, mut engine) = (None, None, None);
         if peer == "redis-py" {
             (threads, tasks) = (Some(turns("threads").await.1), Some(turns("tasks").await.1));
+            engine = Some(turns("threads-engine").await.1);
         }
         let holds = run(format!("holds {count}")).await;
         let waiters = run(format!("waiters {count}")).await;
@@ -62,8 +78,10 @@ pub(crate) async fn measure(subjects: &mut [Subject], effort: Effort) -> Table<1
             peer.into(),
             pairs.into(),
             alone.into(),
+            turns("alone-engine").await.1.into(),
             threads.into(),
             tasks.into(),
+            engine.into(),
             holds[0].into(),
             waiters[0].into(),
             holds[1].max(waiters[1]).into(),
@@ -73,18 +91,7 @@ pub(crate) async fn measure(subjects: &mut [Subject], effort: Effort) -> Table<1
     Table {
         name: "python",
         title: format!("Python with the native engine, and {count} holds or waiting tasks"),
-        columns: [
-            "store",
-            "peer",
-            "one thread, pairs/s",
-            "one thread, ours / peer",
-            "16 threads on one key, ours / peer",
-            "16 tasks on one key, ours / peer",
-            "KiB a hold",
-            "KiB a waiter",
-            "threads of the process",
-            "import and first lock, ms",
-        ],
+        columns: COLUMNS,
         rows,
         plot: None,
     }

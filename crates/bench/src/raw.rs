@@ -83,11 +83,20 @@ impl RawRedis {
 
     /// Takes and releases a key. The requests of several tasks are pipelined.
     pub(crate) async fn pair(&self, key: u32) {
-        let mut connection = self.connection.clone();
+        self.take(key).await;
+        self.give(key).await;
+    }
+
+    pub(crate) async fn take(&self, key: u32) {
         let mut set = redis::cmd("SET");
         set.arg(key).arg("token").arg("NX").arg("PX").arg(30_000);
-        let () = set.query_async(&mut connection).await.unwrap();
-        let _: i64 = self.give.key(key).arg("token").invoke_async(&mut connection).await.unwrap();
+        let () = set.query_async(&mut self.connection.clone()).await.unwrap();
+    }
+
+    /// Returns whether the key was held.
+    pub(crate) async fn give(&self, key: u32) -> bool {
+        let mut connection = self.connection.clone();
+        self.give.key(key).arg("token").invoke_async(&mut connection).await.unwrap()
     }
 }
 
@@ -132,12 +141,23 @@ pub(crate) struct RawPostgres {
 impl RawPostgres {
     pub(crate) async fn connect(url: &str) -> Self {
         // The tables of leasehold are UNLOGGED too.
+        Self::with_table(url, "UNLOGGED", "raw").await
+    }
+
+    /// Each commit waits for the disk.
+    pub(crate) async fn durable(url: &str) -> Self {
+        Self::with_table(url, "", "durable").await
+    }
+
+    async fn with_table(url: &str, kind: &str, name: &str) -> Self {
         let columns = "key text PRIMARY KEY, token text, expires timestamptz";
-        let table = format!("CREATE UNLOGGED TABLE IF NOT EXISTS raw ({columns})");
-        let take = "INSERT INTO raw VALUES ($1, 'token', now() + interval '30 s') \
-                    ON CONFLICT DO NOTHING";
-        let give = "DELETE FROM raw WHERE key = $1 AND token = 'token'";
-        Self::prepare(url, &table, [take, give]).await
+        let table = format!("CREATE {kind} TABLE IF NOT EXISTS {name} ({columns})");
+        let take = format!(
+            "INSERT INTO {name} VALUES ($1, 'token', now() + interval '30 s') \
+             ON CONFLICT DO NOTHING"
+        );
+        let give = format!("DELETE FROM {name} WHERE key = $1 AND token = 'token'");
+        Self::prepare(url, &table, [&take, &give]).await
     }
 
     /// The steps from the raw lock to the statements of leasehold.

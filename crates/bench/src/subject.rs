@@ -62,6 +62,25 @@ pub(crate) const ALL: [(&str, Start); 7] = [
     ("zookeeper", || zookeeper().boxed_local()),
 ];
 
+/// The raw driver of the store with a server at this URL, and its fastest lock of another project.
+pub(crate) async fn drivers(url: &str) -> (Box<dyn Raw>, Option<Box<dyn Peer>>) {
+    let (scheme, servers) = url.split_once("://").unwrap();
+    let port = || servers.rsplit_once(':').unwrap().1.parse().unwrap();
+    let each: Vec<_> = servers.split(',').map(|server| format!("redis://{server}")).collect();
+    match scheme {
+        "redis" => (Box::new(RawRedis::connect(url).await), Some(Box::new(Rslock::new(each)))),
+        "redlock" => {
+            (Box::new(RawRedlock::connect(&each).await), Some(Box::new(Rslock::new(each))))
+        }
+        "etcd" => (Box::new(RawEtcd::connect(port()).await), None),
+        "zookeeper" => (Box::new(RawZooKeeper::connect(port()).await), None),
+        _ => {
+            let peer = Advisory::new(url.to_owned());
+            (Box::new(RawPostgres::connect(url).await), Some(Box::new(peer)))
+        }
+    }
+}
+
 async fn memory() -> Subject {
     Subject {
         name: "memory",
@@ -107,14 +126,15 @@ async fn redis() -> Subject {
     let server = Rc::new(Redis::start());
     let counting = Rc::clone(&server);
     let counted = move || scripts(&counting);
+    let (raw, peer) = drivers(&server.url()).await;
     Subject {
         name: "Redis",
         raw_name: "`SET NX PX` + `EVALSHA` compare-and-delete",
         url: server.url(),
         pairs: 2_000,
-        raw: Box::new(RawRedis::connect(&server.url()).await),
+        raw,
         steps: RawScripts::steps(&[server.url()]).await,
-        peer: Some(Box::new(Rslock::new(vec![server.url()]))),
+        peer,
         counted: Some(Box::new(counted)),
         lines_up: true,
         _server: Box::new(server),
@@ -125,14 +145,15 @@ async fn redlock() -> Subject {
     let servers = Rc::new(Redis::options().start_quorum(5));
     let counting = Rc::clone(&servers);
     let counted = move || counting.iter().map(scripts).sum();
+    let (raw, peer) = drivers(&servers.url()).await;
     Subject {
         name: "Redlock, 5 servers",
         raw_name: "the same two commands to each server at once",
         url: servers.url(),
         pairs: 500,
-        raw: Box::new(RawRedlock::connect(&servers.urls()).await),
+        raw,
         steps: RawScripts::steps(&servers.urls()).await,
-        peer: Some(Box::new(Rslock::new(servers.urls()))),
+        peer,
         counted: Some(Box::new(counted)),
         lines_up: false,
         _server: Box::new(servers),
@@ -146,19 +167,24 @@ async fn postgres() -> Subject {
     // Each client of `crowd.rs` begins with one connection, and may make two others.
     let server = Rc::new(options.config("max_connections", "6100").start());
     server.psql(&format!("CREATE EXTENSION {extension}"));
+    server.psql(
+        "CREATE UNLOGGED TABLE line (id integer PRIMARY KEY, fence bigint); \
+         GRANT ALL ON line TO public",
+    );
     let counting = Rc::clone(&server);
     let counted = move || -> u64 {
         let sum = "SELECT sum(calls) FROM pg_stat_statements WHERE query NOT LIKE '%pg_stat%'";
         counting.psql(sum).parse().unwrap()
     };
+    let (raw, peer) = drivers(&server.url()).await;
     Subject {
         name: "PostgreSQL",
         raw_name: "`INSERT … ON CONFLICT DO NOTHING` + `DELETE`, prepared",
         url: server.url(),
         pairs: 500,
-        raw: Box::new(RawPostgres::connect(&server.url()).await),
+        raw,
         steps: RawPostgres::steps(&server.url()).await,
-        peer: Some(Box::new(Advisory::new(server.url()))),
+        peer,
         counted: Some(Box::new(counted)),
         lines_up: true,
         _server: Box::new(server),
@@ -185,14 +211,15 @@ async fn etcd() -> Subject {
         let calls = text.lines().filter(started).filter_map(|line| line.rsplit_once(' '));
         calls.map(|(_, calls)| calls.parse::<u64>().unwrap()).sum()
     };
+    let (raw, peer) = drivers(&server.url()).await;
     Subject {
         name: "etcd",
         raw_name: "transaction + delete under a shared lease, tonic",
         url: server.url(),
         pairs: 300,
-        raw: Box::new(RawEtcd::connect(server.ports()[0]).await),
+        raw,
         steps: RawEtcd::steps(server.ports()[0]).await,
-        peer: None,
+        peer,
         counted: Some(Box::new(counted)),
         lines_up: true,
         _server: Box::new(server),
@@ -210,14 +237,15 @@ async fn zookeeper() -> Subject {
         asked.set(asked.get() + 1);
         line.unwrap().trim().parse::<u64>().unwrap() - asked.get()
     };
+    let (raw, peer) = drivers(&server.url()).await;
     Subject {
         name: "ZooKeeper",
         raw_name: "create an ephemeral sequential node + delete it",
         url: server.url(),
         pairs: 300,
-        raw: Box::new(RawZooKeeper::connect(server.port(0)).await),
+        raw,
         steps: RawZooKeeper::steps(server.port(0)).await,
-        peer: None,
+        peer,
         counted: Some(Box::new(counted)),
         lines_up: true,
         _server: Box::new(server),

@@ -40,7 +40,12 @@ pub(crate) async fn processor_share(watched: Duration) -> f64 {
 
 /// The memory of this process, in bytes.
 pub(crate) fn resident() -> usize {
-    let status = std::fs::read_to_string("/proc/self/status").unwrap();
+    resident_of("self")
+}
+
+/// The memory of the process with this id, in bytes.
+pub(crate) fn resident_of(process: &str) -> usize {
+    let status = std::fs::read_to_string(format!("/proc/{process}/status")).unwrap();
     let line = status.lines().find_map(|line| line.strip_prefix("VmRSS:")).unwrap();
     let kibibytes = line.trim().trim_end_matches(" kB").parse::<usize>().unwrap();
     kibibytes * 1024

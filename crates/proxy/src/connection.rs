@@ -3,6 +3,7 @@
 use std::io;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering::SeqCst};
+use std::time::Duration;
 
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
@@ -28,7 +29,8 @@ enum End {
 
 /// Bytes on their way.
 struct Chunk {
-    due: Instant,
+    came: Instant,
+    delay: Duration,
     /// The number of the round trip that they belong to.
     turn: u64,
     bytes: Vec<u8>,
@@ -154,12 +156,13 @@ impl Connection {
             if read == 0 {
                 return Ok(());
             }
-            let due = Instant::now() + self.switch.borrow().delay[direction as usize];
+            let (came, delay) = (Instant::now(), self.switch.borrow().delay[direction as usize]);
             if direction == Direction::Requests {
                 self.turn.store(self.shared.round_trips.load(SeqCst) + 1, SeqCst);
             }
             let turn = self.turn.load(SeqCst);
-            if chunks.send(Chunk { due, turn, bytes: buffer[..read].to_vec() }).await.is_err() {
+            let chunk = Chunk { came, delay, turn, bytes: buffer[..read].to_vec() };
+            if chunks.send(chunk).await.is_err() {
                 return Err(End::Reset);
             }
         }
@@ -172,8 +175,8 @@ impl Connection {
         mut chunks: mpsc::Receiver<Chunk>,
     ) -> Result<(), End> {
         let mut switch = self.switch.clone();
-        while let Some(Chunk { due, turn, bytes: chunk }) = chunks.recv().await {
-            sleep_until(due).await;
+        while let Some(Chunk { came, delay, turn, bytes: chunk }) = chunks.recv().await {
+            hold_back(came, delay).await;
             let held = switch.wait_for(|switch| switch.mode != Mode::Hold).await;
             let Switch { mode, forgets, .. } = *held.map_err(|_| End::Reset)?;
             if forgets != self.forgets {
@@ -218,4 +221,16 @@ impl Connection {
 async fn drain(mut server: TcpStream) -> io::Result<()> {
     server.shutdown().await?;
     tokio::io::copy(&mut server, &mut tokio::io::sink()).await.map(|_| ())
+}
+
+/// Waits for the end of a delay. The timers of Tokio end at whole milliseconds, so a thread waits
+/// for a short delay.
+async fn hold_back(came: Instant, delay: Duration) {
+    let due = came + delay;
+    if delay.is_zero() || delay > Duration::from_millis(2) {
+        sleep_until(due).await;
+    } else if Instant::now() < due {
+        let sleep = move || std::thread::sleep(due.saturating_duration_since(Instant::now()));
+        let _ = tokio::task::spawn_blocking(sleep).await;
+    }
 }
