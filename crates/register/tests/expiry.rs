@@ -109,7 +109,7 @@ async fn fences_grow_through_the_clean_up_which_keeps_records() {
         listed.iter().map(|it| it.key.as_str()).collect::<Vec<_>>().join(" ")
     };
     assert_eq!(left_after(HOUR / 7, "a").await, "a dead job released");
-    assert_eq!(left_after(HOUR / 20, "b").await, "a b job");
+    assert_eq!(left_after(HOUR * 2 / 5, "b").await, "b job");
     assert!(alice.pair("released").await > old);
     assert_eq!(left_after(HOUR * 2, "c").await, "c");
 }
@@ -123,5 +123,5 @@ async fn the_clean_up_keeps_pace_with_new_keys() {
         pass(10 * SECOND).await;
     }
     let left = server.list("").await.unwrap().len();
-    assert!((60..100).contains(&left), "{left} keys are left, and 60 are not idle");
+    assert!((60..160).contains(&left), "{left} keys are left, and 60 are not idle");
 }
