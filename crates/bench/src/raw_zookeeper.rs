@@ -16,7 +16,7 @@ const EPHEMERAL_SEQUENTIAL: i32 = 3;
 /// A session of its own, and a node below which to create.
 pub(crate) struct RawZooKeeper {
     stream: BufReader<TcpStream>,
-    parent: &'static str,
+    parent: String,
     /// Whether the children are listed. Without this, a client does not know whether it holds.
     lists: bool,
 }
@@ -32,7 +32,9 @@ impl RawZooKeeper {
         vec![("a third request lists the line, without a round trip", Box::new(listing))]
     }
 
-    async fn below(port: u16, parent: &'static str, lists: bool) -> Self {
+    async fn below(port: u16, name: &str, lists: bool) -> Self {
+        // A driver behind a proxy needs another node at the same server.
+        let parent = format!("{name}-{port}");
         let stream = TcpStream::connect(("127.0.0.1", port)).await.unwrap();
         stream.set_nodelay(true).unwrap();
         let mut raw = Self { stream: BufReader::new(stream), parent, lists };
@@ -46,7 +48,8 @@ impl RawZooKeeper {
         put(&mut framed, &hello);
         raw.stream.write_all(&framed).await.unwrap();
         raw.read().await;
-        raw.ask(&[(CREATE, create(parent, PLAIN))]).await;
+        let making = [(CREATE, create(&raw.parent, PLAIN))];
+        raw.ask(&making).await;
         raw
     }
 
