@@ -4,6 +4,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use leasehold_core::Place;
 use leasehold_core::register::{Operation, Plan, Response, Update, decide};
 use leasehold_store::failure::Failure;
 use leasehold_store::{Effect, ErrorKind, clock, random};
@@ -257,6 +258,8 @@ impl<R: Register> Worker<R> {
                     if line.iter().any(|entry| entry.id == ticket.claim.id));
             match arrived.map(|(_, answer)| answer.clone()) {
                 Some(answer) if pending.answers_once() => pending.answer(Some(answer)),
+                // The claim has left its place, and a repetition would name another rank.
+                Some(answer @ Response::Place(Place::Refused(_))) => pending.answer(Some(answer)),
                 None if pending.answers_once() && !is_known => {
                     let detail = "the answer to a write was lost; ask again";
                     pending.fail(Failure::new(ErrorKind::Unavailable, detail));

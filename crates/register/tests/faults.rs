@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use leasehold::store::{Enter, Left, Provided, Record, Store};
+use leasehold::store::{Enter, Left, Place, Provided, Record, Store};
 use leasehold::{Effect, ErrorKind};
 use leasehold_register::{Register, ServerTime, Value};
 
@@ -30,6 +30,19 @@ async fn a_write_with_a_fault_has_one_effect_and_a_true_answer() {
         assert_eq!(left, Left::Released, "{fault:?}");
     }
     assert_eq!(alice.store.keys("").await.unwrap(), []);
+}
+
+/// A second try would find the claim gone, and be refused at the end of the line.
+#[tokio::test(start_paused = true)]
+async fn a_waiter_that_gives_up_learns_its_true_rank() {
+    let server = server();
+    let (alice, bob, first) = (Process::on(&server).await, Process::on(&server).await, claim("k"));
+    bob.tries(&claim("k")).await.unwrap();
+    alice.enter(&first, Enter::Wait).await;
+    alice.enter(&claim("k"), Enter::Wait).await;
+    plan(&alice, &[Unanswered]);
+    let place = alice.enter(&first, Enter::Try).await;
+    assert!(matches!(&place, Place::Refused(ahead) if ahead.rank == Some(0)), "{place:?}");
 }
 
 #[tokio::test(start_paused = true)]
