@@ -141,7 +141,7 @@ pub(crate) async fn run(bench: &dyn Bench) {
     let seed = number("LEASEHOLD_TURMOIL_SEED").unwrap_or_else(any_seed);
     // The seed is shown if the case fails.
     println!("LEASEHOLD_TURMOIL_SEED={seed}");
-    let ttl = bench.handle().guarantees().min_ttl.max(Duration::from_secs(1));
+    let ttl = bench.handle().guarantees().min_ttl.max(bench.turmoil_ttl());
     let (processes, rounds, time) = (6, rounds(), Duration::ZERO);
     let plan = Plan { seed, ttl, processes, rounds, time, faults: Fault::ALL.to_vec() };
     let Report { faults, verdict, writes, history, .. } = torture(bench, &plan).await;
