@@ -8,7 +8,7 @@ use leasehold::store::{Claim, Enter, Left, Place};
 use leasehold_scenes::node::{Node, claim, one_unit, share, soon};
 use leasehold_testbed::{Proxy, ZooKeeper};
 
-use crate::server::{requests, until_watched};
+use crate::server::{counted_url, requests, until_watched};
 
 fn noted(claim: &Claim, note: &str) -> Claim {
     claim.amended(Note::new(note).unwrap(), NonZeroU32::MAX)
@@ -93,7 +93,8 @@ async fn fewer_units_are_told_after_an_interruption() {
 #[tokio::test]
 async fn another_note_wakes_nobody_and_costs_little() {
     let server = ZooKeeper::start();
-    let [alice, bob] = [Node::new(&server.url()).await, Node::new(&server.url()).await];
+    let [alice, bob] =
+        [Node::new(&counted_url(&server)).await, Node::new(&counted_url(&server)).await];
     let [large, waiter] = [share("k", 3, 3), share("k", 1, 3)];
     alice.acquire(&large).await;
     bob.waits(&waiter).await;

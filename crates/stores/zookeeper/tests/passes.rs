@@ -11,12 +11,12 @@ use leasehold_testbed::proxy::Mode;
 use leasehold_testbed::{Proxy, ZooKeeper};
 
 use crate::peers::{KEY, PEERS, ends, mutex_of, url, waiting};
-use crate::server::{requests, until_watched};
+use crate::server::{counted_url, requests, until_watched};
 
 #[tokio::test]
 async fn two_hundred_grants_of_a_hot_key_are_two_commits() {
     let server = ZooKeeper::start();
-    let mutex = passing(&server.url()).mutex("k").unwrap();
+    let mutex = passing(&counted_url(&server)).mutex("k").unwrap();
     // The first pair creates the parents.
     assert_eq!(mutex.lock().await.unwrap().release().await.unwrap(), Released::Held);
     let commits = server.last_transaction(0);
@@ -27,7 +27,8 @@ async fn two_hundred_grants_of_a_hot_key_are_two_commits() {
 #[tokio::test]
 async fn a_reservation_is_a_look_at_the_node() {
     let server = ZooKeeper::start();
-    let [alice, bob] = [Node::new(&server.url()).await, Node::new(&server.url()).await];
+    let [alice, bob] =
+        [Node::new(&counted_url(&server)).await, Node::new(&counted_url(&server)).await];
     let [hold, next] = [claim("k"), claim("k")];
     let fence = alice.acquire(&hold).await;
     bob.waits(&next).await;

@@ -7,7 +7,7 @@ use leasehold_scenes::node::{Node, claim, record, soon};
 use leasehold_testbed::proxy::{Direction, Mode};
 use leasehold_testbed::{Proxy, ZooKeeper};
 
-use crate::server::{requests, until_watched};
+use crate::server::{counted_url, requests, until_watched};
 
 #[tokio::test]
 async fn a_record_outlives_a_restart_and_its_writers_session() {
@@ -93,7 +93,7 @@ async fn nothing_is_written_under_a_hold_that_is_believed_to_be_there() {
 #[tokio::test]
 async fn what_records_cost() {
     let server = ZooKeeper::start();
-    let alice = Node::new(&server.url()).await;
+    let alice = Node::new(&counted_url(&server)).await;
     let hold = claim("k");
     alice.acquire(&hold).await;
     // The first records create the parents.

@@ -12,6 +12,12 @@ use leasehold_testbed::{Proxy, ZooKeeper};
 use crate::ZooKeeperNode as _;
 use crate::client;
 
+/// A URL with which a client opens no session to learn the tick. The end of that session is a
+/// commit at an unknown moment.
+pub(crate) fn counted_url(server: &ZooKeeper) -> String {
+    format!("{}?tick=200ms", server.url())
+}
+
 /// The number of requests of a session, as the server counts them.
 pub(crate) fn requests(server: &ZooKeeper, actor: &Node) -> u64 {
     let connections = server.ask(0, "cons");
@@ -53,7 +59,7 @@ async fn cost(server: &ZooKeeper, actor: &Node, keys: impl Iterator<Item = Strin
 async fn an_uncontended_pair_is_two_commits() {
     const PAIRS: u64 = 20;
     let server = ZooKeeper::start();
-    let alice = Node::new(&server.url()).await;
+    let alice = Node::new(&counted_url(&server)).await;
     let pairs = |count: u64| (0..count).map(|_| "jobs/42".to_owned());
     // The first pair creates the parents.
     cost(&server, &alice, pairs(1)).await;
@@ -70,7 +76,7 @@ async fn an_uncontended_pair_is_two_commits() {
 async fn a_pair_on_a_new_key_is_three_commits() {
     const KEYS: u64 = 20;
     let server = ZooKeeper::start();
-    let alice = Node::new(&server.url()).await;
+    let alice = Node::new(&counted_url(&server)).await;
     let (commits, asked) =
         cost(&server, &alice, (0..KEYS).map(|number| format!("jobs/{number}"))).await;
     // The first pair also creates the node of `jobs`.
@@ -283,10 +289,15 @@ async fn too_many_connections_are_told_from_a_dead_server() {
     const MOST: usize = 3;
     let server = ZooKeeper::options().config("maxClientCnxns", &MOST.to_string()).start();
     let address = ("127.0.0.1", server.port(0));
-    let _others = [(); MOST].map(|()| std::net::TcpStream::connect(address).unwrap());
-    let lock = client(&server.url(), TTL).mutex("k").unwrap();
+    let mut others = Vec::new();
     loop {
-        let error = lock.try_lock().await.expect_err("no connection is left");
+        others.extend([(); MOST].map(|()| std::net::TcpStream::connect(address).unwrap()));
+        // The server counts a connection only a moment after it was made.
+        let lock = client(&server.url(), TTL).mutex("k").unwrap();
+        let Err(error) = lock.try_lock().await else {
+            assert!(others.len() < 10 * MOST, "the server has no limit");
+            continue;
+        };
         assert_eq!(error.kind(), ErrorKind::Unavailable, "{error}");
         // On a busy machine, the end of the connection may arrive before the connection is made.
         // The client cannot tell this from a dead server.
