@@ -17,7 +17,8 @@ class NoJobs(BaseHTTPRequestHandler):
     """Answers that there are no jobs."""
 
     def do_GET(self):
-        self.wfile.write(b'HTTP/1.1 200 OK\r\nContent-Length: 11\r\n\r\n{"jobs":[]}')
+        # Version 1.0 says that the connection ends, as it does.
+        self.wfile.write(b'HTTP/1.0 200 OK\r\nContent-Length: 11\r\n\r\n{"jobs":[]}')
 
     def log_message(self, *_):
         pass
