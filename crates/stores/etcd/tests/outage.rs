@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use futures::future::{FutureExt, join};
 use leasehold::{Client, Effect, ErrorKind, Released};
-use leasehold_core::{Enter, Left, Place, Renewed};
+use leasehold_core::{Enter, Left, Place, Renewed, Terms};
 use leasehold_scenes::node::{Node, TTL, claim, share, soon, store, terms};
 use leasehold_testbed::proxy::{Direction, Mode};
 use leasehold_testbed::{Etcd, Proxy};
@@ -47,6 +47,24 @@ async fn a_server_may_grant_a_longer_lease_than_was_asked_for() {
     let node = Node::with_ttl(&etcd.url(), Duration::from_secs(2)).await;
     let left = etcd.ctl_says(&["lease", "timetolive", node.session.as_str()]);
     assert!(left.contains("granted with TTL(3s)"), "{left}");
+}
+
+/// A claim makes the key of its session only if no copy of the request for the lease is under way.
+/// Late copies of both requests would revive a hold that has ended.
+#[tokio::test]
+async fn rule_1_a_claim_makes_no_session_after_a_lost_answer() {
+    let etcd = Etcd::start();
+    let proxy = Proxy::before(etcd.ports()[0]);
+    let gateway = store(&etcd.url_on(&[proxy.port()]));
+    let terms = Terms { detached: true, ..terms(Duration::from_secs(77)) };
+    let keys = || etcd.ctl_says(&["get", "--prefix", "--keys-only", "leasehold:session:"]);
+    soon(gateway.open_for(&terms, &claim("k"))).await.unwrap();
+    assert_eq!(keys().trim(), "");
+    // The request for a lease has the TTL in field 1, and the id in field 2.
+    proxy.drop_reply_to(&[0x08, 77, 0x10]);
+    let session = soon(gateway.open_for(&terms, &claim("k"))).await.unwrap();
+    assert_eq!(proxy.counts().dropped_replies, 1);
+    assert_eq!(keys().trim(), format!("leasehold:session:{}", session.as_str()));
 }
 
 /// The claims of the session still block others.
