@@ -160,7 +160,11 @@ impl Runtime {
             return;
         }
         let mut duty = driver.duty.lock();
-        if duty.thread_rests && may_drive() {
+        if !duty.thread_rests {
+            // The thread drives. This caller may still be alone, and wait for the same work next.
+            return;
+        }
+        if may_drive() {
             drop(duty);
             driver.tokio.block_on(tokio::task::yield_now());
         } else {
@@ -329,6 +333,19 @@ mod tests {
     fn the_thread_takes_over_from_a_caller_that_works() {
         let runtime = driven_here();
         timer(&runtime).recv_timeout(PATIENCE).unwrap();
+    }
+
+    /// The binding for Python polls each request once before it waits for it.
+    #[test]
+    fn work_that_wakes_a_task_does_not_keep_a_lone_caller_from_driving() {
+        let runtime = Runtime::new(Vec::new()).unwrap();
+        let ((begin, begun), (end, ended)) = (mpsc::channel(), mpsc::channel());
+        runtime.spawn(async move { begin.send(()).map(|()| ended.recv()) }).unwrap();
+        begun.recv_timeout(PATIENCE).unwrap();
+        runtime.driver().duty.lock().alone = ALONE;
+        runtime.wait(async { Ok(tokio::spawn(async {})) }).unwrap();
+        end.send(()).unwrap();
+        assert_eq!(runtime.driver().duty.lock().alone, ALONE);
     }
 
     /// An observer of a wait may block.
