@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING, Any
 
 from .errors import Invalid, JobFailed, JobMissed, Unsupported
 from .holds import Held, HeldAll, Leader, Turn
-from .outer import OUTER, holds_around, refuse_nesting
+from .outer import OUTER, holds_around, open_blocks, refuse_nesting
 from .process import this_process
 from .steps import Cancel, Steps, raise_if
 from .way import Grip, Way
@@ -93,7 +93,7 @@ class Calls:
         if cancel is not None:
             raise_if(cancel)
         way = self.way()
-        if wait is None or wait > 0:
+        if open_blocks() and (wait is None or wait > 0):
             refuse_nesting(way, key, wish)
         return way
 

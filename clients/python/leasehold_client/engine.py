@@ -126,6 +126,10 @@ class EngineCall(Pending):
                 await woken
         finally:
             ringing.waiting.pop(number, None)
+        # Only a release returns True. It may have woken the next task, which then runs a turn of
+        # the loop sooner.
+        if result is True and ringing.waiting:
+            ringing.ring()
         return result
 
     def _switch(self, cancel: Cancel | None) -> Any:

@@ -32,11 +32,11 @@ class Held:
         self.key: str = key
         #: The fencing token: greater for each later holder. Send it to what the lock protects.
         self.fence: int = grip.fence
-        self._way, self._grip, self._process = way, grip, os.getpid()
-        self._keeper = this_process()
-        self._keeper.keep(self)
-        if self._keeper.ending_thread is not None:
-            self._keeper.stop_if_ending()
+        keeper = self._keeper = this_process()
+        self._way, self._grip, self._process = way, grip, keeper.id
+        keeper.keep(self)
+        if keeper.ending_thread is not None:
+            keeper.stop_if_ending()
 
     def __repr__(self) -> str:
         return f"<{type(self).__name__} {self.key!r}, fence {self.fence}>"

@@ -5,21 +5,16 @@ from __future__ import annotations
 import contextvars
 import threading
 import weakref
-from typing import Any, NamedTuple
+from typing import Any
 
 from .errors import Nested
 from .steps import running_task
 from .way import Way
 from .wishes import MOST_OUTER, LockWish, OuterHold
 
-
-class OuterBlock(NamedTuple):
-    #: The thread or task that runs the block.
-    caller: weakref.ref[Any]
-    held: Any
-    #: None if the hold was taken before its block.
-    options: dict[str, Any] | None
-
+#: The thread or task that runs a block, its hold, and its options. These are None if the hold was
+#: taken before its block.
+OuterBlock = tuple["weakref.ref[Any]", Any, "dict[str, Any] | None"]
 
 # A new task inherits the context, and may wait for its parent. A thread of a pool gets a new
 # context with its next work.
@@ -31,17 +26,27 @@ def caller() -> Any:
     return running_task() or threading.current_thread()
 
 
+def open_blocks() -> tuple[OuterBlock, ...]:
+    """The blocks around the code that runs. Forgets those that have ended."""
+    outer = OUTER.get()
+    for _, held, _ in outer:
+        if held._is_released:
+            outer = tuple([each for each in outer if not each[1]._is_released])
+            OUTER.set(outer)
+            break
+    return outer
+
+
 def note_block(held: Any, options: dict[str, Any] | None) -> None:
     """Notes that the caller has entered a block. The release of its hold ends the block."""
-    outer = [each for each in OUTER.get() if not each.held._is_released]
-    OUTER.set((*outer, OuterBlock(weakref.ref(caller()), held, options)))
+    OUTER.set((*open_blocks(), (weakref.ref(caller()), held, options)))
 
 
 def refuse_nesting(way: Way, key: str, wish: LockWish) -> None:
     """Raises Nested if outer blocks of this caller leave no room for the wish."""
     units = wish.units or 1
     for owner, held, options in OUTER.get():
-        if options is None or held._is_released or held._way is not way or owner() is not caller():
+        if options is None or held._way is not way or owner() is not caller():
             continue
         if key in getattr(held, "fences", (held.key,)) and held.remaining() > 0.0:
             units += options.get("units") or 1

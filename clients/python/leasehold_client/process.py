@@ -28,6 +28,7 @@ class Process:
     """The state of the client that a forked child does not inherit."""
 
     def __init__(self) -> None:
+        self.id = os.getpid()
         self.holds: set[Kept] = set()
         self.ways: weakref.WeakSet[Way] = weakref.WeakSet()
         self.last_words: list[Callable[[], object]] = []
