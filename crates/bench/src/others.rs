@@ -16,7 +16,7 @@ use tokio::time::timeout;
 use crate::effort::Effort;
 use crate::fleet::fairness;
 use crate::partner::Partner;
-use crate::peers::{Advisory, Peer as _, Rslock};
+use crate::peers::{Advisory, Peer as _, Rslock, Turns};
 use crate::ratio::{Ratio, median};
 use crate::subject::Subject;
 use crate::table::{Cell, Table};
@@ -31,14 +31,16 @@ const LIMIT: Duration = Duration::from_mins(1);
 pub(crate) const LIBRARY: &str = "leasehold";
 const PROGRAM: &str = "leasehold run";
 const WITH_ROWS: &str = "pg_advisory_lock, with a row and a fence";
+const IN_TURNS: &str = "rslock, with turns";
 /// The locks, each with its store, and with the part of leasehold that does the same.
-const LOCKS: [(&str, &str, &str); 11] = [
+const LOCKS: [(&str, &str, &str); 12] = [
     ("SQLite", "filelock", LIBRARY),
     ("SQLite", "flock", PROGRAM),
     ("Redis", "redis-py", LIBRARY),
     ("Redis", "python-redis-lock", LIBRARY),
     ("Redlock, 5 servers", "node-redlock", LIBRARY),
     ("Redlock, 5 servers", "rslock", LIBRARY),
+    ("Redlock, 5 servers", IN_TURNS, LIBRARY),
     ("PostgreSQL", "pg_advisory_lock", LIBRARY),
     ("PostgreSQL", WITH_ROWS, LIBRARY),
     ("etcd", "etcdctl lock", PROGRAM),
@@ -196,11 +198,18 @@ pub(crate) async fn take_part() {
             answer(async || pairs(&mutex, 1).await).await;
             client.close().await.unwrap();
         }
-        "rslock" => {
+        "rslock" | IN_TURNS => {
             let servers = place(url).split(',').map(|server| format!("redis://{server}"));
-            let mut rslock = Rslock::new(servers.collect());
+            let servers: Vec<_> = servers.collect();
+            let mut turns =
+                if lock == IN_TURNS { Some(Turns::at(&servers[0]).await) } else { None };
+            let mut rslock = Rslock::new(servers);
             answer(async || {
-                rslock.pairs(1, 1).await;
+                let pair = rslock.pairs(1, 1);
+                match &mut turns {
+                    Some(turns) => turns.take(pair).await,
+                    None => drop(pair.await),
+                }
             })
             .await;
         }

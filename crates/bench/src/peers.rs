@@ -7,6 +7,8 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 use futures::future::{FutureExt, LocalBoxFuture, join_all, try_join_all};
+use redis::AsyncTypedCommands as _;
+use redis::aio::MultiplexedConnection;
 use rslock::LockManager;
 use tokio_postgres::{NoTls, Statement};
 
@@ -87,6 +89,29 @@ impl Peer for Rslock {
             Some(took)
         }
         .boxed_local()
+    }
+}
+
+/// The least that equal parts add to a lock whose waiters poll: one server passes a baton from
+/// process to process. The baton of a process that dies is lost.
+pub(crate) struct Turns(MultiplexedConnection);
+
+impl Turns {
+    pub(crate) async fn at(url: &str) -> Self {
+        let client = redis::Client::open(url).unwrap();
+        let patient = redis::AsyncConnectionConfig::new().set_response_timeout(None);
+        let connection = client.get_multiplexed_async_connection_with_config(&patient).await;
+        let mut connection = connection.unwrap();
+        if connection.set_nx("baton made", 1).await.unwrap() {
+            connection.rpush("baton", 1).await.unwrap();
+        }
+        Self(connection)
+    }
+
+    pub(crate) async fn take(&mut self, turn: impl Future) {
+        self.0.blpop("baton", 0.0).await.unwrap();
+        turn.await;
+        self.0.rpush("baton", 1).await.unwrap();
     }
 }
 
