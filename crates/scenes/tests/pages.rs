@@ -204,10 +204,10 @@ async fn postgres() {
     let command =
         [psql.to_str().unwrap(), "-h", &host, "-p", &port, "-U", "postgres", "-d", database];
     shell.tool("psql", &words(command));
-    for part in ["tables", "life", "functions", "batches", "doorbell", "records"] {
-        let (beside, part) = (env!("CARGO_MANIFEST_DIR"), format!("{part}.sql"));
-        let beside = Path::new(beside).join("../stores/postgres/src");
-        fs::copy(beside.join(&part), shell.path().join(&part)).unwrap();
+    for name in ["tables", "life", "functions", "batches", "doorbell", "records"] {
+        let beside = concat!(env!("CARGO_MANIFEST_DIR"), "/../stores/postgres/src");
+        let file = format!("{name}.sql");
+        fs::copy(Path::new(beside).join(&file), shell.path().join(&file)).unwrap();
     }
     shell.follow(&page("postgres"), "Permissions");
     look(&shell, "postgres", &server.url()).await;
