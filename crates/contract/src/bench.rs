@@ -32,11 +32,6 @@ pub trait Bench: fmt::Debug + Send + Sync {
         vec![self.worker()]
     }
 
-    /// The TTL of the turmoil. The service must answer in a fraction of it while it is busy.
-    fn turmoil_ttl(&self) -> Duration {
-        Duration::from_secs(1)
-    }
-
     /// The server behind the store, if there is a server that can be stopped.
     fn server(&self) -> Option<&dyn Server>;
 

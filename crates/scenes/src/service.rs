@@ -2,7 +2,6 @@
 
 use std::process::Command;
 use std::sync::Arc;
-use std::time::Duration;
 
 use futures::future::{BoxFuture, FutureExt};
 use leasehold::store::Store;
@@ -36,9 +35,6 @@ fn patient(url: &str) -> String {
 
 /// A service with real servers.
 pub trait Service: Server {
-    /// See [`Bench::turmoil_ttl`].
-    const TURMOIL_TTL: Duration = Duration::from_secs(1);
-
     /// The URL for all clients, with [`PASSWORD`].
     fn url(&self) -> String;
 
@@ -68,10 +64,6 @@ impl<S: Service> Bench for ServiceBench<S> {
 
     fn worker(&self) -> Command {
         worker::command(&self.0.url())
-    }
-
-    fn turmoil_ttl(&self) -> Duration {
-        S::TURMOIL_TTL
     }
 
     fn server(&self) -> Option<&dyn Server> {

@@ -49,6 +49,8 @@ pub(crate) struct TortureArgs {
     #[arg(long, value_name = "N", default_value_t = 6, value_parser = clap::value_parser!(u8).range(3..=100))]
     pub(crate) workers: u8,
     /// The TTL of the locks [default: the shortest that the store allows, and at least 1s]
+    ///
+    /// If the store's clock is uncertain, as that of a bucket, the default is up to 4s.
     #[arg(long, value_name = "DURATION", value_parser = duration::parse)]
     pub(crate) ttl: Option<Duration>,
     /// How long a released lock stays in its process, as with `linger` of the library

@@ -76,7 +76,7 @@ pub(crate) async fn torture(args: &TortureArgs, common: &Common, output: Output)
     let seed = args.seed.unwrap_or_else(turmoil::any_seed);
     let plan = Plan {
         seed,
-        ttl: args.ttl.unwrap_or_else(|| shortest.max(Duration::from_secs(1))),
+        ttl: args.ttl.unwrap_or_else(|| turmoil::usual_ttl(&guarantees)),
         processes: args.workers.into(),
         rounds: 1,
         time: args.time,

@@ -12,6 +12,7 @@ mod worker;
 
 use std::time::Duration;
 
+use leasehold::store::Guarantees;
 use leasehold::{Property, clock};
 
 use crate::Bench;
@@ -129,6 +130,16 @@ fn number(variable: &str) -> Option<u64> {
     Some(value.parse().unwrap_or_else(|error| panic!("{variable}={value}: {error}")))
 }
 
+/// A TTL that lets many leases lapse in a short run, and that a busy store still renews in time.
+#[must_use]
+pub fn usual_ttl(guarantees: &Guarantees) -> Duration {
+    const SECOND: Duration = Duration::from_secs(1);
+    // The stores with an uncertain clock keep a whole line in one value. Its writes take turns, and
+    // in a busy bucket each may take a second.
+    let in_turns = guarantees.clock_uncertainty.min(SECOND) * 4;
+    guarantees.min_ttl.max(SECOND).max(in_turns)
+}
+
 /// A seed for a run that nobody wants to repeat.
 #[must_use]
 pub fn any_seed() -> u64 {
@@ -141,7 +152,7 @@ pub(crate) async fn run(bench: &dyn Bench) {
     let seed = number("LEASEHOLD_TURMOIL_SEED").unwrap_or_else(any_seed);
     // The seed is shown if the case fails.
     println!("LEASEHOLD_TURMOIL_SEED={seed}");
-    let ttl = bench.handle().guarantees().min_ttl.max(bench.turmoil_ttl());
+    let ttl = usual_ttl(&bench.handle().guarantees());
     let (processes, rounds, time) = (6, rounds(), Duration::ZERO);
     let plan = Plan { seed, ttl, processes, rounds, time, faults: Fault::ALL.to_vec() };
     let Report { faults, verdict, writes, history, .. } = torture(bench, &plan).await;

@@ -2,7 +2,6 @@
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
-use std::time::Duration;
 
 use leasehold::{Client, ErrorKind};
 use leasehold_contract::{Link, Server, essential_cases, run_each};
@@ -23,9 +22,6 @@ impl Folder {
 }
 
 impl Service for Folder {
-    /// On a busy machine, a write that races with others takes a second.
-    const TURMOIL_TTL: Duration = Duration::from_secs(4);
-
     fn url(&self) -> String {
         self.0.url(&self.1)
     }
