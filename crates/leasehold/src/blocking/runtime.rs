@@ -337,7 +337,7 @@ mod tests {
 
     /// The binding for Python polls each request once before it waits for it.
     #[test]
-    fn work_that_wakes_a_task_does_not_keep_a_lone_caller_from_driving() {
+    fn a_lone_caller_stays_alone_if_its_work_wakes_a_task() {
         let runtime = Runtime::new(Vec::new()).unwrap();
         let ((begin, begun), (end, ended)) = (mpsc::channel(), mpsc::channel());
         runtime.spawn(async move { begin.send(()).map(|()| ended.recv()) }).unwrap();
