@@ -2,7 +2,8 @@
 
 use k8s_openapi::api::coordination::v1::Lease;
 use kube::config::{KubeConfigOptions, Kubeconfig};
-use leasehold::Client;
+use leasehold::{Client, Key, Lock, stores};
+use leasehold_register::{Register, Swapped, Value};
 use leasehold_testbed::postgres::PASSWORD;
 use leasehold_testbed::{Kubernetes, Mongodb, Mysql, SeaweedFs};
 use mongodb::bson::{Document, doc};
@@ -21,7 +22,7 @@ pub(crate) const NAME: &str = "registers";
 /// The pairs in a round.
 const PAIRS: usize = 200;
 
-pub(crate) async fn measure(effort: Effort) -> Table<4> {
+pub(crate) async fn measure(effort: Effort) -> Table<5> {
     // The futures are large, so they are on the heap.
     let rows = vec![
         Box::pin(mysql("MariaDB", Mysql::mariadb().start(), effort)).await,
@@ -33,7 +34,7 @@ pub(crate) async fn measure(effort: Effort) -> Table<4> {
     Table {
         name: NAME,
         title: "Stores over a register: acquire and release, one task".to_owned(),
-        columns: ["store", "raw: twice", "pairs/s", "ours / raw"],
+        columns: ["store", "raw: twice", "pairs/s", "ours / raw", "the backend alone / raw"],
         rows,
         plot: None,
     }
@@ -42,25 +43,48 @@ pub(crate) async fn measure(effort: Effort) -> Table<4> {
 /// `write` replaces the version with this number by the next one, and checks that it did.
 async fn row(
     [name, raw_name]: [&'static str; 2],
-    url: &str,
+    (url, backend): (&str, impl Register),
     effort: Effort,
     mut write: impl AsyncFnMut(u32),
-) -> [Cell; 4] {
+) -> [Cell; 5] {
     let client = Client::open(url).unwrap();
     let mutex = client.mutex("bench").unwrap();
     let (count, mut version) = (u32::try_from(effort.count(PAIRS)).unwrap(), 0);
-    let raw = async || {
+    let mut raw = async || {
         for _ in 0..2 * count {
             write(version).await;
             version += 1;
         }
     };
-    let (rate, ratio) = versus(count, effort, async || pairs(&mutex, count).await, raw).await;
+    let (rate, ratio) = versus(count, effort, async || pairs(&mutex, count).await, &mut raw).await;
+    let alone = Box::pin(writes_of(backend, &mutex, count)).await;
+    let (_, alone) = versus(count, effort, alone, raw).await;
     client.close().await.unwrap();
-    [name.into(), raw_name.into(), rate.into(), ratio.into()]
+    [name.into(), raw_name.into(), rate.into(), ratio.into(), alone.into()]
 }
 
-async fn mysql(name: &'static str, server: Mysql, effort: Effort) -> [Cell; 4] {
+/// The writes of `count` pairs, with their values, but without the rules and the library.
+async fn writes_of(backend: impl Register, mutex: &Lock, count: u32) -> impl AsyncFnMut() {
+    let guard = mutex.lock().await.unwrap();
+    let held = backend.read(mutex.key()).await.unwrap();
+    guard.release().await.unwrap();
+    let free = backend.read(mutex.key()).await.unwrap();
+    let (key, time, mut last) = (Key::new("backend").unwrap(), free.time, None);
+    let texts = [held, free].map(|loaded| loaded.stored.unwrap().text);
+    async move || {
+        for _ in 0..count {
+            for text in &texts {
+                let swapped = backend.swap(&key, last.as_ref(), Value::new(text, time)).await;
+                let Swapped::Written { version, .. } = swapped.unwrap() else {
+                    panic!("a conflict")
+                };
+                last = Some(version);
+            }
+        }
+    }
+}
+
+async fn mysql(name: &'static str, server: Mysql, effort: Effort) -> [Cell; 5] {
     // The driver would change to the socket, and the store stays with TCP.
     let url = format!("{}?prefer_socket=false", server.url());
     let mut raw = mysql_async::Conn::from_url(url).await.unwrap();
@@ -72,10 +96,12 @@ async fn mysql(name: &'static str, server: Mysql, effort: Effort) -> [Cell; 4] {
         raw.exec_drop(&update, (version + 1, version)).await.unwrap();
         assert_eq!(raw.affected_rows(), 1);
     };
-    row([name, "`UPDATE … WHERE version = ?`, prepared"], &server.url(), effort, write).await
+    let url = server.url();
+    let ours = (&*url, stores::mysql::Table::new(&url).unwrap());
+    row([name, "`UPDATE … WHERE version = ?`, prepared"], ours, effort, write).await
 }
 
-async fn mongodb(effort: Effort) -> [Cell; 4] {
+async fn mongodb(effort: Effort) -> [Cell; 5] {
     let server = Mongodb::start();
     let client = mongodb::Client::with_uri_str(server.url()).await.unwrap();
     let raw = client.default_database().unwrap().collection::<Document>("raw");
@@ -85,10 +111,12 @@ async fn mongodb(effort: Effort) -> [Cell; 4] {
         let update = raw.update_one(doc! { "_id": 1, "version": version }, next);
         assert_eq!(update.write_concern(WriteConcern::majority()).await.unwrap().matched_count, 1);
     };
-    row(["MongoDB", "`update_one` of a version, `w: majority`"], &server.url(), effort, write).await
+    let url = server.url();
+    let ours = (&*url, stores::mongodb::Collection::new(&url).unwrap());
+    row(["MongoDB", "`update_one` of a version, `w: majority`"], ours, effort, write).await
 }
 
-async fn kubernetes(effort: Effort) -> [Cell; 4] {
+async fn kubernetes(effort: Effort) -> [Cell; 5] {
     let cluster = Kubernetes::start();
     let file = Kubeconfig::read_from(cluster.admin()).unwrap();
     let config = kube::Config::from_custom_kubeconfig(file, &KubeConfigOptions::default()).await;
@@ -102,7 +130,9 @@ async fn kubernetes(effort: Effort) -> [Cell; 4] {
         lease.spec.get_or_insert_default().holder_identity = Some(version.to_string());
         lease = raw.replace("raw", &plainly, &lease).await.unwrap();
     };
-    row(["Kubernetes", "`Api::replace` of a Lease"], &cluster.url("default"), effort, write).await
+    let url = cluster.url("default");
+    let ours = (&*url, stores::kubernetes::Leases::new(&url).unwrap());
+    row(["Kubernetes", "`Api::replace` of a Lease"], ours, effort, write).await
 }
 
 /// Goes to the server, whatever proxy the environment names.
@@ -117,7 +147,7 @@ impl HttpConnector for Direct {
     }
 }
 
-async fn seaweedfs(effort: Effort) -> [Cell; 4] {
+async fn seaweedfs(effort: Effort) -> [Cell; 5] {
     let server = SeaweedFs::start();
     // With keys, the driver asks nobody for credentials.
     let raw = AmazonS3Builder::new()
@@ -134,5 +164,7 @@ async fn seaweedfs(effort: Effort) -> [Cell; 4] {
         let written = raw.put_opts(&path, value, condition.clone().into()).await.unwrap();
         condition = PutMode::Update(written.into());
     };
-    row(["SeaweedFS (S3)", "`put_opts` with `If-Match`"], &server.url("ours"), effort, write).await
+    let url = server.url("ours");
+    let ours = (&*url, stores::s3::Bucket::new(&url).unwrap());
+    row(["SeaweedFS (S3)", "`put_opts` with `If-Match`"], ours, effort, write).await
 }
