@@ -86,4 +86,8 @@ installer() {
 }
 
 # That it runs: the figures of such a short run are of no use.
-benchmark() { cargo test "${build[@]}" --bench locks -- --quick; }
+benchmark() {
+    local stores=(sqlite redis)
+    [[ $tier != nightly ]] || stores=()
+    cargo test "${build[@]}" --bench locks -- --quick "${stores[@]}"
+}

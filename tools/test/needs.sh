@@ -176,7 +176,8 @@ name_what_did_not_run() {
             tests_beyond_tier
             ;;
         all)
-            echo "Only ./test --nightly compiles each store alone, and runs more than the essential cases of:"
+            echo "Only ./test --nightly compiles each store alone, tries the benchmark on all stores, and runs"
+            echo "more than the essential cases of:"
             tests_beyond_tier
             ;;
     esac
