@@ -60,11 +60,12 @@ BEGIN
         RETURN NULL;
     END IF;
     PERFORM FROM leasehold.locks WHERE id = leasehold.lock_of(the_key) FOR UPDATE;
-    -- Behind a mutex, each claim waits.
+    -- Behind a mutex, each claim waits. An upgraded table has no default for `kept` (upgrade.sql).
     WITH last AS (SELECT id, ticket, key_limit FROM leasehold.claims
         WHERE key = the_key COLLATE "C" ORDER BY ticket DESC LIMIT 1)
     INSERT INTO leasehold.claims SELECT the_session, the_claim, the_key,
-            greatest((date_part('epoch', at) * 1000000)::bigint, last.ticket + 1), 1, 1, the_note, at
+            greatest((date_part('epoch', at) * 1000000)::bigint, last.ticket + 1), 1, 1, the_note,
+            at, NULL, NULL, false
         FROM last, leasehold.sessions s
         WHERE last.key_limit = 1 AND s.id = the_session AND NOT s.dead AND NOT s.kept
             AND s.expires > at AND s.grants_from <= at

@@ -148,7 +148,7 @@ async fn rule_1_the_short_ways_are_for_living_holders_only() {
 }
 
 /// Lets eight clients take turns, and checks their fences.
-async fn take_turns(server: &Server) {
+pub(super) async fn take_turns(server: &Server) {
     let last = AtomicU64::new(0);
     let turns = async |client: Client| {
         for _ in 0..25 {

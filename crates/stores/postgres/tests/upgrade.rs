@@ -126,6 +126,17 @@ async fn holds_records_and_fences_go_on_after_an_upgrade() {
 }
 
 /// These holds are not on the disk. Their process takes another row of `life` for a crash.
+/// Upgraded tables differ from new ones: a column may lack its default.
+#[tokio::test]
+async fn the_short_ways_of_a_line_work_after_an_upgrade() {
+    let server = Server::start();
+    for release in [THIRD, FIRST] {
+        release.restore(&server).await;
+        super::doorbell::take_turns(&server).await;
+        leasehold_scenes::node::detached_pair(&client(&server.url())).await;
+    }
+}
+
 #[tokio::test]
 async fn the_life_of_version_1_goes_on() {
     let server = Server::start();
