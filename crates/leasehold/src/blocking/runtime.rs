@@ -339,12 +339,12 @@ mod tests {
     #[test]
     fn a_lone_caller_stays_alone_if_its_work_wakes_a_task() {
         let runtime = Runtime::new(Vec::new()).unwrap();
-        let ((begin, begun), (end, ended)) = (mpsc::channel(), mpsc::channel());
-        runtime.spawn(async move { begin.send(()).map(|()| ended.recv()) }).unwrap();
-        begun.recv_timeout(PATIENCE).unwrap();
+        let ((tell, started), (finish, told)) = (mpsc::channel(), mpsc::channel());
+        runtime.spawn(async move { tell.send(()).map(|()| told.recv()) }).unwrap();
+        started.recv_timeout(PATIENCE).unwrap();
         runtime.driver().duty.lock().alone = ALONE;
         runtime.wait(async { Ok(tokio::spawn(async {})) }).unwrap();
-        end.send(()).unwrap();
+        finish.send(()).unwrap();
         assert_eq!(runtime.driver().duty.lock().alone, ALONE);
     }
 
