@@ -125,7 +125,6 @@ async fn holds_records_and_fences_go_on_after_an_upgrade() {
     }
 }
 
-/// These holds are not on the disk. Their process takes another row of `life` for a crash.
 /// Upgraded tables differ from new ones: a column may lack its default.
 #[tokio::test]
 async fn the_short_ways_of_a_line_work_after_an_upgrade() {
@@ -137,6 +136,7 @@ async fn the_short_ways_of_a_line_work_after_an_upgrade() {
     }
 }
 
+/// These holds are not on the disk. Their process takes another row of `life` for a crash.
 #[tokio::test]
 async fn the_life_of_version_1_goes_on() {
     let server = Server::start();
