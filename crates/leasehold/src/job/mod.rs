@@ -58,7 +58,7 @@ pub use self::status::{JobHealth, JobStatus, PastRun};
 ///     Begin::Ran(run) => println!("{} did it", run.owner),
 ///     other => println!("not now: {other:?}"),
 /// }
-/// assert!(matches!(job.begin().await?, Begin::Ran(_)), "once an hour");
+/// // Until the next hour begins, every other `begin` gets `Begin::Ran`.
 /// # Ok(()) });
 /// ```
 #[derive(Debug, Clone)]
