@@ -5,7 +5,7 @@ use std::time::Duration;
 use leasehold::stores::redlock::Vote;
 use leasehold::{Effect, ErrorKind};
 use leasehold_core::{Claim, Enter, Left, Renewed};
-use leasehold_testbed::{Memory, Proxy};
+use leasehold_testbed::{Memory, Proxy, Redis};
 
 use crate::{Node, RedlockNode as _, claim, places, quorum, soon, until, votes};
 
@@ -36,11 +36,20 @@ async fn a_server_that_forgot_gets_the_token_again_and_counts_later() {
     }
     assert_eq!(places(&servers, &held), 3);
     renews_until(&node, &held, || places(&servers[3..], &held) == 2).await;
-    // The tokens are at these servers now, and a later renewal must prove them. Chance decides
-    // which server proves its token first.
-    for _ in 0..5 {
-        assert!(node.extends(&held).await);
-    }
+    // The tokens are at these servers now. They count after a renewal that is sent when the client
+    // has read their answers, and chance decides when that is.
+    soon(async {
+        loop {
+            assert!(node.extends(&held).await);
+            servers[..2].iter().for_each(Redis::pause);
+            let without_two = node.try_renew(std::slice::from_ref(&held)).await;
+            servers[..2].iter().for_each(Redis::resume);
+            if without_two.is_ok() {
+                break;
+            }
+        }
+    })
+    .await;
     servers[0].kill();
     servers[1].kill();
     assert!(node.extends(&held).await, "the majority needs both that were given it anew");
