@@ -11,7 +11,8 @@ use crate::{Bench, Reach};
 
 async fn examine(store: Arc<dyn Store>) -> leasehold::Result<Examination> {
     let client = client(store, PATIENT);
-    let found = soon("an examination", client.examine("try/")).await;
+    // Only the limit of the case bounds it, because a bucket may stall each racing write for seconds.
+    let found = client.examine("try/").await;
     client.close().await.expect("nothing is held");
     found
 }
