@@ -1,7 +1,7 @@
 """A worker of torture.py. It takes one lock again and again, and works while it holds the lock.
 
     toil.py redis-py|python-redis-lock|psycopg|kazoo SERVER
-    toil.py filelock FILE
+    toil.py filelock|filelock-turns FILE
                         locks with the library
     toil.py loop COMMAND…
                         runs a program that locks, again and again; below it runs `toil.py command`
@@ -176,6 +176,23 @@ def filelock(file):
     return section
 
 
+def filelock_turns(file):
+    """filelock behind a turnstile: a process that has released it lets the next one go first."""
+    from fcntl import LOCK_EX, LOCK_UN, flock
+
+    locked = filelock(file)
+    gate, turn = (os.open(f"{file}.{name}", os.O_CREAT) for name in ("gate", "turn"))
+
+    def section(work):
+        flock(gate, LOCK_EX)
+        flock(turn, LOCK_EX)
+        flock(gate, LOCK_UN)
+        locked(work)
+        flock(turn, LOCK_UN)
+
+    return section
+
+
 def loop(command):
     while True:
         say("want")
@@ -205,6 +222,7 @@ def main():
     else:
         libraries = {"redis-py": redis_py, "python-redis-lock": python_redis_lock}
         libraries |= {"psycopg": psycopg, "kazoo": kazoo, "filelock": filelock}
+        libraries |= {"filelock-turns": filelock_turns}
         section = libraries[verb](*rest)
         if HOME:
             again(section)

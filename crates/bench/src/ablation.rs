@@ -9,15 +9,11 @@ use leasehold::store::{Claim, ClaimId, Enter, Left, Place, SessionId, Store, Ter
 use leasehold::{Client, Key, Lock, Note};
 
 use crate::effort::Effort;
-use crate::ratio::{Ratio, median, medians};
+use crate::ratio::{Ratio, TURNS, median};
 use crate::raw::{Raw, Step};
 use crate::subject::Subject;
 use crate::table::Table;
 use crate::{pairs, rate};
-
-/// The turns of each step in a round. The steps differ little, and the speed of a shared machine
-/// changes within a second. So the turns are short.
-const TURNS: usize = 20;
 
 /// All steps of a store take turns.
 pub(crate) async fn measure(subjects: &mut [Subject], effort: Effort) -> Table<5> {
@@ -39,15 +35,11 @@ pub(crate) async fn measure(subjects: &mut [Subject], effort: Effort) -> Table<5
         }
         let fenced = steps.iter().position(|(step, _)| step.starts_with("a fence"));
         for (at, (step, _)) in steps.iter().enumerate() {
-            let own = &rates[at][TURNS..];
-            let ratio = |other: usize| {
-                let each = own.iter().zip(&rates[other][TURNS..]).map(|(own, other)| own / other);
-                Ratio::over(medians(&each.collect::<Vec<_>>(), effort.rounds()))
-            };
+            let ratio = |other: usize| Ratio::of_turns(&rates[at], &rates[other]);
             rows.push([
                 subject.name.into(),
                 (*step).into(),
-                (1e6 / median(own.to_vec())).into(),
+                (1e6 / median(rates[at][TURNS..].to_vec())).into(),
                 ratio(0).into(),
                 fenced.filter(|fenced| *fenced < at).map(ratio).into(),
             ]);

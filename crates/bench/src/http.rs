@@ -11,7 +11,7 @@ use axum::extract::{Path, State};
 use axum::routing::post;
 use axum::{Json, Router};
 use futures::future::{FutureExt as _, LocalBoxFuture, join_all};
-use leasehold::Client;
+use leasehold::{Claimed, Client};
 use leasehold_gateway::Settings;
 use serde_json::{Value, json};
 use tokio::net::TcpListener;
@@ -19,6 +19,7 @@ use tokio::task::JoinHandle;
 
 use crate::caller::Caller;
 use crate::effort::Effort;
+use crate::ratio::Ratio;
 use crate::raw::{Raw, RawPostgres, RawRedis, Step};
 use crate::subject::Subject;
 use crate::table::Table;
@@ -39,7 +40,7 @@ async fn beside_gateway<T>(url: &str, work: impl AsyncFnOnce(SocketAddr) -> T) -
     done
 }
 
-pub(crate) async fn measure(subjects: &mut [Subject], effort: Effort) -> Table<7> {
+pub(crate) async fn measure(subjects: &mut [Subject], effort: Effort) -> Table<8> {
     let mut rows = Vec::new();
     for subject in subjects.iter().filter(|subject| subject.is_reachable()) {
         let client = Client::open(&subject.url).unwrap();
@@ -60,6 +61,10 @@ pub(crate) async fn measure(subjects: &mut [Subject], effort: Effort) -> Table<7
             (library, Some(versus(count, effort, ours, async || peer.pairs(count).await).await.1))
         };
         let ((rate, to_library), to_peer) = beside_gateway(&subject.url, measuring).await;
+        let without_http = match &mut peer {
+            Some((_, peer)) => Some(claims_versus(&subject.url, count, effort, &mut **peer).await),
+            None => None,
+        };
         took.sort_unstable_by(f64::total_cmp);
         let at = |share: usize| took[took.len() * share / 100];
         rows.push([
@@ -68,6 +73,7 @@ pub(crate) async fn measure(subjects: &mut [Subject], effort: Effort) -> Table<7
             to_library.into(),
             peer.map_or("–", |(name, _)| name).into(),
             to_peer.into(),
+            without_http.into(),
             at(50).into(),
             at(99).into(),
         ]);
@@ -82,12 +88,30 @@ pub(crate) async fn measure(subjects: &mut [Subject], effort: Effort) -> Table<7
             "HTTP / library",
             "peer",
             "HTTP / peer",
+            "its claims without HTTP / peer",
             "median, ms",
             "p99, ms",
         ],
         rows,
         plot: None,
     }
+}
+
+/// Compares the calls that the gateway makes of the library with the peer.
+async fn claims_versus(url: &str, count: u32, effort: Effort, peer: &mut dyn Raw) -> Ratio {
+    let client = Client::builder().url(url).detached(true).build().unwrap();
+    let mutex = client.mutex("detached").unwrap();
+    let claims = async || {
+        for _ in 0..count {
+            let claimed = client.try_claim(&mutex).await.unwrap();
+            let Claimed::Held(grant, _) = claimed else { panic!("{claimed:?}") };
+            client.release(&grant).await.unwrap();
+            client.end(&grant).await.unwrap();
+        }
+    };
+    let (_, ratio) = versus(count, effort, claims, async || peer.pairs(count).await).await;
+    client.close().await.unwrap();
+    ratio
 }
 
 /// A lock that also outlives its process, or the least that HTTP needs.

@@ -32,9 +32,11 @@ pub(crate) const LIBRARY: &str = "leasehold";
 const PROGRAM: &str = "leasehold run";
 const WITH_ROWS: &str = "pg_advisory_lock, with a row and a fence";
 const IN_TURNS: &str = "rslock, with turns";
+const FILE_IN_TURNS: &str = "filelock, with turns";
 /// The locks, each with its store, and with the part of leasehold that does the same.
-const LOCKS: [(&str, &str, &str); 12] = [
+const LOCKS: [(&str, &str, &str); 13] = [
     ("SQLite", "filelock", LIBRARY),
+    ("SQLite", FILE_IN_TURNS, LIBRARY),
     ("SQLite", "flock", PROGRAM),
     ("Redis", "redis-py", LIBRARY),
     ("Redis", "python-redis-lock", LIBRARY),
@@ -160,7 +162,10 @@ fn ratio(ours: &[f64], theirs: &[f64]) -> Ratio {
 
 pub(crate) fn start(lock: &str, url: &str, program: &Path) -> Partner {
     match lock {
-        "filelock" => Partner::of(&mut measured(lock, &format!("{}.lock", place(url))).into()),
+        "filelock" | FILE_IN_TURNS => {
+            let verb = lock.replace(", with ", "-");
+            Partner::of(&mut measured(&verb, &format!("{}.lock", place(url))).into())
+        }
         "redis-py" | "python-redis-lock" | "node-redlock" | "kazoo" | "curator" => {
             Partner::of(&mut measured(lock, place(url)).into())
         }

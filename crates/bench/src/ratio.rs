@@ -1,5 +1,9 @@
 //! Medians, and ratios with their noise.
 
+/// The turns in a round, for things that differ little. The speed of a shared machine changes within
+/// a second, so they take short turns.
+pub(crate) const TURNS: usize = 20;
+
 /// A ratio that was measured in several rounds.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Ratio {
@@ -13,6 +17,12 @@ impl Ratio {
         let least = rounds.iter().copied().fold(f64::INFINITY, f64::min);
         let most = rounds.iter().copied().fold(0.0, f64::max);
         Self { median: median(rounds), least, most }
+    }
+
+    /// The ratio of two rates that were measured in turns. The first round warms up.
+    pub(crate) fn of_turns(ours: &[f64], theirs: &[f64]) -> Self {
+        let each = ours.iter().zip(theirs).skip(TURNS).map(|(ours, theirs)| ours / theirs);
+        Self::over(medians(&each.collect::<Vec<_>>(), ours.len() / TURNS - 1))
     }
 
     /// Whether the ratio differs more from round to round than it differs from 1.

@@ -14,13 +14,14 @@ use object_store::client::{HttpClient, HttpConnector};
 use object_store::{ClientOptions, ObjectStore as _, PutMode};
 
 use crate::effort::Effort;
+use crate::ratio::{Ratio, TURNS, median};
 use crate::table::{Cell, Table};
-use crate::{pairs, versus};
+use crate::{pairs, rate};
 
 pub(crate) const NAME: &str = "registers";
 
-/// The pairs in a round.
-const PAIRS: usize = 200;
+/// The pairs in a turn.
+const PAIRS: usize = 10;
 
 pub(crate) async fn measure(effort: Effort) -> Table<5> {
     // The futures are large, so they are on the heap.
@@ -56,11 +57,17 @@ async fn row(
             version += 1;
         }
     };
-    let (rate, ratio) = versus(count, effort, async || pairs(&mutex, count).await, &mut raw).await;
-    let alone = Box::pin(writes_of(backend, &mutex, count)).await;
-    let (_, alone) = versus(count, effort, alone, raw).await;
+    let mut alone = Box::pin(writes_of(backend, &mutex, count)).await;
+    let (mut of_ours, mut of_raw, mut of_backend) = (Vec::new(), Vec::new(), Vec::new());
+    for _ in 0..TURNS * (effort.rounds() + 1) {
+        of_ours.push(rate(count, pairs(&mutex, count)).await);
+        of_raw.push(rate(count, raw()).await);
+        of_backend.push(rate(count, alone()).await);
+    }
     client.close().await.unwrap();
-    [name.into(), raw_name.into(), rate.into(), ratio.into(), alone.into()]
+    let to_raw = |rates: &[f64]| Ratio::of_turns(rates, &of_raw).into();
+    let our_rate = median(of_ours[TURNS..].to_vec());
+    [name.into(), raw_name.into(), our_rate.into(), to_raw(&of_ours), to_raw(&of_backend)]
 }
 
 /// The writes of `count` pairs, with their values, but without the rules and the library.

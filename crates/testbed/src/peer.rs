@@ -43,8 +43,8 @@ fn installed() -> PathBuf {
 }
 
 /// The command of a process that measures a lock, and dies with the thread that starts it.
-/// `tests/peers/toil.py` describes what it reads and says. `place` is a file for `filelock`, and
-/// `HOST:PORT,…` for `redis-py`, `python-redis-lock`, `node-redlock`, `kazoo` and `curator`.
+/// `tests/peers/toil.py` describes what it reads and says. `place` is a file for `filelock` and
+/// `filelock-turns`, and `HOST:PORT,…` for the other locks.
 #[must_use]
 pub fn measured(lock: &str, place: &str) -> Command {
     let (scripts, installed) = (root().join("tests/peers"), installed());
