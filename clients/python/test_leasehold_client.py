@@ -2,7 +2,7 @@
 
 The test `outside` of the program runs them, and sets LEASEHOLD (the program), STORE (a URL) and
 CERTIFICATES (a folder).
-Most cases wait for leases. So all files in `tests` and `../cases` run at the same time, each in a
+Most cases wait for leases. So the files in `tests` and `../cases` run at the same time, each in a
 process of its own and over a store of its own. A file also runs alone: `python3 -m unittest
 tests.jobs`, or `CASES=../cases/jobs.txt python3 -m unittest tests.steps`. check.sh runs
 the tests of the native engine.
@@ -33,7 +33,8 @@ def run(number, file):
 
 class ClientTest(unittest.TestCase):
     def test_each_file(self):
-        with ThreadPoolExecutor(len(FILES)) as pool:
+        # The start of all gateways at once would stall a small machine for longer than a lease.
+        with ThreadPoolExecutor(9) as pool:
             for file, done in zip(FILES, pool.map(run, range(1, len(FILES) + 1), FILES)):
                 with self.subTest(file.name):
                     self.assertEqual(done.returncode, 0, done.stderr)

@@ -2,7 +2,6 @@
 
 use std::path::Path;
 use std::process::Command;
-use std::thread;
 
 use leasehold_testbed::{Certificates, Redis};
 
@@ -11,30 +10,27 @@ use crate::serve::access::{entry, guarded};
 
 const REPOSITORY: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../..");
 
-/// Runs the suite of a client over the embedded store, and over a Redis server at the same time. It
-/// mostly waits for leases. Each file of the suite puts its number into the URL of the store.
-fn passes(program: &Path, suite: &str, folder: &str) {
+/// Runs the suite of a client over the embedded store, or over a Redis server. Each file of the
+/// suite puts its number into the URL of the store.
+fn passes(program: &Path, suite: &str, folder: &str, server: Option<&Redis>) {
     let lab = Lab::new();
     let certificates = lab.path("certificates");
     let _ = Certificates::make(&certificates);
-    let run = |store: String| {
-        let done = Command::new(program)
-            .args(suite.split(' '))
-            .current_dir(Path::new(REPOSITORY).join(folder))
-            .env("LEASEHOLD", LEASEHOLD)
-            .env("STORE", &store)
-            .env("CERTIFICATES", &certificates)
-            .env("XDG_CONFIG_HOME", lab.path(""))
-            .output()
-            .unwrap();
-        let said = String::from_utf8_lossy(&done.stdout) + String::from_utf8_lossy(&done.stderr);
-        assert!(done.status.success(), "{store}\n{}\n{said}", failures(&said));
+    let store = match server {
+        Some(server) => format!("{}/NUMBER?timeout=20s", server.url()),
+        None => format!("sqlite:{}", lab.path("NUMBER.db").display()),
     };
-    thread::scope(|scope| {
-        scope.spawn(|| run(format!("sqlite:{}", lab.path("NUMBER.db").display())));
-        let server = Redis::start();
-        run(format!("{}/NUMBER?timeout=20s", server.url()));
-    });
+    let done = Command::new(program)
+        .args(suite.split(' '))
+        .current_dir(Path::new(REPOSITORY).join(folder))
+        .env("LEASEHOLD", LEASEHOLD)
+        .env("STORE", &store)
+        .env("CERTIFICATES", &certificates)
+        .env("XDG_CONFIG_HOME", lab.path(""))
+        .output()
+        .unwrap();
+    let said = String::from_utf8_lossy(&done.stdout) + String::from_utf8_lossy(&done.stderr);
+    assert!(done.status.success(), "{store}\n{}\n{said}", failures(&said));
 }
 
 /// The failed cases of Node's test runner. They come first, because a log may be cut.
@@ -53,17 +49,35 @@ fn failures(said: &str) -> String {
     failures
 }
 
-#[test]
-fn the_python_client_passes_its_own_suite() {
+fn python_passes(server: Option<&Redis>) {
     let python = leasehold_testbed::require("python3", "python3");
-    passes(&python, "-B -W error -m unittest test_leasehold_client", "clients/python");
+    passes(&python, "-B -W error -m unittest test_leasehold_client", "clients/python", server);
+}
+
+fn node_passes(server: Option<&Redis>) {
+    let node = leasehold_testbed::require("node", "nodejs");
+    let _ = leasehold_testbed::require("python3", "python3");
+    passes(&node, "leasehold-client.test.mjs", "clients/node", server);
 }
 
 #[test]
-fn the_node_client_passes_its_own_suite() {
-    let node = leasehold_testbed::require("node", "nodejs");
-    let _ = leasehold_testbed::require("python3", "python3");
-    passes(&node, "leasehold-client.test.mjs", "clients/node");
+fn python_passes_its_own_suite_over_sqlite() {
+    python_passes(None);
+}
+
+#[test]
+fn python_passes_its_own_suite_over_redis() {
+    python_passes(Some(&Redis::start()));
+}
+
+#[test]
+fn node_passes_its_own_suite_over_sqlite() {
+    node_passes(None);
+}
+
+#[test]
+fn node_passes_its_own_suite_over_redis() {
+    node_passes(Some(&Redis::start()));
 }
 
 #[test]

@@ -11,7 +11,7 @@ use crate::{Bench, Reach};
 
 async fn examine(store: Arc<dyn Store>) -> leasehold::Result<Examination> {
     let client = client(store, PATIENT);
-    // Only the limit of the case bounds it, because a bucket may stall each racing write for seconds.
+    // Only the limit of the case bounds it: a bucket may stall each racing write for seconds.
     let found = client.examine("try/").await;
     client.close().await.expect("nothing is held");
     found

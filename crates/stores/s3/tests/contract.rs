@@ -61,9 +61,12 @@ pub(crate) async fn start() -> ServiceBench<Folder> {
 }
 
 /// SeaweedFS stalls racing writes for seconds, so these cases get a server of their own in the
-/// nightly run. The tests of the program run `doctor` too.
-const RACES: [&str; 2] =
-    ["a_hundred_contenders_hold_one_at_a_time", "an_examination_measures_and_judges"];
+/// nightly run. The tests of the program run `doctor` and `once` too.
+const RACES: [&str; 3] = [
+    "a_hundred_contenders_hold_one_at_a_time",
+    "an_examination_measures_and_judges",
+    "of_many_clients_one_does_the_job",
+];
 
 /// Each restart takes 15 s, so one test for all cases would take too long.
 fn run_a_third(first: usize) {
