@@ -1,7 +1,7 @@
 //! Medians, and ratios with their noise.
 
-/// The turns in a round, for things that differ little. The speed of a shared machine changes within
-/// a second, so they take short turns.
+/// The turns in a round, for things that differ little. The speed of a shared machine changes
+/// within a second, so they take short turns.
 pub(crate) const TURNS: usize = 20;
 
 /// A ratio that was measured in several rounds.
