@@ -5,15 +5,15 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures::future::{BoxFuture, ready};
+use leasehold_operations::{LockRequest, OnDeadlock};
 use serde::Deserialize;
 use serde::de::{DeserializeOwned, IgnoredAny};
 use serde_json::{Map, Value, json};
 
-use crate::engine::HoldOptions;
+use crate::engine::{Engine, HoldOptions};
 use crate::handles::Handles;
 use crate::hold::Hold;
 use crate::jobs::Begun;
-use crate::locks::LockRequest;
 use crate::problem::{Problem, Result};
 
 #[derive(Debug, Clone, Copy, Deserialize)]
@@ -44,16 +44,9 @@ enum Operation {
 
 impl Operation {
     const fn has_request(self) -> bool {
-        use Operation::{Acquire, AcquireAll, Begin, Break, Campaign, History, Take};
-        matches!(self, Acquire | AcquireAll | Campaign | Begin | Take | History | Break)
+        use Operation::{Acquire, AcquireAll, Begin, Break, Campaign, History, Proclaim, Take};
+        matches!(self, Acquire | AcquireAll | Campaign | Begin | Take | History | Break | Proclaim)
     }
-}
-
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize)]
-#[serde(rename_all = "snake_case")]
-enum OnDeadlock {
-    Wait,
-    Fail,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize)]
@@ -80,14 +73,13 @@ pub struct Call {
     keys: Vec<String>,
     #[serde(default)]
     prefix: String,
-    /// `None` has no end.
+    /// `None` has no end. This and the next fields are common to locks and jobs. They are read
+    /// here, so that a plain request buffers nothing.
     wait_ms: Option<u64>,
     ttl_ms: Option<u64>,
     owner: Option<String>,
     max_hold_ms: Option<u64>,
     detached: Option<bool>,
-    note: Option<String>,
-    on_deadlock: Option<OnDeadlock>,
     /// The numbers of the holds around the call.
     within: Option<Vec<i64>>,
     away: Option<Away>,
@@ -191,19 +183,8 @@ impl Call {
         let key = std::mem::take(&mut self.key);
         let (options, wait) = (self.options(), millis(self.wait_ms));
         Ok(match self.op {
-            Operation::Acquire => {
-                let request = self.lock(handles)?;
-                Work::granting(async move { engine.acquire(&key, &request, &options, wait).await })
-            }
-            Operation::AcquireAll => {
-                let (keys, request) = (std::mem::take(&mut self.keys), self.lock(handles)?);
-                Work::replying(async move {
-                    engine.acquire_all(&keys, &request, &options, wait).await.map(Reply::Holds)
-                })
-            }
-            Operation::Campaign => {
-                let request = self.lock(handles)?;
-                Work::granting(async move { engine.campaign(&key, &request, &options, wait).await })
+            Operation::Acquire | Operation::AcquireAll | Operation::Campaign => {
+                self.lock(handles, engine, key, options)?
             }
             Operation::Adopt => {
                 let token = self.token.unwrap_or_default();
@@ -258,8 +239,8 @@ impl Call {
         })
     }
 
-    fn ask_hold(self, handles: &Arc<Handles>) -> Result<Work> {
-        let Self { op, ok, code, note, .. } = self;
+    fn ask_hold(mut self, handles: &Arc<Handles>) -> Result<Work> {
+        let Self { op, ok, code, .. } = self;
         let number = given(self.hold, "hold")?;
         let hold = handles.hold(number)?;
         Ok(match op {
@@ -272,7 +253,8 @@ impl Call {
                 Work::of(async move { Ok(json!(lost.await)) })
             }
             Operation::Proclaim => {
-                Work::of(async move { Ok(json!(hold.proclaim(&note.unwrap_or_default()).await?)) })
+                let NewNote { note } = self.request()?;
+                Work::of(async move { Ok(json!(hold.proclaim(&note).await?)) })
             }
             Operation::Detach => {
                 let handles = Arc::clone(handles);
@@ -298,20 +280,41 @@ impl Call {
         }
     }
 
-    fn lock(mut self, handles: &Handles) -> Result<LockRequest> {
+    fn lock(
+        mut self,
+        handles: &Handles,
+        engine: Arc<Engine>,
+        key: String,
+        options: HoldOptions,
+    ) -> Result<Work> {
+        let request: LockRequest = self.request()?;
+        if request.place.is_some() || request.on_deadlock == Some(OnDeadlock::Tell) {
+            let detail = "only a gateway knows `place`, and `tell` for `on_deadlock`; leave it out";
+            return Err(Problem::invalid(detail));
+        }
         let outer = |number: &i64| handles.hold(*number).ok()?.as_outer();
-        Ok(LockRequest {
-            share: self.request()?,
-            note: self.note.unwrap_or_default(),
-            within: self.within.iter().flatten().filter_map(outer).collect(),
-            fail_on_deadlock: self.on_deadlock == Some(OnDeadlock::Fail),
+        let outer = self.within.iter().flatten().filter_map(outer).collect();
+        let (keys, wait) = (self.keys, millis(self.wait_ms));
+        Ok(match self.op {
+            Operation::AcquireAll => Work::replying(async move {
+                engine.acquire_all(&keys, &request, outer, &options, wait).await.map(Reply::Holds)
+            }),
+            Operation::Campaign => Work::granting(async move {
+                engine.campaign(&key, &request, outer, &options, wait).await
+            }),
+            _ => Work::granting(async move {
+                engine.acquire(&key, &request, outer, &options, wait).await
+            }),
         })
     }
 
     /// Reads the fields that only this operation has. A field that is `null` is not given.
     fn request<T: DeserializeOwned>(&mut self) -> Result<T> {
-        let fields = std::mem::take(&mut self.request).into_iter().filter(|(_, it)| !it.is_null());
-        serde_path_to_error::deserialize(Value::Object(fields.collect())).map_err(|error| {
+        let mut fields = std::mem::take(&mut self.request);
+        fields.retain(|_, it| !it.is_null());
+        // The second reading is slower, and knows the path.
+        let read = T::deserialize(&fields).or_else(|_| serde_path_to_error::deserialize(&fields));
+        read.map_err(|error| {
             let why = error.inner().to_string();
             Problem::invalid(match error.path().to_string() {
                 _ if why.starts_with("unknown field") => {
@@ -322,6 +325,14 @@ impl Call {
             })
         })
     }
+}
+
+/// The request of `proclaim`.
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct NewNote {
+    #[serde(default)]
+    note: String,
 }
 
 /// The request of an operation without fields of its own.

@@ -79,7 +79,8 @@ impl Hold {
         self.fence
     }
 
-    /// Its name for [`LockRequest::within`](crate::LockRequest::within). `None` after its end.
+    /// Its name for a wait inside it, as in [`Engine::acquire`](crate::Engine::acquire).
+    /// `None` after its end.
     #[must_use]
     pub fn as_outer(&self) -> Option<OuterHold> {
         let adopted = |_: &Adopted| OuterHold::new(self.key.clone(), Fence::new(self.fence));

@@ -3,8 +3,8 @@
 use std::time::Duration;
 
 use leasehold::{Begin, Error, ErrorKind, Job, clock};
-use leasehold_json::{self as shape, NotBegun, Party};
-use leasehold_operations::JobRequest;
+use leasehold_json::{self as shape, Party};
+use leasehold_operations::{JobAnswer, JobRequest};
 use serde_json::{Value, json};
 
 use crate::engine::{Engine, HoldOptions};
@@ -95,21 +95,14 @@ async fn answer(job: &Job, begun: Begin, is_version: bool) -> Begun {
         Begin::Running(ref ahead) => ahead.holder.as_ref().map(Party::shown),
         _ => None,
     };
-    let NotBegun { outcome, run, pause } = NotBegun::new(key, begun, is_version);
+    let answer = JobAnswer::not_now(key, begun, is_version);
     // Only the errors of a client show the times.
-    let times = match outcome {
+    let times = match answer.outcome {
         "missed" | "failed" => within(PROMPT, job.times()).await.ok().flatten(),
         _ => None,
     };
-    let mut answer = json!({
-        "key": key.as_str(),
-        "outcome": outcome,
-        "run": run,
-        "holder": holder,
-        "times": times.map(shape::Times::from),
-    });
-    if let Some(pause) = pause {
-        answer["pause"] = json!(pause);
-    }
+    let mut answer = json!(JobAnswer { holder, times: times.map(shape::Times::from), ..answer });
+    // Unlike the gateway, the engine leaves out a turn that is `null`.
+    answer.as_object_mut().map(|fields| fields.remove("turn"));
     Begun::Not(answer)
 }

@@ -32,8 +32,10 @@ pub use events::Events;
 pub use handles::Handles;
 pub use hold::Hold;
 pub use jobs::Begun;
+pub use leasehold::OuterHold;
 pub use leasehold_json::millis;
-pub use leasehold_operations::{BreakRequest, HistoryRequest, JobRequest, RateRequest, Share};
-pub use locks::LockRequest;
+pub use leasehold_operations::{
+    BreakRequest, HistoryRequest, JobRequest, LockRequest, OnDeadlock, RateRequest,
+};
 pub use problem::{Problem, Result};
 pub use runtime::Runtime;

@@ -3,59 +3,34 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use leasehold::{Ahead, Attempt, Client, ErrorKind, Grant, Guard, Key, Lock, OuterHold};
-use leasehold_operations::Share;
+use leasehold::{Ahead, Attempt, ErrorKind, Grant, Guard, Key, Lock, OuterHold};
+use leasehold_operations::LockRequest;
 
 use crate::adopted::Adopted;
 use crate::engine::{Engine, HoldOptions};
 use crate::hold::{Hold, HoldKind};
 use crate::problem::{ANSWER, PROMPT, Problem, Result, within};
 
-/// The lock that a caller wants.
-#[derive(Debug, Clone, Default)]
-pub struct LockRequest {
-    /// A text for others to read.
-    pub note: String,
-    /// How much of the key it wants.
-    pub share: Share,
-    /// The holds that the caller keeps while it waits, the innermost last.
-    pub within: Vec<OuterHold>,
-    /// As [`Lock::fail_on_deadlock`].
-    pub fail_on_deadlock: bool,
-}
-
-impl LockRequest {
-    fn lock(&self, client: &Client, key: &str) -> Result<Lock> {
-        let lock = self.share.lock(client, key)?;
-        let lock = if self.fail_on_deadlock { lock.fail_on_deadlock() } else { lock };
-        Ok(if self.note.is_empty() { lock } else { lock.note(&self.note)? })
-    }
-
-    /// Waits inside the holds of the caller. The wait is on the heap, so that thousands of waiters
-    /// without it stay small.
-    fn inside<F: Future>(&self, waiting: F) -> impl Future<Output = F::Output> + use<F> {
-        leasehold::inside(self.within.clone(), Box::pin(waiting))
-    }
-}
-
 /// Each `wait` is the longest wait: zero tries once, and `None` waits for ever, also through
 /// trouble. A call ends at most a few seconds after its wait. A key that is not free is the problem
-/// `held`.
+/// `held`. `outer` has the holds that the caller keeps while it waits, the innermost last. These
+/// arguments and `options` stand for the fields of `request` that a gateway applies itself.
 impl Engine {
     /// Takes a lock.
     pub async fn acquire(
         &self,
         key: &str,
         request: &LockRequest,
+        outer: Vec<OuterHold>,
         options: &HoldOptions,
         wait: Option<Duration>,
     ) -> Result<Hold> {
         let client = self.claimant(&[key], options).await?;
         let lock = request.lock(&client, key)?;
         let guard = match wait {
-            None if request.within.is_empty() => lock.lock().await?,
-            None => request.inside(lock.lock()).await?,
-            Some(wait) => request.inside(lock_within(&lock, wait)).await?,
+            None if outer.is_empty() => lock.lock().await?,
+            None => inside(outer, lock.lock()).await?,
+            Some(wait) => inside(outer, lock_within(&lock, wait)).await?,
         };
         Ok(self.hold(guard, options))
     }
@@ -65,6 +40,7 @@ impl Engine {
         &self,
         keys: &[String],
         request: &LockRequest,
+        outer: Vec<OuterHold>,
         options: &HoldOptions,
         wait: Option<Duration>,
     ) -> Result<Vec<Hold>> {
@@ -73,38 +49,37 @@ impl Engine {
         }
         let named: Vec<_> = keys.iter().map(String::as_str).collect();
         let client = self.claimant(&named, options).await?;
-        let locks =
-            keys.iter().map(|key| request.lock(&client, key)).collect::<Result<Vec<_>>>()?;
+        let locks = request.locks(&client, &named)?;
         let guards = match wait {
-            None => request.inside(client.lock_all(locks)).await?,
+            None => inside(outer, client.lock_all(locks)).await?,
             Some(wait) => {
-                let locking = request.inside(client.lock_all_within(locks, wait));
+                let locking = inside(outer, client.lock_all_within(locks, wait));
                 within(wait.saturating_add(PROMPT), locking).await?
             }
         };
         Ok(guards.into_iter().map(|guard| self.hold(guard, options)).collect())
     }
 
-    /// Becomes the leader. The note of `request` is its address, and its share does not count.
+    /// Becomes the leader. The note of `request` is its address.
     pub async fn campaign(
         &self,
         key: &str,
         request: &LockRequest,
+        outer: Vec<OuterHold>,
         options: &HoldOptions,
         wait: Option<Duration>,
     ) -> Result<Hold> {
         let client = self.claimant(&[key], options).await?;
-        let office = client.election(key)?;
-        let office = if request.fail_on_deadlock { office.fail_on_deadlock() } else { office };
+        let (office, lock) = request.office(&client, key)?;
+        let note = request.note.as_deref().unwrap_or_default();
         let leader = match wait {
-            None => request.inside(office.campaign(&request.note)).await?,
+            None => inside(outer, office.campaign(note)).await?,
             Some(wait) => {
-                let lock = office.lock().clone().note(&request.note)?;
-                let guard = request.inside(lock_within(&lock, wait)).await?;
+                let guard = inside(outer, lock_within(&lock, wait)).await?;
                 within(ANSWER, office.take_office(guard)).await?
             }
         };
-        let (key, term) = (office.lock().key().clone(), leader.term().get());
+        let (key, term) = (lock.key().clone(), leader.term().get());
         Ok(Hold::new(key, term, HoldKind::Leader(Arc::new(leader))))
     }
 
@@ -129,6 +104,12 @@ impl Engine {
         };
         Hold::new(key, fence, kind)
     }
+}
+
+/// Waits inside the holds of the caller. The wait is on the heap, so that thousands of waiters
+/// without it stay small.
+fn inside<F: Future>(outer: Vec<OuterHold>, waiting: F) -> impl Future<Output = F::Output> {
+    leasehold::inside(outer, Box::pin(waiting))
 }
 
 pub(crate) fn valid(key: &str) -> Result<Key> {

@@ -1,6 +1,6 @@
-//! Jobs, their pauses, and why a job did not begin.
+//! Jobs and their pauses.
 
-use leasehold::{Begin, JobStatus, Key, Run};
+use leasehold::{JobStatus, Key, Run};
 use serde::Serialize;
 use utoipa::ToSchema;
 
@@ -139,36 +139,5 @@ impl From<leasehold::Pause> for Pause {
     fn from(pause: leasehold::Pause) -> Self {
         let (since_unix_ms, until_unix_ms) = (millis(pause.since), pause.until.map(millis));
         Self { by: pause.by, reason: pause.reason, since_unix_ms, until_unix_ms }
-    }
-}
-
-/// The parts of the answer to a caller that does not run a job now.
-#[derive(Debug)]
-pub struct NotBegun {
-    /// The name of the reason.
-    pub outcome: &'static str,
-    /// The last run, if it decided the outcome.
-    pub run: Option<Job>,
-    /// The pause, if it decided the outcome.
-    pub pause: Option<Pause>,
-}
-
-impl NotBegun {
-    /// The answer for `begin`, which is no turn.
-    ///
-    /// A paused version is `missed`. Clients take each other outcome without an error to mean that
-    /// the version is done, and would go on without their migration.
-    #[must_use]
-    pub fn new(key: &Key, begin: Begin, is_version: bool) -> Self {
-        let (outcome, run, pause) = match begin {
-            Begin::Ran(run) => ("ran", Some(run), None),
-            Begin::Failed(run) => ("failed", Some(run), None),
-            Begin::TooSoon(run) => ("too_soon", Some(run), None),
-            Begin::Missed => ("missed", None, None),
-            Begin::Paused(pause) if is_version => ("missed", None, Some(pause)),
-            Begin::Paused(pause) => ("paused", None, Some(pause)),
-            _ => ("running", None, None),
-        };
-        Self { outcome, run: run.map(|run| Job::new(key, run)), pause: pause.map(Pause::from) }
     }
 }

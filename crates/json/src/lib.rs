@@ -15,7 +15,7 @@ use utoipa::ToSchema;
 
 pub use self::history::{History, PastHold, PastRun};
 pub use self::incidents::Incidents;
-pub use self::jobs::{Job, NotBegun, Pause, Times};
+pub use self::jobs::{Job, Pause, Times};
 pub use self::values::{NAMES_SPAN, millis, millis_up, names_span, shown_note};
 
 /// A holder or a waiter.

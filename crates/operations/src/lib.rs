@@ -7,23 +7,27 @@
 //! [`Configuration`] decides which store is meant. Two programs that decided this differently would
 //! not exclude each other, and nothing would tell.
 
-mod claims;
 mod config_file;
 mod configuration;
 mod events;
+mod jobs;
+mod locks;
 mod operator;
 mod origin;
 mod problem;
+mod rates;
 mod slips;
 mod store_choice;
 
-pub use claims::{JobRequest, RateRequest, Share};
 pub use config_file::{CONFIG_VARIABLE, Contents};
 pub use configuration::{Configuration, DefaultStore, default_store};
 pub use events::{Event, Watch, event_of};
+pub use jobs::{JobAnswer, JobRequest};
+pub use locks::{Ended, Granted, LockRequest, OnDeadlock, Within, objects, release};
 pub use operator::{BreakRequest, ForeignHolder, HistoryRequest, Inspection, record_of};
 pub use origin::{Environment, Fault, Origin, SettingError, Sourced, process_environment};
 pub use problem::{Cause, Kind, Kinds};
+pub use rates::RateRequest;
 pub use store_choice::{
     REDACTED_VARIABLE, STORE_VARIABLE, check_default, check_state_file, second_store,
 };

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use leasehold_binding::{
     self as binding, Begun, BreakRequest, EngineOptions, HistoryRequest, HoldOptions, JobRequest,
-    LockRequest, RateRequest, Share, millis,
+    LockRequest, OnDeadlock, OuterHold, RateRequest, millis,
 };
 use pyo3::IntoPyObjectExt as _;
 use pyo3::prelude::*;
@@ -50,10 +50,12 @@ fn options_of((ttl, owner, max_hold, detached): HoldTuple) -> HoldOptions {
     HoldOptions { ttl: seconds(ttl), owner, max_hold: max_hold.map(seconds), detached }
 }
 
-fn lock_of(fields: LockFields<'_>) -> LockRequest {
+fn lock_of(fields: LockFields<'_>) -> (LockRequest, Vec<OuterHold>) {
     let LockFields { note, shared, slots, units, fail_on_deadlock, within } = fields;
     let within = within.iter().filter_map(|hold| hold.get().hold().as_outer()).collect();
-    LockRequest { note, share: Share { shared, slots, units }, within, fail_on_deadlock }
+    let (note, shared) = (Some(note), Some(shared));
+    let on_deadlock = fail_on_deadlock.then_some(OnDeadlock::Fail);
+    (LockRequest { note, shared, slots, units, on_deadlock, ..LockRequest::default() }, within)
 }
 
 /// `None` only while it is dropped.
@@ -96,9 +98,10 @@ impl Engine {
         options: HoldTuple,
         wait: Option<f64>,
     ) -> Call {
-        let (engine, request, options) = (self.shared(), lock_of(request), options_of(options));
+        let (engine, options, wait) = (self.shared(), options_of(options), wait.map(seconds));
+        let (request, outer) = lock_of(request);
         Call::of(async move {
-            engine.acquire(&key, &request, &options, wait.map(seconds)).await.map(Hold::outcome)
+            engine.acquire(&key, &request, outer, &options, wait).await.map(Hold::outcome)
         })
     }
 
@@ -109,9 +112,10 @@ impl Engine {
         options: HoldTuple,
         wait: Option<f64>,
     ) -> Call {
-        let (engine, request, options) = (self.shared(), lock_of(request), options_of(options));
+        let (engine, options, wait) = (self.shared(), options_of(options), wait.map(seconds));
+        let (request, outer) = lock_of(request);
         Call::of(async move {
-            let holds = engine.acquire_all(&keys, &request, &options, wait.map(seconds)).await?;
+            let holds = engine.acquire_all(&keys, &request, outer, &options, wait).await?;
             let holds: Vec<_> = holds.into_iter().map(Hold::of).collect();
             let outcome: Outcome = Box::new(move |py| holds.into_py_any(py));
             Ok(outcome)
@@ -125,9 +129,10 @@ impl Engine {
         options: HoldTuple,
         wait: Option<f64>,
     ) -> Call {
-        let (engine, request, options) = (self.shared(), lock_of(request), options_of(options));
+        let (engine, options, wait) = (self.shared(), options_of(options), wait.map(seconds));
+        let (request, outer) = lock_of(request);
         Call::of(async move {
-            engine.campaign(&key, &request, &options, wait.map(seconds)).await.map(Hold::outcome)
+            engine.campaign(&key, &request, outer, &options, wait).await.map(Hold::outcome)
         })
     }
 

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use leasehold::{Fence, Grant, HoldState, Released, clock};
+use leasehold::{Fence, Grant, clock};
 use leasehold_operations::process_environment;
 use serde::Serialize;
 
@@ -22,13 +22,6 @@ struct CheckOutput<'a> {
     held: bool,
     fence: Option<u64>,
     left_ms: Option<u128>,
-}
-
-/// The output of `release` with `--json`.
-#[derive(Serialize)]
-struct ReleaseOutput<'a> {
-    key: &'a str,
-    held: bool,
 }
 
 pub(crate) async fn check(args: &GrantArgs, common: &Common, output: Output) -> exit::Result {
@@ -79,17 +72,14 @@ fn say_left(args: &GrantArgs, left: Duration, output: Output) {
 
 pub(crate) async fn release(args: &GrantArgs, common: &Common, output: Output) -> exit::Result {
     let (client, grant) = (plain_client(common)?, grant(args)?);
-    let held = client.release(&grant).await? == Released::Held;
-    if !held {
-        client.note_end(grant.key(), grant.claim_id(), HoldState::Lost);
-    }
+    let ended = leasehold_operations::release(&client, &grant).await?;
     client.flush_history().await;
     if args.json {
-        output.json(&ReleaseOutput { key: args.key.as_str(), held })?;
+        output.json(&ended)?;
     }
     let meaning =
         ": it was lost and somebody else may have held it, or an earlier `release` ended it";
-    ours_or_lost(args, held, meaning)
+    ours_or_lost(args, ended.held, meaning)
 }
 
 /// The end of the program. A reader of JSON knows the loss already.

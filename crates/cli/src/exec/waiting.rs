@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use leasehold::{Attempt, Client, Guard, Key, Lock, Party, clock};
 use leasehold_json::names_span;
-use leasehold_operations::Share;
+use leasehold_operations::LockRequest;
 use rustix::process::Signal;
 
 use self::line::WaitingLine;
@@ -42,8 +42,8 @@ pub(crate) fn lock_of(client: &Client, key: &Key, sharing: &Sharing) -> leasehol
         Some(SlotCount::Of(limit)) => Some(limit),
         None => None,
     };
-    let units = slots.map(|_| sharing.units);
-    Share { shared: sharing.shared, slots, units }.lock(client, key.clone())
+    let (shared, units) = (Some(sharing.shared), slots.map(|_| sharing.units));
+    LockRequest { shared, slots, units, ..LockRequest::default() }.lock(client, key.clone())
 }
 
 /// Waits for all locks, for as long as `patience` lasts.

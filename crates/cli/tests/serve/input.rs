@@ -49,7 +49,7 @@ fn bad_input_is_refused_with_the_reason() {
         ("GET", "/v1/locks?prefx=a", None, "", 422, "invalid", "prefix"),
         ("GET", "/v1/locks/k?most=few", None, "", 422, "invalid", "most"),
         ("POST", "/v1/locks/k/break", json, r#"{"reason": "\u0000"}"#, 422, "invalid", "reason"),
-        ("POST", "/v1/elections/k/campaign", json, r#"{"slots": 2}"#, 422, "invalid", "ttl_ms"),
+        ("POST", "/v1/elections/k/campaign", json, r#"{"slots": 2}"#, 422, "invalid", "leader"),
         ("POST", "/v1/jobs/k/end", json, r#"{"token": "x"}"#, 422, "invalid", "fence"),
         ("POST", take, json, "{}", 422, "invalid", "rate"),
         ("POST", take, json, r#"{"rate": "fast"}"#, 422, "invalid", "100/s"),

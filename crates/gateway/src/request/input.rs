@@ -9,8 +9,8 @@ use axum::http::{StatusCode, header};
 use axum::middleware::Next;
 use axum::response::Response;
 use leasehold::Key;
-use serde::de::{DeserializeOwned, Error as _};
-use serde::{Deserialize, Deserializer};
+use serde::Deserialize;
+use serde::de::DeserializeOwned;
 use serde_json::{Map, Value};
 use utoipa::{IntoParams, ToSchema};
 
@@ -294,14 +294,6 @@ fn read<T: DeserializeOwned>(body: &[u8]) -> Result<T, String> {
     })
 }
 
-/// Reads an array of JSON objects. serde would take an array for an object, as in [`read`].
-pub(crate) fn objects<'de, D: Deserializer<'de>, T: DeserializeOwned>(
-    from: D,
-) -> Result<Vec<T>, D::Error> {
-    let each = Vec::<Map<String, Value>>::deserialize(from)?.into_iter();
-    each.map(|fields| serde_json::from_value(fields.into()).map_err(D::Error::custom)).collect()
-}
-
 /// Reads a body that has whole numbers like `30000.0`. In JSON this is the same number as `30000`,
 /// and some languages write it so.
 fn read_whole_numbers<T: DeserializeOwned>(body: &[u8]) -> Option<T> {
@@ -362,7 +354,7 @@ mod tests {
     fn an_array_is_not_read_as_the_fields_of_an_object() {
         #[derive(Debug, serde::Deserialize)]
         struct Bodies {
-            #[serde(deserialize_with = "objects")]
+            #[serde(deserialize_with = "leasehold_operations::objects")]
             each: Vec<Body>,
         }
         let read = |body: &str| read::<Bodies>(body.as_bytes());

@@ -6,47 +6,37 @@ use axum::Json;
 use axum::extract::State;
 use axum::response::Response;
 use futures::stream::{self, StreamExt, TryStreamExt};
-use leasehold::{Claimed, Key, Leadership, Property, clock};
+use leasehold::{Key, Leadership, Property};
 use leasehold_json::Leader;
-use leasehold_operations::{Event, Watch};
+use leasehold_operations::{Ended, Event, Granted, LockRequest, Watch};
 use serde::{Deserialize, Serialize};
-use utoipa::ToSchema;
+use utoipa::openapi::{RefOr, Schema};
+use utoipa::{PartialSchema, ToSchema};
 
 use crate::cache::reading::AT_ONCE;
 use crate::gateway::Gateway;
 use crate::holds::log::HoldKind;
-use crate::holds::sessions::Unanswered;
 use crate::problem::{Kind, Problem};
 use crate::request::access::{Caller, Verb};
-use crate::request::input::{self, Input, Lookup, Name, Params};
+use crate::request::input::{Input, Lookup, Name, Params};
 use crate::routes::events;
-use crate::routes::locks::{self, Ended, Granted, Hold, Waiting, lost};
-use crate::routes::nesting::{Nesting, OnDeadlock, Within};
+use crate::routes::locks::{self, Hold, Waiting, lost};
 
-/// A request to become the leader.
-#[derive(Debug, Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-pub(crate) struct Campaign {
-    /// The address of the leader, or another text, for others to read.
-    note: Option<String>,
-    /// How long the leader leads after its election and after each renewal. Default: that of the
-    /// `place`, or the TTL of the gateway.
-    ttl_ms: Option<u64>,
-    /// How long to wait for leadership. The gateway answers after 50 s at the latest, or after its
-    /// `--longest-wait`. Default: 0.
-    wait_ms: Option<u64>,
-    /// The name of the leader, for others to read. Default: the name of the token's owner, or the
-    /// address of the caller.
-    owner: Option<String>,
-    /// The `place` of an earlier answer. The request is otherwise the same as before.
-    place: Option<String>,
-    /// The holds that the caller keeps while it waits, at most 128. With them, a deadlock is
-    /// noticed.
-    #[serde(default, deserialize_with = "input::objects")]
-    within: Vec<Within>,
-    /// The end of the wait if it is part of a deadlock. Default: `wait`.
-    on_deadlock: Option<OnDeadlock>,
+/// The description of a [`LockRequest`] for an office.
+struct Campaign;
+
+impl PartialSchema for Campaign {
+    fn schema() -> RefOr<Schema> {
+        let mut schema = LockRequest::schema();
+        if let RefOr::T(Schema::Object(fields)) = &mut schema {
+            fields.description = Some("A request to become the leader.".to_owned());
+            fields.properties.retain(|name, _| !LockRequest::SHARE.contains(&name.as_str()));
+        }
+        schema
+    }
 }
+
+impl ToSchema for Campaign {}
 
 /// Become the leader
 ///
@@ -70,31 +60,9 @@ pub(crate) async fn campaign(
     State(gateway): State<Arc<Gateway>>,
     caller: Caller,
     Name(key): Name,
-    Input(body): Input<Campaign>,
+    Input(body): Input<LockRequest>,
 ) -> Result<Response, Problem> {
-    let began = clock::now();
-    caller.must(Verb::Acquire, &key)?;
-    let (place, ttl_ms) = locks::place_and_ttl(&key, body.place.as_deref(), body.ttl_ms)?;
-    let client = gateway.client_for(&caller, ttl_ms, body.owner.as_deref())?;
-    let office = client.election(key.clone())?;
-    let lock = office.lock().clone().note(body.note.as_deref().unwrap_or_default())?;
-    let is_new = place.is_none();
-    let nesting = Nesting::new(&caller, &body.within, body.on_deadlock)?;
-    let claimed =
-        locks::claim(&gateway, &caller, &client, &lock, place, body.wait_ms, &nesting).await?;
-    let (owner, note) = (body.owner.as_deref(), body.note.as_deref());
-    gateway.sessions.log.claimed(HoldKind::Leader, &caller.name, owner, &claimed, note);
-    if let Claimed::Held(grant, _) = &claimed {
-        // A caller with a place knows the claim already, and asks again.
-        let unanswered = is_new.then(|| Unanswered::new(&gateway.sessions, grant));
-        if !gateway.ask(office.announce(grant, false)).await? {
-            return Err(lost(&key));
-        }
-        if let Some(unanswered) = unanswered {
-            unanswered.answered();
-        }
-    }
-    locks::answer(&gateway, &caller, &key, claimed, began, &nesting)
+    locks::take(&gateway, &caller, &key, &body, HoldKind::Leader).await
 }
 
 /// A new note of the leader.

@@ -5,9 +5,9 @@ use std::time::Duration;
 
 use axum::Json;
 use axum::extract::State;
-use leasehold::{Begin, Claimed, Fence, JobStatus, Key, clock};
-use leasehold_json::{Job, NotBegun, Party, Pause, Times, millis};
-use leasehold_operations::JobRequest;
+use leasehold::{Begin, Claimed, Fence, JobStatus, clock};
+use leasehold_json::{Job, Times, millis};
+use leasehold_operations::{JobAnswer, JobRequest};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
@@ -18,7 +18,7 @@ use crate::holds::sessions::Unanswered;
 use crate::problem::{Kind, Problem};
 use crate::request::access::{Caller, Verb};
 use crate::request::input::{Input, JobOrder, Name, Params, Wanted};
-use crate::routes::locks::{self, Granted};
+use crate::routes::locks;
 
 /// More jobs than this are not read anew for each request.
 const FEW: usize = 2_000;
@@ -77,47 +77,6 @@ pub(crate) async fn list(
     Ok(Json(Jobs { found: found.len(), jobs, is_complete, gaps, age_ms }))
 }
 
-/// Whether the caller runs the job now.
-#[derive(Debug, Serialize, ToSchema)]
-pub(crate) struct Begun {
-    /// The key.
-    key: String,
-    /// `turn`: the caller runs the job now. `ran`: the job has had its run. `failed`: it failed and
-    /// is not repeated in this period. `too_soon` and `missed`: as the request said. `running`:
-    /// another client runs it. `paused`: an operator has paused it. A paused `version` is `missed`,
-    /// because its caller must not go on as if it were done.
-    outcome: &'static str,
-    /// The hold of the run. Renew it like every other hold.
-    turn: Option<Granted>,
-    /// The last run, if it decided the outcome.
-    run: Option<Job>,
-    /// The pause, if it decided the outcome.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pause: Option<Pause>,
-    /// The present runner, if it is known.
-    holder: Option<Party>,
-    /// The times of a periodic job that is not due. `null` if the store did not tell its clock.
-    times: Option<Times>,
-}
-
-impl Begun {
-    fn not_now(key: &Key, begin: Begin, is_version: bool) -> Self {
-        let NotBegun { outcome, run, pause } = NotBegun::new(key, begin, is_version);
-        Self { key: key.to_string(), outcome, turn: None, run, pause, holder: None, times: None }
-    }
-
-    /// The answer for a job that is not due, with the times that explain it.
-    async fn not_due(
-        gateway: &Gateway,
-        job: &leasehold::Job,
-        begin: Begin,
-        is_version: bool,
-    ) -> Json<Self> {
-        let times = gateway.ask(job.times()).await.ok().flatten().map(Times::from);
-        Json(Self { times, ..Self::not_now(job.lock().key(), begin, is_version) })
-    }
-}
-
 /// Begin a job if it is due
 ///
 /// At most one run succeeds in each period or for each version, while the store keeps the record of
@@ -128,24 +87,28 @@ impl Begun {
     post, path = "/v1/jobs/{key}/begin", tag = "jobs",
     request_body = JobRequest,
     params(Name),
-    responses((status = 200, description = "Whether the caller runs it", body = Begun), Problem),
+    responses((status = 200, description = "Whether the caller runs it", body = JobAnswer), Problem),
 )]
 pub(crate) async fn begin(
     State(gateway): State<Arc<Gateway>>,
     caller: Caller,
     Name(key): Name,
     Input(body): Input<JobRequest>,
-) -> Result<Json<Begun>, Problem> {
+) -> Result<Json<JobAnswer>, Problem> {
     let since = clock::now();
     caller.must(Verb::Acquire, &key)?;
     let client = gateway.client_for(&caller, body.ttl_ms, body.owner.as_deref())?;
     let job = body.job(&client, key.clone(), Duration::ZERO)?;
     let is_version = body.version.is_some();
+    let not_due = async |begin| {
+        let times = gateway.ask(job.times()).await.ok().flatten().map(Times::from);
+        Json(JobAnswer { times, ..JobAnswer::not_now(&key, begin, is_version) })
+    };
     // The job may be due in a moment.
     let _seat = gateway.admission.join(&caller.name)?;
     loop {
         if let Some(settled) = look(&gateway, &job).await? {
-            return Ok(Begun::not_due(&gateway, &job, settled, is_version).await);
+            return Ok(not_due(settled).await);
         }
         let claimed = gateway.try_claim(&client, job.lock()).await?;
         let owner = body.owner.as_deref();
@@ -154,10 +117,8 @@ pub(crate) async fn begin(
             Claimed::Held(grant, deadline) => (grant, deadline),
             Claimed::Waiting(.., ahead) | Claimed::Refused(ahead) => {
                 let holder = locks::holder_ahead(&caller, &key, &ahead);
-                return Ok(Json(Begun {
-                    holder,
-                    ..Begun::not_now(&key, Begin::Running(ahead), is_version)
-                }));
+                let answer = JobAnswer::not_now(&key, Begin::Running(ahead), is_version);
+                return Ok(Json(JobAnswer { holder, ..answer }));
             }
         };
         let mut unanswered = Unanswered::new(&gateway.sessions, &grant);
@@ -168,15 +129,13 @@ pub(crate) async fn begin(
             None => {
                 let turn = locks::granted(&grant, deadline, since)?;
                 unanswered.answered();
-                let (key, turn) = (key.to_string(), Some(turn));
-                let (outcome, run, pause, holder, times) = ("turn", None, None, None, None);
-                return Ok(Json(Begun { key, outcome, turn, run, pause, holder, times }));
+                return Ok(Json(JobAnswer::turn(turn)));
             }
             // Another client ran the job since the look, and its time comes again.
             Some(Begin::TooSoon(_)) => {}
             Some(settled) => {
                 drop(unanswered);
-                return Ok(Begun::not_due(&gateway, &job, settled, is_version).await);
+                return Ok(not_due(settled).await);
             }
         }
     }

@@ -8,72 +8,24 @@ use axum::extract::State;
 use axum::http::StatusCode;
 use axum::response::{IntoResponse, Response};
 use futures::future::join_all;
-use leasehold::{
-    Ahead, Claimed, Client, Fence, Grant, HoldState, Key, Lock, Moment, Note, Released, clock,
-};
+use leasehold::{Ahead, Claimed, Client, Fence, Grant, Key, Lock, Moment, Note, clock};
 use leasehold_json::{Party, millis};
-use leasehold_operations::Share;
+use leasehold_operations::{Ended, Granted, LockRequest};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use crate::gateway::Gateway;
 use crate::holds::leases::DAPR;
 use crate::holds::log::HoldKind;
+use crate::holds::sessions::Unanswered;
 use crate::problem::{Kind, Problem};
 use crate::request::access::{Caller, Verb};
 use crate::request::input::{self, Input, Name};
-use crate::routes::nesting::{Nesting, OnDeadlock, Within};
+use crate::routes::nesting::Nesting;
 use crate::trouble::{ANSWER, late};
 
 /// How long after the end of its wait a claim in line may answer.
 const AFTERWARDS: Duration = Duration::from_secs(1);
-
-/// The lock that a caller wants.
-#[derive(Debug, Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-pub(crate) struct Acquire {
-    /// How long the hold lasts after the acquisition and after each renewal. Default: that of the
-    /// `place`, or the TTL of the gateway.
-    ttl_ms: Option<u64>,
-    /// How long to wait for the lock. The gateway answers after 50 s at the latest, or after its
-    /// `--longest-wait`. Default: 0.
-    wait_ms: Option<u64>,
-    /// The name of the holder, for others to read. Default: the name of the token's owner, or the
-    /// address of the caller.
-    owner: Option<String>,
-    /// A text for others to read beside the name.
-    note: Option<String>,
-    /// Hold the key together with others that say this. Otherwise the holder is alone.
-    shared: Option<bool>,
-    /// Let so many hold the key at a time. All users of the key give the same number.
-    slots: Option<u32>,
-    /// How many of the slots to take. Default: 1.
-    units: Option<u32>,
-    /// The `place` of an earlier answer. The request is otherwise the same as before.
-    place: Option<String>,
-    /// The holds that the caller keeps while it waits, at most 128. With them, a deadlock is
-    /// noticed.
-    #[serde(default, deserialize_with = "input::objects")]
-    within: Vec<Within>,
-    /// The end of the wait if it is part of a deadlock. Default: `wait`.
-    on_deadlock: Option<OnDeadlock>,
-}
-
-/// A hold.
-#[derive(Debug, Serialize, ToSchema)]
-pub(crate) struct Granted {
-    /// The key.
-    key: String,
-    /// The fencing token: greater for each later grant of the key.
-    fence: u64,
-    /// The secret that renews, checks and releases the hold.
-    token: String,
-    /// How much time the holder had left when the gateway answered.
-    left_ms: u64,
-    /// How long this request waited. Unless it is renewed, the hold ends `waited_ms + left_ms`
-    /// after the moment at which the caller sent the request.
-    waited_ms: u64,
-}
 
 /// A request that still waits.
 #[derive(Debug, Serialize, ToSchema)]
@@ -130,7 +82,7 @@ pub(crate) struct Standing {
 /// gateway of the store. A request with a `place` may be repeated after a lost answer.
 #[utoipa::path(
     post, path = "/v1/locks/{key}/acquire", tag = "locks",
-    request_body = Acquire,
+    request_body = LockRequest,
     params(Name),
     responses(
         (status = 200, description = "The lock is held", body = Granted),
@@ -146,23 +98,49 @@ pub(crate) async fn acquire(
     State(gateway): State<Arc<Gateway>>,
     caller: Caller,
     Name(key): Name,
-    Input(body): Input<Acquire>,
+    Input(body): Input<LockRequest>,
+) -> Result<Response, Problem> {
+    take(&gateway, &caller, &key, &body, HoldKind::Lock).await
+}
+
+/// Answers a request for a lock, or for an office if `kind` says so.
+pub(crate) async fn take(
+    gateway: &Gateway,
+    caller: &Caller,
+    key: &Key,
+    request: &LockRequest,
+    kind: HoldKind,
 ) -> Result<Response, Problem> {
     let began = clock::now();
-    caller.must(Verb::Acquire, &key)?;
-    let (place, ttl_ms) = place_and_ttl(&key, body.place.as_deref(), body.ttl_ms)?;
-    let client = gateway.client_for(&caller, ttl_ms, body.owner.as_deref())?;
-    let share = Share { shared: body.shared == Some(true), slots: body.slots, units: body.units };
-    let lock = share.lock(&client, key.clone())?.note(body.note.as_deref().unwrap_or_default())?;
-    let nesting = Nesting::new(&caller, &body.within, body.on_deadlock)?;
-    let claimed = claim(&gateway, &caller, &client, &lock, place, body.wait_ms, &nesting).await?;
-    let (owner, note) = (body.owner.as_deref(), body.note.as_deref());
-    gateway.sessions.log.claimed(HoldKind::Lock, &caller.name, owner, &claimed, note);
-    answer(&gateway, &caller, &key, claimed, began, &nesting)
+    caller.must(Verb::Acquire, key)?;
+    let (owner, note) = (request.owner.as_deref(), request.note.as_deref());
+    let (place, ttl_ms) = place_and_ttl(key, request.place.as_deref(), request.ttl_ms)?;
+    let is_new = place.is_none();
+    let client = gateway.client_for(caller, ttl_ms, owner)?;
+    let (office, lock) = if matches!(kind, HoldKind::Leader) {
+        request.office(&client, key.clone()).map(|(office, lock)| (Some(office), lock))?
+    } else {
+        (None, request.lock(&client, key.clone())?)
+    };
+    let nesting = Nesting::new(caller, request)?;
+    let claimed = claim(gateway, caller, &client, &lock, place, request.wait_ms, &nesting).await?;
+    gateway.sessions.log.claimed(kind, &caller.name, owner, &claimed, note);
+    if let (Some(office), Claimed::Held(grant, _)) = (&office, &claimed) {
+        // A caller with a place knows the claim already, and asks again.
+        let unanswered = is_new.then(|| Unanswered::new(&gateway.sessions, grant));
+        // This is on the heap, so that the waiters for locks stay small.
+        if !gateway.ask(Box::pin(office.announce(grant, false))).await? {
+            return Err(lost(key));
+        }
+        if let Some(unanswered) = unanswered {
+            unanswered.answered();
+        }
+    }
+    answer(gateway, caller, key, claimed, began, &nesting)
 }
 
 /// Claims a lock, and waits for it if the caller wants this.
-pub(crate) async fn claim(
+async fn claim(
     gateway: &Gateway,
     caller: &Caller,
     client: &Client,
@@ -211,7 +189,7 @@ pub(crate) async fn claim(
 }
 
 /// The answer to a request that began at the moment `began`.
-pub(crate) fn answer(
+fn answer(
     gateway: &Gateway,
     caller: &Caller,
     key: &Key,
@@ -271,7 +249,7 @@ pub(crate) fn granted(grant: &Grant, deadline: Moment, began: Moment) -> Result<
 
 /// The place of an earlier answer, and the TTL that the caller wants. Without a TTL in the request,
 /// the place has it: the gateway of the earlier answer may have another default.
-pub(crate) fn place_and_ttl(
+fn place_and_ttl(
     key: &Key,
     place: Option<&str>,
     ttl_ms: Option<u64>,
@@ -315,7 +293,7 @@ pub(crate) async fn renew(
 #[serde(deny_unknown_fields)]
 pub(crate) struct Holds {
     /// The holds.
-    #[serde(deserialize_with = "input::objects")]
+    #[serde(deserialize_with = "leasehold_operations::objects")]
     holds: Vec<KeyedHold>,
 }
 
@@ -449,16 +427,6 @@ pub(crate) fn hold(key: Key, token: &str) -> Result<Grant, Problem> {
     Ok(grant)
 }
 
-/// The result of a release.
-#[derive(Debug, Serialize, ToSchema)]
-pub(crate) struct Ended {
-    /// The key.
-    key: String,
-    /// Whether the caller still held it until now. Otherwise somebody else may have held it
-    /// meanwhile, or this request was repeated.
-    held: bool,
-}
-
 /// Release a hold, or give up a place in the queue
 ///
 /// `token` may also be a `place`. The request may be repeated.
@@ -489,15 +457,12 @@ pub(crate) async fn end(
     grant: &Grant,
 ) -> Result<Json<Ended>, Problem> {
     let asked = clock::now();
-    let held = gateway.ask(gateway.client.release(grant)).await? == Released::Held;
-    if held {
+    let ended = gateway.ask(leasehold_operations::release(&gateway.client, grant)).await?;
+    if ended.held {
         gateway.sessions.log.released(kind, &caller.name, grant.key(), grant.claim_id());
     } else {
         gateway.sessions.gone(grant.claim_id(), asked);
-        if !grant.is_place() {
-            gateway.client.note_end(grant.key(), grant.claim_id(), HoldState::Lost);
-        }
     }
     gateway.sessions.end(grant.claim_id());
-    Ok(Json(Ended { key: grant.key().to_string(), held }))
+    Ok(Json(ended))
 }

@@ -1,9 +1,8 @@
 //! A claim inside other holds of its caller, and the deadlock that it may be part of.
 
 use leasehold::{Claimed, Client, ErrorKind, Fence, Grant, Key, Lock, OuterHold, Wait};
-use serde::Deserialize;
+use leasehold_operations::{LockRequest, OnDeadlock, Within};
 use tokio::sync::watch;
-use utoipa::ToSchema;
 
 use crate::problem::{Kind, Problem};
 use crate::request::access::{Caller, Verb};
@@ -12,45 +11,19 @@ use crate::request::input;
 /// How many holds a request may name.
 const MOST: usize = 128;
 
-/// A hold that the caller keeps until this request is granted or given up.
-#[derive(Debug, Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-pub(crate) struct Within {
-    /// The key, as it is.
-    key: String,
-    /// The `fence` of the grant.
-    fence: u64,
-}
-
-/// The end of a wait that is part of a deadlock.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Deserialize, ToSchema)]
-#[serde(rename_all = "lowercase")]
-pub(crate) enum OnDeadlock {
-    /// The wait goes on. Its answer 202 has `deadlock`.
-    #[default]
-    Wait,
-    /// The same answer comes at once.
-    Tell,
-    /// Like `wait`, but one of the waiters in the cycle that have this setting gets the problem
-    /// `deadlock`.
-    Fail,
-}
-
 /// The holds around a request, and what it has learned about them.
 #[derive(Debug)]
 pub(crate) struct Nesting {
     holds: Vec<OuterHold>,
-    on_deadlock: OnDeadlock,
+    /// Whether the wait ends when it sees a deadlock.
+    tells: bool,
     /// The keys of the deadlock, once it was seen.
     seen: watch::Sender<Option<Vec<Key>>>,
 }
 
 impl Nesting {
-    pub(crate) fn new(
-        caller: &Caller,
-        within: &[Within],
-        on_deadlock: Option<OnDeadlock>,
-    ) -> Result<Self, Problem> {
+    pub(crate) fn new(caller: &Caller, request: &LockRequest) -> Result<Self, Problem> {
+        let LockRequest { within, on_deadlock, .. } = request;
         if within.len() > MOST {
             let detail = format!("`within` names at most {MOST} holds; give the innermost ones");
             return Err(Problem::new(Kind::Invalid, detail));
@@ -63,8 +36,8 @@ impl Nesting {
                 holds.push(OuterHold::new(key, Fence::new(*fence)));
             }
         }
-        let (on_deadlock, seen) = (on_deadlock.unwrap_or_default(), watch::Sender::new(None));
-        Ok(Self { holds, on_deadlock, seen })
+        let tells = *on_deadlock == Some(OnDeadlock::Tell);
+        Ok(Self { holds, tells, seen: watch::Sender::new(None) })
     }
 
     /// [`Client::claim`] inside the holds.
@@ -76,18 +49,15 @@ impl Nesting {
         patience: impl Future<Output = ()>,
     ) -> leasehold::Result<Claimed> {
         let (seen, mut news) = (self.seen.clone(), self.seen.subscribe());
-        let mut lock = lock.clone().on_wait(move |wait| {
+        let lock = lock.clone().on_wait(move |wait| {
             if let Wait::Deadlock(why) = wait {
                 seen.send_replace(Some(why.links.iter().map(|link| link.key.clone()).collect()));
             }
         });
-        if self.on_deadlock == OnDeadlock::Fail {
-            lock = lock.fail_on_deadlock();
-        }
         let patience = Box::pin(async {
             tokio::select! {
                 () = patience => {}
-                _ = news.changed(), if self.on_deadlock == OnDeadlock::Tell => {}
+                _ = news.changed(), if self.tells => {}
             }
         });
         // Both are on the heap, because each function that takes them would double their size.

@@ -1,39 +1,14 @@
-//! The requests for a lock, for the run of a job, and for permits.
+//! The request for the run of a job, and its answer.
 
 use std::fmt::Display;
 use std::time::Duration;
 
-use leasehold::{Away, Client, Error, ErrorKind, Job, Key, Limiter, Lock, Result, Schedule};
-use serde::Deserialize;
+use leasehold::{Begin, Client, Error, ErrorKind, Key, Result, Schedule};
+use leasehold_json::{Job, Party, Pause, Times};
+use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-/// The share of a key that a caller wants. By default it wants the whole key.
-#[derive(Debug, Clone, Copy, Default, Deserialize)]
-#[serde(deny_unknown_fields)]
-pub struct Share {
-    /// Hold the key together with others that say this.
-    #[serde(default)]
-    pub shared: bool,
-    /// Let so many hold the key at a time.
-    pub slots: Option<u32>,
-    /// How many of the slots to take. Default: 1.
-    pub units: Option<u32>,
-}
-
-impl Share {
-    /// The lock on this share of `key`.
-    pub fn lock(self, client: &Client, key: impl TryInto<Key, Error: Display>) -> Result<Lock> {
-        match (self.shared, self.slots, self.units) {
-            (false, None, None) => client.mutex(key),
-            (true, None, None) => Ok(client.rwlock(key)?.reader().clone()),
-            (false, Some(slots), units) => client.semaphore(key, slots)?.units(units.unwrap_or(1)),
-            _ => {
-                let detail = "give `shared`, or `slots` with or without `units`, or none of them";
-                Err(Error::new(ErrorKind::Invalid, "make a lock", detail))
-            }
-        }
-    }
-}
+use crate::locks::Granted;
 
 /// The job that a caller wants to run. All callers give the same schedule.
 #[derive(Debug, Default, Deserialize, ToSchema)]
@@ -99,43 +74,65 @@ impl JobRequest {
         client: &Client,
         key: impl TryInto<Key, Error: Display>,
         waited: Duration,
-    ) -> Result<Job> {
+    ) -> Result<leasehold::Job> {
         let job = client.job(key, self.schedule()?)?;
         let job = job.at_least(Duration::from_millis(self.at_least_ms)).retry_failed(self.retries);
         let too_long = self.too_long_after_ms.map(Duration::from_millis);
         let late =
             self.no_later_than_ms.map(|late| Duration::from_millis(late).saturating_add(waited));
-        Ok(late
-            .into_iter()
-            .fold(too_long.into_iter().fold(job, Job::too_long_after), Job::no_later_than))
+        let job = too_long.into_iter().fold(job, leasehold::Job::too_long_after);
+        Ok(late.into_iter().fold(job, leasehold::Job::no_later_than))
     }
 }
 
-/// The permits that a caller wants.
-#[derive(Debug, Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-#[schema(as = Take)]
-pub struct RateRequest {
-    /// Permits per period, such as `100/s`, `5/min` or `10/500ms`. All users of the key give the
-    /// same.
-    #[schema(example = "100/s")]
-    pub rate: String,
-    /// How many permits can be taken at once after an idle time. Default: those of one period.
-    pub burst: Option<u32>,
-    /// How many permits to take, all or none. Default: 1.
-    pub permits: Option<u32>,
+/// Whether the caller runs the job now.
+#[derive(Debug, Serialize, ToSchema)]
+#[schema(as = Begun)]
+pub struct JobAnswer {
+    /// The key.
+    pub key: String,
+    /// `turn`: the caller runs the job now. `ran`: the job has had its run. `failed`: it failed and
+    /// is not repeated in this period. `too_soon` and `missed`: as the request said. `running`:
+    /// another client runs it. `paused`: an operator has paused it. A paused `version` is `missed`,
+    /// because its caller must not go on as if it were done.
+    pub outcome: &'static str,
+    /// The hold of the run. Renew it like every other hold.
+    pub turn: Option<Granted>,
+    /// The last run, if it decided the outcome.
+    pub run: Option<Job>,
+    /// The pause, if it decided the outcome.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub pause: Option<Pause>,
+    /// The present runner, if it is known.
+    pub holder: Option<Party>,
+    /// The times of a periodic job that is not due. `null` if the store did not tell its clock.
+    pub times: Option<Times>,
 }
 
-impl RateRequest {
-    /// The limiter of `key`.
-    pub fn limiter(&self, client: &Client, key: &str, away: Away) -> Result<Limiter> {
-        let limiter = client.limiter(key, self.rate.as_str(), away)?;
-        self.burst.into_iter().try_fold(limiter, Limiter::burst)
-    }
-
-    /// How many permits to take.
+impl JobAnswer {
+    /// The answer for `begin`, which is no turn.
+    ///
+    /// A paused version is `missed`. Clients take each other outcome without an error to mean that
+    /// the version is done, and would go on without their migration.
     #[must_use]
-    pub fn permits(&self) -> u32 {
-        self.permits.unwrap_or(1)
+    pub fn not_now(key: &Key, begin: Begin, is_version: bool) -> Self {
+        let (outcome, run, pause) = match begin {
+            Begin::Ran(run) => ("ran", Some(run), None),
+            Begin::Failed(run) => ("failed", Some(run), None),
+            Begin::TooSoon(run) => ("too_soon", Some(run), None),
+            Begin::Missed => ("missed", None, None),
+            Begin::Paused(pause) if is_version => ("missed", None, Some(pause)),
+            Begin::Paused(pause) => ("paused", None, Some(pause)),
+            _ => ("running", None, None),
+        };
+        let (run, pause) = (run.map(|run| Job::new(key, run)), pause.map(Pause::from));
+        Self { key: key.to_string(), outcome, turn: None, run, pause, holder: None, times: None }
+    }
+
+    /// The answer for a caller that runs the job now.
+    #[must_use]
+    pub fn turn(turn: Granted) -> Self {
+        let (key, turn) = (turn.key.clone(), Some(turn));
+        Self { key, outcome: "turn", turn, run: None, pause: None, holder: None, times: None }
     }
 }

@@ -1,0 +1,188 @@
+//! The request for a lock or an office, and the answers about its hold.
+
+use std::fmt::Display;
+
+use leasehold::{
+    Client, Election, Error, ErrorKind, Grant, HoldState, Key, Lock, Released, Result,
+};
+use serde::de::{DeserializeOwned, Error as _};
+use serde::{Deserialize, Deserializer, Serialize};
+use serde_json::{Map, Value};
+use utoipa::ToSchema;
+
+/// The lock that a caller wants.
+#[derive(Debug, Clone, Default, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+#[schema(as = Acquire)]
+pub struct LockRequest {
+    /// How long the hold lasts after the acquisition and after each renewal. Default: that of the
+    /// `place`, or the TTL of the gateway.
+    pub ttl_ms: Option<u64>,
+    /// How long to wait for the lock. The gateway answers after 50 s at the latest, or after its
+    /// `--longest-wait`. Default: 0.
+    pub wait_ms: Option<u64>,
+    /// The name of the holder, for others to read. Default: the name of the token's owner, or the
+    /// address of the caller.
+    pub owner: Option<String>,
+    /// A text for others to read beside the name. A leader gives its address.
+    pub note: Option<String>,
+    /// Hold the key together with others that say this. Otherwise the holder is alone.
+    pub shared: Option<bool>,
+    /// Let so many hold the key at a time. All users of the key give the same number.
+    pub slots: Option<u32>,
+    /// How many of the slots to take. Default: 1.
+    pub units: Option<u32>,
+    /// The `place` of an earlier answer. The request is otherwise the same as before.
+    pub place: Option<String>,
+    /// The holds that the caller keeps while it waits, at most 128. With them, a deadlock is
+    /// noticed.
+    #[serde(default, deserialize_with = "objects")]
+    pub within: Vec<Within>,
+    /// The end of the wait if it is part of a deadlock. Default: `wait`.
+    pub on_deadlock: Option<OnDeadlock>,
+}
+
+/// A hold that the caller keeps until this request is granted or given up.
+#[derive(Debug, Clone, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct Within {
+    /// The key, as it is.
+    pub key: String,
+    /// The `fence` of the grant.
+    pub fence: u64,
+}
+
+/// The end of a wait that is part of a deadlock.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize, ToSchema)]
+#[serde(rename_all = "lowercase")]
+pub enum OnDeadlock {
+    /// The wait goes on. Its answer 202 has `deadlock`.
+    Wait,
+    /// The same answer comes at once.
+    Tell,
+    /// Like `wait`, but one of the waiters in the cycle that have this setting gets the problem
+    /// `deadlock`.
+    Fail,
+}
+
+/// These methods apply the fields that belong to a [`Lock`]. The front end gives the TTL and the
+/// owner to `client`, and does the waiting.
+impl LockRequest {
+    /// The fields that an office does not have.
+    pub const SHARE: [&str; 3] = ["shared", "slots", "units"];
+
+    /// The lock of `key`.
+    pub fn lock(&self, client: &Client, key: impl TryInto<Key, Error: Display>) -> Result<Lock> {
+        let lock = match (self.shared == Some(true), self.slots, self.units) {
+            (false, None, None) => client.mutex(key)?,
+            (true, None, None) => client.rwlock(key)?.reader().clone(),
+            (false, Some(slots), units) => {
+                client.semaphore(key, slots)?.units(units.unwrap_or(1))?
+            }
+            _ => {
+                return invalid(
+                    "give `shared`, or `slots` with or without `units`, or none of them",
+                );
+            }
+        };
+        self.apply(lock)
+    }
+
+    /// The lock of each key. A caller without keys would do its work under no lock at all.
+    pub fn locks(&self, client: &Client, keys: &[&str]) -> Result<Vec<Lock>> {
+        if keys.is_empty() {
+            return invalid("give at least one key");
+        }
+        keys.iter().map(|key| self.lock(client, *key)).collect()
+    }
+
+    /// The election of `key`, and the lock that a candidate waits for.
+    pub fn office(
+        &self,
+        client: &Client,
+        key: impl TryInto<Key, Error: Display>,
+    ) -> Result<(Election, Lock)> {
+        if self.shared == Some(true) || self.slots.or(self.units).is_some() {
+            return invalid("an election has one leader; leave out `shared`, `slots` and `units`");
+        }
+        let office = client.election(key)?;
+        let lock = self.apply(office.lock().clone())?;
+        Ok((if self.fails_on_deadlock() { office.fail_on_deadlock() } else { office }, lock))
+    }
+
+    fn apply(&self, lock: Lock) -> Result<Lock> {
+        let lock = if self.fails_on_deadlock() { lock.fail_on_deadlock() } else { lock };
+        match self.note.as_deref() {
+            None | Some("") => Ok(lock),
+            Some(note) => lock.note(note),
+        }
+    }
+
+    fn fails_on_deadlock(&self) -> bool {
+        self.on_deadlock == Some(OnDeadlock::Fail)
+    }
+}
+
+fn invalid<T>(detail: &'static str) -> Result<T> {
+    Err(Error::new(ErrorKind::Invalid, "make a lock", detail))
+}
+
+/// Reads an array of JSON objects. serde would take the values of an array for the fields.
+pub fn objects<'de, D: Deserializer<'de>, T: DeserializeOwned>(
+    from: D,
+) -> Result<Vec<T>, D::Error> {
+    let each = Vec::<Map<String, Value>>::deserialize(from)?.into_iter();
+    each.map(|fields| serde_json::from_value(fields.into()).map_err(D::Error::custom)).collect()
+}
+
+/// A hold.
+#[derive(Debug, Serialize, ToSchema)]
+pub struct Granted {
+    /// The key.
+    pub key: String,
+    /// The fencing token: greater for each later grant of the key.
+    pub fence: u64,
+    /// The secret that renews, checks and releases the hold.
+    pub token: String,
+    /// How much time the holder had left when the gateway answered.
+    pub left_ms: u64,
+    /// How long this request waited. Unless it is renewed, the hold ends `waited_ms + left_ms`
+    /// after the moment at which the caller sent the request.
+    pub waited_ms: u64,
+}
+
+/// The result of a release.
+#[derive(Debug, Serialize, ToSchema)]
+pub struct Ended {
+    /// The key.
+    pub key: String,
+    /// Whether the caller still held it until now. Otherwise somebody else may have held it
+    /// meanwhile, or this request was repeated.
+    pub held: bool,
+}
+
+/// Ends the hold of a token, or gives up its place. The history learns of a hold that was lost.
+pub async fn release(client: &Client, grant: &Grant) -> Result<Ended> {
+    let held = client.release(grant).await? == Released::Held;
+    if !held && !grant.is_place() {
+        client.note_end(grant.key(), grant.claim_id(), HoldState::Lost);
+    }
+    Ok(Ended { key: grant.key().to_string(), held })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_request_that_would_exclude_too_few_is_refused() {
+        let client = Client::open("memory:").unwrap();
+        let read = |fields| serde_json::from_str::<LockRequest>(fields).unwrap();
+        assert_eq!(read("{}").locks(&client, &["a", "b"]).unwrap().len(), 2);
+        assert_eq!(read("{}").locks(&client, &[]).unwrap_err().kind(), ErrorKind::Invalid);
+        read(r#"{"shared": false, "slots": null}"#).office(&client, "k").unwrap();
+        for share in [r#"{"shared": true}"#, r#"{"slots": 2}"#, r#"{"units": 1}"#] {
+            assert_eq!(read(share).office(&client, "k").unwrap_err().kind(), ErrorKind::Invalid);
+        }
+    }
+}
