@@ -27,8 +27,9 @@ type Hold struct {
 	cancel    context.CancelCauseFunc
 	askBelow  time.Duration // with less time left, the child is asked again; guarded by pipe.mu
 
-	ending sync.Once
-	result error
+	ending   sync.Once
+	result   error
+	recorded any // whether the run of a job has succeeded; nil without a result
 
 	mu       sync.Mutex
 	deadline deadline

@@ -57,12 +57,17 @@ func (r *Run) Fail(code int) error { return r.record(request{"ok": false, "code"
 
 func (r *Run) record(result request) error {
 	result["op"], result["hold"] = "end", r.numbers[0]
-	return r.end(func(ctx context.Context) error {
+	err := r.end(func(ctx context.Context) error {
+		r.recorded = result["ok"]
 		if err := r.pipe.call(ctx, result, into(new(any))); err != nil {
 			return &lostError{r.keys, fmt.Errorf("its result was not recorded: %w", err)}
 		}
 		return nil
 	})
+	if err == nil && r.recorded != result["ok"] {
+		return &lostError{r.keys, errors.New("it had ended, so this result was not recorded")}
+	}
+	return err
 }
 
 // notBegun says why a job did not begin.

@@ -112,6 +112,19 @@ func TestAJobIsRepeatedAfterAShutdownOrAFailure(t *testing.T) {
 	}
 }
 
+// A shutdown may give a run back just before its work reports the success.
+func TestARunThatHasEndedRecordsNoOtherResult(t *testing.T) {
+	t.Parallel()
+	c := open(t, "memory:")
+	begin := func(key string) *Run { return check(c.BeginJob(background, key, Version("1"), long)) }
+	givenBack, failed, done := begin("given back"), begin("failed"), begin("done")
+	want(t, errors.Join(givenBack.Release(), failed.Fail(1), done.Succeed()), nil)
+	for _, err := range []error{givenBack.Succeed(), givenBack.Fail(1), failed.Succeed(), done.Fail(1)} {
+		want(t, err, ErrLost)
+	}
+	want(t, errors.Join(done.Succeed(), done.Release()), nil)
+}
+
 func TestALeaderResignsAfterItsWorkHasReturned(t *testing.T) {
 	t.Parallel()
 	c, other := open(t, redisURL), open(t, redisURL)

@@ -227,11 +227,17 @@ func TestABlockedLoggerDelaysNoLoss(t *testing.T) {
 	}
 }
 
-func TestAnUnrecordedResultIsAnError(t *testing.T) {
+func TestAnUnrecordedResultIsALoss(t *testing.T) {
 	f := openFake(t, nil)
-	result := later(func() error { return errOf(f.client.RunJob(background, "k", Version("1"), nothing)) })
-	f.answer(f.expect("begin"), grantOf(1, hourMs))
-	f.expect("end")
-	f.socket.Close()
-	want(t, receive(t, result), ErrLost)
+	for number, fault := range []func(fakeRequest){
+		func(r fakeRequest) {
+			f.say(fmt.Sprintf(`{"id":%d,"problem":{"type":"/problems#store-away","status":503}}`, r.ID))
+		},
+		func(fakeRequest) { f.socket.Close() },
+	} {
+		result := later(func() error { return errOf(f.client.RunJob(background, "k", Version("1"), nothing)) })
+		f.answer(f.expect("begin"), grantOf(number, hourMs))
+		fault(f.expect("end"))
+		want(t, receive(t, result), ErrLost)
+	}
 }
