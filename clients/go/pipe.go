@@ -16,6 +16,8 @@ import (
 
 const (
 	protocol = 1
+	// room is the number of bytes that every empty pipe takes without a wait.
+	room = 4096
 	// exitLimit is the time after which a child that was told to end is killed. It promises 3 s.
 	exitLimit = 10 * time.Second
 )
@@ -27,6 +29,7 @@ type handler func(json.RawMessage, error)
 // the logger can delay the signal of a loss.
 type pipe struct {
 	cmd     *exec.Cmd
+	input   io.WriteCloser
 	output  io.ReadCloser
 	closing <-chan struct{} // the client is closed
 	opened  chan struct{}   // the first request is answered
@@ -38,6 +41,7 @@ type pipe struct {
 	err      error // why the pipe has ended
 	unsent   []byte
 	writable sync.Cond
+	unread   int64 // the answer with this id shows that the pipe is empty; zero if it is
 	lastID   int64
 	handlers map[int64]handler
 	holds    map[int64]*Hold
@@ -56,7 +60,7 @@ func startPipe(cmd *exec.Cmd, open request, logger *slog.Logger, closing <-chan 
 		return nil, programError(cmd.Args[0], err)
 	}
 	p := &pipe{
-		cmd: cmd, output: output, closing: closing,
+		cmd: cmd, input: input, output: output, closing: closing,
 		opened: make(chan struct{}), ended: make(chan struct{}), exited: make(chan struct{}),
 		handlers: map[int64]handler{}, holds: map[int64]*Hold{},
 	}
@@ -69,7 +73,7 @@ func startPipe(cmd *exec.Cmd, open request, logger *slog.Logger, closing <-chan 
 		close(p.opened)
 	})
 	logs := make(chan line, 256)
-	go p.write(input)
+	go p.write()
 	go p.read(logs)
 	go func() {
 		for l := range logs {
@@ -97,10 +101,19 @@ func (p *pipe) send(r request, handle handler) (id int64) {
 	return p.lastID
 }
 
+// queue writes a line itself if the line is sure to fit. This saves a switch of goroutines.
 func (p *pipe) queue(id int64, r request) {
 	fields, _ := json.Marshal(r) // it has only strings, integers and booleans
 	p.unsent = fmt.Appendf(p.unsent, "{\"id\":%d,%s\n", id, fields[1:])
-	p.writable.Signal()
+	if p.unread == 0 && len(p.unsent) <= room {
+		_, _ = p.input.Write(p.unsent) // if the child has ended, read reports it
+		p.unsent = p.unsent[:0]
+	} else {
+		p.writable.Signal()
+	}
+	if p.unread = id; r["op"] == "cancel" {
+		p.unread = -1 // the answer with this id may be older than this line
+	}
 }
 
 // call sends a request and waits for its answer. accept gets the value, with mu held.
@@ -146,8 +159,8 @@ func (p *pipe) call(ctx context.Context, r request, accept func(json.RawMessage)
 	return cause
 }
 
-func (p *pipe) write(input io.WriteCloser) {
-	defer input.Close()
+func (p *pipe) write() {
+	defer p.input.Close()
 	var batch []byte
 	for {
 		p.mu.Lock()
@@ -159,7 +172,7 @@ func (p *pipe) write(input io.WriteCloser) {
 		if len(batch) == 0 {
 			return
 		}
-		if _, err := input.Write(batch); err != nil {
+		if _, err := p.input.Write(batch); err != nil {
 			return // the child has ended, and read reports it
 		}
 	}
@@ -204,6 +217,9 @@ func (p *pipe) dispatch(l line) {
 	defer p.mu.Unlock()
 	if l.Lost != nil && p.holds[*l.Lost] != nil {
 		p.holds[*l.Lost].lose(errLapsed)
+	}
+	if l.ID != nil && *l.ID == p.unread {
+		p.unread = 0
 	}
 	if l.ID == nil || p.handlers[*l.ID] == nil {
 		return
