@@ -20,7 +20,7 @@ cd clients/go
 module=$PWD
 
 gofmt -d . ../mixed | (! grep '')
-go vet . && go vet ../mixed/contender.go || exit
+go vet . && go vet ../mixed/contender.go && go -C bench vet . || exit
 staticcheck .
 # Most tests wait for leases, so many run at once. A test process would sleep a second at its end.
 CGO_ENABLED=1 GORACE=atexit_sleep_ms=0 go test -race -count=1 -parallel=24 -timeout=15m "$@" .
