@@ -37,14 +37,12 @@ os.wait()
 /// Runs `leasehold run k` with these options, and the job inside it, started in the given way.
 /// Returns the job's process number too.
 fn start(lab: &Lab, options: &[&str], way: &str) -> (Process, String) {
-    std::fs::remove_file(lab.path("job")).ok();
     std::fs::write(lab.path("daemon.py"), DAEMON).unwrap();
     let mut arguments = vec!["run", "k"];
     arguments.extend(options);
     arguments.extend(["--", "sh", "-c", way]);
     let mut command = lab.leasehold(&arguments);
-    let holder = Process::of(command.env("JOB", JOB).env("LEASEHOLD", LEASEHOLD));
-    (holder, lab.wait_for("job"))
+    lab.until_new("job", || Process::of(command.env("JOB", JOB).env("LEASEHOLD", LEASEHOLD)))
 }
 
 #[test]
@@ -272,9 +270,7 @@ fn a_command_that_proc_hides_ends_with_the_lock() {
              exec setpriv --bounding-set=-sys_ptrace {inside} \
              $LEASEHOLD run k --ttl 8s --grace 100ms -- {command}"
         );
-        let holder = in_a_namespace(&lab, &["--mount"], &script);
-        lab.wait_for("hidden");
-        std::fs::remove_file(lab.path("hidden")).unwrap();
+        let (holder, _) = lab.until_new("hidden", || in_a_namespace(&lab, &["--mount"], &script));
         assert_eq!(lab.run(&["break", "k", "--yes"]).code, Some(0));
         let done = holder.finish();
         assert_eq!(done.code, Some(97), "{inside} {command}: {done:?}");

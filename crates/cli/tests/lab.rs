@@ -120,9 +120,14 @@ impl Lab {
         let mut arguments = vec!["run", "k"];
         arguments.extend(options);
         arguments.extend(["--", "sh", "-c", &script]);
-        let process = self.start(&arguments);
-        self.wait_for("started");
-        process
+        self.until_new("started", || self.start(&arguments)).0
+    }
+
+    /// Calls `start`, and waits until its command has made a file. The file of an earlier command
+    /// does not count. Returns the result of `start`, and the contents of the file.
+    pub(crate) fn until_new<T>(&self, name: &str, start: impl FnOnce() -> T) -> (T, String) {
+        std::fs::remove_file(self.path(name)).ok();
+        (start(), self.wait_for(name))
     }
 
     /// Returns `env OPTIONS leasehold …`. The options set the signals that are ignored or blocked

@@ -1,10 +1,15 @@
 //! `leasehold once` and `leasehold jobs`.
 
-use crate::lab::{BRIEF, LONG_PERIOD, Lab, SHORT_LEASE, children_of, eventually};
+use crate::lab::{BRIEF, LONG_PERIOD, Lab, Process, SHORT_LEASE, children_of, eventually};
 use serde_json::Value;
 
 fn once<'a>(flags: &[&'a str], script: &'a str) -> Vec<&'a str> {
     [&["once", "job"], flags, &["--", "sh", "-c", script]].concat()
+}
+
+/// Starts a runner, and waits until its command has made the file `began`.
+fn begin(lab: &Lab, arguments: &[&str]) -> Process {
+    lab.until_new("began", || lab.start(arguments)).0
 }
 
 fn lines(lab: &Lab, file: &str) -> usize {
@@ -34,8 +39,7 @@ fn while_it_is_run_others_are_told_so() {
     let lab = Lab::new();
     let script = "touch began; while ! test -e go; do sleep 0.02; done";
     assert_eq!(lab.run(&once(&["--version", "v1"], "true")).code, Some(0));
-    let first = lab.start(&once(&["--every", LONG_PERIOD], script));
-    lab.wait_for("began");
+    let first = begin(&lab, &once(&["--every", LONG_PERIOD], script));
     let done = lab.run(&once(&["--version", "v1"], "echo ran >> log"));
     assert_eq!(done.code, Some(0), "that it was done needs no lock: {done:?}");
     let busy = lab.run(&once(&["--every", LONG_PERIOD], "echo ran >> log"));
@@ -58,8 +62,7 @@ fn while_it_is_run_others_are_told_so() {
 fn the_runner_of_a_job_can_have_a_note() {
     let lab = Lab::new();
     let flags = ["--version", "v1", "--note", "nightly"];
-    let _runner = lab.start(&once(&flags, "touch began; sleep 1000"));
-    lab.wait_for("began");
+    let _runner = begin(&lab, &once(&flags, "touch began; sleep 1000"));
     assert_eq!(lab.inspect("job")["holders"][0]["note"], "nightly");
 }
 
@@ -68,9 +71,7 @@ fn a_job_that_kills_its_runners_does_not_go_on_for_ever() {
     let lab = Lab::new();
     let deadly = once(&["--version", "v1", "--wait"], "echo ran >> log; touch began; sleep 60");
     for _ in 0..4 {
-        let runner = lab.start(&deadly);
-        lab.wait_for("began");
-        std::fs::remove_file(lab.path("began")).unwrap();
+        let runner = begin(&lab, &deadly);
         runner.signal("KILL");
         runner.finish();
     }
@@ -120,11 +121,10 @@ fn who_waits_for_one_that_fails_is_told_or_tries_again() {
     let script = "echo ran >> log; touch began; while ! test -e go; do sleep 0.02; done; exit 3";
     for (version, retries, runs) in [("v1", "0", 1), ("v2", "1", 2)] {
         let flags = ["--version", version, "--retry-failed", retries, "--wait"];
-        for file in ["log", "began", "go"] {
+        for file in ["log", "go"] {
             let _ = std::fs::remove_file(lab.path(file));
         }
-        let first = lab.start(&once(&flags, script));
-        lab.wait_for("began");
+        let first = begin(&lab, &once(&flags, script));
         let waiting = [(); 2].map(|()| lab.start(&once(&flags, script)));
         lab.wait_for_line("job", 1, 2);
         std::fs::write(lab.path("go"), "").unwrap();
@@ -166,20 +166,17 @@ fn a_command_that_was_interrupted_is_tried_by_the_next() {
             (Some(3), None),
         ),
     ] {
-        let first = lab.start(&once(&["--version", version], script));
-        lab.wait_for("began");
+        let first = begin(&lab, &once(&["--version", version], script));
         first.signal("TERM");
         let done = first.finish();
         assert_eq!((done.code, done.signal()), ended, "{version}");
-        std::fs::remove_file(lab.path("began")).unwrap();
         let next = lab.run(&once(&["--version", version], "echo ran >> log"));
         assert_eq!(next.code, Some(0), "{version}: {next:?}");
     }
     assert_eq!(lines(&lab, "log"), 2);
     // A command that exits with 0 after the signal has succeeded.
     let script = "trap 'exit 0' TERM; touch began; while :; do sleep 0.02; done";
-    let first = lab.start(&once(&["--version", "done"], script));
-    lab.wait_for("began");
+    let first = begin(&lab, &once(&["--version", "done"], script));
     first.signal("TERM");
     assert_eq!(first.finish().code, Some(0));
     assert_eq!(lab.run(&once(&["--version", "done"], "echo ran >> log")).code, Some(0));
@@ -204,8 +201,7 @@ fn a_command_that_was_told_to_end_has_not_failed() {
 #[test]
 fn a_job_that_loses_its_lock_ends_with_97_and_is_tried_again() {
     let lab = Lab::new();
-    let first = lab.start(&once(&["--version", "v1"], "echo a >> log; touch began; sleep 60"));
-    lab.wait_for("began");
+    let first = begin(&lab, &once(&["--version", "v1"], "echo a >> log; touch began; sleep 60"));
     let broken = lab.run(&["break", "job", "--yes"]);
     assert_eq!(broken.code, Some(0), "{broken:?}");
     let done = first.finish();
@@ -411,8 +407,7 @@ fn a_failed_or_died_run_is_tried_again_however_late() {
     let skipped = lab.run(&once(&flags(&[]), "echo b >> log"));
     assert_eq!(skipped.code, Some(99), "a skip after a failure: {skipped:?}");
     let again = once(&flags(&["--retry-failed", "1"]), "echo c >> log; touch began; sleep 60");
-    let again = lab.start(&again);
-    lab.wait_for("began");
+    let again = begin(&lab, &again);
     again.signal("KILL");
     again.finish();
     let next = lab.run(&once(&flags(&["--wait", "--retry-failed", "1"]), "echo d >> log"));
@@ -427,9 +422,7 @@ fn jobs_tells_how_a_run_ended_and_for_which_time() {
     let daily = ["--every", "24h"];
     let script = "touch began; sleep 60";
     let run = |version: &'static str, signal: &str| {
-        std::fs::remove_file(lab.path("began")).ok();
-        let first = lab.start(&once(&["--version", version], script));
-        lab.wait_for("began");
+        let first = begin(&lab, &once(&["--version", version], script));
         assert_eq!(job(&lab)["state"], "running");
         first.signal(signal);
         first.finish();
@@ -454,8 +447,7 @@ fn with_q_only_a_failure_is_told() {
         let arguments = once(flags, script);
         lab.run(&[&["-q"], &arguments[..]].concat())
     };
-    let first = lab.start(&once(&["--version", "v1"], "touch began; sleep 60"));
-    lab.wait_for("began");
+    let first = begin(&lab, &once(&["--version", "v1"], "touch began; sleep 60"));
     let wait = ["--version", "v1", BRIEF];
     for (flags, code) in [(&wait[..2], 75), (&wait[..], 124)] {
         let done = quiet(flags, "true");

@@ -49,6 +49,11 @@ impl<'a> Terminal<'a> {
         self.key("Enter");
     }
 
+    /// Types a line that runs [`SCRIPT`]. Returns the script's process number once it runs.
+    fn start(&self, text: &str) -> String {
+        self.lab.until_new("started", || self.line(text)).1
+    }
+
     fn key(&self, name: &str) {
         self.tmux(&["send-keys", name]).unwrap();
     }
@@ -71,9 +76,7 @@ impl<'a> Terminal<'a> {
     /// Asks the shell for the last exit code. The shell reads the question only when it has the
     /// terminal back.
     fn code(&self) -> String {
-        std::fs::remove_file(self.lab.path("code")).ok();
-        self.line("echo $? > code.new; mv code.new code");
-        self.lab.wait_for("code")
+        self.lab.until_new("code", || self.line("echo $? > code.new; mv code.new code")).1
     }
 }
 
@@ -149,17 +152,13 @@ fn a_key_reaches_a_command_that_made_a_group_of_its_own() {
     let terminal = Terminal::new(&lab);
     std::fs::write(lab.path("script"), format!("{SCRIPT}; exit 5")).unwrap();
     for key in ["C-c", "C-\\"] {
-        std::fs::remove_file(lab.path("started")).ok();
-        terminal.line("leasehold run k -- timeout 1h sh script");
-        let command = lab.wait_for("started");
+        let command = terminal.start("leasehold run k -- timeout 1h sh script");
         terminal.key(key);
         wait_for_end(&command);
         assert!(["130", "131", "124"].contains(&terminal.code().as_str()), "{key}");
         lab.wait_for_line("k", 0, 0);
     }
-    std::fs::remove_file(lab.path("started")).ok();
-    terminal.line("leasehold run k --ttl 1h -- timeout 1h bash script");
-    let command = lab.wait_for("started");
+    let command = terminal.start("leasehold run k --ttl 1h -- timeout 1h bash script");
     terminal.key("C-z");
     wait_for_state(&command, 'T');
     assert_eq!(terminal.code(), STOPPED);
@@ -176,8 +175,7 @@ fn a_key_ends_the_first_process_of_a_namespace_with_130() {
     let terminal = Terminal::new(&lab);
     std::fs::write(lab.path("script"), SCRIPT).unwrap();
     let unshare = "unshare -U -r --pid --fork --mount-proc";
-    terminal.line(&format!("{unshare} leasehold run k -- sh script"));
-    lab.wait_for("started");
+    terminal.start(&format!("{unshare} leasehold run k -- sh script"));
     terminal.key("C-c");
     assert_eq!(terminal.code(), "130");
     let _holder = lab.start_holding(&[], "sleep 1000");
@@ -194,8 +192,7 @@ fn a_key_reaches_the_command_once() {
     let terminal = Terminal::new(&lab);
     std::fs::write(lab.path("script"), format!("trap 'echo INT >> ints; exit 7' INT; {SCRIPT}"))
         .unwrap();
-    terminal.line("leasehold run k -- sh script");
-    lab.wait_for("started");
+    terminal.start("leasehold run k -- sh script");
     terminal.key("C-c");
     assert_eq!(terminal.code(), "7");
     assert_eq!(lab.wait_for("ints"), "INT");
@@ -211,9 +208,7 @@ fn a_key_that_ends_the_command_ends_the_script_around_it() {
         let outer = format!("leasehold run k -- sh script {output}\ntouch second\n");
         std::fs::write(lab.path("outer"), outer).unwrap();
         for shell in ["bash", "sh"] {
-            std::fs::remove_file(lab.path("started")).ok();
-            terminal.line(&format!("{shell} outer"));
-            lab.wait_for("started");
+            terminal.start(&format!("{shell} outer"));
             terminal.key("C-c");
             assert_eq!(terminal.code(), "130", "{shell} {output}");
             assert!(!lab.path("second").exists(), "{shell} {output}");
@@ -229,8 +224,7 @@ fn a_key_stops_the_job_and_the_shell_continues_it() {
     std::fs::write(lab.path("script"), format!("{SCRIPT}; exit 5")).unwrap();
     // The script runs in bash. If dash is stopped in the middle of its vfork(2), its child is
     // stopped, and dash waits for this child.
-    terminal.line("leasehold run k --ttl 1h -- bash script");
-    let command = lab.wait_for("started");
+    let command = terminal.start("leasehold run k --ttl 1h -- bash script");
     for _ in 0..2 {
         terminal.key("C-z");
         wait_for_state(&command, 'T');
@@ -265,8 +259,7 @@ fn a_job_that_was_stopped_for_too_long_is_not_continued() {
     let lab = Lab::patient(redis.url());
     let terminal = Terminal::new(&lab);
     std::fs::write(lab.path("script"), format!("trap '' TERM; {SCRIPT}; touch went-on")).unwrap();
-    terminal.line("leasehold run k --ttl 10s -- bash script");
-    let command = lab.wait_for("started");
+    let command = terminal.start("leasehold run k --ttl 10s -- bash script");
     terminal.key("C-z");
     wait_for_end(&command);
     // Somebody else can hold the lock meanwhile.
@@ -328,8 +321,7 @@ fn a_terminal_that_the_lost_command_had_changed_is_restored() {
     let lab = Lab::new();
     let terminal = Terminal::new(&lab);
     std::fs::write(lab.path("script"), format!("trap '' TERM; stty raw -echo; {SCRIPT}")).unwrap();
-    terminal.line("leasehold run k --grace 100ms -- sh script");
-    lab.wait_for("started");
+    terminal.start("leasehold run k --grace 100ms -- sh script");
     lab.run(&["break", "k", "--yes"]);
     terminal.wait_for("lost the lock");
     assert_eq!(terminal.code(), "97");
