@@ -127,17 +127,17 @@ fn traced(lab: &Lab, collector: &str, arguments: &[&str]) -> Finished {
     start_traced(lab, collector, arguments).finish()
 }
 
-/// The spans that the collector has got. The program sends them before it ends, but waits only a
-/// second for the answer.
+/// The spans that the collector gets until a run ends. The program sends them before it ends, but
+/// waits only a second for the answer.
 fn spans(exports: &Receiver<Export>) -> Vec<Span> {
-    let first = exports.recv_timeout(PATIENCE).unwrap();
-    let resources =
-        [first].into_iter().chain(exports.try_iter()).flat_map(|export| export.resources);
-    let scopes = resources.flat_map(|of| {
-        assert_eq!(attribute(&of.resource.unwrap().attributes, "service.name"), "nightly");
-        of.scopes
-    });
-    scopes.flat_map(|scope| scope.spans).collect()
+    let mut spans: Vec<Span> = Vec::new();
+    while !spans.iter().any(|span| span.name == "run") {
+        for of in exports.recv_timeout(PATIENCE).unwrap().resources {
+            assert_eq!(attribute(&of.resource.unwrap().attributes, "service.name"), "nightly");
+            spans.extend(of.scopes.into_iter().flat_map(|scope| scope.spans));
+        }
+    }
+    spans
 }
 
 #[test]
@@ -249,14 +249,16 @@ fn an_unreachable_collector_is_told_with_more_messages() {
     assert!(!done.stderr.contains("s3cret"), "{done:?}");
 }
 
-/// The names of the services whose spans a collector gets of a run with these variables.
-fn services(variables: &[(&str, &str)]) -> (Vec<String>, Finished) {
+/// The names of the services whose spans a collector gets of a run with these variables. If the run
+/// `sends` spans, this waits for them.
+fn services(variables: &[(&str, &str)], sends: bool) -> (Vec<String>, Finished) {
     let (lab, (url, exports)) = (Lab::new(), collector());
     let mut command = lab.leasehold(&["run", "k", "--", "sh", "-c", "printf %s $TRACEPARENT"]);
     command.env("OTEL_EXPORTER_OTLP_ENDPOINT", url).env_remove("TRACEPARENT");
     let done = Process::of(command.envs(variables.iter().copied())).finish();
     assert_eq!(done.code, Some(0), "{done:?}");
-    let resources = exports.try_iter().flat_map(|export| export.resources);
+    let first = sends.then(|| exports.recv_timeout(PATIENCE).unwrap());
+    let resources = first.into_iter().chain(exports.try_iter()).flat_map(|export| export.resources);
     let name = |of: OfResource| attribute(&of.resource.unwrap().attributes, "service.name");
     let mut names: Vec<_> = resources.map(name).collect();
     names.dedup();
@@ -277,12 +279,12 @@ fn variables_turn_the_traces_off_or_get_a_warning() {
         ("OTEL_EXPORTER_OTLP_PROTOCOL", "grpc", true, "4318"),
         ("OTEL_EXPORTER_OTLP_TRACES_COMPRESSION", "gzip", true, "without compression"),
     ] {
-        let (names, done) = services(&[(name, value)]);
+        let (names, done) = services(&[(name, value)], sends);
         assert_eq!([names.is_empty(), done.stdout.is_empty()], [!sends; 2], "{name}={value}");
         let is_told = done.stderr.contains(warning) && done.stderr.is_empty() == warning.is_empty();
         assert!(is_told, "{name}={value}: {done:?}");
     }
-    let (names, done) = services(&[("OTEL_PROPAGATORS", "none")]);
+    let (names, done) = services(&[("OTEL_PROPAGATORS", "none")], true);
     assert!(names == ["leasehold"] && done.stdout.is_empty(), "{names:?} {done:?}");
 }
 
@@ -294,6 +296,6 @@ fn the_service_has_the_name_that_the_variables_give() {
         ("nightly", "service.name=billing", "nightly"),
     ] {
         let variables = [("OTEL_SERVICE_NAME", name), ("OTEL_RESOURCE_ATTRIBUTES", attributes)];
-        assert_eq!(services(&variables).0, [service]);
+        assert_eq!(services(&variables, true).0, [service]);
     }
 }

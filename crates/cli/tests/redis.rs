@@ -1,6 +1,8 @@
 //! The program over a Redis server: the faults that only a server can cause.
 
-use crate::lab::{ANSWERED, LEASEHOLD, Lab, Process, eventually, is_running};
+use crate::lab::{
+    ANSWERED, LEASEHOLD, Lab, Process, eventually, guardian_of, is_running, wait_for_end,
+};
 use leasehold_testbed::proxy::{Direction, Mode};
 use leasehold_testbed::{Proxy, Redis};
 
@@ -36,16 +38,17 @@ fn a_command_ends_before_the_deadline_if_the_server_hangs() {
 /// The first Ctrl-C ended the command, and the next ones had no effect.
 #[test]
 fn a_signal_ends_the_wait_for_the_release() {
-    let (redis, lab) = over_redis();
-    let script = "trap 'exit 7' INT; echo > started; while :; do sleep 0.01; done";
-    let command = ["run", "k", "-vv", "--ttl", "10m", "--", "sh", "-c", script];
-    let mut holder = lab.start(&command);
-    lab.wait_for("started");
+    let redis = Redis::start();
+    let lab = Lab::patient(redis.url());
+    let script = "trap 'exit 7' INT; started; while :; do sleep 0.01; done";
+    let holder = lab.start_holding(&["-vv", "--ttl", "10m"], script);
+    let guardian = guardian_of(&lab.wait_for("started"));
     redis.pause();
-    eventually("the end", || {
-        holder.signal("INT");
-        holder.has_ended().then_some(())
-    });
+    holder.signal("INT");
+    // The guardian ends when the release begins. A third signal could kill the program while it
+    // waits for its last lines to be written.
+    wait_for_end(&guardian.to_string());
+    holder.signal("INT");
     let done = holder.finish();
     redis.resume();
     assert_eq!(done.code, Some(7), "{done:?}");
@@ -191,7 +194,7 @@ fn a_job_whose_end_cannot_be_recorded_exits_with_69() {
 #[test]
 fn a_wrong_password_is_77_and_shown_nowhere() {
     let redis = Redis::options().password("right").start();
-    let lab = Lab::at(redis.url().replace("right", "wr0ng"));
+    let lab = Lab::patient(redis.url().replace("right", "wr0ng"));
     assert!(lab.store().contains("wr0ng"), "{}", lab.store());
     for arguments in [&["run", "k", "--", "true"][..], &["ls", "-vv"], &["inspect", "k"]] {
         let done = lab.run(arguments);
@@ -243,7 +246,8 @@ fn inspect_explains_that_a_server_may_have_forgotten_a_hold() {
 
 #[test]
 fn a_foreign_holder_is_waited_for_and_not_broken() {
-    let (redis, lab) = over_redis();
+    let redis = Redis::start();
+    let lab = Lab::patient(redis.url());
     redis.cli(&["SET", "k", "token of another", "PX", "3600000"]);
     let done = lab.run(&["run", "k", "--try", "--", "true"]);
     assert_eq!(done.code, Some(75), "{done:?}");
@@ -258,7 +262,8 @@ fn a_foreign_holder_is_waited_for_and_not_broken() {
 
 #[test]
 fn data_of_another_program_under_the_name_of_a_lock_is_named() {
-    let (redis, lab) = over_redis();
+    let redis = Redis::start();
+    let lab = Lab::patient(redis.url());
     redis.cli(&["HSET", "user", "name", "x"]);
     redis.cli(&["SET", "report", "text"]);
     for (key, kind) in [("user", "is a hash and has no TTL"), ("report", "has no TTL")] {

@@ -37,8 +37,8 @@ fn a_click_breaks_a_hold_and_the_log_has_the_reason() {
     let lab = Lab::new();
     let gateway = lab.gateway(&[]);
     succeeds(walk(&lab, &gateway, "a hold is seen and broken"));
-    let log = gateway.process.log();
-    assert!(log.contains("broke a hold") && log.contains("it hangs"), "{log}");
+    let log = gateway.logged("broke a hold");
+    assert!(log.contains("it hangs"), "{log}");
     assert!(log.contains("(fence ") && !log.contains("Some("), "{log}");
 }
 

@@ -117,7 +117,7 @@ fn a_wait_ends_with_its_place_although_the_store_is_away() {
 #[test]
 fn the_log_says_once_why_the_store_fails() {
     let redis = Redis::options().password("right").start();
-    let lab = Lab::at(redis.url().replace("right", "wr0ng"));
+    let lab = Lab::patient(redis.url().replace("right", "wr0ng"));
     let gateway = lab.gateway(&[]);
     let told = || gateway.process.log().matches("the store fails").count();
     eventually("a word before the first request", || (told() == 1).then_some(()));
