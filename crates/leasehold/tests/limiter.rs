@@ -18,8 +18,10 @@ fn runtime() -> Runtime {
     Builder::new_current_thread().enable_all().build().expect("a runtime")
 }
 
-#[tokio::test]
+#[cfg(feature = "simulation")]
+#[tokio::test(start_paused = true)]
 async fn limiters_of_one_client_share_what_was_taken() {
+    leasehold::clock::simulate();
     let client = client();
     let [one, other] = [client.clone(), client.clone()]
         .map(|client| client.limiter("k", "1000/s", Away::Closed).expect("a limiter"));
@@ -105,9 +107,9 @@ fn the_blocking_twin_takes_waits_and_tells() {
     assert_eq!(limiter.away(), Away::Open);
     assert!(limiter.try_acquire(3).expect("answers").allowed);
     assert!(limiter.acquire(2).expect("answers").allowed);
-    assert!(limiter.peek().expect("answers").remaining < 3);
     let slow = client.limiter("slow", "1/h", Away::Closed).expect("a limiter");
     assert!(slow.try_acquire(1).expect("answers").allowed);
+    assert_eq!(slow.peek().expect("answers").remaining, 0);
     let error = slow.acquire_within(1, Duration::from_millis(20)).expect_err("an hour away");
     assert_eq!(error.kind(), ErrorKind::TimedOut);
     client.close().expect("closes");

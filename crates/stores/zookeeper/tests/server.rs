@@ -205,7 +205,8 @@ async fn a_lost_answer_to_a_create_leaves_one_node() {
         let hold = claim("k");
         // The parent exists, so the first request creates the node. Its answer never arrives.
         alice.acquire(&claim(&format!("k/{lost}"))).await;
-        proxy.drop_reply_to(b"-lock-");
+        // The requests that watch the other holds do not have this path.
+        proxy.drop_reply_to(b"/k/_c_");
         let error = alice.try_enter(&hold, Enter::Wait).await.expect_err("the answer is lost");
         assert_eq!(error.effect(), leasehold::Effect::Unknown, "{error}");
         proxy.dropped(lost).await;

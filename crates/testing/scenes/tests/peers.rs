@@ -9,6 +9,7 @@ use std::time::{Duration, Instant};
 
 use leasehold::{Attempt, Client, ErrorKind, Released};
 use leasehold_scenes::node::exclude_a_peer;
+use leasehold_scenes::stalls::patient;
 use leasehold_scenes::turns::{add_one, assert_one_at_a_time};
 use leasehold_testbed::peer::{Library, measured};
 use leasehold_testbed::{Peer, Redis, RedisCluster, Worker, ZooKeeper, test_name, worker};
@@ -22,7 +23,7 @@ const SHORT: Duration = Duration::from_millis(1500);
 const PATIENCE: Duration = Duration::from_mins(1);
 
 fn client(redis: &Redis) -> Client {
-    Client::open(&redis.url()).unwrap()
+    Client::open(&patient(&redis.url())).unwrap()
 }
 
 fn milliseconds(ttl: Duration) -> String {
@@ -49,7 +50,8 @@ async fn ours_is_refused_and_waits_while_a_peer_holds() {
         let token = redis.cli(&["GET", KEY]);
         let mutex = client(&redis).mutex(KEY).unwrap();
         assert!(matches!(mutex.attempt().await.unwrap(), Attempt::Refused(_)), "{library:?}");
-        let wait = Duration::from_millis(300);
+        // From 250 ms on, a store without an answer counts as away.
+        let wait = Duration::from_millis(200);
         let error = mutex.lock_within(wait).await.unwrap_err();
         assert_eq!(error.kind(), ErrorKind::TimedOut, "{library:?}");
         assert_eq!(redis.cli(&["GET", KEY]), token, "their hold is left alone");
@@ -104,7 +106,7 @@ async fn a_lock_without_ttl_is_waited_for_and_left_alone() {
     let mutex = client(&redis).mutex(KEY).unwrap();
     assert!(mutex.try_lock().await.unwrap().is_none());
     // The wait is longer than any interval at which the store asks again.
-    let error = mutex.lock_within(Duration::from_secs(2)).await.unwrap_err();
+    let error = mutex.lock_within(Duration::from_secs(4)).await.unwrap_err();
     assert_eq!(error.kind(), ErrorKind::TimedOut);
     assert_eq!(redis.cli(&["PTTL", KEY]), "-1", "nobody gave it a TTL");
     peer.tell();
@@ -146,8 +148,8 @@ fn a_peer_follows_ours_that_crashed_when_its_lease_has_lapsed() {
         peer.expect("waiting");
         ours.pause();
         // The holder is stopped, so the rest of the lease can only shrink.
-        let left: u64 = redis.cli(&["PTTL", KEY]).parse().expect("our hold, with a TTL");
         let asked = Instant::now();
+        let left: u64 = redis.cli(&["PTTL", KEY]).parse().expect("our hold, with a TTL");
         ours.kill();
         peer.expect("held");
         // PTTL is rounded.
