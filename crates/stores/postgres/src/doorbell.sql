@@ -33,10 +33,13 @@ LANGUAGE sql IMMUTABLE AS $$ SELECT greatest(0, date_part('epoch', span) * 10000
 -- The answer is read before the lock of the key is taken, because the next release waits for that
 -- lock. The line is read from its end, because deleted claims stay in the index until a vacuum, and
 -- most of them are before the head.
+--
+-- The plan is the same for all keys. If the statistics know a longer line than this one, the server
+-- would otherwise plan the first query for each call.
 CREATE OR REPLACE FUNCTION leasehold.follow(
     the_session uuid, the_claim uuid, the_key text, the_note text
 ) RETURNS text
-LANGUAGE plpgsql VOLATILE AS $$
+LANGUAGE plpgsql VOLATILE SET plan_cache_mode = force_generic_plan AS $$
 DECLARE
     at timestamptz := clock_timestamp();
     line record;

@@ -337,6 +337,25 @@ async fn a_step_in_line_reads_few_of_ten_thousand_claims() {
     }
 }
 
+/// Once, the server planned a query for each claim if its statistics knew the line of another key.
+#[tokio::test]
+async fn a_mutex_joins_a_line_without_a_new_plan() {
+    let options = Server::options().config("shared_preload_libraries", "pg_stat_statements");
+    let server = options.config("autovacuum", "off").start();
+    let _schema = Node::new(&server.url()).await;
+    server.psql(
+        "CREATE EXTENSION pg_stat_statements; \
+         INSERT INTO leasehold.claims SELECT gen_random_uuid(), gen_random_uuid(), 'other', n, \
+             1, 1, '', now() FROM generate_series(1, 3000) n; \
+         ANALYZE leasehold.claims; SET lh.own = yes; \
+         SET pg_stat_statements.track = 'all'; SET pg_stat_statements.track_planning = on; \
+         SELECT leasehold.follow(gen_random_uuid(), gen_random_uuid(), 'k', '') \
+             FROM generate_series(1, 100)",
+    );
+    let plans = server.psql("SELECT max(plans) FROM pg_stat_statements WHERE calls = 100");
+    assert!(plans.parse::<u64>().unwrap() < 10, "{plans} plans");
+}
+
 /// Once, the dashboard read whole lines. The key was locked until all claims had been described.
 #[tokio::test]
 async fn the_head_of_a_line_costs_what_it_shows() {

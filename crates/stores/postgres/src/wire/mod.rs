@@ -40,7 +40,7 @@ use lane::Lane;
 use link::ServerLink;
 pub(super) use link::Wire;
 use params::{Id, Param};
-use shortcuts::{ENTER, FOLLOW, HAND_OVER, LEAVE};
+use shortcuts::{ENTER, ENTER_SOLE, FOLLOW, HAND_OVER, LEAVE, LEAVE_SOLE};
 use told::{Told, ToldLine};
 
 /// How often the first waiter asks again if it cannot be woken.
@@ -48,8 +48,6 @@ pub(super) const POLL: Duration = Duration::from_millis(200);
 
 /// A crash forgets no longer lease (`life.sql`).
 const LONGEST_QUARANTINE: Duration = Duration::from_mins(1);
-
-const ENTER_SOLE: &str = "SELECT leasehold.enter_sole($1, $2, $3, $4, $5, $6, $7, $8, $9, $10)";
 
 /// Leaves a tombstone unless the session exists, and returns whether it exists. `enter_sole` begins
 /// only kept sessions, and fails if the id is taken.
@@ -250,9 +248,8 @@ impl Wire {
         session: SessionUuid,
         claim: &Claim,
     ) -> Result<(Left, bool), Failure> {
-        let (key, sql) =
-            (claim.key.as_str(), "SELECT leasehold.leave($1, $2, $3), leasehold.close($1)");
-        let row = self.row_of(claim, sql, &[&Id(session.0), &Id(claim.id), &key]).await?;
+        let key = claim.key.as_str();
+        let row = self.row_of(claim, LEAVE_SOLE, &[&Id(session.0), &Id(claim.id), &key]).await?;
         Ok((left(&row)?, !get::<bool>(&row, 1)?))
     }
 

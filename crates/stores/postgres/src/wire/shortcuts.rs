@@ -13,6 +13,10 @@ pub(super) const FOLLOW: &str = "SELECT coalesce(leasehold.follow($1, $2, $3, $6
 pub(super) const HAND_OVER: &str =
     "SELECT coalesce(leasehold.hand_over($1, $2, $3), leasehold.leave($1, $2, $3))";
 pub(super) const AWAIT_TURN: &str = "SELECT leasehold.await_turn($1, $2, $3)";
+/// The calls for a claim that begins and ends with its session.
+pub(super) const ENTER_SOLE: &str =
+    "SELECT leasehold.enter_sole($1, $2, $3, $4, $5, $6, $7, $8, $9, $10)";
+pub(super) const LEAVE_SOLE: &str = "SELECT leasehold.leave($1, $2, $3), leasehold.close($1)";
 
 /// A statement that is prepared for each connection.
 pub(super) struct Shortcut {
@@ -23,15 +27,18 @@ pub(super) struct Shortcut {
 }
 
 /// The statements to enter a line, to wait there, and to leave it.
-pub(super) fn of(schema: &str) -> [Shortcut; 5] {
+pub(super) fn of(schema: &str) -> [Shortcut; 7] {
     let claim = [Type::UUID, Type::UUID, Type::TEXT];
     let share = [Type::INT8, Type::INT8, Type::TEXT, Type::TEXT];
+    let terms = [Type::INT8, Type::TEXT, Type::TEXT];
     [
         (ENTER, include_str!("../enter.sql"), [&claim[..], &share].concat()),
         (FOLLOW, FOLLOW, [&claim[..], &share].concat()),
         (HAND_OVER, HAND_OVER, claim.to_vec()),
         (AWAIT_TURN, AWAIT_TURN, claim.to_vec()),
         (LEAVE, include_str!("../leave.sql"), claim.to_vec()),
+        (ENTER_SOLE, ENTER_SOLE, [&claim[..], &share, &terms].concat()),
+        (LEAVE_SOLE, LEAVE_SOLE, claim.to_vec()),
     ]
     .map(|(call, sql, types)| {
         let [call, sql] = [call, sql].map(|text| text.replace("leasehold", schema));
