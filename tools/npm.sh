@@ -1,13 +1,13 @@
 #!/usr/bin/env bash
 # Makes the packages for Node: the client, the native engine for this system, and the single file.
-#     tools/npm.sh OUT                 builds the engine, without MySQL, MongoDB, Kubernetes and S3
-#     tools/npm.sh OUT --all-stores    builds it with all stores, which takes much longer
-#     tools/npm.sh OUT LIBRARY         takes this build of crates/node, for a release
+#     tools/npm.sh OUT                      builds the engine, without MySQL, MongoDB, Kubernetes and S3
+#     tools/npm.sh OUT --all-stores         builds it with all stores, which takes much longer
+#     tools/npm.sh OUT LIBRARY [PLATFORM]   takes this build of crates/node, for a release
 set -euo pipefail
-(($# == 1 || $# == 2)) || { sed -n '2,5s/^# //p' "$0" >&2 && exit 64; }
+[[ $# -ge 1 && $# -le 3 && $1 != -* ]] || { sed -n '2,5s/^# //p' "$0" >&2 && exit 64; }
 
 # A release has an engine for each of these: see .github/workflows/release.yml.
-readonly RELEASED=(linux-x64-gnu linux-arm64-gnu darwin-x64 darwin-arm64)
+readonly RELEASED=(linux-{x64,arm64}-{gnu,musl} darwin-{x64,arm64})
 
 mkdir -p "$1"
 out=$(realpath "$1")
@@ -27,8 +27,8 @@ else
     library=${CARGO_TARGET_DIR:-target}/source/libleasehold_node.so
     [[ $(uname) != Darwin ]] || library=${library%.so}.dylib
 fi
-platform=$(node -p 'process.platform + "-" + process.arch')
-if [[ $platform == linux-* ]]; then
+platform=${3:-$(node -p 'process.platform + "-" + process.arch')}
+if [[ $# -lt 3 && $platform == linux-* ]]; then
     if grep -qaF libc.so.6 "$library"; then platform+=-gnu; else platform+=-musl; fi
 fi
 

@@ -13,8 +13,15 @@ jobs:
   build:
     strategy:
       matrix:
-        # A program needs the C library of the system that built it, or a newer one.
-        runner: [ubuntu-22.04, ubuntu-22.04-arm, macos-15-intel, macos-15]
+        include:
+          - { runner: ubuntu-24.04, target: x86_64-unknown-linux-gnu }
+          - { runner: ubuntu-24.04, target: x86_64-unknown-linux-musl }
+          - { runner: ubuntu-24.04-arm, target: aarch64-unknown-linux-gnu }
+          - { runner: ubuntu-24.04-arm, target: aarch64-unknown-linux-musl }
+          - { runner: macos-15-intel, target: x86_64-apple-darwin }
+          - { runner: macos-15, target: aarch64-apple-darwin }
+    env:
+      TARGET: ${{ matrix.target }}
     runs-on: ${{ matrix.runner }}
     timeout-minutes: 90
     steps:
@@ -32,13 +39,16 @@ jobs:
           for tool in coreutils findutils gnu-sed gnu-tar grep; do
             echo "$(brew --prefix "$tool")/libexec/gnubin" >>"$GITHUB_PATH"
           done
-      - run: rustup update stable
-      - run: tools/package.sh --clients
+      - name: The C library that runs the program
+        if: endsWith(matrix.target, '-musl')
+        run: sudo apt-get update && sudo apt-get install -y musl
+      - run: rustup update stable && rustup target add "$TARGET"
+      - run: tools/package.sh --clients "$TARGET"
       - name: The program takes a lock
-        run: target/release/leasehold run hello -- echo "under a lock"
+        run: target/"$TARGET"/release/leasehold run hello -- echo "under a lock"
       - uses: actions/upload-artifact@v4
         with:
-          name: ${{ matrix.runner }}
+          name: ${{ matrix.target }}
           path: |
             target/release-files
             !target/release-files/SHA256SUMS

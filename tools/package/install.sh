@@ -26,7 +26,9 @@ checksum() {
 main() {
     prefix=${PREFIX:-$HOME/.local}
     case $prefix in /*) ;; *) prefix=$PWD/$prefix ;; esac
-    archive=leasehold-$version-$(uname -s | tr '[:upper:]' '[:lower:]')-$(uname -m).tar.gz
+    system=$(uname -s | tr '[:upper:]' '[:lower:]')-$(uname -m)
+    case $(ldd --version 2>&1) in musl*) system=$system-musl ;; esac
+    archive=leasehold-$version-$system.tar.gz
     compile="build it with: cargo install --locked leasehold-cli"
     command -v curl >/dev/null || stop "curl is missing: install it first"
     work=$(mktemp -d)
