@@ -7,9 +7,10 @@ from collections.abc import AsyncIterator, Callable, Iterator
 from types import FrameType, TracebackType
 from typing import Any, Generic, TypeVar, cast
 
-from .drivers import run, run_async
+from .drivers import need_asyncio, run, run_async
 from .errors import Cancelled
 from .holds import Held
+from .outer import caller
 from .shapes import KeyEvent
 from .steps import Cancel, Steps, raise_if, running_task
 from .way import Feed
@@ -42,14 +43,12 @@ class Block(Generic[Entered]):
             raise RuntimeError(said) from None
         return take(*arguments, **self._options)
 
-    def _note(self, held: Entered) -> Entered:
+    def __enter__(self) -> Entered:
+        held = run(self._begin(), self._options.get("cancel"))
         if held is not None:
-            held._enter(self._options)
+            held._enter(caller(), self._options)
             self._held = held
         return held
-
-    def __enter__(self) -> Entered:
-        return self._note(run(self._begin(), self._options.get("cancel")))
 
     def __exit__(
         self,
@@ -63,10 +62,13 @@ class Block(Generic[Entered]):
 
     async def __aenter__(self) -> Entered:
         refuse_cancel(self._options)
-        held = await run_async(self._begin())
+        task = need_asyncio()
+        held = await run_async(self._begin(), False, task)
         if held is not None:
-            held._interrupt_on_loss(self._maker)
-        return self._note(held)
+            held._interrupt_on_loss(task, self._maker)
+            held._enter(task, self._options)
+            self._held = held
+        return held
 
     async def __aexit__(
         self,

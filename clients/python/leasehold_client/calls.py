@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING, Any
 from .errors import Invalid, JobFailed, JobMissed, NotAcquired, Unsupported
 from .forks import process_id
 from .holds import Held, HeldAll, Leader, Turn
-from .outer import OUTER, can_wait_for, holds_around, open_blocks, refuse_nesting
+from .outer import can_wait_for, holds_around, open_blocks, refuse_nesting
 from .process import this_process
 from .steps import Cancel, Pending, Steps, Wait, now, raise_if
 from .way import Grip, Way
@@ -95,15 +95,23 @@ class Calls:
         this_process().ways.add(way)
         return way
 
-    def _ready(self, key: str, wish: LockWish, wait: float | None, cancel: Cancel | None) -> Way:
+    def _ready(
+        self, key: str, wish: LockWish, wait: float | None, cancel: Cancel | None
+    ) -> tuple[Way, LockWish]:
+        """Checks a claim. Its wish gets the holds of the blocks that wait for this call."""
         check_call(key, wait)
         if cancel is not None:
             raise_if(cancel)
-        way = self.way()
-        this_process().stop_if_ending()
-        if open_blocks() and (wait is None or wait > 0):
-            refuse_nesting(way, key, wish)
-        return way
+        process = this_process()
+        way = self._ways.get(process.id)
+        if way is None or process.ending_thread is not None:
+            way = self.way()
+            process.stop_if_ending()
+        if open_blocks():
+            if wait is None or wait > 0:
+                refuse_nesting(way, key, wish)
+            wish = wish._replace(within=wish.within or holds_around(way))
+        return way, wish
 
     def acquire(
         self,
@@ -122,9 +130,9 @@ class Calls:
         fail_on_deadlock: bool = False,
     ) -> Steps[Held]:
         wish = LockWish(note or "", bool(shared), slots, units, bool(fail_on_deadlock))
-        way = self._ready(key, wish, wait, cancel)
+        way, wish = self._ready(key, wish, wait, cancel)
         terms = Terms(float(ttl), owner or None, max_hold, bool(detached))
-        grip = yield from way.acquire(key, inside_blocks(way, wish), terms, wait)
+        grip = yield from way.acquire(key, wish, terms, wait)
         if cancel is not None:
             yield from unless_cancelled(grip, cancel)
         held = Held(way, key, grip)
@@ -153,10 +161,9 @@ class Calls:
         note = options.pop("note", None) or ""
         wish = LockWish(note, **options, within=())
         for key in named:
-            way = self._ready(key, wish, wait, cancel)
+            way, wish = self._ready(key, wish, wait, cancel)
         if not named or len(set(named)) < len(named):
             raise Invalid("give at least one key, and each key once", 422)
-        wish = inside_blocks(way, wish)
         held = HeldAll(way, named, (yield from way.acquire_all(named, wish, terms, wait)))
         if cancel is not None and cancel.is_set():
             yield from held._release()
@@ -176,9 +183,9 @@ class Calls:
         fail_on_deadlock: bool = False,
     ) -> Steps[Leader]:
         wish = LockWish(note or "", fail_on_deadlock=bool(fail_on_deadlock))
-        way = self._ready(key, wish, wait, cancel)
+        way, wish = self._ready(key, wish, wait, cancel)
         terms = Terms(float(ttl), owner or None, max_hold, False)
-        grip = yield from way.campaign(key, inside_blocks(way, wish), terms, wait)
+        grip = yield from way.campaign(key, wish, terms, wait)
         yield from unless_cancelled(grip, cancel)
         return Leader(way, key, grip)
 
@@ -200,7 +207,7 @@ class Calls:
         cancel: Cancel | None = None,
         max_hold: float | None = None,
     ) -> Steps[Turn | None]:
-        way = self._ready(key, LockWish(), wait, cancel)
+        way, _ = self._ready(key, LockWish(), wait, cancel)
         count = int(retries) if isinstance(retries, float) and retries % 1 == 0 else retries
         limits = (at_least or 0.0, count or 0, no_later_than, too_long_after)
         wish = JobWish(every, cron, zone, version, *limits)
@@ -222,7 +229,7 @@ class Calls:
         return None
 
     def adopt(self, key: str, token: str) -> Steps[Held]:
-        way = self._ready(key, LockWish(), 0, None)
+        way, _ = self._ready(key, LockWish(), 0, None)
         held = Held(way, key, (yield from way.adopt(key, token)))
         held._is_detached = True
         return held
@@ -268,12 +275,6 @@ class Calls:
         for hold in holds:
             yield from hold._release()
         yield from way.close()
-
-
-def inside_blocks(way: Way, wish: LockWish) -> LockWish:
-    """The wish with the holds of the blocks that wait for this call."""
-    within = OUTER.get() and holds_around(way)
-    return wish._replace(within=within) if within else wish
 
 
 def unless_cancelled(grip: Grip, cancel: Cancel | None) -> Steps[None]:

@@ -34,23 +34,24 @@ def run(steps: Steps[Result], cancel: Cancel | None = None, shielded: bool = Fal
         return outcome
 
 
-def need_asyncio() -> None:
-    """Nothing else could be cancelled at the loss of a hold."""
-    if running_task() is None:
+def need_asyncio() -> Any:
+    """The task that runs. Nothing else could be cancelled at the loss of a hold."""
+    if (task := running_task()) is None:
         raise Unsupported(
             "the async calls of leasehold need a task of asyncio. Under trio, make the plain calls "
             "in a thread (`trio.to_thread.run_sync`), and call `held.check()` before each step"
         )
+    return task
 
 
-async def run_async(steps: Steps[Result], shielded: bool = False) -> Result:
-    need_asyncio()
-    process = process_id()
+async def run_async(steps: Steps[Result], shielded: bool = False, task: Any = None) -> Result:
+    """A caller that knows its `task` saves a system call."""
+    loop, process = (task or need_asyncio()).get_loop(), process_id()
     try:
         pending = next(steps)
         while True:
             try:
-                result = await pending.wait()
+                result = await pending.wait(loop)
             except Error as error:
                 pending = steps.throw(error)
             except BaseException:

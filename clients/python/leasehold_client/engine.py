@@ -132,8 +132,7 @@ class EngineCall(Pending):
                 piece = LOOK
         return result
 
-    async def wait(self) -> Any:
-        loop = sys.modules["asyncio"].get_running_loop()
+    async def wait(self, loop: Any) -> Any:
         ringing = RINGING.get(loop, {}).get(self._module)
         if ringing is None:
             ringing = RINGING.setdefault(loop, {})[self._module] = Ringing(self._module)

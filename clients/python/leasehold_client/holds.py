@@ -12,7 +12,7 @@ from typing import Any, TypeVar
 from .drivers import need_asyncio, run, run_async
 from .errors import Error, Invalid, Lost
 from .forks import process_id
-from .outer import note_block
+from .outer import caller, note_block
 from .process import this_process
 from .steps import Cancel, Steps, call_soon, running_task
 from .way import Grip, Way
@@ -49,7 +49,7 @@ class Held:
         raise TypeError("a hold belongs to its process: pass on the token of `detach()`")
 
     def __enter__(self: Hold) -> Hold:
-        self._enter(None)
+        self._enter(caller(), None)
         return self
 
     def __exit__(
@@ -61,9 +61,10 @@ class Held:
         run(self._leave(error), None, True)
 
     async def __aenter__(self: Hold) -> Hold:
-        need_asyncio()
-        self._interrupt_on_loss(None)
-        self._enter(None)
+        task = need_asyncio()
+        if not self._is_over():
+            self._interrupt_on_loss(task, None)
+        self._enter(task, None)
         return self
 
     async def __aexit__(
@@ -168,9 +169,9 @@ class Held:
     def _recall_error(self) -> Lost:
         return Lost(f"the lock on {self.key!r} is lost, because its client or the program ends")
 
-    def _enter(self, options: dict[str, Any] | None) -> None:
+    def _enter(self, runner: Any, options: dict[str, Any] | None) -> None:
         """Begins a block. A later `close` finds the block, and an earlier one keeps it out."""
-        note_block(self, options)
+        note_block(self, runner, options)
         if self._is_recalled:
             interruption, self._runner = self._interruption, None
             if interruption is not None:
@@ -178,10 +179,9 @@ class Held:
             self._keeper.stop_if_ending()
             raise self._recall_error()
 
-    def _interrupt_on_loss(self, maker: Any) -> None:
-        if (task := running_task()) is not None and not self._is_over():
-            self._interruption = Interruption(task, maker)
-            self._grip.watch(self._lose)
+    def _interrupt_on_loss(self, task: Any, maker: Any) -> None:
+        self._interruption = Interruption(task, maker)
+        self._grip.watch(self._lose)
 
     def _release(self) -> Steps[bool]:
         if self._is_over():

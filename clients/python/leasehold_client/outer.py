@@ -27,20 +27,17 @@ def caller() -> Any:
 
 
 def open_blocks() -> tuple[OuterBlock, ...]:
-    """The blocks around the code that runs. Forgets those that have ended."""
+    """The blocks around the code that runs, without those that have ended."""
     outer = OUTER.get()
-    for _, held, _ in outer:
-        if held._is_released:
-            outer = tuple([each for each in outer if not each[1]._is_released])
-            OUTER.set(outer)
-            break
-    return outer
+    if len(outer) == 1 and outer[0][1]._is_released:  # one block follows another
+        return ()
+    return tuple([each for each in outer if not each[1]._is_released])
 
 
-def note_block(held: Any, options: dict[str, Any] | None) -> None:
-    """Notes that the caller has entered a block. The release of its hold ends the block."""
-    held._runner = runner = weakref.ref(caller())
-    OUTER.set((*open_blocks(), (runner, held, options)))
+def note_block(held: Any, runner: Any, options: dict[str, Any] | None) -> None:
+    """Notes that a thread or task has entered a block. The release of its hold ends the block."""
+    held._runner = owner = weakref.ref(runner)
+    OUTER.set((*open_blocks(), (owner, held, options)))
 
 
 def refuse_nesting(way: Way, key: str, wish: LockWish) -> None:

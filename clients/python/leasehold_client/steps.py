@@ -63,10 +63,8 @@ class Pending:
     def block(self, cancel: Cancel | None) -> Any:
         return None
 
-    async def wait(self) -> Any:
-        import asyncio
-
-        return asyncio.get_running_loop()
+    async def wait(self, loop: Any) -> Any:
+        return loop
 
     def look(self, wake: Callable[[], None]) -> Any:
         """The result, or `...` if the wait goes on until `wake` is called, or until `due`."""
@@ -142,10 +140,9 @@ class Wait(Pending):
             if self.sock is None:
                 asleep.acquire(timeout=left)
 
-    async def wait(self) -> bool:
+    async def wait(self, loop: Any) -> bool:
         import asyncio
 
-        loop = asyncio.get_running_loop()
         woken = loop.create_future()
 
         def wake() -> None:

@@ -1,6 +1,7 @@
 //! A hold, for Python.
 
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::task::{Context, Waker};
 
 use futures::future::BoxFuture;
@@ -22,11 +23,13 @@ pub(crate) struct Hold {
     #[pyo3(get)]
     fence: u64,
     loss: Mutex<Option<BoxFuture<'static, ()>>>,
+    is_released: AtomicBool,
 }
 
 impl Hold {
     pub(crate) fn of(hold: binding::Hold) -> Self {
-        Self { fence: hold.fence(), inner: Some(Arc::new(hold)), loss: Mutex::default() }
+        let (loss, is_released) = Default::default();
+        Self { fence: hold.fence(), inner: Some(Arc::new(hold)), loss, is_released }
     }
 
     pub(crate) fn outcome(hold: binding::Hold) -> Outcome {
@@ -65,6 +68,7 @@ impl Hold {
 
     fn release(&self) -> Call {
         let releasing = self.ending().release();
+        self.is_released.store(true, Ordering::Relaxed);
         Call::of(async move { Ok(json(releasing.await.into())) })
     }
 
@@ -86,6 +90,9 @@ impl Hold {
 
 impl Drop for Hold {
     fn drop(&mut self) {
-        discard((self.inner.take(), self.loss.get_mut().take()));
+        // Only memory is left of a released hold, and `discard` costs a system call.
+        if !*self.is_released.get_mut() || self.loss.get_mut().is_some() {
+            discard((self.inner.take(), self.loss.get_mut().take()));
+        }
     }
 }
