@@ -1,6 +1,8 @@
 """A process of python.rs. It says one line of figures.
 
 URL turns PEER HOW SECONDS ROUNDS    pairs in a second, ours and theirs in turns
+URL processes PEER COUNT SECONDS ROUNDS
+                                     pairs of each process: ours, the engine's and theirs in turns
 URL holds|waiters COUNT              KiB for each, and the threads of the process
 URL first                            milliseconds for the import and a first lock
 
@@ -27,8 +29,9 @@ if TASK == "first":  # before other imports, which would do a part of the work
     sys.exit(print(*first()))
 
 import asyncio  # noqa: E402
+import multiprocessing  # noqa: E402
 from collections.abc import Callable  # noqa: E402
-from concurrent.futures import ThreadPoolExecutor  # noqa: E402
+from concurrent.futures import ProcessPoolExecutor, ThreadPoolExecutor  # noqa: E402
 from typing import Any  # noqa: E402
 
 from leasehold_client import Client  # noqa: E402
@@ -71,15 +74,16 @@ def lock_of(peer: str, how: str) -> Callable[[], Any]:
     return lambda: lock
 
 
+def pairs(lock: Callable[[], Any], end: float) -> int:
+    count = 0
+    while time.monotonic() < end:
+        with lock():
+            count += 1
+    return count
+
+
 def turns(peer: str, how: str, seconds: float, rounds: int) -> list[float]:
     client, loop = Client(URL), asyncio.new_event_loop()
-
-    def pairs(lock: Callable[[], Any], end: float) -> int:
-        count = 0
-        while time.monotonic() < end:
-            with lock():
-                count += 1
-        return count
 
     async def pairs_async(lock: Callable[[], Any], end: float) -> int:
         count = 0
@@ -105,6 +109,26 @@ def turns(peer: str, how: str, seconds: float, rounds: int) -> list[float]:
     return [rate(lock) for _ in range(rounds + 1) for lock in locks][2:]
 
 
+def worker(peer: str, seconds: float, rounds: int, start: Any) -> list[int]:
+    client, counts = Client(URL), []
+    calls = EngineCalls(client)
+    locks: list[Callable[[], Any]] = [lambda: client.lock(KEY), lambda: calls, lock_of(peer, "")]
+    for lock in locks * (rounds + 1):
+        start.wait(60.0)
+        counts.append(pairs(lock, time.monotonic() + seconds))
+    return counts[len(locks) :]  # in the first round they connect
+
+
+def processes(peer: str, count: int, seconds: float, rounds: int) -> list[int]:
+    """Forked workers on one key, as in gunicorn or Celery."""
+    fork = multiprocessing.get_context("fork")
+    with fork.Manager() as shared, ProcessPoolExecutor(count, fork) as pool:
+        start = shared.Barrier(count)
+        workers = [pool.submit(worker, peer, seconds, rounds, start) for _ in range(count)]
+        counts = [each.result() for each in workers]
+    return [each[turn] for turn in range(len(counts[0])) for each in counts]
+
+
 async def weigh(count: int) -> list[float]:
     async def resident() -> int:
         await asyncio.sleep(0.3)  # the tasks begin to wait
@@ -124,5 +148,7 @@ async def weigh(count: int) -> list[float]:
 
 if TASK == "turns":
     print(*turns(REST[0], REST[1], float(REST[2]), int(REST[3])))
+elif TASK == "processes":
+    print(*processes(REST[0], int(REST[1]), float(REST[2]), int(REST[3])))
 else:
     print(*asyncio.run(weigh(int(REST[0]))), flush=True)

@@ -10,6 +10,7 @@ use std::{env, fs};
 use leasehold_testbed::peer::python;
 use tokio::process::Command;
 
+use crate::contention::fleet::fairness;
 use crate::effort::Effort;
 use crate::partner::Partner;
 use crate::ratio::{Ratio, median};
@@ -20,8 +21,9 @@ const PEERS: [(&str, &str); 3] =
     [("SQLite", "filelock"), ("Redis", "redis-py"), ("PostgreSQL", "psycopg")];
 /// The holds, and the waiters, whose memory is measured.
 const MANY: usize = 10_000;
+const PROCESSES: usize = 8;
 
-const COLUMNS: [&str; 12] = [
+const COLUMNS: [&str; 16] = [
     "store",
     "peer",
     "one thread, pairs/s",
@@ -30,13 +32,17 @@ const COLUMNS: [&str; 12] = [
     "16 threads on one key, ours / peer",
     "16 tasks on one key, ours / peer",
     "16 threads, the calls of the engine / peer",
+    "8 processes on one key, ours / peer",
+    "8 processes, the calls of the engine / peer",
+    "8 processes, our fairness",
+    "8 processes, the peer's fairness",
     "KiB a hold",
     "KiB a waiter",
     "threads of the process",
     "import and first lock, ms",
 ];
 
-pub(crate) async fn measure(subjects: &mut [Subject], effort: Effort) -> Table<12> {
+pub(crate) async fn measure(subjects: &mut [Subject], effort: Effort) -> Table<16> {
     let count = effort.count(MANY);
     let mut rows = Vec::new();
     for subject in subjects {
@@ -67,6 +73,8 @@ pub(crate) async fn measure(subjects: &mut [Subject], effort: Effort) -> Table<1
             (threads, tasks) = (Some(turns("threads").await.1), Some(turns("tasks").await.1));
             engine = Some(turns("threads-engine").await.1);
         }
+        let shares = run(format!("processes {peer} {PROCESSES} {seconds} {rounds}")).await;
+        let [forked, forked_engine, our_fairness, peer_fairness] = compare_processes(&shares);
         let holds = run(format!("holds {count}")).await;
         let waiters = run(format!("waiters {count}")).await;
         let mut firsts = Vec::new();
@@ -82,6 +90,10 @@ pub(crate) async fn measure(subjects: &mut [Subject], effort: Effort) -> Table<1
             threads.into(),
             tasks.into(),
             engine.into(),
+            forked,
+            forked_engine,
+            our_fairness,
+            peer_fairness,
             holds[0].into(),
             waiters[0].into(),
             holds[1].max(waiters[1]).into(),
@@ -95,6 +107,17 @@ pub(crate) async fn measure(subjects: &mut [Subject], effort: Effort) -> Table<1
         rows,
         plot: None,
     }
+}
+
+/// `shares` has the pairs of each process in each turn. A round has three turns: ours, the engine's
+/// and the peer's.
+fn compare_processes(shares: &[f64]) -> [Cell; 4] {
+    let turns = |at: usize| shares.chunks(PROCESSES).skip(at).step_by(3);
+    let sums = |at: usize| turns(at).map(|turn| turn.iter().sum::<f64>());
+    let ratio =
+        |at: usize| Ratio::over(sums(at).zip(sums(2)).map(|(it, peer)| it / peer).collect());
+    let fair = |at: usize| median(turns(at).map(fairness).collect());
+    [ratio(0).into(), ratio(1).into(), fair(0).into(), fair(2).into()]
 }
 
 /// Copies both packages, with the engine of the same profile as this program.
