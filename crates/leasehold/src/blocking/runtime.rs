@@ -28,6 +28,10 @@ use crate::error::{Error, ErrorKind, Result};
 /// this time.
 const PAUSE: Duration = Duration::from_millis(2);
 
+/// For so many pauses the thread leaves the runtime to a caller that still waits. A wait in the queue
+/// of a busy key outlasts a pause, and a long wait must not wake the thread all the time.
+const MOST_PAUSES: u32 = 10;
+
 /// After so many waits in a row without another caller, a caller drives. A change of the driver
 /// costs hops too, so it must be rare if several threads use the client.
 const ALONE: u32 = 4;
@@ -68,7 +72,20 @@ struct Duty {
     alone: u32,
     /// Whether a caller has run the tasks since the last look of the thread.
     was_driven: bool,
+    /// How many more pauses the thread rests for the caller that runs the tasks right now.
+    pauses_left: u32,
     ends: bool,
+}
+
+impl Duty {
+    /// Decides who drives after a pause of the thread.
+    fn end_pause(&mut self) {
+        if self.pauses_left > 0 {
+            self.pauses_left -= 1;
+        } else if !self.was_driven {
+            (self.thread_rests, self.alone) = (false, 0);
+        }
+    }
 }
 
 /// The waker of a caller.
@@ -186,9 +203,7 @@ impl Driver {
             if duty.thread_rests {
                 duty.was_driven = false;
                 self.called.wait_for(&mut duty, PAUSE);
-                if !duty.was_driven {
-                    (duty.thread_rests, duty.alone) = (false, 0);
-                }
+                duty.end_pause();
             } else {
                 drop(duty);
                 self.tokio.block_on(self.relieved.notified());
@@ -224,7 +239,9 @@ impl Driver {
             self.tokio.block_on(poll_fn(|context| {
                 // Tasks run only between two polls.
                 let polled = woken.as_mut().poll(context);
-                has_driven |= polled.is_pending();
+                if polled.is_pending() && !std::mem::replace(&mut has_driven, true) {
+                    self.duty.lock().pauses_left = MOST_PAUSES;
+                }
                 polled
             }));
         } else {
@@ -232,7 +249,9 @@ impl Driver {
         }
         let mut duty = self.duty.lock();
         duty.waiting -= 1;
-        duty.was_driven |= has_driven;
+        if has_driven {
+            (duty.was_driven, duty.pauses_left) = (true, 0);
+        }
     }
 
     /// Dropping a runtime would wait for its blocking tasks, and panic inside another runtime.
@@ -333,6 +352,18 @@ mod tests {
     fn the_thread_takes_over_from_a_caller_that_works() {
         let runtime = driven_here();
         timer(&runtime).recv_timeout(PATIENCE).unwrap();
+    }
+
+    #[test]
+    fn the_thread_rests_longer_only_while_a_caller_waits() {
+        let runtime = driven_here();
+        assert_eq!(runtime.driver().duty.lock().pauses_left, 0);
+        let mut duty = Duty { thread_rests: true, pauses_left: MOST_PAUSES, ..Duty::default() };
+        for _ in 0..=MOST_PAUSES {
+            assert!(duty.thread_rests);
+            duty.end_pause();
+        }
+        assert!(!duty.thread_rests);
     }
 
     /// The binding for Python polls each request once before it waits for it.
