@@ -208,7 +208,7 @@ class Calls:
         max_hold: float | None = None,
     ) -> Steps[Turn | None]:
         way, _ = self._ready(key, LockWish(), wait, cancel)
-        count = int(retries) if isinstance(retries, float) and retries % 1 == 0 else retries
+        count = int(retries) if isinstance(retries, (bool, float)) and retries % 1 == 0 else retries
         limits = (at_least or 0.0, count or 0, no_later_than, too_long_after)
         wish = JobWish(every, cron, zone, version, *limits)
         terms = Terms(float(ttl), owner or None, max_hold, False)

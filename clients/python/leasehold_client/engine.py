@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import itertools
+import operator
 import os
 import sys
 import threading
@@ -33,6 +34,7 @@ if TYPE_CHECKING:
     from leasehold_native import _native
 
 NUMBERS = itertools.count()
+CENTURY = 100 * 365 * 86_400  # seconds
 
 
 def native_module() -> Any:
@@ -186,6 +188,18 @@ def for_engine(wish: LockWish) -> LockWish:
     return wish._replace(within=tuple(grip._hold for _, grip in wish.within))
 
 
+def bad_option(error: Exception) -> Invalid:
+    return Invalid(f"an option has a wrong type, or is out of range: {error}", 422)
+
+
+def whole_ms(time: float | None) -> int | None:
+    """Rounds down as the library does, so that both find the same periods of a job."""
+    try:
+        return None if time is None else round(float(min(max(0, time), CENTURY)) * 1e9) // 10**6
+    except TypeError as error:
+        raise bad_option(error) from None
+
+
 class EngineWay:
     """A store that this process has opened."""
 
@@ -206,7 +220,7 @@ class EngineWay:
         try:
             call = make(*arguments)
         except (OverflowError, TypeError) as error:
-            raise Invalid(f"an option has a wrong type, or is out of range: {error}", 422) from None
+            raise bad_option(error) from None
         try:
             result = yield EngineCall(self.module, call)
         except BaseException as error:
@@ -218,6 +232,16 @@ class EngineWay:
                 raise not_acquired(arguments[0], arguments[-1], error.answer) from None
             raise
         return EngineGrip(self, result) if type(result) is self.module.Hold else result
+
+    def _ask(self, op: str, key: str, wait: float | None = None, **fields: Any) -> Steps[Any]:
+        """Makes a request in the JSON of `leasehold pipe`."""
+        import json  # a program that only locks does not wait for this import
+
+        def make(key: str, wait: float | None) -> _native.Call:
+            request = {"op": op, "key": key, "wait_ms": whole_ms(wait), **fields}
+            return self.engine.ask(json.dumps(request, default=operator.index))
+
+        return self.call(make, key, wait)
 
     def acquire(self, key: str, wish: LockWish, terms: Terms, wait: float | None) -> Steps[Grip]:
         return self.call(self.engine.acquire, key, for_engine(wish), terms, wait)
@@ -234,28 +258,29 @@ class EngineWay:
     def begin(
         self, key: str, wish: JobWish, terms: Terms, wait: float | None
     ) -> Steps[Grip | Answer]:
-        return self.call(self.engine.begin, key, wish, terms, wait)
+        times = {"ttl_ms": whole_ms(terms.ttl), "max_hold_ms": whole_ms(terms.max_hold)}
+        return self._ask("begin", key, wait, owner=terms.owner, **times, **wish.request(whole_ms))
 
     def adopt(self, key: str, token: str) -> Steps[Grip]:
-        return self.call(self.engine.adopt, key, token)
+        return self._ask("adopt", key, token=token)
 
     def take(self, key: str, wish: RateWish, wait: float | None) -> Steps[Answer]:
         return self.call(self.engine.take, key, wish, wait)
 
     def leader(self, key: str) -> Steps[Any]:
-        return self.call(self.engine.leader, key)
+        return self._ask("leader", key)
 
     def jobs(self, prefix: str) -> Steps[Any]:
-        return self.call(self.engine.jobs, prefix)
+        return self._ask("jobs", "", prefix=prefix)
 
     def inspect(self, key: str) -> Steps[Any]:
-        return self.call(self.engine.inspect, key)
+        return self._ask("inspect", key)
 
     def history(self, key: str, at: float | None, since: float | None) -> Steps[Any]:
-        return self.call(self.engine.history, key, at, since)
+        return self._ask("history", key, at_unix_ms=whole_ms(at), since_unix_ms=whole_ms(since))
 
     def break_holds(self, key: str, fence: int | None, reason: str) -> Steps[Any]:
-        return self.call(self.engine.break_holds, key, fence, reason)
+        return self._ask("break", key, fence=fence, reason=reason)
 
     def follow(self, key: str, is_office: bool) -> Feed:
         return EngineFeed(self, self.engine.follow(key, is_office))

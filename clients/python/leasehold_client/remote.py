@@ -250,11 +250,7 @@ class GatewayWay:
     def begin(
         self, key: str, wish: JobWish, terms: Terms, wait: float | None
     ) -> Steps[Grip | Answer]:
-        body = {"cron": wish.cron, "zone": wish.zone, "version": wish.version}
-        fields: Answer = {**body, "retries": wish.retries, **terms_for_gateway(terms)}
-        fields.update(every_ms=millis(wish.every), at_least_ms=millis(wish.at_least))
-        if wish.too_long_after is not None:  # an older gateway refuses the field
-            fields["too_long_after_ms"] = millis(wish.too_long_after)
+        fields = {**wish.request(millis), **terms_for_gateway(terms)}
         asked, until, pause = now(), end_of(wait, now()), Pause(2.0)
         # The gateway waits for a job that is due soon, so only a probe tells trouble from this.
         probe = None if wait is None else Probe("readyz")

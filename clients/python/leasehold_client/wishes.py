@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import math
 import threading
+from collections.abc import Callable
 from typing import Any, Literal, NamedTuple, TypedDict
 
 #: A key, and the grip of its hold.
@@ -96,6 +97,13 @@ class JobWish(NamedTuple):
     retries: int
     no_later_than: float | None
     too_long_after: float | None
+
+    def request(self, millis: Callable[[float], int | None]) -> dict[str, Any]:
+        """The fields that are given. An older gateway refuses a field that it does not know."""
+        fields = {name: value for name, value in self._asdict().items() if value is not None}
+        for name in fields.keys() & {"every", "at_least", "no_later_than", "too_long_after"}:
+            fields[f"{name}_ms"] = millis(fields.pop(name))
+        return fields
 
 
 class RateWish(NamedTuple):

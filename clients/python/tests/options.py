@@ -41,7 +41,7 @@ class OptionsTest(SiteTest):
         for retries in (-1, "2"):
             with self.assertRaises(Error):
                 self.first.run_job("retries", self.fail, version="1", retries=retries)
-        for version, retries in (("1", None), ("2", 2.0)):
+        for version, retries in (("1", None), ("2", 2.0), ("3", True)):
             self.assertTrue(self.first.run_job("retries", id, version=version, retries=retries))
 
     def test_async_work_does_not_count_as_done(self):

@@ -50,7 +50,8 @@ impl Handles {
         self.engines.lock().add(engine)
     }
 
-    pub(crate) fn engine(&self, number: i64) -> Result<Arc<Engine>> {
+    /// The engine of a number.
+    pub fn engine(&self, number: i64) -> Result<Arc<Engine>> {
         self.engines.lock().get(number)
     }
 

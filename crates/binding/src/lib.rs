@@ -33,9 +33,6 @@ pub use handles::Handles;
 pub use hold::Hold;
 pub use jobs::Begun;
 pub use leasehold::OuterHold;
-pub use leasehold_json::millis;
-pub use leasehold_operations::{
-    BreakRequest, HistoryRequest, JobRequest, LockRequest, OnDeadlock, RateRequest,
-};
+pub use leasehold_operations::{LockRequest, OnDeadlock, RateRequest};
 pub use problem::{Problem, Result};
 pub use runtime::Runtime;

@@ -1,10 +1,12 @@
 //! A store, for Python. Each request returns a [`Call`].
+//!
+//! Locks and permits have their own methods, because JSON would slow them down.
 
 use std::sync::Arc;
 
 use leasehold_binding::{
-    self as binding, Begun, BreakRequest, EngineOptions, HistoryRequest, HoldOptions, JobRequest,
-    LockRequest, OnDeadlock, OuterHold, RateRequest, millis,
+    self as binding, EngineOptions, Handles, HoldOptions, LockRequest, OnDeadlock, OuterHold,
+    RateRequest, Reply,
 };
 use pyo3::IntoPyObjectExt as _;
 use pyo3::prelude::*;
@@ -29,23 +31,6 @@ struct LockFields<'py> {
     within: Vec<Bound<'py, Hold>>,
 }
 
-#[derive(FromPyObject)]
-struct JobFields {
-    every: Option<f64>,
-    cron: Option<String>,
-    zone: Option<String>,
-    version: Option<String>,
-    at_least: f64,
-    retries: u32,
-    no_later_than: Option<f64>,
-    too_long_after: Option<f64>,
-}
-
-/// The library rounds the times of jobs and histories down in the same way.
-fn in_ms(time: f64) -> u64 {
-    millis(seconds(time))
-}
-
 fn options_of((ttl, owner, max_hold, detached): HoldTuple) -> HoldOptions {
     HoldOptions { ttl: seconds(ttl), owner, max_hold: max_hold.map(seconds), detached }
 }
@@ -60,11 +45,15 @@ fn lock_of(fields: LockFields<'_>) -> (LockRequest, Vec<OuterHold>) {
 
 /// `None` only while it is dropped.
 #[pyclass(frozen, module = "leasehold_native._native")]
-pub(crate) struct Engine(Option<Arc<binding::Engine>>);
+pub(crate) struct Engine(Option<(Arc<binding::Engine>, Arc<Handles>)>);
 
 impl Engine {
     fn shared(&self) -> Arc<binding::Engine> {
-        self.0.clone().expect("only the drop takes it")
+        Arc::clone(&self.0.as_ref().expect("only the drop takes it").0)
+    }
+
+    fn handles(&self) -> &Arc<Handles> {
+        &self.0.as_ref().expect("only the drop takes it").1
     }
 }
 
@@ -81,10 +70,12 @@ impl Engine {
         let options = EngineOptions { demand, history, linger: seconds(linger), for_parent: false };
         let command = "MATURIN_PEP517_ARGS='--features all-stores' pip install --force-reinstall \
                        CHECKOUT/crates/python";
+        let handles = Arc::<Handles>::default();
         let engine = binding::check_built(url, command)
             .and_then(|()| binding::Engine::open(url, &options))
+            .and_then(|engine| handles.engine(handles.add_engine(engine)))
             .map_err(|problem| raised(py, &problem))?;
-        Ok(Self(Some(Arc::new(engine))))
+        Ok(Self(Some((engine, handles))))
     }
 
     fn url_for_others(&self, url: &str) -> String {
@@ -136,36 +127,17 @@ impl Engine {
         })
     }
 
-    fn begin(
-        &self,
-        key: String,
-        request: JobFields,
-        options: HoldTuple,
-        wait: Option<f64>,
-    ) -> Call {
-        let (engine, options) = (self.shared(), options_of(options));
-        let request = JobRequest {
-            every_ms: request.every.map(in_ms),
-            cron: request.cron,
-            zone: request.zone,
-            version: request.version,
-            at_least_ms: in_ms(request.at_least),
-            retries: request.retries,
-            no_later_than_ms: request.no_later_than.map(in_ms),
-            too_long_after_ms: request.too_long_after.map(in_ms),
-            ..JobRequest::default()
-        };
-        Call::of(async move {
-            Ok(match engine.begin(&key, &request, &options, wait.map(seconds)).await? {
-                Begun::Turn(hold) => Hold::outcome(hold),
-                Begun::Not(answer) => json(answer),
+    /// Takes a request of `docs/pipe.md`, whose answer is one hold or a value.
+    fn ask(&self, py: Python<'_>, request: &str) -> PyResult<Call> {
+        let work = binding::Call::read(request.as_bytes())
+            .and_then(|call| call.begin(self.handles()))
+            .map_err(|problem| raised(py, &problem))?;
+        Ok(Call::of(async move {
+            Ok(match work.future.await? {
+                Reply::Holds(mut holds) => Hold::outcome(holds.remove(0)),
+                Reply::Value(answer) => json(answer),
             })
-        })
-    }
-
-    fn adopt(&self, key: String, token: String) -> Call {
-        let engine = self.shared();
-        Call::of(async move { engine.adopt(&key, &token).await.map(Hold::outcome) })
+        }))
     }
 
     fn take(&self, key: String, request: RateTuple, wait: Option<f64>) -> Call {
@@ -174,33 +146,6 @@ impl Engine {
         Call::of(
             async move { engine.take(&key, &request, is_open, wait.map(seconds)).await.map(json) },
         )
-    }
-
-    fn leader(&self, key: String) -> Call {
-        let engine = self.shared();
-        Call::of(async move { engine.leader(&key).await.map(json) })
-    }
-
-    fn jobs(&self, prefix: String) -> Call {
-        let engine = self.shared();
-        Call::of(async move { engine.jobs(&prefix).await.map(json) })
-    }
-
-    fn inspect(&self, key: String) -> Call {
-        let engine = self.shared();
-        Call::of(async move { engine.inspect(&key).await.map(json) })
-    }
-
-    fn history(&self, key: String, at: Option<f64>, since: Option<f64>) -> Call {
-        let (engine, [at_unix_ms, since_unix_ms]) =
-            (self.shared(), [at, since].map(|it| it.map(in_ms)));
-        let request = HistoryRequest { at_unix_ms, since_unix_ms, until_unix_ms: None };
-        Call::of(async move { engine.history(&key, &request).await.map(json) })
-    }
-
-    fn break_holds(&self, key: String, fence: Option<u64>, reason: String) -> Call {
-        let (engine, request) = (self.shared(), BreakRequest { fence, reason });
-        Call::of(async move { engine.break_holds(&key, &request).await.map(json) })
     }
 
     fn follow(&self, py: Python<'_>, key: &str, is_office: bool) -> PyResult<Events> {
