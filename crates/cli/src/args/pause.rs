@@ -21,7 +21,7 @@ use crate::{duration, exit};
 #[derive(Debug, Group)]
 #[command(after_long_help = exit::ELSEWHERE)]
 pub(crate) struct PauseArgs {
-    /// The job. It must have had a run
+    /// The job. It must have had or missed a run
     pub(crate) key: Key,
     /// Why, for others to read
     #[arg(long, value_name = "TEXT", value_parser = Note::new)]

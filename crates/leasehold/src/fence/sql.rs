@@ -40,9 +40,11 @@
 //!   the data that were committed before it began. The statements after this call begin after its
 //!   wait, and no older holder can change what they read.
 //!
-//! **A trigger** checks all writes to a table ([`postgres_table`]). It takes the fence from `SET
-//! LOCAL leasehold.fence = 34`, or else from a column of the written row. A `DELETE` needs `SET
-//! LOCAL`. An `UPDATE` that does not change the column counts as a write with the row's own fence,
+//! **A trigger** checks all writes to a table except `TRUNCATE` ([`postgres_table`]). It takes the
+//! fence from `SET LOCAL leasehold.fence = 34`, or else from a column of the written row. A
+//! `DELETE` needs `SET LOCAL`.
+//!
+//! An `UPDATE` that does not change the column counts as a write with the row's own fence,
 //! so that of a stale writer is accepted. If this is not enough, name no column. Writers without a
 //! fence are then refused (SQLSTATE LHF02).
 //!
