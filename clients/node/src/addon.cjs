@@ -11,6 +11,7 @@ const { performance } = builtin("perf_hooks");
 const { debuglog } = builtin("util");
 
 /** @typedef {import("./way.js").Answer} Answer */
+/** @typedef {number | boolean | string} Said One granted hold, a value, or JSON. */
 
 const PACKAGE = "leasehold-client-native";
 /** A store that answers within this time is on this machine, and a call waits for it in place. */
@@ -39,6 +40,12 @@ function load(need) {
     throw new TypeError(`${PACKAGE} has the version ${found.version()}: install ${version}`);
   }
   return (Bridge = found);
+}
+
+/** @param {Said} said @returns {Answer} */
+function read(said) {
+  if (typeof said === "string") return JSON.parse(said);
+  return { value: typeof said === "number" ? { holds: [said] } : said };
 }
 
 /** The value of an answer. @param {Answer} answer */
@@ -71,22 +78,23 @@ class Calls {
 
   /** @param {string} need */
   constructor(need) {
-    this.bridge = new (load(need))((/** @type {string} */ text) => this.#hear(JSON.parse(text)));
+    this.bridge = new (load(need))(this.#hear.bind(this));
   }
 
-  /** @param {Answer} answer */
-  #hear(answer) {
+  /** @param {number} id @param {Said} said */
+  #hear(id, said) {
+    const answer = read(said);
     if (answer.log !== undefined) return answer.warns ? warn(answer.log) : debug("%s", answer.log);
-    const listener = this.#end(answer.id);
+    const listener = this.#end(id);
     if (listener) return listener.hear(answer);
     // The caller gave up while this answer was on its way.
-    for (const [hold] of answer.value?.holds ?? []) this.now({ op: "release", hold });
+    for (const hold of answer.value?.holds ?? []) this.now({ op: "release", hold });
   }
 
   /** A call whose answer is there at once, or does not matter. @param {Answer} call */
   now(call) {
-    const text = this.bridge.call((this.#last += 1), JSON.stringify(call), false);
-    return text === null ? null : valueOf(JSON.parse(text));
+    const said = this.bridge.call((this.#last += 1), JSON.stringify(call), false);
+    return said === null ? null : valueOf(read(said));
   }
 
   /**
@@ -95,9 +103,9 @@ class Calls {
    */
   listen(call, listener) {
     const id = (this.#last += 1);
-    const text = this.bridge.call(id, JSON.stringify(call), false);
-    if (text === null) this.#listeners.set(id, { hear: listener });
-    else listener(JSON.parse(text));
+    const said = this.bridge.call(id, JSON.stringify(call), false);
+    if (said === null) this.#listeners.set(id, { hear: listener });
+    else listener(read(said));
     return () => this.#cancel(id);
   }
 
@@ -112,31 +120,32 @@ class Calls {
     // Only a lone caller waits in place. The requests of several callers travel together.
     const lingers = isBrief && this.#waiting === 0 && this.#rest-- <= 0;
     const began = performance.now();
-    const text = this.bridge.call(id, JSON.stringify(call), lingers);
+    const said = this.bridge.call(id, JSON.stringify(call), lingers);
     const took = performance.now() - began;
     if (lingers) {
       this.#rest = took > NEAR ? this.#nextRest : 0;
       this.#nextRest = took > NEAR ? Math.min(2 * this.#nextRest + 1, 1_000) : 0;
     }
-    if (text === null) return this.#later(id, signal, isBrief);
+    if (said === null) return this.#later(id, signal, isBrief);
     this.#spent += took;
-    return this.#spent < TURN ? JSON.parse(text) : this.#afterTurn(JSON.parse(text));
+    return this.#spent < TURN ? read(said) : this.#afterTurn(read(said));
   }
 
   /** @param {string} path @param {number} fence @param {Uint8Array} contents */
   async write(path, fence, contents) {
     const id = (this.#last += 1);
-    const text = this.bridge.write(id, path, fence, contents);
-    valueOf(text === null ? await this.#later(id, undefined, false) : JSON.parse(text));
+    const said = this.bridge.write(id, path, fence, contents);
+    valueOf(said === null ? await this.#later(id, undefined, false) : read(said));
   }
 
   /** A loop of calls that are answered at once would let no timer and no signal handler run. */
-  async #afterTurn(/** @type {Answer} */ answer) {
+  #afterTurn(/** @type {Answer} */ answer) {
     this.#waiting += 1;
-    await new Promise(setImmediate);
-    this.#waiting -= 1;
-    this.#spent = 0;
-    return answer;
+    return new Promise((resolve) => setImmediate(() => {
+      this.#waiting -= 1;
+      this.#spent = 0;
+      resolve(answer);
+    }));
   }
 
   /**

@@ -83,6 +83,7 @@ const current = () => blocks().at(-1)?.held;
  * @param {string} store @param {string} key @param {import("./way.js").LockOptions} options
  */
 function isBlocked(store, key, options) {
+  if (!around.getStore()) return false;
   const holds = (/** @type {Block} */ block) => block.store === store &&
     block.leases.some((lease) => lease.key === key && lease.remaining() > 0);
   const shares = blocks().filter(holds).map((block) => block.options);

@@ -98,8 +98,8 @@ class Client {
     checkOptions(options, OPTIONS.lock);
     checkKey(key);
     if (this.#isNested(key, options)) await this.#refuseNested(key, options);
-    const lease = await this.#way.acquire(key, this.#claiming(options));
-    return new Held(lease, this.#open, options.detached);
+    const lease = this.#way.acquire(key, this.#claiming(options));
+    return new Held("then" in lease ? await lease : lease, this.#open, options.detached);
   }
 
   /** @param {string} key @param {LockOptions} options */
@@ -116,8 +116,8 @@ class Client {
   }
 
   /** @param {string} key @param {Work} work @param {LockOptions} options */
-  async withLock(key, work, options = {}) {
-    return this.#holding(await this.acquire(key, options), work, options);
+  withLock(key, work, options = {}) {
+    return this.#holding(this.acquire(key, options), work, options);
   }
 
   /** @param {string[]} keys @param {LockOptions} options */
@@ -130,8 +130,8 @@ class Client {
   }
 
   /** @param {string[]} keys @param {Work} work @param {LockOptions} options */
-  async withLocks(keys, work, options = {}) {
-    return this.#holding(await this.acquireAll(keys, options), work, options);
+  withLocks(keys, work, options = {}) {
+    return this.#holding(this.acquireAll(keys, options), work, options);
   }
 
   /** @param {string} key @param {string} token */
@@ -153,8 +153,8 @@ class Client {
    * @param {string} key @param {string} note @param {Work} work
    * @param {LockOptions} options
    */
-  async lead(key, note, work, options = {}) {
-    return this.#holding(await this.campaign(key, note, options), work, options);
+  lead(key, note, work, options = {}) {
+    return this.#holding(this.campaign(key, note, options), work, options);
   }
 
   /** @param {string} key @param {string} rate @param {import("./way.js").RateOptions} options */
@@ -301,8 +301,9 @@ class Client {
     return inside({ store: this.#way.name, leases: held._leases, options, held, isJob }, work);
   }
 
-  /** @param {Holding} held @param {Work} work @param {LockOptions} options */
-  async #holding(held, work, options) {
+  /** @param {Promise<Holding>} taking @param {Work} work @param {LockOptions} options */
+  async #holding(taking, work, options) {
+    const held = await taking;
     try {
       const result = finished(await this.#inside(held, work, options));
       if (!(await held._leave())) throw held._loss;

@@ -10,6 +10,10 @@ const { unwatch, watch } = require("./warnings.cjs");
 
 const DISPOSE = Symbol.asyncDispose ?? Symbol.for("nodejs.asyncDispose");
 
+/** @param {Lease[]} leases */
+const releaseAll = async (leases) =>
+  (await Promise.all(leases.map(async (lease) => lease.release()))).every(Boolean);
+
 /** One lease, or several that stand and fall together. */
 class Holding {
   #leases;
@@ -68,8 +72,8 @@ class Holding {
     if (this.#isOver) return false;
     const isOurs = this._stop();
     const leases = this.#leases;
-    if (leases.length === 1) return (await leases[0].release()) && isOurs;
-    return (await Promise.all(leases.map((lease) => lease.release()))).every(Boolean) && isOurs;
+    const wasOurs = leases.length === 1 ? leases[0].release() : releaseAll(leases);
+    return (typeof wasOurs === "boolean" ? wasOurs : await wasOurs) && isOurs;
   }
 
   /** For `await using`, which hides an error of the block in a `SuppressedError` if this throws. */
@@ -78,7 +82,7 @@ class Holding {
   }
 
   /** Ends the hold after its block. Returns whether the block had it as long as it wanted. */
-  async _leave() {
+  _leave() {
     return this.#isOver ? !this._isRecalled : this.release();
   }
 

@@ -42,11 +42,12 @@ class NativeLease {
   #unwatch = () => {};
   #hasEnded = false;
 
-  /** @param {string} key @param {number[]} hold */
-  constructor(key, [number, fence]) {
+  /** @param {string} key @param {number} number */
+  constructor(key, number) {
     this.key = key;
     this.number = number;
-    this.fence = fence;
+    /** @type {number} */
+    this.fence = calls.bridge.fence(number);
   }
 
   /** @returns {number} */
@@ -59,8 +60,9 @@ class NativeLease {
     this.#unwatch = calls.listen({ op: "lost", hold: this.number }, tell);
   }
 
-  async release() {
-    return valueOf(await calls.ask(this.#last("release")));
+  release() {
+    const answer = calls.ask(this.#last("release"));
+    return "then" in answer ? answer.then(valueOf) : valueOf(answer);
   }
 
   /** @param {import("./way.js").Outcome} outcome */
@@ -115,18 +117,18 @@ class NativeWay {
     this.name = isShared ? this.url : String(opened.engine);
   }
 
-  /** @param {string} op @param {Answer} fields @param {Answer} options */
-  #ask(op, fields, options = {}, usualWait = Infinity) {
+  /** @param {string} op @param {Answer} call Gets the other fields. @param {Answer} options */
+  #ask(op, call, options = {}, usualWait = Infinity) {
     const { wait = usualWait, signal } = options;
-    /** @type {Answer} */
-    const call = { op, engine: this.#engine, ...fields };
+    call.op = op;
+    call.engine = this.#engine;
     for (const name of Object.keys(options)) {
       const time = TIMES.get(name);
       if (time) call[time] = whole(options[name]);
       else if (name === "failOnDeadlock") call.on_deadlock = options[name] ? "fail" : undefined;
       else if (name !== "signal" && name !== "wait") call[name] = options[name];
     }
-    call.wait_ms = wait > Number.MAX_SAFE_INTEGER ? undefined : Math.max(0, Math.ceil(wait));
+    if (wait <= Number.MAX_SAFE_INTEGER) call.wait_ms = Math.max(0, Math.ceil(wait));
     return calls.ask(call, signal);
   }
 
@@ -142,7 +144,7 @@ class NativeWay {
   /** @param {string} op @param {Answer} fields @param {import("./way.js").Claiming} options */
   async #claimInside(op, fields, { within, wait = Infinity, ...options }) {
     const until = now() + wait;
-    const tried = await this.#ask(op, fields, { ...options, wait: 0 });
+    const tried = await this.#ask(op, { ...fields }, { ...options, wait: 0 });
     if (wait <= 0 || !["held", "store-away"].includes(problemOf(tried.problem ?? {}))) return tried;
     // The answer may have come before the callers began to await this call.
     await new Promise((resolve) => setImmediate(resolve));
@@ -152,9 +154,11 @@ class NativeWay {
 
   /** @type {Way["acquire"]} */
   acquire(key, options) {
+    const answering = this.#claim("acquire", { key }, options);
+    // A caller may abort its signal right after the call, and then wants no hold.
+    if (!("then" in answering || options.signal)) return leases([key], answering, options)[0];
     // An async function would take more memory in each of thousands of waiters.
-    const answering = Promise.resolve(this.#claim("acquire", { key }, options));
-    return answering.then((answer) => leases([key], answer, options)[0]);
+    return Promise.resolve(answering).then((answer) => leases([key], answer, options)[0]);
   }
 
   /** @type {Way["acquireAll"]} */
@@ -234,7 +238,7 @@ function leases(keys, answer, { wait = Infinity, signal }) {
   if (problem && problemOf(problem) === "held") throw notAcquired(keys.join(", "), wait, problem);
   const { holds } = valueOf(answer);
   const all = keys.map((key, index) => new NativeLease(key, holds[index]));
-  // JSON.parse rounds greater numbers, and a rounded fence protects nothing.
+  // JavaScript rounds greater numbers, and a rounded fence protects nothing.
   const isExact = all.every(({ fence }) => Number.isSafeInteger(fence));
   if (isExact && !signal?.aborted) return all;
   for (const lease of all) void lease.release();

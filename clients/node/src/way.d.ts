@@ -23,6 +23,9 @@ export interface Claiming extends LockOptions {
 /** The JSON of a gateway, or of the native engine. */
 export type Answer = Record<string, any>;
 
+/** A result that is there at once has no promise, because `AsyncLocalStorage` makes promises slow. */
+type Soon<T> = T | Promise<T>;
+
 /** The end of a job's run. Without `ok`, the run is given back. */
 export interface Outcome {
   ok?: boolean;
@@ -38,7 +41,7 @@ export interface Lease {
   /** Calls `tell` at the loss. There is one listener at most. */
   watch(tell: () => void): void;
   /** Returns whether the hold was still ours. */
-  release(): Promise<boolean>;
+  release(): Soon<boolean>;
   end(outcome: Outcome): Promise<void>;
   proclaim(note: string): Promise<void>;
   detach(): string;
@@ -47,7 +50,7 @@ export interface Lease {
 export interface Way {
   /** Clients with the same name have the same locks. It may contain a password. */
   readonly name: string;
-  acquire(key: string, options: Claiming): Promise<Lease>;
+  acquire(key: string, options: Claiming): Soon<Lease>;
   acquireAll(keys: string[], options: Claiming): Promise<Lease[]>;
   campaign(key: string, note: string, options: Claiming): Promise<Lease>;
   adopt(key: string, token: string): Promise<Lease>;

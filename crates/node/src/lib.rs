@@ -2,7 +2,7 @@
 //!
 //! Each thread of Node has a [`Bridge`]. Calls and answers are JSON, and JavaScript knows stores,
 //! holds and streams by numbers. So the garbage collector ends no hold. An answer is
-//! `{"value": …}` or `{"problem": …}`.
+//! `{"value": …}` or `{"problem": …}`, unless it has a short form (`thread::Answer`).
 
 mod thread;
 
@@ -18,7 +18,7 @@ use napi::bindgen_prelude::{Function, Uint8Array};
 use napi_derive::napi;
 use serde_json::{Value, json};
 
-use crate::thread::{NodeThread, answer};
+use crate::thread::{Answer, News, NodeThread, to_json};
 
 /// The way from one thread of Node to the engine.
 #[napi]
@@ -33,8 +33,8 @@ impl Bridge {
     /// `hear` gets each answer that comes later, with the `id` of its call, and the lines of the
     /// log. It does not keep the event loop alive.
     #[napi(constructor, catch_unwind)]
-    pub fn new(env: Env, hear: Function<'_, String, ()>) -> napi::Result<Self> {
-        let hear = hear.build_threadsafe_function::<String>().weak::<true>().build()?;
+    pub fn new(env: Env, hear: Function<'_, News, ()>) -> napi::Result<Self> {
+        let hear = hear.build_threadsafe_function::<News>().weak::<true>().build()?;
         let thread =
             NodeThread::open(hear).map_err(|problem| napi::Error::from_reason(problem.detail))?;
         // A worker that is terminated runs no more JavaScript.
@@ -53,7 +53,7 @@ impl Bridge {
     #[napi(catch_unwind)]
     #[must_use]
     pub fn default_store() -> String {
-        answer(default_store().map(|store| json!([store.url, store.warnings]))).to_string()
+        to_json(default_store().map(|store| json!([store.url, store.warnings])))
     }
 
     /// Answers with the SQL for fences.
@@ -68,7 +68,7 @@ impl Bridge {
     ) -> String {
         let sql =
             fence::sql(&dialect, &schema, table.as_deref(), key.as_deref(), column.as_deref());
-        answer(sql.map(Value::from)).to_string()
+        to_json(sql.map(Value::from))
     }
 
     /// Answers with the number of a store, and with its URL for other processes. `linger` is in
@@ -84,38 +84,46 @@ impl Bridge {
             let url = engine.url_for_others(&url);
             json!({ "engine": self.thread.dispatcher.handles.add_engine(engine), "url": url })
         });
-        answer(opened).to_string()
+        to_json(opened)
     }
 
     /// Begins a call. Returns its answer if it is there at once or, with `lingers`, in a moment.
     #[napi(catch_unwind)]
     #[must_use]
-    pub fn call(&self, id: i64, call: String, lingers: bool) -> Option<String> {
+    pub fn call(&self, id: i64, call: String, lingers: bool) -> Option<Answer> {
         match Call::read(call.as_bytes())
             .and_then(|call| call.begin(&self.thread.dispatcher.handles))
         {
-            Ok(work) => self.thread.run(id, work, lingers).map(|answer| answer.to_string()),
-            Err(problem) => Some(answer(Err(problem)).to_string()),
+            Ok(work) => self.thread.run(id, work, lingers),
+            Err(problem) => Some(self.thread.reply(Err(problem))),
         }
     }
 
     /// Like [`Bridge::call`], for a write under a fence.
     #[napi(catch_unwind)]
     #[must_use]
-    pub fn write(&self, id: i64, path: String, token: i64, contents: Uint8Array) -> Option<String> {
+    pub fn write(&self, id: i64, path: String, token: i64, contents: Uint8Array) -> Option<Answer> {
         let (path, contents) = (PathBuf::from(path), contents.to_vec());
         let write = move || fence::write(&path, token.unsigned_abs(), &contents);
         let work = Work::lasting(async move {
             let written = tokio::task::spawn_blocking(write).await;
             written.map_err(|error| Problem::invalid(error.to_string()))?.map(|()| json!(null))
         });
-        self.thread.run(id, work, false).map(|answer| answer.to_string())
+        self.thread.run(id, work, false)
     }
 
     /// Gives up a wait. Its answer may be on its way already.
     #[napi(catch_unwind)]
     pub fn cancel(&self, id: i64) {
         self.thread.dispatcher.cancel(id);
+    }
+
+    /// The fencing token of a hold; 0 after its end. JavaScript rounds a token above 2^53.
+    #[napi(catch_unwind)]
+    #[must_use]
+    pub fn fence(&self, hold: i64) -> i64 {
+        let hold = self.thread.dispatcher.handles.hold(hold);
+        hold.map_or(0, |hold| i64::try_from(hold.fence()).unwrap_or(i64::MAX))
     }
 
     /// The milliseconds until the loss of a hold; 0 after its end.

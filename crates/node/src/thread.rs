@@ -6,8 +6,9 @@ use std::task::{Poll, Waker};
 use std::time::Duration;
 
 use leasehold_binding::log::{self, Level};
-use leasehold_binding::{Dispatcher, Hold, Reply, Result, Runtime, Work};
+use leasehold_binding::{Dispatcher, Reply, Result, Runtime, Work};
 use napi::Status;
+use napi::bindgen_prelude::{Either3, FnArgs};
 use napi::threadsafe_function::{ThreadsafeFunction, ThreadsafeFunctionCallMode};
 use parking_lot::Mutex;
 use serde_json::{Value, json};
@@ -21,7 +22,13 @@ static RUNTIME: OnceLock<Result<Runtime>> = OnceLock::new();
 /// The threads that have not finished. The oldest gets the log.
 static THREADS: Mutex<Vec<Arc<NodeThread>>> = Mutex::new(Vec::new());
 
-type Listener = ThreadsafeFunction<String, (), String, Status, false, true>;
+/// JSON is slow, so the answers of a lock and of its release have none: a number is the grant of
+/// this one hold, and a boolean is the value itself.
+pub(crate) type Answer = Either3<i64, bool, String>;
+/// The id of a call and its answer, or 0 and a line of the log.
+pub(crate) type News = FnArgs<(i64, Answer)>;
+
+type Listener = ThreadsafeFunction<News, (), News, Status, false, true>;
 
 pub(crate) struct NodeThread {
     pub(crate) dispatcher: Arc<Dispatcher>,
@@ -36,12 +43,12 @@ impl fmt::Debug for NodeThread {
     }
 }
 
-pub(crate) fn answer(outcome: Result<Value>) -> Value {
+pub(crate) fn to_json(outcome: Result<Value>) -> String {
     let (name, value) = match outcome {
         Ok(value) => ("value", value),
         Err(problem) => ("problem", problem.answer()),
     };
-    Value::Object([(name.to_owned(), value)].into_iter().collect())
+    Value::Object([(name.to_owned(), value)].into_iter().collect()).to_string()
 }
 
 impl NodeThread {
@@ -49,7 +56,8 @@ impl NodeThread {
         let runtime = RUNTIME.get_or_init(|| {
             log::forward(|level, line| {
                 if let Some(thread) = THREADS.lock().first() {
-                    thread.tell(&json!({ "log": line, "warns": level <= Level::WARN }));
+                    let line = json!({ "log": line, "warns": level <= Level::WARN });
+                    thread.tell(0, Answer::C(line.to_string()));
                 }
             });
             Runtime::start()
@@ -63,9 +71,9 @@ impl NodeThread {
         Ok(thread)
     }
 
-    fn tell(&self, news: &Value) {
+    fn tell(&self, id: i64, answer: Answer) {
         if let Some(listener) = &*self.listener.lock() {
-            listener.call(news.to_string(), ThreadsafeFunctionCallMode::NonBlocking);
+            listener.call((id, answer).into(), ThreadsafeFunctionCallMode::NonBlocking);
         }
     }
 
@@ -73,7 +81,7 @@ impl NodeThread {
     ///
     /// The way to the thread of the runtime and back takes as long as a request to a server on this
     /// machine. So with `lingers`, this thread does the IO itself, for a moment.
-    pub(crate) fn run(self: &Arc<Self>, id: i64, mut work: Work, lingers: bool) -> Option<Value> {
+    pub(crate) fn run(self: &Arc<Self>, id: i64, mut work: Work, lingers: bool) -> Option<Answer> {
         let at_once = if lingers {
             let lingering = async { timeout(LINGER, &mut work.future).await };
             self.runtime.block_on(lingering).map(|done| done.map_or(Poll::Pending, Poll::Ready))
@@ -83,27 +91,25 @@ impl NodeThread {
         match at_once {
             Ok(Poll::Pending) => {}
             Ok(Poll::Ready(outcome)) => return Some(self.reply(outcome)),
-            Err(problem) => return Some(answer(Err(problem))),
+            Err(problem) => return Some(self.reply(Err(problem))),
         }
         let thread = Arc::clone(self);
-        let tell = move |outcome| {
-            let mut answer = thread.reply(outcome);
-            answer["id"] = id.into();
-            thread.tell(&answer);
-        };
+        let tell = move |outcome| thread.tell(id, thread.reply(outcome));
         let started = self.dispatcher.start(id, work, |task| self.runtime.spawn(task), tell);
-        started.err().map(|problem| answer(Err(problem)))
+        started.err().map(|problem| self.reply(Err(problem)))
     }
 
-    /// A grant has the number and the fencing token of each hold.
-    fn reply(&self, outcome: Result<Reply>) -> Value {
-        let keep = |hold: Hold| {
-            let fence = hold.fence();
-            json!([self.dispatcher.handles.keep(hold), fence])
-        };
-        answer(outcome.map(|reply| match reply {
-            Reply::Holds(all) => json!({ "holds": all.into_iter().map(keep).collect::<Value>() }),
-            Reply::Value(value) => value,
+    /// A grant has the number of each hold.
+    pub(crate) fn reply(&self, outcome: Result<Reply>) -> Answer {
+        let keep = |hold| self.dispatcher.handles.keep(hold);
+        Answer::C(to_json(match outcome {
+            Ok(Reply::Holds(mut all)) if all.len() == 1 => return Answer::A(keep(all.remove(0))),
+            Ok(Reply::Holds(all)) => {
+                Ok(json!({ "holds": all.into_iter().map(keep).collect::<Value>() }))
+            }
+            Ok(Reply::Value(Value::Bool(value))) => return Answer::B(value),
+            Ok(Reply::Value(value)) => Ok(value),
+            Err(problem) => Err(problem),
         }))
     }
 

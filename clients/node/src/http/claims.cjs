@@ -191,7 +191,8 @@ class Claims {
   /**
    * Releases a grant that came after its deadline, or after an abort. Throws unless the request
    * should be repeated.
-   * @param {import("../way.js").Lease} lease @param {number} until @param {AbortSignal} [signal]
+   * @param {InstanceType<typeof GatewayLease>} lease
+   * @param {number} until @param {AbortSignal} [signal]
    */
   async #isUsable(lease, until, signal) {
     if (lease.remaining() > 0 && !signal?.aborted) return true;

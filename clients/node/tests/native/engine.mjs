@@ -57,6 +57,17 @@ test("an abort at any moment leaves no hold", async () => {
   }));
 });
 
+test("an abort right after the call refuses a free lock", async () => {
+  const client = new Client("memory:");
+  // Some calls give the event loop a turn, and the others have their answer at once.
+  for (let left = 100; left > 0; left -= 1) {
+    const stop = new AbortController();
+    const taking = client.acquire("free", { signal: stop.signal });
+    stop.abort();
+    await assert.rejects(taking, { name: "AbortError" });
+  }
+});
+
 test("the default store is that of the program, for `import` and `require`", async () => {
   const env = { HOME: folder, XDG_STATE_HOME: `${folder}/.local/state`, LEASEHOLD_STORE: undefined };
   for (const node of new Set([process.execPath, OLDEST_NODE || process.execPath])) {
