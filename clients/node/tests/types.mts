@@ -14,6 +14,12 @@ class Billing {
 
 const report = client.once("report", { cron: "0 3 * * *" })(async (day: string) => day.length);
 export const length: number | undefined = await report("Monday");
+// @ts-expect-error: `once` keeps the parameters
+await report(1);
+// @ts-expect-error: a try may give `null`
+(await client.tryAcquire("k")).check();
+// @ts-expect-error: an answer has only its own fields
+export const { holder } = await client.inspect("k");
 export const sent: number = await new Billing().send(42);
 export const decision: Decision = await client.decide("api", "1/s", { away: "open" });
 export const isAway = (error: unknown) => error instanceof Unavailable;
