@@ -36,12 +36,14 @@ if (task === "first") {
 } else if (task === "waiters") {
   await weigh(() => [client.acquire(`node/${process.pid}`)]);
 } else {
-  // The same as `measure` in tests/peers/toil.js.
+  // The same as `measure` in tests/peers/toil.js, which has no block: node-redlock 4 has no
+  // context for the work under a lock.
   for await (const seconds of readline.createInterface({ input: process.stdin })) {
     const end = performance.now() + Number(seconds) * 1000;
     let times = 0;
     while (performance.now() < end) {
-      await client.withLock("node/pairs", () => {});
+      if (task === "blocks") await client.withLock("node/pairs", () => {});
+      else await (await client.acquire("node/pairs")).release();
       if (performance.now() < end) times += 1;
     }
     console.log(String(times));

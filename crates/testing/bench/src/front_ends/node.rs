@@ -19,7 +19,7 @@ use crate::table::{Cell, Table};
 /// The holds, and the waiters, whose memory is measured.
 const MANY: usize = 10_000;
 
-pub(crate) async fn measure(subjects: &mut [Subject], effort: Effort) -> Table<8> {
+pub(crate) async fn measure(subjects: &mut [Subject], effort: Effort) -> Table<9> {
     let count = effort.count(MANY);
     let mut rows = Vec::new();
     for subject in subjects.iter().filter(|subject| ["SQLite", "Redis"].contains(&subject.name)) {
@@ -34,7 +34,7 @@ pub(crate) async fn measure(subjects: &mut [Subject], effort: Effort) -> Table<8
             continue;
         }
         let start = |task| start(packages.path(), &subject.url, task, count);
-        let (pairs, ratios) = pairs(start("pairs"), subject, effort).await;
+        let (pairs, ratios) = pairs(start("pairs"), start("blocks"), subject, effort).await;
         let [hold, hold_threads] = figures(start("holds")).await;
         let [waiter, waiter_threads] = figures(start("waiters")).await;
         let mut firsts = Vec::new();
@@ -44,8 +44,9 @@ pub(crate) async fn measure(subjects: &mut [Subject], effort: Effort) -> Table<8
         rows.push([
             subject.name.into(),
             pairs.into(),
-            ratios.map(|[ours, _]| ours).into(),
-            ratios.map(|[_, rust]| rust).into(),
+            ratios.map(|[ours, _, _]| ours).into(),
+            ratios.map(|[_, blocks, _]| blocks).into(),
+            ratios.map(|[_, _, rust]| rust).into(),
             hold.into(),
             waiter.into(),
             hold_threads.max(waiter_threads).into(),
@@ -59,6 +60,7 @@ pub(crate) async fn measure(subjects: &mut [Subject], effort: Effort) -> Table<8
             "store",
             "pairs/s",
             "ours / node-redlock",
+            "withLock / node-redlock",
             "the library in Rust / node-redlock",
             "KiB a hold",
             "KiB a waiter",
@@ -91,9 +93,14 @@ async fn figures<const N: usize>(mut process: Partner) -> [f64; N] {
     figures.try_into().unwrap()
 }
 
-/// Our pairs in a second, and the ratios to node-redlock on the same server: ours, and that of the
-/// library without Node.
-async fn pairs(mut ours: Partner, subject: &Subject, effort: Effort) -> (f64, Option<[Ratio; 2]>) {
+/// Our pairs in a second, and the ratios to node-redlock on the same server: of `acquire` and
+/// `release`, of `withLock`, and of the library without Node.
+async fn pairs(
+    mut ours: Partner,
+    mut blocks: Partner,
+    subject: &Subject,
+    effort: Effort,
+) -> (f64, Option<[Ratio; 3]>) {
     let mut rust = others::start(others::LIBRARY, &subject.url, Path::new(""));
     let server = subject.url.strip_prefix("redis://");
     let mut theirs = server.map(|at| Partner::of(&mut measured("node-redlock", at).into()));
@@ -102,17 +109,19 @@ async fn pairs(mut ours: Partner, subject: &Subject, effort: Effort) -> (f64, Op
         process.tell(&seconds.to_string()).await;
         process.hear().await.parse::<f64>().unwrap() / seconds
     };
-    let (mut rates, mut ratios) = (Vec::new(), [Vec::new(), Vec::new()]);
+    let (mut rates, mut ratios) = (Vec::new(), [Vec::new(), Vec::new(), Vec::new()]);
     for _ in 0..=effort.rounds() {
         let our_rate = rate(&mut ours).await;
         rates.push(our_rate);
         if let Some(theirs) = &mut theirs {
             let their_rate = rate(theirs).await;
             ratios[0].push(our_rate / their_rate);
-            ratios[1].push(rate(&mut rust).await / their_rate);
+            ratios[1].push(rate(&mut blocks).await / their_rate);
+            ratios[2].push(rate(&mut rust).await / their_rate);
         }
     }
     ours.ends().await;
+    blocks.ends().await;
     // In the first round they connect, and Node compiles the code that runs often.
     let ratios = theirs.map(|_| ratios.map(|mut ratios| Ratio::over(ratios.split_off(1))));
     (median(rates.split_off(1)), ratios)
