@@ -25,7 +25,7 @@ import (
 var (
 	address = flag.String("redis", "", "HOST:PORT of a Redis server that has no other work")
 	turns   = flag.Int("turns", 7, "the number of turns of each library")
-	length  = flag.Duration("turn", 2*time.Second, "the length of a turn")
+	length  = flag.Duration("turn", 400*time.Millisecond, "the length of a turn")
 	ctx     = context.Background()
 )
 
@@ -36,26 +36,47 @@ func must[T any](value T, err error) T {
 	return value
 }
 
-func median(values []float64) float64 {
+// spread shows the median, the least and the greatest of the values.
+func spread(values []float64, digits int) string {
 	slices.Sort(values)
-	return values[len(values)/2]
+	return fmt.Sprintf("%.*f (%.*f–%.*f)", digits, values[len(values)/2], digits, values[0], digits, values[len(values)-1])
 }
 
-// rate returns how often the goroutines together lock and unlock in a second.
-func rate(goroutines int, cycle func()) float64 {
+// turn returns how often the goroutines together lock and unlock in a second, and the milliseconds
+// of the longest cycle. The time after the turn does not count, because redsync sleeps in it.
+func turn(goroutines int, cycle func()) (rate, longest float64) {
 	var count atomic.Int64
 	var group sync.WaitGroup
-	begun := time.Now()
-	for range goroutines {
+	waits := make([]time.Duration, goroutines)
+	end := time.Now().Add(*length)
+	for i := range goroutines {
 		group.Go(func() {
-			for time.Since(begun) < *length {
+			for begun := time.Now(); ; count.Add(1) {
 				cycle()
-				count.Add(1)
+				now := time.Now()
+				if waits[i], begun = max(waits[i], now.Sub(begun)), now; now.After(end) {
+					return
+				}
 			}
 		})
 	}
 	group.Wait()
-	return float64(count.Load()) / time.Since(begun).Seconds()
+	return float64(count.Load()) / length.Seconds(), slices.Max(waits).Seconds() * 1000
+}
+
+// compare prints a row of the table. The library that begins changes with each turn.
+func compare(goroutines int, cycles [2]func()) {
+	var rates, waits [2][]float64
+	var ratios []float64
+	for i := range *turns {
+		for _, side := range []int{i % 2, 1 - i%2} {
+			rate, wait := turn(goroutines, cycles[side])
+			rates[side], waits[side] = append(rates[side], rate), append(waits[side], wait)
+		}
+		ratios = append(ratios, rates[0][i]/rates[1][i])
+	}
+	fmt.Printf("| %d | %s | %s | %s | %.0f and %.0f |\n", goroutines,
+		spread(rates[0], 0), spread(rates[1], 0), spread(ratios, 2), slices.Max(waits[0]), slices.Max(waits[1]))
 }
 
 // firstLock returns the milliseconds from Open to the first lock on a new file.
@@ -84,21 +105,18 @@ func main() {
 		must(0, mutex.Lock())
 		must(mutex.Unlock())
 	}
-	ours()
-	theirs()
+	// These turns open the connections and load the scripts.
+	turn(16, ours)
+	turn(16, theirs)
 
-	fmt.Println("| goroutines on one key | leasehold, locks/s | redsync, locks/s | ratio |\n|---|---|---|---|")
+	fmt.Printf("Median (min–max) of %d turns.\n\n", *turns)
+	fmt.Println("| goroutines on one key | leasehold, locks/s | redsync, locks/s | ratio | longest waits, ms |\n|---|---|---|---|---|")
 	for _, goroutines := range []int{1, 16} {
-		var our, their, ratios []float64
-		for i := range *turns {
-			our, their = append(our, rate(goroutines, ours)), append(their, rate(goroutines, theirs))
-			ratios = append(ratios, our[i]/their[i])
-		}
-		fmt.Printf("| %d | %.0f | %.0f | %.2f |\n", goroutines, median(our), median(their), median(ratios))
+		compare(goroutines, [2]func(){ours, theirs})
 	}
 	var times []float64
 	for range *turns {
 		times = append(times, firstLock())
 	}
-	fmt.Printf("\nFrom Open to the first lock on SQLite: %.1f ms. All figures are medians.\n", median(times))
+	fmt.Printf("\nFrom Open to the first lock on SQLite: %s ms.\n", spread(times, 1))
 }

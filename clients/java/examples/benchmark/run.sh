@@ -11,4 +11,4 @@ cp -R "$(dirname "$0")/../.." "$work/java"
 mvn --batch-mode --quiet --file "$work/java/examples" --projects benchmark --also-make \
     -Dmaven.test.skip package
 built=$work/java/examples/benchmark/target
-java -cp "$built/classes:$built/dependency/*" benchmark.Benchmark "$url" "${2:-3}" "$work"
+java -cp "$built/classes:$built/dependency/*" benchmark.Benchmark "$url" "${2:-1}" "$work"
