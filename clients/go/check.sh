@@ -10,6 +10,8 @@ source tools/test/provide.sh
 export LEASEHOLD_PROGRAM=${LEASEHOLD:-$(realpath -m "${CARGO_TARGET_DIR:-target}/debug/leasehold")}
 [[ -e $LEASEHOLD_PROGRAM ]] || cargo build --locked --workspace --all-features
 use_go
+# Each further set of flags would compile the standard library again.
+export CGO_ENABLED=0
 provide_conda "$STATICCHECK"
 PATH=$(conda_prefix "$STATICCHECK")/bin:$PATH
 
@@ -30,9 +32,8 @@ mkdir "$work/service/readme"
 awk '/^```/ && inside { exit } inside; /^```go/ { inside = 1 }' README.md >"$work/service/readme/main.go"
 cd "$work/service"
 go mod edit -replace "leasehold=$module"
-# With -trimpath, the cache of the build also serves another temporary folder.
-go vet -trimpath ./...
-CGO_ENABLED=0 go build -trimpath -o "$work/" ./...
+go vet ./...
+go build -o "$work/" ./...
 cd "$work"
 export XDG_CONFIG_HOME=$work
 ./readme | grep 'writing with the fencing token [1-9]'
