@@ -35,15 +35,22 @@ func (c *Client) acquire(ctx context.Context, r request, options []Option) (*Hol
 	return c.claim(ctx, context.WithoutCancel(ctx), r, options)
 }
 
-// block runs work under a hold, whose context also ends with ctx. Close waits for it.
-func (c *Client) block(ctx context.Context, r request, options []Option, work func(*Hold) error) (err error) {
+// enter makes Close wait until the caller has called blocks.Done.
+func (c *Client) enter() error {
 	c.mu.Lock()
+	defer c.mu.Unlock()
 	if c.isClosed() {
-		c.mu.Unlock()
 		return ErrClosed
 	}
 	c.blocks.Add(1)
-	c.mu.Unlock()
+	return nil
+}
+
+// block runs work under a hold, whose context also ends with ctx. Close waits for it.
+func (c *Client) block(ctx context.Context, r request, options []Option, work func(*Hold) error) (err error) {
+	if err := c.enter(); err != nil {
+		return err
+	}
 	defer c.blocks.Done()
 
 	h, err := c.claim(ctx, ctx, r, options)
@@ -121,7 +128,8 @@ func (h *Hold) await(ctx context.Context, r request) error {
 			return fmt.Errorf("%w: it granted %d of %d keys", ErrProgram, len(lefts), len(h.keys))
 		}
 		left := slices.Min(lefts)
-		d := deadlineAfter(asked, waitedMs+left)
+		// The clock of a child in a virtual machine may gain during a long wait.
+		d := deadlineAfter(asked, min(waitedMs, time.Since(asked).Milliseconds())+left)
 		switch {
 		case isDone(p.closing):
 			return ErrClosed

@@ -83,8 +83,9 @@ func (config Config) Open(ctx context.Context) (*Client, error) {
 
 // Close fails all waits, cancels the contexts of all holds, and then releases the holds.
 //
-// It waits three seconds for the functions of [Client.WithLock] and its relatives. If one still
-// runs then, Close returns an error, and the holds last until it returns or their TTL has passed.
+// It waits three seconds for the functions of [Client.WithLock] and its relatives, and for the tasks
+// under a [Locker]. If one still runs then, Close returns an error, and the holds last until it
+// returns or their TTL has passed. It does not wait for the work under a [Client.Acquire].
 func (c *Client) Close() error {
 	c.mu.Lock()
 	if !c.isClosed() {

@@ -134,6 +134,21 @@ func TestCloseInsideABlockKeepsTheLockUntilItsEnd(t *testing.T) {
 	acquire(t, other, t.Name())
 }
 
+// A task of gocron has no context that Close could cancel.
+func TestCloseKeepsTheLockOfATaskOfGocron(t *testing.T) {
+	t.Parallel()
+	c, other := open(t, redisURL), open(t, redisURL)
+	locker := Locker[Unlocker](c, long)
+	lock := check(locker.Lock(background, t.Name()))
+	want(t, errOf(locker.Lock(background, t.Name())), ErrNotAcquired)
+	c.Close()
+	want(t, errOf(other.TryAcquire(background, t.Name())), ErrNotAcquired)
+	want(t, lock.Unlock(background), ErrLost)
+	want(t, lock.Unlock(background), ErrLost)
+	receive(t, c.pipe.exited)
+	acquire(t, other, t.Name())
+}
+
 // Middleware puts its own contexts between a block and its work.
 func TestAWrappedContextKnowsItsHold(t *testing.T) {
 	t.Parallel()
@@ -199,7 +214,7 @@ func TestAMissingOrOldProgramSaysHowToInstall(t *testing.T) {
 
 func TestAPasswordIsInNoArgumentAndNoError(t *testing.T) {
 	t.Parallel()
-	c := open(t, "redis://user:sesame@"+redisAddr)
+	c := open(t, strings.Replace(redisURL, "//", "//user:sesame@", 1))
 	_, refused := c.TryAcquire(background, "k")
 	want(t, refused, ErrDenied)
 	_, invalid := Open(background, "redis://user:sesame@"+redisAddr+"/no-number")

@@ -3,6 +3,7 @@ package leasehold
 import (
 	"context"
 	"slices"
+	"sync"
 )
 
 // An Unlocker is the method set of gocron.Lock.
@@ -28,18 +29,27 @@ func Locker[L Unlocker](client *Client, options ...Option) *JobLocker[L] {
 
 // Lock takes the lock, or returns an error at once, so that gocron skips the run.
 func (l *JobLocker[L]) Lock(ctx context.Context, key string) (lock L, err error) {
-	if slices.ContainsFunc(l.options, func(option Option) bool { return option.ops == "begin" }) {
-		run, err := l.client.BeginJob(ctx, key, l.options[0], l.options[1:]...)
-		if err != nil {
-			return lock, err
-		}
-		return any(unlockFunc(run.Succeed)).(L), nil
-	}
-	hold, err := l.client.TryAcquire(ctx, key, l.options...)
-	if err != nil {
+	if err := l.client.enter(); err != nil {
 		return lock, err
 	}
-	return any(unlockFunc(hold.Release)).(L), nil
+	end, err := l.begin(ctx, key)
+	if err != nil {
+		l.client.blocks.Done()
+		return lock, err
+	}
+	return any(unlockFunc(sync.OnceValue(func() error {
+		defer l.client.blocks.Done()
+		return end()
+	}))).(L), nil
+}
+
+func (l *JobLocker[L]) begin(ctx context.Context, key string) (end func() error, err error) {
+	if slices.ContainsFunc(l.options, func(option Option) bool { return option.ops == "begin" }) {
+		run, err := l.client.BeginJob(ctx, key, l.options[0], l.options[1:]...)
+		return run.Succeed, err
+	}
+	hold, err := l.client.TryAcquire(ctx, key, l.options...)
+	return hold.Release, err
 }
 
 type unlockFunc func() error

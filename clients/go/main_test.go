@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"log"
 	"log/slog"
 	"net"
 	"os"
@@ -36,21 +35,32 @@ func TestMain(m *testing.M) {
 		os.Exit(playScene(scene, os.Args[1:]))
 	}
 	runtime.LockOSThread() // the signal of a parent's death follows the thread
-	port := check(net.Listen("tcp", "127.0.0.1:0"))
-	redisAddr = port.Addr().String()
-	redisURL = "redis://" + redisAddr
-	port.Close()
-	server := exec.Command("redis-server", "--bind", "127.0.0.1", "--save", "", "--port", strings.Split(redisAddr, ":")[1])
-	server.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
-	output := bufio.NewReader(check(server.StdoutPipe()))
-	if err := server.Start(); err != nil {
-		log.Fatal(err)
-	}
-	for !strings.Contains(check(output.ReadString('\n')), "Ready to accept") {
-	}
-	go io.Copy(io.Discard, output)
+	server := startRedis()
+	// The default limit of a request, two seconds, is too short for a busy machine.
+	redisURL = "redis://" + redisAddr + "?timeout=8s"
 	m.Run()
-	server.Process.Kill()
+	server.Kill()
+}
+
+// startRedis sets redisAddr. Another program may take a free port first, so it tries several.
+func startRedis() *os.Process {
+	for try := 0; try < 10; try++ {
+		port := check(net.Listen("tcp", "127.0.0.1:0"))
+		redisAddr = port.Addr().String()
+		port.Close()
+		server := exec.Command("redis-server", "--bind", "127.0.0.1", "--save", "", "--port", strings.Split(redisAddr, ":")[1])
+		server.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
+		output := check(server.StdoutPipe())
+		check(0, server.Start())
+		for lines := bufio.NewScanner(output); lines.Scan(); {
+			if strings.Contains(lines.Text(), "Ready to accept") {
+				go io.Copy(io.Discard, output)
+				return server.Process
+			}
+		}
+		server.Wait()
+	}
+	panic("redis-server does not start")
 }
 
 func check[T any](value T, err error) T {

@@ -50,7 +50,7 @@ type pipe struct {
 }
 
 func startPipe(cmd *exec.Cmd, open request, logger *slog.Logger, closing <-chan struct{}) (*pipe, error) {
-	cmd.Stderr, cmd.WaitDelay = new(excerpt), time.Second
+	cmd.Stderr, cmd.WaitDelay = new(excerpt), exitLimit
 	input, inputErr := cmd.StdinPipe()
 	output, outputErr := cmd.StdoutPipe()
 	if err := errors.Join(inputErr, outputErr); err != nil {

@@ -142,6 +142,15 @@ func TestADeadlineCountsFromTheQuestion(t *testing.T) {
 	}
 }
 
+func TestAFastClockOfTheChildStretchesNoHold(t *testing.T) {
+	f := openFake(t, nil)
+	result := f.acquireLater()
+	f.answer(f.expect("acquire"), strings.Replace(grantOf(1, hourMs), `"waited_ms":0`, `"waited_ms":600000`, 1))
+	if left := receive(t, result).Remaining(); left > time.Hour {
+		t.Fatalf("got %v", left)
+	}
+}
+
 func TestALateAnswerRevivesNoHold(t *testing.T) {
 	f := openFake(t, nil)
 	h := f.hold(1)

@@ -10,6 +10,7 @@ import (
 	"os/exec"
 	"runtime"
 	"slices"
+	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -72,7 +73,7 @@ func (s *stage) thing(name string) any {
 		s.things[name] = startRelay(s.t, "[::1]")
 	case "first", "second", "metered":
 		way := s.thing(map[string]string{"first": "gateway1", "second": "gateway2", "metered": "meter"}[name]).(*relay)
-		s.things[name] = s.client("redis://" + way.address)
+		s.things[name] = s.client(strings.Replace(redisURL, redisAddr, way.address, 1))
 		s.t.Cleanup(func() { way.step("thaw") }) // or Close would wait for the store
 	case "both", "detour", "astray":
 		s.things[name] = s.client(redisURL)
