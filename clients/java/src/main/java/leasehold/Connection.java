@@ -3,11 +3,11 @@ package leasehold;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Supplier;
-import java.util.stream.IntStream;
 
 /** The requests of a client. If the child has ended, the next request starts a new child. */
 final class Connection {
@@ -90,10 +90,12 @@ final class Connection {
                 checkSkipped(keys.get(0), Json.object(answer));
                 return List.of();
             }
-            List<Lease> leases = grant.leases();
-            if (leases.stream().allMatch(lease -> lease.left() > 0)) {
-                return IntStream.range(0, keys.size()).mapToObj(i -> kind.of(asked, leases.get(i), keys.get(i)))
-                        .toList();
+            List<H> holds = new ArrayList<>();
+            for (int i = 0; i < keys.size() && grant.leases().get(i).left() > 0; i++) {
+                holds.add(kind.of(asked, grant.leases().get(i), keys.get(i)));
+            }
+            if (holds.size() == keys.size()) {
+                return List.copyOf(holds);
             }
             asked.discard(grant);
             if (tries == TRIES || wait == null) {

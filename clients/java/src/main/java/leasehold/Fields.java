@@ -38,6 +38,9 @@ final class Fields {
     }
 
     Fields with(Fields more) {
+        if (more == NONE) {
+            return this;
+        }
         Map<String, Object> all = new LinkedHashMap<>(values);
         all.putAll(more.values);
         return new Fields(all);

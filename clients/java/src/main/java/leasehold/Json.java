@@ -33,8 +33,9 @@ final class Json {
         return (Map<String, Object>) value;
     }
 
+    @SuppressWarnings("unchecked")
     static List<Map<String, Object>> objects(Object value) {
-        return ((List<?>) value).stream().map(Json::object).toList();
+        return (List<Map<String, Object>>) value;
     }
 
     /** Appends a value. A field whose value is null is left out. */
