@@ -89,12 +89,15 @@ public final class FencedLock implements Lock {
 
     private <E extends Exception> void enter(LockOptions timed, Connection.Waiter<E> waiter) throws E {
         Scopes.Scope scope = scope();
-        if (scope != null && (scope.isExclusive() || !options.isExclusive())) {
-            scope.hold().check();
-        } else {
+        if (scope == null) {
             Hold hold = connection.acquire(key, timed, waiter);
             hold.lease().belongTo(Thread.currentThread());
-            scope = connection.scopes().enter(hold, options.isExclusive());
+            scope = connection.scopes().enter(hold, options);
+        } else if (scope.options().covers(options)) {
+            scope.hold().check();
+        } else {
+            throw new NotAcquiredException("nested", "the lock on \"" + key + "\" is nested: a reader cannot become a"
+                    + " writer, and a holder of slots cannot take more. Unlock it first");
         }
         scope.count(options.isExclusive(), 1);
     }

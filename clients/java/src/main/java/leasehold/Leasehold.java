@@ -96,7 +96,7 @@ public final class Leasehold implements AutoCloseable {
     public <T, E extends Exception> T withLock(String key, LockOptions options, Block<T, E> work)
             throws E, InterruptedException {
         try (Hold hold = acquire(key, options)) {
-            Scopes.Scope scope = connection.scopes().enter(hold, options.isExclusive());
+            Scopes.Scope scope = connection.scopes().enter(hold, options);
             try {
                 return work.apply(hold);
             } finally {
@@ -177,7 +177,7 @@ public final class Leasehold implements AutoCloseable {
                 return false;
             }
             try (Run run = begun.get()) {
-                Scopes.Scope scope = connection.scopes().enter(run, true);
+                Scopes.Scope scope = connection.scopes().enter(run, LockOptions.defaults());
                 try {
                     work.run(run);
                 } catch (Exception e) {
@@ -300,7 +300,8 @@ public final class Leasehold implements AutoCloseable {
 
         /**
          * The command that starts leasehold, to which the client appends {@code pipe}. The default is the program in
-         * the variable {@code LEASEHOLD_PROGRAM}, or else {@code leasehold} in {@code PATH}.
+         * the variable {@code LEASEHOLD_PROGRAM}, or else {@code leasehold} in {@code PATH}. A script must start
+         * leasehold with {@code exec}, because the JVM closes the pipe when the script is killed.
          */
         public Builder program(String path, String... arguments) {
             program = new ArrayList<>(List.of(path));

@@ -1,6 +1,7 @@
 package leasehold;
 
 import java.time.Duration;
+import java.util.Objects;
 
 /** The options of a hold. They are immutable: each method returns a copy. */
 public final class LockOptions {
@@ -87,6 +88,16 @@ public final class LockOptions {
 
     boolean isExclusive() {
         return fields.get("shared") == null && (fields.get("slots") == null || fields.get("slots").equals(1));
+    }
+
+    /** Whether a hold with these options keeps out everybody whom a hold with the other options would keep out. */
+    boolean covers(LockOptions other) {
+        return isExclusive() || Objects.equals(fields.get("shared"), other.fields.get("shared"))
+                && Objects.equals(fields.get("slots"), other.fields.get("slots")) && unitCount() >= other.unitCount();
+    }
+
+    private int unitCount() {
+        return fields.get("units") instanceof Integer units ? units : 1;
     }
 
     private LockOptions with(String name, Object value) {

@@ -8,6 +8,10 @@ record Moment(long nanos, long wallMillis) {
         return new Moment(nanos + TimeUnit.MILLISECONDS.toNanos(millis), wallMillis + millis);
     }
 
+    Moment noLaterThan(Moment limit) {
+        return new Moment(nanos + Math.min(0, limit.nanos - nanos), Math.min(wallMillis, limit.wallMillis));
+    }
+
     /** The nanoseconds until a later moment, by the clock that reaches it first. */
     long until(Moment later) {
         return Math.min(later.nanos - nanos, TimeUnit.MILLISECONDS.toNanos(later.wallMillis - wallMillis));

@@ -13,21 +13,21 @@ final class Scopes {
     /** A hold of this thread. A {@link FencedLock} counts its entries here. */
     static final class Scope {
         private final Hold hold;
-        private final boolean isExclusive;
+        private final LockOptions options;
         private int exclusiveEntries;
         private int otherEntries;
 
-        private Scope(Hold hold, boolean isExclusive) {
+        private Scope(Hold hold, LockOptions options) {
             this.hold = hold;
-            this.isExclusive = isExclusive;
+            this.options = options;
         }
 
         Hold hold() {
             return hold;
         }
 
-        boolean isExclusive() {
-            return isExclusive;
+        LockOptions options() {
+            return options;
         }
 
         boolean isEntered() {
@@ -48,11 +48,11 @@ final class Scopes {
         return own == null ? List.of() : own;
     }
 
-    Scope enter(Hold hold, boolean isExclusive) {
+    Scope enter(Hold hold, LockOptions options) {
         if (scopes.get() == null) {
             scopes.set(new ArrayList<>());
         }
-        Scope scope = new Scope(hold, isExclusive);
+        Scope scope = new Scope(hold, options);
         scopes.get().add(scope);
         return scope;
     }
@@ -67,7 +67,7 @@ final class Scopes {
     /** Throws if this thread would wait for itself. */
     void refuseNested(List<String> keys, boolean isExclusive) {
         for (Scope scope : all()) {
-            if (keys.contains(scope.hold.key()) && (isExclusive || scope.isExclusive)) {
+            if (keys.contains(scope.hold.key()) && (isExclusive || scope.options.isExclusive())) {
                 throw new NotAcquiredException("nested", "the lock on \"" + scope.hold.key() + "\" is nested: this"
                         + " thread would wait for its own hold. Only `Leasehold.lock` is re-entrant, and a reader"
                         + " cannot become a writer");

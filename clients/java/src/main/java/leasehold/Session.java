@@ -152,8 +152,10 @@ final class Session {
     }
 
     /** Runs on the reader thread, so the leases are known before the next line can tell of their loss. */
-    private void accept(Call call, Moment granted, List<Map<String, Object>> holds) {
+    private void accept(Call call, Moment reported, List<Map<String, Object>> holds) {
         Moment now = now();
+        // The clock of a child in a virtual machine may gain during a long wait.
+        Moment granted = reported.noLaterThan(now);
         List<Lease> all = new ArrayList<>();
         List<Lease> late = new ArrayList<>();
         for (Map<String, Object> hold : holds) {
@@ -230,11 +232,17 @@ final class Session {
     private void keepDeadlines() {
         while (true) {
             boolean isLast = areAllLost;
-            long sleep = lookAtLeases();
-            if (signals.dispatch()) {
-                sleep = SHORTEST_SLEEP;
-            } else if (isLast) {
-                return;
+            long sleep;
+            try {
+                sleep = lookAtLeases();
+                if (signals.dispatch()) {
+                    sleep = SHORTEST_SLEEP;
+                } else if (isLast) {
+                    return;
+                }
+            } catch (OutOfMemoryError e) {
+                // A program can survive a lack of memory or threads. Without this thread, it would hear of no loss.
+                sleep = LONGEST_SLEEP;
             }
             LockSupport.parkNanos(Math.max(sleep, SHORTEST_SLEEP));
             // With its interrupt status set, the thread would never sleep again.

@@ -36,8 +36,8 @@ final class Signals {
             lastStart = now;
             int more = now - first.since() < PATIENCE ? 1 : Math.max(1, Math.min(busy, queue.size()));
             for (int i = 0; i < more; i++) {
-                threads.incrementAndGet();
                 Threads.start("signal", this::drain);
+                threads.incrementAndGet();
             }
         }
         return true;

@@ -91,11 +91,11 @@ class AdaptersTest {
     }
 
     @Test
-    void aTaskHasAllOfAShortLockAtMostFor() throws Exception {
+    void aTaskHasAllOfItsLockAtMostFor() throws Exception {
         long start = System.nanoTime();
-        SimpleLock lock = provider.lock(task(ofSeconds(1), ZERO)).orElseThrow();
+        SimpleLock lock = provider.lock(task(ofSeconds(8), ZERO)).orElseThrow();
         Site.await(LeaseholdLockProvider.currentHold().lost());
-        assertTrue(System.nanoTime() - start >= 1e9);
+        assertTrue(System.nanoTime() - start >= 8e9);
         assertThrows(LostException.class, lock::unlock);
     }
 

@@ -1,23 +1,30 @@
 package leasehold;
 
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
+
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
-/** A call on a thread of its own. */
+/** A call on a thread of its own. From Java 21 on, this is a virtual thread. */
 final class Background<T> implements AutoCloseable {
     private final FutureTask<T> task;
     private final Thread thread;
 
     Background(Callable<T> call) {
         task = new FutureTask<>(call);
-        thread = Threads.create("test-call", task);
-        thread.start();
+        thread = start(task);
     }
 
-    Thread thread() {
+    private static Thread start(Runnable work) {
+        if (Runtime.version().feature() >= 21) {
+            return (Thread) assertDoesNotThrow(
+                    () -> Thread.class.getMethod("startVirtualThread", Runnable.class).invoke(null, work));
+        }
+        Thread thread = Threads.create("test-call", work);
+        thread.start();
         return thread;
     }
 

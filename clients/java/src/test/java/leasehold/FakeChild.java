@@ -22,6 +22,7 @@ final class FakeChild {
 
     private final Site site;
     private final AtomicLong shift = new AtomicLong();
+    private volatile boolean lacksMemory;
     private final Leasehold client;
     private final Socket socket;
     private final BufferedReader requests;
@@ -31,7 +32,7 @@ final class FakeChild {
         try (ServerSocket server = new ServerSocket(0, 1, InetAddress.getByName("127.0.0.1"))) {
             Background<Leasehold> opening = site.later(Leasehold.builder().logger(logger)
                     .program("bash", "-c", BRIDGE, String.valueOf(server.getLocalPort()))
-                    .wallClock(() -> System.currentTimeMillis() + shift.get())::open);
+                    .wallClock(this::wallClock)::open);
             socket = site.keep(server.accept());
             socket.setSoTimeout((int) Site.PATIENCE_MS);
             socket.setTcpNoDelay(true);
@@ -52,6 +53,20 @@ final class FakeChild {
     /** Moves only the wall clock, as a suspend does. */
     void suspend(Duration time) {
         shift.addAndGet(time.toMillis());
+    }
+
+    /** Returns when the timer thread has met an {@link OutOfMemoryError}. No other thread may use the client. */
+    void starveTimer() throws Exception {
+        lacksMemory = true;
+        Site.until("the timer reads the clock", () -> !lacksMemory);
+    }
+
+    private long wallClock() {
+        if (lacksMemory) {
+            lacksMemory = false;
+            throw new OutOfMemoryError("a test");
+        }
+        return System.currentTimeMillis() + shift.get();
     }
 
     Map<String, Object> expect(String op) throws IOException {

@@ -12,6 +12,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.ReadWriteLock;
@@ -104,7 +105,8 @@ class LockTest {
     @Test
     void aThreadThatWaitsHasNoMonitor() throws Exception {
         lock.lock();
-        Thread waiter = site.later(() -> lock.tryLock(1, TimeUnit.HOURS)).thread();
+        Thread waiter = Threads.create("test-wait", new FutureTask<>(() -> lock.tryLock(1, TimeUnit.HOURS)));
+        waiter.start();
         Site.until("it waits", () -> waiter.getState() == Thread.State.TIMED_WAITING);
         long[] ids = {waiter.getId()};
         ThreadInfo info = ManagementFactory.getThreadMXBean().getThreadInfo(ids, true, false)[0];
@@ -157,6 +159,15 @@ class LockTest {
             assertTrue(client.tryAcquire("k", pool).orElseThrow().release());
             two.check();
         }
+    }
+
+    @Test
+    void aReentryGetsNoUnitsThatItsThreadLacks() {
+        LockOptions pool = Site.LONG.slots(3);
+        client.lock("k", pool.units(2)).lock();
+        assertFalse(client.lock("k", pool.units(3)).tryLock());
+        assertFalse(client.lock("k", Site.LONG.slots(2)).tryLock());
+        assertTrue(client.lock("k", pool).tryLock());
     }
 
     @Test

@@ -33,6 +33,23 @@ class RulesTest {
     }
 
     @Test
+    void aFastClockOfTheChildStretchesNoHold() throws Exception {
+        FakeChild child = new FakeChild(site);
+        Background<Hold> asking = site.later(() -> child.client().acquire("k"));
+        child.grant(child.expect("acquire"), 1, ofMinutes(10));
+        assertTrue(asking.end().remaining().toMinutes() <= 60);
+    }
+
+    @Test
+    void aLossIsSignalledAfterALackOfMemory() throws Exception {
+        FakeChild child = new FakeChild(site);
+        CompletableFuture<Void> lost = child.hold(1).lost();
+        child.starveTimer();
+        child.say("{\"lost\":1}");
+        Site.await(lost);
+    }
+
+    @Test
     void anAnswerCountsFromItsQuestion() throws Exception {
         FakeChild child = new FakeChild(site);
         Hold hold = child.hold(1);
