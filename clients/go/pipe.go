@@ -2,6 +2,7 @@ package leasehold
 
 import (
 	"bufio"
+	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
@@ -9,6 +10,7 @@ import (
 	"io"
 	"log/slog"
 	"os/exec"
+	"strconv"
 	"strings"
 	"sync"
 	"time"
@@ -186,6 +188,19 @@ type line struct {
 	Log, Level string
 }
 
+// parse reads the usual answer without reflection, because a caller waits for it.
+func (l *line) parse(text []byte) error {
+	rest, isAnswer := bytes.CutPrefix(text, []byte(`{"id":`))
+	digits, rest, _ := bytes.Cut(rest, []byte(`,"value":`))
+	if value, isWhole := bytes.CutSuffix(rest, []byte("}\n")); isAnswer && isWhole && json.Valid(value) {
+		if id, err := strconv.ParseInt(string(digits), 10, 64); err == nil {
+			l.ID, l.Value = &id, value
+			return nil
+		}
+	}
+	return json.Unmarshal(text, l)
+}
+
 func (p *pipe) read(logs chan<- line) {
 	for reader := bufio.NewReader(p.output); ; {
 		text, err := reader.ReadBytes('\n')
@@ -193,7 +208,7 @@ func (p *pipe) read(logs chan<- line) {
 			break
 		}
 		var l line
-		if json.Unmarshal(text, &l) != nil {
+		if l.parse(text) != nil {
 			continue
 		}
 		if l.Log == "" {

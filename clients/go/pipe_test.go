@@ -180,7 +180,7 @@ func TestALateGrantIsConfirmedOrAskedAgain(t *testing.T) {
 func TestALossRightAfterItsGrantIsSeen(t *testing.T) {
 	f := openFake(t, nil)
 	result := f.acquireLater()
-	f.say(fmt.Sprintf("{\"id\":%d,\"value\":%s}\nnot JSON\n{\"new\":1}\n{\"lost\":7}", f.expect("acquire").ID, grantOf(7, hourMs)))
+	f.say(fmt.Sprintf("{\"id\":%d,\"value\":%s,\"new\":{}}\nnot JSON\n{\"new\":1}\n{\"lost\":7}", f.expect("acquire").ID, grantOf(7, hourMs)))
 	receive(t, receive(t, result).Context().Done())
 }
 
