@@ -18,7 +18,7 @@ fi
 case $target in
     # This version of glibc is that of manylinux2014.
     *-linux-gnu) target+=.2.17 ;;
-    # An engine shares the C library of the program that loads it.
+    # An engine shares the C library of the program that loads it. Zig still makes leasehold static.
     *-linux-musl) export RUSTFLAGS="${RUSTFLAGS-} -C target-feature=-crt-static" ;;
     # An engine gets the symbols of Python or Node when it is loaded.
     *-darwin) export RUSTFLAGS="${RUSTFLAGS-} -C link-arg=-Wl,-undefined,dynamic_lookup" ;;

@@ -39,9 +39,6 @@ jobs:
           for tool in coreutils findutils gnu-sed gnu-tar grep; do
             echo "$(brew --prefix "$tool")/libexec/gnubin" >>"$GITHUB_PATH"
           done
-      - name: The C library that runs the program
-        if: endsWith(matrix.target, '-musl')
-        run: sudo apt-get update && sudo apt-get install -y musl
       - run: rustup update stable && rustup target add "$TARGET"
       - run: tools/package.sh --clients "$TARGET"
       - name: The program takes a lock
