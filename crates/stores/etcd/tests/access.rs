@@ -19,7 +19,10 @@ async fn refusal(url: &str) -> Error {
         source = inner.source();
     }
     assert!(!shown.contains(PASSWORD) && !shown.contains("hunter2"), "{shown}");
-    assert_eq!(error.effect(), Effect::None, "{error}");
+    // Without TLS, HTTP/2 may send the request before the server ends the connection.
+    if error.kind() != ErrorKind::Unavailable {
+        assert_eq!(error.effect(), Effect::None, "{error}");
+    }
     error
 }
 
