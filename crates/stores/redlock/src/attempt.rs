@@ -1,6 +1,6 @@
 //! One try for a majority. It asks all servers at once, and leaves nothing behind if it fails.
 
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use leasehold_core::quorum::{Attempt, Step, Vote as Told, proposal};
@@ -134,17 +134,25 @@ impl<'a> Try<'a> {
         kept: &Keep,
     ) -> Self {
         let (tell, told) = unbounded_channel();
+        let unsettled = quorum.unsettled.counter(terms);
         let servers = quorum.servers.iter().cloned().enumerate();
         let asked = servers.map(|(index, server)| {
             let (tell, tenure, kept) = (tell.clone(), Arc::clone(tenure), kept.clone());
-            let (id, inbox) = (claim.id, Arc::clone(&quorum.inbox));
+            let (id, inbox, unsettled) = (claim.id, Arc::clone(&quorum.inbox), unsettled.clone());
             Some(tokio::spawn(async move {
+                // The request counts from the moment at which it has a connection, until this task
+                // ends. So the end of a session does not wait for a server that is down.
+                let counted = &OnceLock::<Option<watch::Receiver<bool>>>::new();
                 // While the client connects to a server again, the release waits like this request,
                 // and may arrive first. The server would then keep the token until its TTL ends, or
                 // the claim among those that it tells of a release.
                 let (decided, waits) = (kept.clone(), tenure.has_ticket());
-                let is_over =
-                    move || (waits || *decided.borrow() == Some(true)) && !inbox.wants(id);
+                let is_over = move || {
+                    let closed =
+                        counted.get_or_init(|| unsettled.as_ref().map(watch::Sender::subscribe));
+                    let is_closed = closed.as_ref().is_some_and(|closed| *closed.borrow());
+                    (waits || is_closed || *decided.borrow() == Some(true)) && !inbox.wants(id)
+                };
                 let vote = server.acquire(&tenure, is_over).await;
                 let has = matches!(vote, Ok(wire::ClaimVote::Granted(_)));
                 let may_be_late = vote.as_ref().is_err_and(|failure| !failure.had_no_effect());

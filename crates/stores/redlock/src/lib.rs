@@ -7,6 +7,7 @@ mod inbox;
 mod quorum;
 mod renew;
 mod store;
+mod unsettled;
 mod view;
 mod votes;
 mod wire;

@@ -17,6 +17,7 @@ use tokio::sync::mpsc::{Receiver, UnboundedReceiver, channel, unbounded_channel}
 
 use super::config::Config;
 use super::inbox::{Inbox, ServerInbox};
+use super::unsettled::Unsettled;
 use super::view::{Testimony, View};
 use super::votes::{NoVoteFor, Vote, Votes};
 use super::wire::{Ending, MissedRelease, Server};
@@ -36,6 +37,7 @@ pub(super) struct Quorum {
     pub(super) servers: Vec<Arc<Server>>,
     pub(super) inbox: Arc<Inbox>,
     pub(super) tombstones: Tombstones,
+    pub(super) unsettled: Unsettled,
     attempts: AtomicU64,
 }
 
@@ -48,6 +50,7 @@ impl Quorum {
             servers,
             inbox,
             tombstones: Tombstones::default(),
+            unsettled: Unsettled::default(),
             attempts: AtomicU64::new(0),
             config,
         }

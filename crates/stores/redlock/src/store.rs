@@ -134,6 +134,7 @@ impl Store for Redlock {
         let terms = self.admit_terms(terms)?;
         let opening = self.quorum.inbox.sessions.begin(&terms);
         self.listen("open a session", &terms).await?;
+        self.quorum.unsettled.open(&terms);
         Ok(opening.done())
     }
 
@@ -142,6 +143,7 @@ impl Store for Redlock {
         let terms = self.admit_terms(terms)?;
         let session = self.quorum.inbox.sessions.begin(&terms).done();
         self.quorum.inbox.deaf.lock().insert(session.clone());
+        self.quorum.unsettled.open(&terms);
         Ok(session)
     }
 
@@ -167,6 +169,7 @@ impl Store for Redlock {
         let sessions = &self.quorum.inbox.sessions;
         let heard = sessions.close(session, &terms);
         self.quorum.inbox.deaf.lock().remove(session);
+        let settled = self.quorum.unsettled.close(&terms);
         let patience = self.quorum.patience(terms.ttl(), 2);
         let left = stream::iter(sessions.claims_of(session))
             .map(async |(claim, key)| self.ask_to_leave(&key, claim, Some(&terms), patience).await)
@@ -176,7 +179,9 @@ impl Store for Redlock {
         if heard {
             self.quorum.listen_no_more(&channel_name(terms.channel()));
         }
-        left
+        left?;
+        settled.await;
+        Ok(())
     }
 
     async fn enter(&self, session: &SessionId, claim: &Claim, enter: Enter) -> Result<Place> {

@@ -2,12 +2,14 @@
 
 use std::time::Duration;
 
+use futures::FutureExt as _;
 use leasehold::ErrorKind;
 use leasehold_core::{Enter, Left, Place, Renewed};
 use leasehold_testbed::proxy::Mode;
 use leasehold_testbed::{Proxy, Redis};
+use tokio::task::coop::unconstrained;
 
-use crate::{Node, RedlockNode as _, claim, places, quorum, soon, until};
+use crate::{Node, RedlockNode as _, TTL, claim, places, quorum, soon, terms, until};
 use leasehold_scenes::redis::counted;
 
 /// How often the server ran a script.
@@ -182,4 +184,42 @@ async fn a_try_that_arrives_after_the_release_takes_no_key() {
     assert!(proxies.iter().all(Proxy::resume));
     until("the old connections end", || proxies.iter().all(|it| it.counts().open <= 1)).await;
     until("nothing is left", || places(&servers, &late) == 0).await;
+}
+
+/// Another session of the same handle, whose try for `job` the first two servers have refused.
+async fn refused_beside(node: &Node, servers: &[Redis]) -> Node {
+    servers[..2].iter().for_each(|redis| drop(redis.cli(&["SET", "job", "theirs"])));
+    let session = soon(node.store.open(&terms(TTL))).await.unwrap();
+    let other = Node { store: node.store.clone(), session };
+    other.refused(&claim("job")).await;
+    other
+}
+
+/// A program ends after its session. Once, the slowest server then kept the vote for a TTL.
+#[tokio::test]
+async fn closing_waits_a_little_for_a_late_vote() {
+    let servers = quorum(3);
+    let proxy = Proxy::before(servers[2].port());
+    let url = servers.url_on(|index, redis| if index == 2 { proxy.port() } else { redis.port() });
+    let node = Node::new(&format!("{url}?timeout=10m")).await;
+    node.holds_at_all(&claim("warm"), &servers).await;
+    proxy.set(Mode::Hold);
+    let refused = refused_beside(&node, &servers).await;
+    let mut closing = unconstrained(refused.store.close(&refused.session));
+    assert!((&mut closing).now_or_never().is_none(), "it did not wait");
+    soon(closing).await.expect("a server that hangs is no failure");
+}
+
+#[tokio::test]
+async fn closing_withdraws_a_request_that_has_no_connection() {
+    let servers = quorum(3);
+    let proxy = Proxy::before(servers[2].port());
+    let url = servers.url_on(|index, redis| if index == 2 { proxy.port() } else { redis.port() });
+    proxy.set(Mode::Hold);
+    let node = Node::new(&format!("{url}?timeout=10m")).await;
+    let refused = refused_beside(&node, &servers).await;
+    let closing = unconstrained(refused.store.close(&refused.session));
+    closing.now_or_never().expect("it does not wait").unwrap();
+    proxy.set(Mode::Forward);
+    assert!(!was_asked(&node, &servers, "job").await);
 }
