@@ -7,7 +7,7 @@ use leasehold_core::{Left, Renewed};
 use leasehold_testbed::Redis;
 
 use crate::raw::Raw;
-use crate::{Node, claim, lapsed, rank, soon, store};
+use crate::{Node, claim, fence, lapsed, rank, share, soon, store};
 
 const SHORT: Duration = Duration::from_millis(400);
 
@@ -34,6 +34,55 @@ async fn a_hand_over_grants_the_rest_of_the_waiters_own_heartbeat() {
     releaser.enter(&claim("job")).await;
     let clamped = raw.left("job");
     assert!((50_000..=60_000).contains(&clamped), "{clamped} ms");
+}
+
+/// The last fence is ahead of the clock, so only the stored fence can say where to go on.
+#[tokio::test]
+async fn a_released_mutex_goes_to_the_first_living_readers() {
+    for is_of_2145e984 in [false, true] {
+        let server = Redis::start();
+        let (node, mut raw) = (Node::new(&server.url()).await, Raw::new(&server));
+        let held = claim("job");
+        node.acquire(&held).await;
+        let line = [u32::MAX, 1, 1, u32::MAX, 1].map(|units| share("job", units, u32::MAX));
+        for waiting in &line {
+            node.waits(waiting).await;
+        }
+        let [dead, first, second, writer, behind] = &line;
+        raw.move_lease(dead, -3_600_000);
+        let (meta_key, last) = raw.put_the_last_fence_ahead();
+        if is_of_2145e984 {
+            let meta: String = raw.run(&["GET", &meta_key]);
+            raw.run::<()>(&["SET", &meta_key, &format!("1 {last}{}", &meta[36..])]);
+        }
+        assert_eq!(node.leave(&held).await, Left::Released);
+        for (reader, next) in [(first, last + 1), (second, last + 2)] {
+            assert_eq!(fence(&node.told(reader).await.unwrap()).get(), next);
+        }
+        assert_eq!(node.leave(&held).await, Left::Gone, "the release arrives twice");
+        assert_eq!(node.waits(writer).await.rank, Some(0));
+        assert_eq!(node.waits(behind).await.rank, Some(1));
+    }
+}
+
+/// Without a stored fence, the clock gives the next fence. An unreadable fence may be greater.
+#[tokio::test]
+async fn a_mutex_is_handed_over_unless_its_fence_is_unreadable() {
+    let server = Redis::start();
+    let (node, mut raw) = (Node::new(&server.url()).await, Raw::new(&server));
+    for (name, meta) in [("deleted", None), ("newer", Some("2+ 17")), ("damaged", Some("1+ x"))] {
+        let (held, waiting) = (claim(name), claim(name));
+        node.acquire(&held).await;
+        node.waits(&waiting).await;
+        let meta_key = raw.only_key(&format!("*:meta:{name}"));
+        match meta {
+            Some(meta) => raw.run::<()>(&["SET", &meta_key, meta]),
+            None => raw.run::<()>(&["DEL", &meta_key]),
+        }
+        assert_eq!(node.leave(&held).await, Left::Released);
+        let holder: Option<String> = raw.run(&["GET", name]);
+        assert_eq!(holder, meta.is_none().then(|| waiting.id.to_hex()), "{name}");
+    }
 }
 
 /// The ticket of a claim is the time of its arrival.
