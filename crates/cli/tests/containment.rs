@@ -357,8 +357,7 @@ fn a_visitor_of_a_namespace_can_run_a_command() {
 #[test]
 #[ignore = "needs root"]
 fn as_the_first_process_it_ends_by_a_signal_in_every_wait() {
-    let lab = Lab::new();
-    assert_eq!(lab.run(&["limit", "k", "--rate", "1/h"]).code, Some(0));
+    let lab = crate::limit::exhausted();
     for (signal_name, code) in [("INT", 130), ("TERM", 143)] {
         let wait = "exec $LEASEHOLD limit k --rate 1/h --wait -- true";
         let namespace = in_a_namespace(&lab, &["--mount-proc"], wait);

@@ -131,8 +131,7 @@ fn a_key_ends_it_while_the_server_hangs() {
 
 #[test]
 fn a_reader_that_goes_away_does_not_change_the_exit_code() {
-    let lab = Lab::new();
-    assert_eq!(lab.run(&["limit", "k", "--rate", "1/h"]).code, Some(0));
+    let lab = crate::limit::exhausted();
     for (verb, code) in [
         (&["doctor", "--store", "memory:"][..], lab.run(&["doctor", "--store", "memory:"]).code),
         (&["limit", "k", "--rate", "1/h"], Some(75)),

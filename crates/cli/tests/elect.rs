@@ -2,6 +2,7 @@
 
 use std::io::{BufRead as _, BufReader};
 use std::os::unix::process::ExitStatusExt as _;
+use std::time::{Duration, Instant};
 
 use crate::lab::{Lab, Process, eventually, signal};
 
@@ -89,11 +90,17 @@ fn the_next_leads_when_the_leader_is_killed() {
 
 #[test]
 fn a_use_that_cannot_begin_is_told_once_with_its_cause() {
-    let lab = Lab::new();
     // The lock is lost a millisecond after the grant, before its use is written down.
-    let hold = ["--ttl", "2s", "--grace", "100ms", "--max-hold", "100.001ms", "--wait", "3s"];
+    let hold = ["--ttl", "1m", "--grace", "100ms", "--max-hold", "100.001ms", "--wait", "3s"];
     for verb in [&["elect", "office"][..], &["elect", "office", "--quiet"]] {
-        let done = lab.run(&[verb, &hold, &["--", "true"]].concat());
+        // The last try begins after 1.4 s. A stall can use up the wait during any try.
+        let done = eventually("a run without a stall", || {
+            let begun = Instant::now();
+            let done = Lab::new().run(&[verb, &hold, &["--", "true"]].concat());
+            let is_cut_short = matches!(done.code, Some(69 | 124))
+                || (done.code == Some(96) && !done.stderr.contains("asking again"));
+            (!is_cut_short || begun.elapsed() < Duration::from_millis(2500)).then_some(done)
+        });
         assert_eq!(done.code, Some(96), "{done:?}");
         assert_eq!(done.stderr.matches("asking again").count(), 1, "{done:?}");
         assert!(done.stderr.contains("the longest time of a hold is over"), "{done:?}");

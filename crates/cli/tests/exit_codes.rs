@@ -62,7 +62,7 @@ fn a_missing_interpreter_is_named_as_the_cause() {
     assert_eq!(lab.run(&["run", "k", "--", "sh", "-c", make]).code, Some(0));
     let path = format!("{}:{}", lab.path("").display(), std::env::var("PATH").unwrap());
     for script in ["./crlf", "crlf"] {
-        for verb in [&["run", "k"][..], &["limit", "k", "--rate", "100/s"]] {
+        for verb in [&["run", "k"][..], &["limit", "k", "--rate", "100/s", "--wait=1m"]] {
             let mut command = lab.leasehold(&[verb, &["--", script]].concat());
             let done = Process::of(command.env("PATH", &path)).finish();
             assert_eq!(done.code, Some(127), "{done:?}");
@@ -208,8 +208,7 @@ fn a_file_that_may_not_be_written_is_77_after_a_short_wait() {
 
 #[test]
 fn a_record_of_another_kind_is_64_and_not_an_outage() {
-    let lab = Lab::new();
-    assert_eq!(lab.run(&["limit", "k", "--rate", "1/h"]).code, Some(0));
+    let lab = crate::limit::exhausted();
     assert_eq!(lab.run(&["elect", "office", "--", "true"]).code, Some(0));
     for (verb, owner) in [
         (&["once", "k", "--every", "1h", "--", "true"][..], "a limiter"),

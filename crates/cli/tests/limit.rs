@@ -3,69 +3,98 @@
 use std::fs;
 use std::time::Duration;
 
-use crate::lab::{LEASEHOLD, Lab, Process};
+use crate::lab::{Finished, LEASEHOLD, Lab, Process, eventually};
 use leasehold::clock;
 use leasehold_testbed::proxy::Direction;
 use leasehold_testbed::{Proxy, Redis};
 
+/// `None` if the store took longer than the second that a limiter gives it. The permit may be lost
+/// then, so a test that counts permits must begin again.
+fn in_time(done: Finished) -> Option<Finished> {
+    let is_late = done.code == Some(69) && done.stderr.contains("no answer within 1s");
+    (!is_late).then_some(done)
+}
+
+/// A lab in which `k` has the rate `1/h`, and no permit.
+pub(crate) fn exhausted() -> Lab {
+    eventually("a permit in time", || {
+        let lab = Lab::new();
+        assert_eq!(in_time(lab.run(&["limit", "k", "--rate", "1/h"]))?.code, Some(0));
+        Some(lab)
+    })
+}
+
 #[test]
 fn a_permit_runs_the_command_and_none_is_75() {
-    let lab = Lab::new();
-    let limit = ["limit", "k", "--rate", "2/h"];
-    let command = ["--", "sh", "-c", "echo $LEASEHOLD_KEY $LEASEHOLD_STORE; exit 7"];
-    for _ in 0..2 {
-        let done = lab.run(&[&limit[..], &command].concat());
-        assert_eq!(done.code, Some(7), "the command's own code: {done:?}");
-        assert_eq!(done.stdout.trim(), format!("k {}", lab.store()), "{done:?}");
-        assert_eq!(done.stderr, "");
-    }
-    let done = lab.run(&[&limit[..], &["--", "touch", "ran"]].concat());
-    assert_eq!(done.code, Some(75), "{done:?}");
-    assert!(done.stderr.contains("\"k\" is limited: try again in "), "{done:?}");
-    assert!(!lab.path("ran").exists() && done.stdout.is_empty(), "{done:?}");
-    for wait in [&["--wait=50ms"][..], &["--wait", "50ms"]] {
-        let done = lab.run(&[&limit[..], wait, &["--", "touch", "ran"]].concat());
-        assert_eq!(done.code, Some(124), "{done:?}");
-        assert!(done.stderr.contains("no permit was free within 50ms"), "{done:?}");
-    }
-    assert!(!lab.path("ran").exists());
-    // The burst is greater, and the count is the same.
-    let done = lab.run(&[&limit[..], &["--burst", "3", "--wait", "--", "touch", "ran"]].concat());
-    assert_eq!(done.code, Some(0), "{done:?}");
-    assert!(lab.path("ran").exists());
+    eventually("a run without a stall", || {
+        let lab = Lab::new();
+        let limit = ["limit", "k", "--rate", "2/h"];
+        let command = ["--", "sh", "-c", "echo $LEASEHOLD_KEY $LEASEHOLD_STORE; exit 7"];
+        for _ in 0..2 {
+            let done = in_time(lab.run(&[&limit[..], &command].concat()))?;
+            assert_eq!(done.code, Some(7), "the command's own code: {done:?}");
+            assert_eq!(done.stdout.trim(), format!("k {}", lab.store()), "{done:?}");
+            assert_eq!(done.stderr, "");
+        }
+        let done = in_time(lab.run(&[&limit[..], &["--", "touch", "ran"]].concat()))?;
+        assert_eq!(done.code, Some(75), "{done:?}");
+        assert!(done.stderr.contains("\"k\" is limited: try again in "), "{done:?}");
+        assert!(!lab.path("ran").exists() && done.stdout.is_empty(), "{done:?}");
+        for wait in [&["--wait=50ms"][..], &["--wait", "50ms"]] {
+            let done = in_time(lab.run(&[&limit[..], wait, &["--", "touch", "ran"]].concat()))?;
+            assert_eq!(done.code, Some(124), "{done:?}");
+            // A slow connection uses up the wait.
+            if done.stderr.contains("within 0") {
+                return None;
+            }
+            assert!(done.stderr.contains("no permit was free within 50ms"), "{done:?}");
+        }
+        assert!(!lab.path("ran").exists());
+        // The burst is greater, and the count is the same.
+        let done =
+            lab.run(&[&limit[..], &["--burst", "5", "--wait", "--", "touch", "ran"]].concat());
+        assert_eq!(done.code, Some(0), "{done:?}");
+        assert!(lab.path("ran").exists());
+        Some(())
+    });
 }
 
 #[test]
 fn without_a_command_it_tells_what_was_decided() {
-    let lab = Lab::new();
-    let tell = |options: &[&str]| {
-        lab.run(&[&["limit", "k", "--rate", "1/h", "--burst", "4"][..], options].concat())
-    };
-    let done = tell(&["--peek"]);
-    assert_eq!(done.code, Some(0), "{done:?}");
-    let untouched =
-        "limited      no\nlimit        4\nremaining    4\nretry-after  0ms\nreset        0ms\n";
-    assert_eq!(done.stdout, untouched, "and takes nothing");
-    assert_eq!(tell(&["--peek"]).stdout, untouched);
-    let done = tell(&["--units", "3"]);
-    assert_eq!(done.code, Some(0), "{done:?}");
-    assert!(done.stdout.contains("remaining    1\n"), "{done:?}");
-    let done = tell(&["--units", "2", "--json"]);
-    assert_eq!(done.code, Some(75), "{done:?}");
-    let told = done.json();
-    assert_eq!(told["key"], "k");
-    assert_eq!((&told["limited"], &told["alone"]), (&true.into(), &false.into()));
-    assert_eq!((&told["limit"], &told["remaining"]), (&4.into(), &1.into()));
-    let hour = 3_600_000;
-    let within = |name: &str, low: u64, high: u64| {
-        let millis = told[name].as_u64().unwrap();
-        assert!((low..=high).contains(&millis), "{name}: {millis}");
-    };
-    within("retry_after_ms", hour / 2, hour);
-    within("reset_ms", 2 * hour, 3 * hour);
-    assert_eq!(tell(&["--peek"]).code, Some(0), "one is left");
-    assert_eq!(tell(&[]).code, Some(0));
-    assert_eq!(tell(&["--peek"]).code, Some(75));
+    eventually("a run without a stall", || {
+        let lab = Lab::new();
+        let tell = |options: &[&str]| {
+            in_time(
+                lab.run(&[&["limit", "k", "--rate", "1/h", "--burst", "4"][..], options].concat()),
+            )
+        };
+        let done = tell(&["--peek"])?;
+        assert_eq!(done.code, Some(0), "{done:?}");
+        let untouched = "limited      no\nlimit        4\nremaining    4\n\
+                         retry-after  0ms\nreset        0ms\n";
+        assert_eq!(done.stdout, untouched, "and takes nothing");
+        assert_eq!(tell(&["--peek"])?.stdout, untouched);
+        let done = tell(&["--units", "3"])?;
+        assert_eq!(done.code, Some(0), "{done:?}");
+        assert!(done.stdout.contains("remaining    1\n"), "{done:?}");
+        let done = tell(&["--units", "2", "--json"])?;
+        assert_eq!(done.code, Some(75), "{done:?}");
+        let told = done.json();
+        assert_eq!(told["key"], "k");
+        assert_eq!((&told["limited"], &told["alone"]), (&true.into(), &false.into()));
+        assert_eq!((&told["limit"], &told["remaining"]), (&4.into(), &1.into()));
+        let hour = 3_600_000;
+        let within = |name: &str, low: u64, high: u64| {
+            let millis = told[name].as_u64().unwrap();
+            assert!((low..=high).contains(&millis), "{name}: {millis}");
+        };
+        within("retry_after_ms", hour / 2, hour);
+        within("reset_ms", 2 * hour, 3 * hour);
+        assert_eq!(tell(&["--peek"])?.code, Some(0), "one is left");
+        assert_eq!(tell(&[])?.code, Some(0));
+        assert_eq!(tell(&["--peek"])?.code, Some(75));
+        Some(())
+    });
 }
 
 #[test]

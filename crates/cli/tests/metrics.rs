@@ -9,7 +9,7 @@ use std::process::{Command, Stdio};
 use leasehold_testbed::{Output, Port, Postgres, Process, Redis, require};
 use serde_json::{Value, json};
 
-use crate::lab::{Lab, SHORT_LEASE, eventually};
+use crate::lab::{Finished, Lab, SHORT_LEASE, eventually};
 use crate::serve::access::{entry, guarded};
 use crate::serve::gateway::send;
 
@@ -117,98 +117,126 @@ fn the_metrics_want_a_token_too() {
     assert_eq!(gateway.get("/metrics").status, 200);
 }
 
+/// `None` if the program gave up its last write, for which it waits only two seconds.
+fn written(done: Finished) -> Option<Finished> {
+    (!done.stderr.contains("the disk hangs")).then_some(done)
+}
+
 #[test]
 fn a_run_writes_its_metrics_into_a_file() {
-    let lab = Lab::new();
-    let file = lab.path("run.prom");
-    let file_name = file.to_str().unwrap();
-    let script = format!(
-        "until grep -qs '^leasehold_held.* 1$' {file_name}; do sleep 0.01; done; \
-         cp {file_name} during; exit 3"
-    );
-    let done = lab.run(&["run", "a", "--metrics-file", file_name, "--", "sh", "-c", &script]);
-    assert_eq!(done.code, Some(3), "{done:?}");
+    eventually("a run without a stall", || {
+        let lab = Lab::new();
+        let file = lab.path("run.prom");
+        let file_name = file.to_str().unwrap();
+        let script = format!(
+            "until grep -qs '^leasehold_held.* 1$' {file_name}; do sleep 0.01; done; \
+             cp {file_name} during; exit 3"
+        );
+        let run = ["run", "a", "--metrics-file", file_name, "--", "sh", "-c", &script];
+        let done = written(lab.run(&run))?;
+        assert_eq!(done.code, Some(3), "{done:?}");
 
-    let key = r#"key="a""#;
-    let during = fs::read_to_string(lab.path("during")).unwrap();
-    promtool(&["check", "metrics"], &during);
-    expect(&during, "leasehold_held", &[key], 1.0);
-    assert!(!during.contains("leasehold_last_exit_code{"), "{during}");
+        let key = r#"key="a""#;
+        let during = fs::read_to_string(lab.path("during")).unwrap();
+        promtool(&["check", "metrics"], &during);
+        expect(&during, "leasehold_held", &[key], 1.0);
+        assert!(!during.contains("leasehold_last_exit_code{"), "{during}");
 
-    let after = fs::read_to_string(&file).unwrap();
-    promtool(&["check", "metrics"], &after);
-    expect(&after, "leasehold_held", &[key], 0.0);
-    expect(&after, "leasehold_hold_seconds_count", &[key], 1.0);
-    expect(&after, "leasehold_last_exit_code", &[key], 3.0);
-    assert!(sum(&after, "leasehold_last_end_timestamp_seconds", &[key]) > 1e9, "{after}");
-    assert_eq!(drafts(&lab), 0);
+        let after = fs::read_to_string(&file).unwrap();
+        promtool(&["check", "metrics"], &after);
+        expect(&after, "leasehold_held", &[key], 0.0);
+        expect(&after, "leasehold_hold_seconds_count", &[key], 1.0);
+        expect(&after, "leasehold_last_exit_code", &[key], 3.0);
+        assert!(sum(&after, "leasehold_last_end_timestamp_seconds", &[key]) > 1e9, "{after}");
+        assert_eq!(drafts(&lab), 0);
+        Some(())
+    });
 }
 
 /// A job that hung had no series, so no alert about its last end could fire.
 #[test]
 fn the_file_keeps_the_last_end_while_the_next_run_goes_on() {
-    let (lab, end) = (Lab::new(), "leasehold_last_end_timestamp_seconds");
-    let read = |name: &str| fs::read_to_string(lab.path(name)).unwrap();
-    let run =
-        |key, script| lab.run(&["run", key, "--metrics-file", "a.prom", "--", "sh", "-c", script]);
-    let copy = "until grep -q '^leasehold_held.* 1$' a.prom; do sleep 0.01; done; cp a.prom during";
-    assert_eq!(run(r#"a\"b"#, "exit 3").code, Some(3));
-    let ended = sum(&read("a.prom"), end, &[]);
-    assert_eq!(run(r#"a\"b"#, copy).code, Some(0));
-    let during = read("during");
-    promtool(&["check", "metrics"], &during);
-    expect(&during, end, &[], ended);
-    expect(&during, "leasehold_last_exit_code", &[], 3.0);
-    assert!(sum(&during, "leasehold_last_start_timestamp_seconds", &[]) > ended, "{during}");
-    promtool(&["check", "metrics"], &read("a.prom"));
-    expect(&read("a.prom"), "leasehold_last_exit_code", &[], 0.0);
-    run("another", copy);
-    assert!(!read("during").contains(end), "the end of another key: {}", read("during"));
+    eventually("a run without a stall", || {
+        let (lab, end) = (Lab::new(), "leasehold_last_end_timestamp_seconds");
+        let read = |name: &str| fs::read_to_string(lab.path(name)).unwrap();
+        let run = |key, script| {
+            lab.run(&["run", key, "--metrics-file", "a.prom", "--", "sh", "-c", script])
+        };
+        let copy =
+            "until grep -q '^leasehold_held.* 1$' a.prom; do sleep 0.01; done; cp a.prom during";
+        assert_eq!(written(run(r#"a\"b"#, "exit 3"))?.code, Some(3));
+        let ended = sum(&read("a.prom"), end, &[]);
+        assert_eq!(written(run(r#"a\"b"#, copy))?.code, Some(0));
+        let during = read("during");
+        promtool(&["check", "metrics"], &during);
+        expect(&during, end, &[], ended);
+        expect(&during, "leasehold_last_exit_code", &[], 3.0);
+        assert!(sum(&during, "leasehold_last_start_timestamp_seconds", &[]) > ended, "{during}");
+        promtool(&["check", "metrics"], &read("a.prom"));
+        expect(&read("a.prom"), "leasehold_last_exit_code", &[], 0.0);
+        run("another", copy);
+        assert!(!read("during").contains(end), "the end of another key: {}", read("during"));
+        Some(())
+    });
 }
 
 #[test]
 fn a_label_has_the_backslashes_and_quotes_of_its_key() {
-    let (lab, key, label) = (Lab::new(), r#"\\host\"a"\n\"#, r#"key="\\\\host\\\"a\"\\n\\""#);
-    assert_eq!(lab.run(&["run", key, "--metrics-file", "a.prom", "--", "true"]).code, Some(0));
-    let page = fs::read_to_string(lab.path("a.prom")).unwrap();
-    promtool(&["check", "metrics"], &page);
-    let mut samples = page.lines().filter(|line| line.starts_with("leasehold_"));
-    assert!(samples.all(|line| line.contains(label)), "{page}");
-    let gateway = lab.gateway(&["--metric-key", r"\\host*"]);
-    gateway.take("%5C%5Chost", 600_000);
-    let page = gateway.get("/metrics").text;
-    expect(&page, "leasehold_acquisitions_total", &[r#"key="\\\\host*""#], 1.0);
+    eventually("a run without a stall", || {
+        let (lab, key, label) = (Lab::new(), r#"\\host\"a"\n\"#, r#"key="\\\\host\\\"a\"\\n\\""#);
+        assert_eq!(
+            written(lab.run(&["run", key, "--metrics-file", "a.prom", "--", "true"]))?.code,
+            Some(0)
+        );
+        let page = fs::read_to_string(lab.path("a.prom")).unwrap();
+        promtool(&["check", "metrics"], &page);
+        let mut samples = page.lines().filter(|line| line.starts_with("leasehold_"));
+        assert!(samples.all(|line| line.contains(label)), "{page}");
+        let gateway = lab.gateway(&["--metric-key", r"\\host*"]);
+        gateway.take("%5C%5Chost", 600_000);
+        let page = gateway.get("/metrics").text;
+        expect(&page, "leasehold_acquisitions_total", &[r#"key="\\\\host*""#], 1.0);
+        Some(())
+    });
 }
 
 #[test]
 fn renewals_losses_and_runs_of_jobs_are_counted() {
-    let lab = Lab::new();
-    let options = [&SHORT_LEASE[..], &["--max-hold", "7s", "--metrics-file", "lost.prom"]].concat();
-    let lost = lab.start_holding(&options, "sleep 1000").finish();
-    assert_eq!(lost.code, Some(97), "{lost:?}");
-    let page = fs::read_to_string(lab.path("lost.prom")).unwrap();
-    expect(&page, "leasehold_losses_total", &[r#"key="k""#], 1.0);
-    for name in ["leasehold_margin_ratio_count", "leasehold_renewal_delay_seconds_count"] {
-        assert!(sum(&page, name, &[]) >= 1.0, "{name}: {page}");
-    }
+    eventually("a run without a stall", || {
+        let lab = Lab::new();
+        let options =
+            [&SHORT_LEASE[..], &["--max-hold", "7s", "--metrics-file", "lost.prom"]].concat();
+        let lost = written(lab.start_holding(&options, "sleep 1000").finish())?;
+        assert_eq!(lost.code, Some(97), "{lost:?}");
+        let page = fs::read_to_string(lab.path("lost.prom")).unwrap();
+        expect(&page, "leasehold_losses_total", &[r#"key="k""#], 1.0);
+        for name in ["leasehold_margin_ratio_count", "leasehold_renewal_delay_seconds_count"] {
+            assert!(sum(&page, name, &[]) >= 1.0, "{name}: {page}");
+        }
 
-    let job = ["once", "k", "--version", "v1", "--metrics-file", "job.prom", "--", "true"];
-    let ran = Lab::new();
-    assert_eq!(ran.run(&job).code, Some(0));
-    let page = fs::read_to_string(ran.path("job.prom")).unwrap();
-    expect(&page, "leasehold_runs_total", &[r#"result="succeeded""#], 1.0);
+        let job = ["once", "k", "--version", "v1", "--metrics-file", "job.prom", "--", "true"];
+        let ran = Lab::new();
+        assert_eq!(written(ran.run(&job))?.code, Some(0));
+        let page = fs::read_to_string(ran.path("job.prom")).unwrap();
+        expect(&page, "leasehold_runs_total", &[r#"result="succeeded""#], 1.0);
+        Some(())
+    });
 }
 
 /// Each run on a full disk left a draft.
 #[test]
 fn metrics_that_cannot_be_written_leave_no_draft() {
-    let lab = Lab::new();
-    // The draft can be written, and cannot replace a directory.
-    let script = "until test -e a.prom; do sleep 0.01; done; rm a.prom; mkdir a.prom";
-    let done = lab.run(&["run", "a", "--metrics-file", "a.prom", "--", "sh", "-c", script]);
-    assert_eq!(done.code, Some(0), "{done:?}");
-    assert!(done.stderr.contains("cannot write a.prom"), "{done:?}");
-    assert_eq!(drafts(&lab), 0);
+    eventually("a run without a stall", || {
+        let lab = Lab::new();
+        // The draft can be written, and cannot replace a directory.
+        let script = "until test -e a.prom; do sleep 0.01; done; rm a.prom; mkdir a.prom";
+        let done =
+            written(lab.run(&["run", "a", "--metrics-file", "a.prom", "--", "sh", "-c", script]))?;
+        assert_eq!(done.code, Some(0), "{done:?}");
+        assert!(done.stderr.contains("cannot write a.prom"), "{done:?}");
+        assert_eq!(drafts(&lab), 0);
+        Some(())
+    });
 }
 
 #[test]

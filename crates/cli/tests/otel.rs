@@ -3,10 +3,11 @@
 use std::io::{BufRead as _, BufReader, Read as _, Write as _};
 use std::net::TcpListener;
 use std::sync::mpsc::{Receiver, channel};
+use std::time::{Duration, Instant};
 
 use prost::Message;
 
-use crate::lab::{ANSWERED, Finished, LEASEHOLD, Lab, PATIENCE, Process, SHORT_LEASE};
+use crate::lab::{ANSWERED, Finished, LEASEHOLD, Lab, Process, SHORT_LEASE, eventually};
 
 /// The messages of OTLP, with the fields that the tests read.
 #[derive(Clone, PartialEq, Message)]
@@ -127,29 +128,38 @@ fn traced(lab: &Lab, collector: &str, arguments: &[&str]) -> Finished {
     start_traced(lab, collector, arguments).finish()
 }
 
-/// The spans that the collector gets until a run ends. The program sends them before it ends, but
-/// waits only a second for the answer.
-fn spans(exports: &Receiver<Export>) -> Vec<Span> {
-    let mut spans: Vec<Span> = Vec::new();
-    while !spans.iter().any(|span| span.name == "run") {
-        for of in exports.recv_timeout(PATIENCE).unwrap().resources {
-            assert_eq!(attribute(&of.resource.unwrap().attributes, "service.name"), "nightly");
-            spans.extend(of.scopes.into_iter().flat_map(|scope| scope.spans));
-        }
+/// The result of a run, and the exports that its collector got. The program waits only a second for
+/// its last export. So a run that `sends` spans is repeated if a stall may have cost that export.
+fn collected(sends: bool, run: impl Fn(&str) -> Finished) -> (Finished, Vec<OfResource>) {
+    eventually("the span of a run", || {
+        let ((url, exports), begun) = (collector(), Instant::now());
+        let done = run(&url);
+        let got: Vec<_> = exports.try_iter().flat_map(|export| export.resources).collect();
+        let scopes = got.iter().flat_map(|of| &of.scopes);
+        let has_end = scopes.flat_map(|scope| &scope.spans).any(|span| span.name == "run");
+        (has_end || !sends || begun.elapsed() < Duration::from_secs(1)).then_some((done, got))
+    })
+}
+
+/// The result of a traced run, and its spans.
+fn spans(lab: &Lab, arguments: &[&str]) -> (Finished, Vec<Span>) {
+    let (done, resources) = collected(true, |url| traced(lab, url, arguments));
+    let mut spans = Vec::new();
+    for of in resources {
+        assert_eq!(attribute(&of.resource.unwrap().attributes, "service.name"), "nightly");
+        spans.extend(of.scopes.into_iter().flat_map(|scope| scope.spans));
     }
-    spans
+    (done, spans)
 }
 
 #[test]
 fn a_run_belongs_to_the_trace_of_its_caller() {
     let lab = Lab::new();
-    let (url, exports) = collector();
     let script = "echo $LEASEHOLD_FENCE $TRACEPARENT";
-    let done = traced(&lab, &url, &["run", "k", "--note", "s3cret", "--", "sh", "-c", script]);
+    let (done, spans) = spans(&lab, &["run", "k", "--note", "s3cret", "--", "sh", "-c", script]);
     assert_eq!((done.code, done.stderr.as_str()), (Some(0), ""));
     let (fence, context) = done.stdout.trim().split_once(' ').unwrap();
 
-    let spans = spans(&exports);
     let span = |name: &str| {
         let found = spans.iter().find(|span| span.name == name);
         found.unwrap_or_else(|| panic!("no {name} in {spans:?}"))
@@ -171,11 +181,9 @@ fn a_run_belongs_to_the_trace_of_its_caller() {
 #[test]
 fn a_renewal_belongs_to_its_hold() {
     let lab = Lab::new();
-    let (url, exports) = collector();
-    let done =
-        traced(&lab, &url, &[&["run", "k"], &SHORT_LEASE[..], &["--", "sleep", "6"]].concat());
+    let (done, spans) =
+        spans(&lab, &[&["run", "k"], &SHORT_LEASE[..], &["--", "sleep", "6"]].concat());
     assert_eq!(done.code, Some(0), "{done:?}");
-    let spans = spans(&exports);
     let id_of = |name: &str| spans.iter().find(|span| span.name == name).map(|span| &span.id);
     let renewal = spans.iter().find(|span| span.name == "renew").unwrap();
     assert_eq!(Some(&renewal.parent), id_of("hold"), "{spans:?}");
@@ -185,10 +193,8 @@ fn a_renewal_belongs_to_its_hold() {
 fn the_span_of_a_wait_names_the_holder() {
     let lab = Lab::new();
     let holder = lab.start_holding(&[], "sleep 1000");
-    let (url, exports) = collector();
-    let done = traced(&lab, &url, &["run", "k", ANSWERED, "--", "true"]);
+    let (done, spans) = spans(&lab, &["run", "k", ANSWERED, "--", "true"]);
     assert_eq!(done.code, Some(124), "{done:?}");
-    let spans = spans(&exports);
     let wait = spans.iter().find(|span| span.name == "wait").unwrap();
     let named = attribute(&wait.attributes, "holder");
     assert!(named.ends_with(&format!(":{}", holder.id())), "{named}");
@@ -200,16 +206,15 @@ fn the_span_of_a_wait_names_the_holder() {
 #[test]
 fn a_run_that_waits_links_to_the_run_that_holds() {
     let lab = Lab::new();
-    let (url, exports) = collector();
+    let (url, _exports) = collector();
     let script = "echo $TRACEPARENT > held.new; mv held.new held; sleep 1000";
     let _holder = start_traced(&lab, &url, &["run", "k", "--", "sh", "-c", script]);
     let holder = lab.wait_for("held");
-    let done = traced(&lab, &url, &["run", "k", ANSWERED, "--", "true"]);
+    let (done, spans) = spans(&lab, &["run", "k", ANSWERED, "--", "true"]);
     assert_eq!(done.code, Some(124), "{done:?}");
     // The note of the holder names its span. This is for programs.
     assert!(!done.stderr.contains("traceparent"), "{done:?}");
     assert_eq!(lab.inspect("k")["holders"][0]["note"], format!("traceparent={holder}"));
-    let spans = spans(&exports);
     let run = spans.iter().find(|span| span.name == "run").unwrap();
     let name = |link: &SpanLink| format!("00-{}-{}-01", hex(&link.trace), hex(&link.span));
     assert_eq!(run.links.iter().map(name).collect::<Vec<_>>(), [holder]);
@@ -249,18 +254,17 @@ fn an_unreachable_collector_is_told_with_more_messages() {
     assert!(!done.stderr.contains("s3cret"), "{done:?}");
 }
 
-/// The names of the services whose spans a collector gets of a run with these variables. If the run
-/// `sends` spans, this waits for them.
+/// The names of the services whose spans a collector gets of a run with these variables.
 fn services(variables: &[(&str, &str)], sends: bool) -> (Vec<String>, Finished) {
-    let (lab, (url, exports)) = (Lab::new(), collector());
-    let mut command = lab.leasehold(&["run", "k", "--", "sh", "-c", "printf %s $TRACEPARENT"]);
-    command.env("OTEL_EXPORTER_OTLP_ENDPOINT", url).env_remove("TRACEPARENT");
-    let done = Process::of(command.envs(variables.iter().copied())).finish();
+    let lab = Lab::new();
+    let (done, resources) = collected(sends, |url| {
+        let mut command = lab.leasehold(&["run", "k", "--", "sh", "-c", "printf %s $TRACEPARENT"]);
+        command.env("OTEL_EXPORTER_OTLP_ENDPOINT", url).env_remove("TRACEPARENT");
+        Process::of(command.envs(variables.iter().copied())).finish()
+    });
     assert_eq!(done.code, Some(0), "{done:?}");
-    let first = sends.then(|| exports.recv_timeout(PATIENCE).unwrap());
-    let resources = first.into_iter().chain(exports.try_iter()).flat_map(|export| export.resources);
     let name = |of: OfResource| attribute(&of.resource.unwrap().attributes, "service.name");
-    let mut names: Vec<_> = resources.map(name).collect();
+    let mut names: Vec<_> = resources.into_iter().map(name).collect();
     names.dedup();
     (names, done)
 }

@@ -1,7 +1,8 @@
 //! The program over a Redis server: the faults that only a server can cause.
 
 use crate::lab::{
-    ANSWERED, LEASEHOLD, Lab, Process, eventually, guardian_of, is_running, wait_for_end,
+    ANSWERED, LEASEHOLD, Lab, Process, SHORT_LEASE, eventually, guardian_of, is_running,
+    wait_for_end,
 };
 use leasehold_testbed::proxy::{Direction, Mode};
 use leasehold_testbed::{Proxy, Redis};
@@ -290,20 +291,28 @@ fn data_of_another_program_under_the_name_of_a_lock_is_named() {
 fn a_waiter_in_line_tells_of_trouble_once() {
     let (redis, lab) = over_redis();
     redis.cli(&["SET", "k", "of another program"]);
-    let waiter = lab.start(&["run", "k", "--ttl", "3s", "--", "true"]);
+    let mut command = lab.leasehold(&[&["run", "k"], &SHORT_LEASE[..], &["--", "true"]].concat());
+    let waiter = Process::of(command.stderr(std::fs::File::create(lab.path("log")).unwrap()));
+    let log = || std::fs::read_to_string(lab.path("log")).unwrap();
+    // A stall of the machine is trouble too, so the log may have more pairs of these warnings.
+    let told = || {
+        let said = log();
+        ["is in trouble", "answers again"]
+            .map(|what| said.matches(&format!("warning: the store {what}")).count())
+    };
     eventually("the waiter stands in line", || {
         (!redis.cli(&["KEYS", "leasehold:*:line:k"]).is_empty()).then_some(())
     });
     redis.pause();
+    let before = eventually("a warning", || Some(told()).filter(|[begun, ended]| begun > ended));
     // sleep: the subject is the length of the trouble.
-    std::thread::sleep(std::time::Duration::from_secs(6));
+    std::thread::sleep(std::time::Duration::from_secs(7));
+    assert_eq!(told(), before, "{}", log());
     redis.resume();
     redis.cli(&["DEL", "k"]);
-    let done = waiter.finish();
-    assert_eq!(done.code, Some(0), "{done:?}");
-    let told = done.stderr.lines().filter(|line| line.contains("warning: the store "));
-    assert_eq!(told.count(), 2, "{}", done.stderr);
-    assert!(done.stderr.contains("could not request the lock on \"k\" at "), "{}", done.stderr);
-    assert!(done.stderr.contains("in trouble") && done.stderr.contains("answers again"));
-    assert!(!done.stderr.contains("lost"), "it held nothing: {}", done.stderr);
+    assert_eq!(waiter.finish().code, Some(0), "{}", log());
+    let ([begun, ended], said) = (told(), log());
+    assert_eq!(begun, ended, "{said}");
+    assert!(said.contains("could not request the lock on \"k\" at "), "{said}");
+    assert!(!said.contains("lost"), "it held nothing: {said}");
 }

@@ -98,7 +98,7 @@ fn the_command_inherits_what_it_would_without_the_program() {
         &["run", "lock"][..],
         &["elect", "office"],
         &["once", "job", "--version", "v"],
-        &["limit", "rate", "--rate", "9/s"],
+        &["limit", "rate", "--rate", "9/s", "--wait=1m"],
     ] {
         assert_eq!(look(&[&[LEASEHOLD], verb, &["--"]].concat()), plain, "{verb:?}");
     }

@@ -20,7 +20,7 @@ fn every_verb_works_over_several_servers() {
         &["elect", "office", "--", "true"],
         &["once", "report", "--every", "1h", "--", "true"],
         &["once", "sync", "--every", "1h", "--", "true"],
-        &["limit", "api", "--rate", "10/s", "--", "true"],
+        &["limit", "api", "--rate", "10/s", "--wait=1m", "--", "true"],
         &["inspect", "a"],
         &["why", "a"],
         &["ls"],

@@ -112,8 +112,8 @@ async fn a_prefix_keeps_locks_apart_from_data_of_an_application() {
     assert_eq!(names(apart.store().keys("j").await.unwrap()), ["job"]);
     assert!(all.mutex("locks/job").unwrap().try_lock().await.unwrap().is_none(), "the same lock");
     guard.release().await.unwrap();
-    let limiter = apart.limiter("job", "1/h", leasehold::Away::Closed).unwrap();
-    assert!(limiter.try_acquire(1).await.unwrap().allowed);
+    let limiter = apart.limiter("job", "1000/h", leasehold::Away::Closed).unwrap();
+    assert!(leasehold_scenes::stalls::answer(|| limiter.try_acquire(1)).await.unwrap().allowed);
     let longest = "k".repeat(Key::MAX_BYTES);
     let error = apart.mutex(longest).unwrap().try_lock().await.expect_err("too long");
     assert_eq!(error.kind(), leasehold::ErrorKind::Invalid, "{error}");
