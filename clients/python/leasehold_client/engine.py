@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import itertools
+import math
 import operator
 import os
 import sys
@@ -194,10 +195,13 @@ def bad_option(error: Exception) -> Invalid:
 
 def whole_ms(time: float | None) -> int | None:
     """Rounds down as the library does, so that both find the same periods of a job."""
+    if time is None:
+        return None
     try:
-        return None if time is None else round(float(min(max(0, time), CENTURY)) * 1e9) // 10**6
-    except TypeError as error:
+        seconds = math.fsum([time])  # `float` would take a string, too
+    except (OverflowError, TypeError) as error:
         raise bad_option(error) from None
+    return round(min(max(0, seconds), CENTURY) * 1e9) // 10**6
 
 
 class EngineWay:
@@ -239,6 +243,9 @@ class EngineWay:
 
         def make(key: str, wait: float | None) -> _native.Call:
             request = {"op": op, "key": key, "wait_ms": whole_ms(wait), **fields}
+            for value in request.values():
+                if isinstance(value, str):
+                    value.encode()  # refuses surrogates, as the calls without JSON do
             return self.engine.ask(json.dumps(request, default=operator.index))
 
         return self.call(make, key, wait)
@@ -280,6 +287,7 @@ class EngineWay:
         return self._ask("history", key, at_unix_ms=whole_ms(at), since_unix_ms=whole_ms(since))
 
     def break_holds(self, key: str, fence: int | None, reason: str) -> Steps[Any]:
+        fence = int(fence) if isinstance(fence, bool) else fence
         return self._ask("break", key, fence=fence, reason=reason)
 
     def follow(self, key: str, is_office: bool) -> Feed:
