@@ -97,10 +97,6 @@ fn operator(client: &Client) -> String {
 
 /// Says that a list is empty, and at which store. The shell of an operator may lack the setting
 /// that names the store of the other programs. The default store has none of their keys.
-fn tell_empty(output: Output, what: &str, prefix: &str, store: &dyn Store) {
-    output.note(found_nothing(what, prefix, store));
-}
-
 fn found_nothing(what: &str, prefix: &str, store: &dyn Store) -> String {
     let beginning = if prefix.is_empty() {
         String::new()

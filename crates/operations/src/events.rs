@@ -74,7 +74,9 @@ impl Event {
         changes(before, now).into_iter().map(event).collect()
     }
 
-    fn of_office(key: &Key, observed: &Observed) -> Self {
+    /// The event for a change of leader.
+    #[must_use]
+    pub fn of_office(key: &Key, observed: &Observed) -> Self {
         match observed {
             Observed::Leads(who) => Self::new("leads", key).about(who.term, &who.owner, &who.note),
             Observed::Missed(count) => Self { changes: Some(*count), ..Self::new("missed", key) },

@@ -3,6 +3,7 @@
 use futures::StreamExt as _;
 use leasehold::{Leadership, Observed};
 use leasehold_json::names_span;
+use leasehold_operations::Event;
 use serde::Serialize;
 
 use super::plain_client;
@@ -62,26 +63,11 @@ pub(crate) async fn leader(args: &LeaderArgs, common: &Common, output: Output) -
 
 fn print(args: &LeaderArgs, now: &Observed, output: Output) -> Result<(), Failure> {
     if args.json {
-        let event = |event| LeaderOutput {
-            event,
-            name: args.name.as_str(),
-            term: None,
-            address: None,
-            owner: None,
-            changes: None,
-        };
-        return output.json(&match now {
-            Observed::Leads(leadership) => LeaderOutput {
-                term: leadership.term.map(leasehold::Fence::get),
-                address: Some(leadership.note.as_str()),
-                owner: Some(leadership.owner.as_str()),
-                ..event("leads")
-            },
-            Observed::Missed(changes) => {
-                LeaderOutput { changes: Some(*changes), ..event("missed") }
-            }
-            _ => event("vacant"),
-        });
+        let Event { event, fence: term, owner, changes, .. } = Event::of_office(&args.name, now);
+        // Unlike the event, the program also shows a note that names a span.
+        let address = if let Observed::Leads(who) = now { Some(who.note.as_str()) } else { None };
+        let (name, owner) = (args.name.as_str(), owner.as_deref());
+        return output.json(&LeaderOutput { event, name, term, address, owner, changes });
     }
     match now {
         Observed::Leads(leadership) => output.print(&format!("{}\n", called(leadership))),

@@ -2,7 +2,7 @@
 
 use serde::Serialize;
 
-use super::{inspect, plain_client, tell_empty};
+use super::{found_nothing, inspect, plain_client};
 use crate::args::{Common, LsArgs};
 use crate::exit::{self, Outcome};
 use crate::output::{Output, printable};
@@ -20,7 +20,7 @@ pub(crate) async fn ls(args: &LsArgs, common: &Common, output: Output) -> exit::
     let mut keys = store.keys(&args.prefix).await?;
     keys.retain(|key| !leasehold::WaitGraph::is_notice_key(key));
     if keys.is_empty() && !args.json {
-        tell_empty(output, "lock of leasehold", &args.prefix, store.as_ref());
+        output.note(found_nothing("lock of leasehold", &args.prefix, store.as_ref()));
     }
     for key in keys {
         if Output::reader_is_gone() {

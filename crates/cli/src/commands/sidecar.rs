@@ -23,13 +23,7 @@ pub(crate) async fn sidecar(
     output: Output,
 ) -> exit::Result {
     let settings = Settings::checked(common, flags)?;
-    let client = settings.client(|client| {
-        let client = client.grace(settings.grace.value).demand(settings.demanded());
-        match &settings.max_hold {
-            Some(max_hold) => client.max_hold(max_hold.value),
-            None => client,
-        }
-    })?;
+    let client = settings.client(|client| settings.holding(client))?;
     let sidecar = Sidecar::new(&client, name)?;
     let mut signals = Signals::listen()?;
     let listener = Sidecar::listen(address).await.map_err(|error| {

@@ -15,9 +15,6 @@ use crate::duration::{self, Patience};
 use crate::exit::{self, Failure};
 use crate::output::Output;
 
-/// The default TTL.
-const TTL: Duration = Duration::from_secs(30);
-
 /// The store of `--system`. The file hierarchy standard has this place for the data of programs.
 const SYSTEM_STORE: &str = "sqlite:/var/lib/leasehold/leasehold.db";
 const SYSTEM_DIRECTORY: &str = "/var/lib/leasehold";
@@ -104,6 +101,12 @@ impl Settings {
         set(builder.history(self.history)).build().map_err(|error| self.blame(error))
     }
 
+    /// Adds the settings of holds that this process renews itself.
+    pub(crate) fn holding(&self, client: ClientBuilder) -> ClientBuilder {
+        let client = client.grace(self.grace.value).demand(self.demanded());
+        self.max_hold.iter().fold(client, |client, longest| client.max_hold(longest.value))
+    }
+
     /// Brings the settings together, and checks each value by itself.
     pub(crate) fn load(
         common: &Common,
@@ -124,7 +127,7 @@ impl Settings {
 
         let ttl = from
             .pick("--ttl", flags.ttl, "LEASEHOLD_TTL", |file| &file.ttl, duration::parse)?
-            .unwrap_or(Sourced { value: TTL, origin: Origin::Default });
+            .unwrap_or(Sourced { value: ClientBuilder::DEFAULT_TTL, origin: Origin::Default });
         let grace = from
             .pick("--grace", flags.grace, "LEASEHOLD_GRACE", |file| &file.grace, duration::parse)?
             .unwrap_or(Sourced {

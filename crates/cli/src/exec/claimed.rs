@@ -141,14 +141,7 @@ async fn claim_and_run(
     let metrics_file = command.metrics_file.as_deref();
     let metrics = metrics_file.map(|path| MetricsFile::open(path, key, output)).transpose()?;
     let monitor = command.ping.as_deref().map(|url| Monitor::new(url, output)).transpose()?;
-    let client = settings.client(|client| {
-        let client = client.metric_keys([key]).grace(settings.grace.value);
-        let client = client.demand(settings.demanded());
-        match &settings.max_hold {
-            Some(max_hold) => client.max_hold(max_hold.value),
-            None => client,
-        }
-    })?;
+    let client = settings.client(|client| settings.holding(client.metric_keys([key])))?;
     let mut note = settings.note.clone();
     // Followers read the note of a leader as its address.
     if note.is_empty() && !matches!(claimed, CommandClaim::Office(_)) {
