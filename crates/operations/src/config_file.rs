@@ -8,7 +8,7 @@ use serde::de::DeserializeOwned;
 use toml::Spanned;
 
 use crate::origin::{Environment, Fault, Origin, SettingError};
-use crate::slips;
+use crate::typos;
 
 /// The format that this version reads. A file without `format` has the first one.
 const FORMAT: u32 = 1;
@@ -161,9 +161,9 @@ impl SettingsFile {
 
 /// An unknown setting is never ignored, because it may decide which lock is taken.
 fn unknown_setting(name: &str) -> String {
-    let advice = slips::setting_meant(name).map_or_else(
+    let advice = typos::setting_meant(name).map_or_else(
         || {
-            let known = slips::SETTINGS.join(", ");
+            let known = typos::SETTINGS.join(", ");
             format!("this version has {known}; if a newer version has it, upgrade this one")
         },
         |meant| format!("is `{meant}` meant?"),

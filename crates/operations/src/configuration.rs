@@ -9,8 +9,8 @@ use toml::Spanned;
 
 use crate::config_file::{Contents, SettingsFile};
 use crate::origin::{Environment, Fault, Origin, SettingError, Sourced, process_environment};
-use crate::slips;
 use crate::store_choice::{self, STORE_VARIABLE};
+use crate::typos;
 
 /// The environment and the configuration file, and the store that they name.
 pub struct Configuration<'a> {
@@ -72,7 +72,7 @@ impl<'a> Configuration<'a> {
                  this user)"
             )
         });
-        missing.chain(slips::of_variables(&variables, has_store)).collect()
+        missing.chain(typos::of_variables(&variables, has_store)).collect()
     }
 
     /// Picks a path. A relative path in the configuration file begins at the folder of this file.

@@ -16,8 +16,8 @@ mod operator;
 mod origin;
 mod problem;
 mod rates;
-mod slips;
 mod store_choice;
+mod typos;
 
 pub use config_file::{CONFIG_VARIABLE, Contents};
 pub use configuration::{Configuration, DefaultStore, default_store};
