@@ -121,7 +121,7 @@ impl Candidate {
     fn promise(&self, question: &Question) -> Option<Promise> {
         let mut office = self.office.lock();
         let office = office.as_mut().filter(|office| office.leader.check().is_ok())?;
-        let left = u64::try_from(office.leader.guard().remaining().as_millis()).unwrap_or(u64::MAX);
+        let left = leasehold_json::millis(office.leader.guard().remaining());
         let valid_ms = left.min(question.valid_ms.unwrap_or(VALID_MS));
         office.promised = office.promised.max(clock::now() + Duration::from_millis(valid_ms));
         Some(Promise { fence: office.leader.term().get(), valid_ms, note: office.note.clone() })

@@ -95,8 +95,7 @@ pub(crate) async fn proclaim(
     Name(key): Name,
     Input(body): Input<Proclaim>,
 ) -> Result<Json<Office>, Problem> {
-    caller.must(Verb::Acquire, &key)?;
-    let grant = locks::hold(key.clone(), &body.token)?;
+    let grant = locks::hold(&caller, key.clone(), &body.token)?;
     let office = gateway.client.election(key.clone())?;
     if !gateway.ask(office.proclaim(&grant, &body.note)).await? {
         return Err(lost(&key));
@@ -119,8 +118,7 @@ pub(crate) async fn resign(
     Name(key): Name,
     Input(body): Input<Hold>,
 ) -> Result<Json<Ended>, Problem> {
-    caller.must(Verb::Acquire, &key)?;
-    let grant = locks::hold(key.clone(), &body.token)?;
+    let grant = locks::hold(&caller, key.clone(), &body.token)?;
     if let Err(error) = gateway.ask(gateway.client.election(key)?.announce(&grant, true)).await {
         // Observers then see a vacant office, or the next leader.
         tracing::debug!(%error, "the resignation was not written down");

@@ -205,8 +205,7 @@ pub(crate) async fn end(
     Name(key): Name,
     Input(body): Input<End>,
 ) -> Result<Json<Recorded>, Problem> {
-    caller.must(Verb::Acquire, &key)?;
-    let grant = locks::hold(key.clone(), &body.token)?;
+    let grant = locks::hold(&caller, key.clone(), &body.token)?;
     let lock = gateway.client.mutex(key.clone())?;
     let fence = Fence::new(body.fence);
     let ending = leasehold::Job::end_detached(&lock, &grant, fence, body.ok, body.code);

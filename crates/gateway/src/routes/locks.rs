@@ -365,8 +365,7 @@ async fn renewed(
     token: &str,
     patience: fn(&Grant) -> Duration,
 ) -> Result<Renewal, Problem> {
-    caller.must(Verb::Acquire, &key)?;
-    let grant = hold(key, token)?;
+    let grant = hold(caller, key, token)?;
     let renewing = tokio::time::timeout(patience(&grant), gateway.client.renew(&grant));
     let renewing = async { renewing.await.unwrap_or_else(|_| Err(late())) };
     let renewed = gateway.ask(renewing).await?;
@@ -402,8 +401,7 @@ pub(crate) async fn check(
     Name(key): Name,
     Input(body): Input<Hold>,
 ) -> Result<Json<Standing>, Problem> {
-    caller.must(Verb::Acquire, &key)?;
-    let grant = hold(key, &body.token)?;
+    let grant = hold(&caller, key, &body.token)?;
     let found =
         gateway.ask(gateway.client.check(&grant)).await?.ok_or_else(|| lost(grant.key()))?;
     let (fence, left_ms) = (found.fence.map(Fence::get), found.left.map(millis));
@@ -418,7 +416,9 @@ pub(crate) fn lost(key: &Key) -> Problem {
     Problem::new(Kind::Lost, detail)
 }
 
-pub(crate) fn hold(key: Key, token: &str) -> Result<Grant, Problem> {
+/// The hold of a token, if the caller may hold the key.
+pub(crate) fn hold(caller: &Caller, key: Key, token: &str) -> Result<Grant, Problem> {
+    caller.must(Verb::Acquire, &key)?;
     let grant = Grant::from_token(key, token)?;
     if grant.is_place() {
         let detail = "this is a place in the queue and not a hold; go on with `acquire`";
