@@ -158,23 +158,8 @@ pub fn mysql_table(table: &Table<'_>) -> Result<String> {
         return Err(invalid("the name of a MySQL table contains a backslash"));
     }
     let quoted = |name: &str| identifier(name).map(|_| format!("`{}`", name.replace('`', "``")));
-    let resource = |row: &str| -> Result<String> {
-        Ok(match table.key {
-            None => literal(table.name),
-            Some(key) => {
-                format!("CONCAT({}, {row}.{})", literal(&format!("{}/", table.name)), quoted(key)?)
-            }
-        })
-    };
-    let values = [
-        ("table", quoted(table.name)?),
-        ("column", quoted(column)?),
-        ("insert_trigger", quoted(&format!("leasehold_fence_insert_{}", table.name))?),
-        ("update_trigger", quoted(&format!("leasehold_fence_update_{}", table.name))?),
-        ("new_resource", resource("NEW")?),
-        ("old_resource", resource("OLD")?),
-    ];
-    Ok(fill(include_str!("mysql_table.sql"), &values))
+    let concat = |first: &str, second: &str| format!("CONCAT({first}, {second})");
+    triggers(include_str!("mysql_table.sql"), table, column, quoted, concat)
 }
 
 /// The SQL for a `SQLite` database.
@@ -190,24 +175,33 @@ pub fn sqlite_table(table: &Table<'_>) -> Result<String> {
     let Some(column) = table.column else {
         return Err(invalid("a SQLite table needs a column for the fence: name it"));
     };
+    let concat = |first: &str, second: &str| format!("{first} || {second}");
     // A trigger of SQLite is in the schema of its table, and its name must not have another schema.
-    let resource = |row: &str| -> Result<String> {
-        Ok(match table.key {
-            None => literal(table.name),
-            Some(key) => {
-                format!("{} || {row}.{}", literal(&format!("{}/", table.name)), identifier(key)?)
-            }
-        })
+    triggers(include_str!("sqlite_table.sql"), table, column, identifier, concat)
+}
+
+/// Fills in the triggers of a table, for a dialect that quotes names and joins texts in this way.
+fn triggers(
+    template: &str,
+    table: &Table<'_>,
+    column: &str,
+    quoted: fn(&str) -> Result<String>,
+    concat: fn(&str, &str) -> String,
+) -> Result<String> {
+    let prefix = literal(&format!("{}/", table.name));
+    let resource = |row: &str| match table.key {
+        None => Ok(literal(table.name)),
+        Some(key) => quoted(key).map(|key| concat(&prefix, &format!("{row}.{key}"))),
     };
     let values = [
-        ("table", identifier(table.name)?),
-        ("column", identifier(column)?),
-        ("insert_trigger", identifier(&format!("leasehold_fence_insert_{}", table.name))?),
-        ("update_trigger", identifier(&format!("leasehold_fence_update_{}", table.name))?),
+        ("table", quoted(table.name)?),
+        ("column", quoted(column)?),
+        ("insert_trigger", quoted(&format!("leasehold_fence_insert_{}", table.name))?),
+        ("update_trigger", quoted(&format!("leasehold_fence_update_{}", table.name))?),
         ("new_resource", resource("NEW")?),
         ("old_resource", resource("OLD")?),
     ];
-    Ok(fill(include_str!("sqlite_table.sql"), &values))
+    Ok(fill(template, &values))
 }
 
 /// Reads a refusal of PostgreSQL from the SQLSTATE and the detail of an error, or a refusal of
