@@ -53,7 +53,7 @@ pub(crate) struct LaneState {
     pub(crate) is_current: bool,
     /// Whether a write may still arrive.
     pub(crate) is_in_doubt: bool,
-    /// The nonce of the last acknowledged write.
+    /// The nonce of the last write that is known to have arrived.
     pub(crate) nonce: Option<u64>,
     pub(crate) outside: Outsiders,
     /// How long the last write took, and when it ended.

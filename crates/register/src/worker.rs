@@ -256,6 +256,9 @@ impl<R: Register> Worker<R> {
         let mut unacknowledged = self.batch.iter().flat_map(|pending| &pending.writes).rev();
         if let Some((nonce, _)) = unacknowledged.find(|(nonce, _)| read.nonces.contains(*nonce)) {
             read.view.wrote(*nonce);
+            // The next write replaces this nonce. Otherwise each lost answer would push the nonce
+            // of another writer out of the register.
+            self.lane.state.lock().nonce = Some(*nonce);
         }
         if read.digest != last.digest {
             self.throttles = 0;

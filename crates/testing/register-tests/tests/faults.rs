@@ -7,6 +7,7 @@ use leasehold::{Effect, ErrorKind};
 use leasehold_register::{Register, ServerTime, Value};
 
 use crate::faulty::Fault::{self, Denied, Hangs, Late, Lost, Overtaken, Repeated, Unanswered};
+use crate::faulty::Faulty;
 use crate::process::{Process, TTL, claim, key, pass, server, text};
 
 fn plan(process: &Process, faults: &[Fault]) {
@@ -55,6 +56,29 @@ async fn a_lost_release_is_repeated_after_many_other_writers() {
     }
     plan(&alice, &[Lost]);
     assert_eq!(alice.store.leave(&alice.session, &hold).await.unwrap(), Left::Released);
+}
+
+/// The register remembers only 16 writers, and each lost answer counted as another writer.
+#[tokio::test(start_paused = true)]
+async fn a_lost_write_is_repeated_beside_many_lost_answers() {
+    const ONE_WAY: Duration = Duration::from_millis(100);
+    let server = server();
+    let mut far = Faulty::new(&server);
+    far.latency = ONE_WAY;
+    let (alice, bob) = (Process::over(far).await, Process::on(&server).await);
+    let (on, record) = (key("k"), Record::new(b"x", TTL).unwrap());
+    alice.pair("k").await;
+    plan(&alice, &[Lost]);
+    let writing = alice.store.write(&on, Provided::Unchanged(None), &record);
+    let meanwhile = async {
+        pass(ONE_WAY).await;
+        for _ in 0..20 {
+            plan(&bob, &[Unanswered]);
+            bob.pair("k").await;
+        }
+    };
+    let (written, ()) = tokio::join!(writing, meanwhile);
+    assert!(written.unwrap());
 }
 
 #[tokio::test(start_paused = true)]
