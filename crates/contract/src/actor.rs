@@ -42,12 +42,18 @@ pub(crate) async fn soon<F: IntoFuture>(what: &str, future: F) -> F::Output {
     outcome.unwrap_or_else(|_| panic!("{what}: not within {SOON:?}"))
 }
 
+/// The pause before a store is asked again. A register may confirm each read by a write, so a loop
+/// without a pause would starve the other clients of the key.
+pub(crate) async fn poll_pause() {
+    // sleep: the time until the next request.
+    tokio::time::sleep(Duration::from_millis(5)).await;
+}
+
 /// Waits until `is_so` answers yes. Nothing tells of such an event, so it is asked again and again.
 pub(crate) async fn until<F: Future<Output = bool>>(what: &str, mut is_so: impl FnMut() -> F) {
     let looking = async {
         while !is_so().await {
-            // sleep: the time until the next look.
-            tokio::time::sleep(Duration::from_millis(5)).await;
+            poll_pause().await;
         }
     };
     soon(what, looking).await;
@@ -248,7 +254,7 @@ impl Actor {
                 let sent = clock::now();
                 match store.open(terms).await {
                     // A busy server may close a connection that it has just accepted.
-                    Err(error) if error.is_transient() => tokio::task::yield_now().await,
+                    Err(error) if error.is_transient() => poll_pause().await,
                     opened => return (opened.expect("opens a session"), sent),
                 }
             }

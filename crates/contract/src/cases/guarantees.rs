@@ -7,7 +7,7 @@ use leasehold::{Client, ErrorKind, Properties, Property};
 use leasehold_core::{Enter, Place, Renewed};
 
 use crate::Bench;
-use crate::actor::{Actor, PATIENT, claim, soon};
+use crate::actor::{Actor, PATIENT, claim, poll_pause, soon};
 
 pub(crate) async fn what_is_demanded_is_there_or_all_of_it_that_is_not_is_named(bench: &dyn Bench) {
     // Some properties are known only after a connection was made.
@@ -52,7 +52,7 @@ pub(crate) async fn a_hold_outlives_a_crash_of_the_server_where_that_is_promised
             if let Ok(renewed) = alice.store.renew(&alice.session, roll).await {
                 return renewed;
             }
-            tokio::task::yield_now().await;
+            poll_pause().await;
         }
     });
     assert_eq!(renewed.await, Renewed::Extended { lost: vec![] });

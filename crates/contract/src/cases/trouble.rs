@@ -10,8 +10,8 @@ use leasehold::{Client, ErrorKind, Moment, Property, Released, Wait, clock};
 
 use crate::Bench;
 use crate::actor::{
-    Actor, PATIENT, assert_at, brief, careful_client, claim, client, key, lease, sleep_until, soon,
-    troubled, until,
+    Actor, PATIENT, assert_at, brief, careful_client, claim, client, key, lease, poll_pause,
+    sleep_until, soon, troubled, until,
 };
 use crate::chaos::{Call, Chaos, Fault};
 
@@ -182,6 +182,7 @@ pub(crate) async fn an_unknown_enter_does_not_stand_in_line_twice(bench: &dyn Be
             if let Some(fence) = bob.inspect("k").await.holders[0].fence {
                 return fence;
             }
+            poll_pause().await;
         }
     });
     assert_eq!(shown.await, guard.fence());

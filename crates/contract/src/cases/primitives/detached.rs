@@ -11,7 +11,8 @@ use leasehold_core::{Enter, Place};
 
 use crate::Bench;
 use crate::actor::{
-    Actor, PATIENT, assert_left, claim, client, detached_client, key, lease, soon, troubled, until,
+    Actor, PATIENT, assert_left, claim, client, detached_client, key, lease, poll_pause, soon,
+    troubled, until,
 };
 use crate::chaos::{Call, Fault};
 
@@ -171,6 +172,7 @@ pub(crate) async fn a_detached_claim_ends_with_its_own_lease(bench: &dyn Bench) 
             if let Ok(Claimed::Held(grant, _)) = alice.try_claim(&wanted).await {
                 return grant;
             }
+            poll_pause().await;
         }
     })
     .await;
@@ -323,9 +325,7 @@ async fn insist<T, F: Future<Output = Result<T>>>(mut ask: impl FnMut() -> F) ->
     let asking = async {
         loop {
             match ask().await {
-                Err(error) if error.kind() == ErrorKind::Unavailable => {
-                    tokio::task::yield_now().await;
-                }
+                Err(error) if error.kind() == ErrorKind::Unavailable => poll_pause().await,
                 answer => return answer,
             }
         }

@@ -11,7 +11,8 @@ use leasehold_core::{Provided, Record};
 
 use crate::Bench;
 use crate::actor::{
-    PATIENT, brief, client, key, lease, revoke_holder, sleep_until, soon, troubled, until,
+    PATIENT, brief, client, key, lease, poll_pause, revoke_holder, sleep_until, soon, troubled,
+    until,
 };
 use crate::chaos::{Call, Fault};
 
@@ -204,13 +205,13 @@ async fn until_listed(client: &Client, names: &[&str]) {
 
 /// Reading and writing the list must not delay a run.
 pub(crate) async fn the_list_of_jobs_never_holds_up_a_turn(bench: &dyn Bench) {
-    let (chaos, alice) = troubled(bench, lease(&*bench.handle(), 10));
     for frozen in [Call::Read, Call::Write] {
+        // The client of the round before may still write the list.
+        let (chaos, alice) = troubled(bench, lease(&*bench.handle(), 10));
         let job = version(&alice, &format!("{frozen:?}"));
-        let writes = chaos.count(Call::Write);
         chaos.once(Call::Write, Fault::HoldReply);
         let beginning = tokio::spawn(async move { turn(&job).await });
-        soon("its beginning is written", chaos.arrived(Call::Write, writes + 1)).await;
+        soon("its beginning is written", chaos.arrived(Call::Write, 1)).await;
         // Now only the list remains to be read and written.
         chaos.always(frozen, Fault::Freeze);
         chaos.always(Call::Renew, Fault::Fail);
@@ -303,17 +304,10 @@ pub(crate) async fn a_run_that_never_began_has_not_died(bench: &dyn Bench) {
         chaos.once(Call::Write, Fault::HoldReply);
         let job = version(&alice, "v1");
         let beginning = tokio::spawn(async move { turn(&job).await });
-        recorded = soon("the record", async {
-            loop {
-                let last = version(&bob, "v1").last().await.expect("answers");
-                let fence = last.and_then(|run| run.fence);
-                if fence > recorded {
-                    break fence;
-                }
-                tokio::task::yield_now().await;
-            }
-        })
-        .await;
+        soon("the record", chaos.landed(1)).await;
+        let last = version(&bob, "v1").last().await.expect("answers").expect("it was begun");
+        assert!(last.fence > recorded, "this beginning was not recorded: {last:?}");
+        recorded = last.fence;
         beginning.abort();
         beginning.await.expect_err("the caller gave up");
         alice.close().await.expect("closes");
@@ -372,6 +366,7 @@ pub(crate) async fn jobs_are_listed_with_their_last_runs(bench: &dyn Bench) {
         let job = client.job(name, Schedule::version(name).expect("a schedule")).expect("a job");
         turn(&job).await.succeed().await.expect("is written down");
     }
+    until_listed(&client, &["a", "b/1", "b/2"]).await;
     let names = |jobs: Vec<(leasehold_core::Key, leasehold::Run)>| -> Vec<_> {
         jobs.into_iter().map(|(key, run)| (key.as_str().to_owned(), run.period)).collect()
     };
@@ -388,7 +383,7 @@ pub(crate) async fn what_is_forgotten_begins_anew(bench: &dyn Bench) {
     let job = version(&client, "v1");
     turn(&job).await.succeed().await.expect("is written down");
     assert!(matches!(job.begin().await.expect("answers"), Begin::Ran(_)));
-    assert_eq!(listed().await, 1);
+    until_listed(&client, &["job"]).await;
 
     assert_eq!(client.forget("job").await.expect("answers"), Forgotten::Done);
     let reads = chaos.count(Call::Read);
@@ -402,7 +397,7 @@ pub(crate) async fn what_is_forgotten_begins_anew(bench: &dyn Bench) {
     let busy = client.forget("job").await.expect("answers");
     assert!(matches!(busy, Forgotten::Held(_)), "what runs is not forgotten: {busy:?}");
     again.succeed().await.expect("is written down");
-    assert_eq!(listed().await, 1);
+    until_listed(&client, &["job"]).await;
 
     let limiter = client.limiter("rate", "1/h", Away::Closed).expect("a limiter");
     // The permit of a lost answer counts as taken.
@@ -412,6 +407,7 @@ pub(crate) async fn what_is_forgotten_begins_anew(bench: &dyn Bench) {
             Ok(decision) => return decision.remaining,
             Err(error) => assert!(error.is_transient(), "{error}"),
         }
+        poll_pause().await;
     };
     assert_eq!(remaining().await, 0);
     assert_eq!(client.forget("rate").await.expect("answers"), Forgotten::Done);

@@ -11,7 +11,7 @@ use leasehold::{
 };
 use leasehold_core::{Provided, Record};
 
-use crate::actor::{PATIENT, SOON, assert_at, client, key, soon, troubled, until};
+use crate::actor::{PATIENT, SOON, assert_at, client, key, poll_pause, soon, troubled, until};
 use crate::cases::process::Worker;
 use crate::chaos::{Call, Fault};
 use crate::{Bench, Chaos, Reach};
@@ -286,7 +286,7 @@ async fn a_pause_costs_one_permit(bench: &dyn Bench, on: &str) -> Result<()> {
     let mut trying = Box::pin(limiter.try_acquire(1));
     let carried_out = async {
         while limiter.peek().await?.remaining != 3 {
-            tokio::task::yield_now().await;
+            poll_pause().await;
         }
         Ok::<(), Error>(())
     };
@@ -383,6 +383,11 @@ pub(crate) async fn a_closed_limiter_allows_nothing_while_the_store_is_away(benc
     soon("the store is back", limiter.acquire(5)).await.expect("answers");
 }
 
+/// The most time that has passed by the clocks of the store. Two answers may come from two clocks.
+fn passed_at_most(store: &dyn Store, since: Moment) -> Duration {
+    clock::now().since(since).saturating_add(store.guarantees().clock_uncertainty)
+}
+
 async fn until_forgotten(store: &dyn Store, on: &Key) {
     until("the record is forgotten", || async {
         store.read(on).await.expect("answers").written.is_none()
@@ -412,7 +417,8 @@ async fn different_rates_count_together(bench: &dyn Bench, on: &str) -> Result<(
     let begun = clock::now();
     assert!(allowed(&slow, 4).await?);
     soon("at the new rate", fast.acquire(2)).await?;
-    assert!(clock::now().since(begun) >= Duration::from_millis(90), "what was taken counts");
+    let passed = passed_at_most(&**new.store(), begun);
+    assert!(passed >= Duration::from_millis(90), "what was taken counts");
 
     // A lowered rate counts at once. Permits that were taken before block nobody.
     let [fast, slow] = [(&old, "100/s", 100), (&new, "1/h", 1)]
@@ -420,7 +426,8 @@ async fn different_rates_count_together(bench: &dyn Bench, on: &str) -> Result<(
     let begun = clock::now();
     assert!(allowed(&fast, 100).await?);
     if allowed(&slow, 1).await? {
-        assert!(clock::now().since(begun) >= Duration::from_millis(900), "what was taken counts");
+        let passed = passed_at_most(&**new.store(), begun);
+        assert!(passed >= Duration::from_millis(900), "what was taken counts");
         return too_late("the permits are back");
     }
     soon("as soon as the old would", slow.acquire(1)).await?;
@@ -444,7 +451,8 @@ async fn a_record_is_forgotten(bench: &dyn Bench, on: &str) -> Result<()> {
     let taken = clock::now();
     assert!(allowed(&limiter, 5).await?, "a whole burst is earned by then");
     let is_full = limiter.peek().await?.reset_after.is_zero();
-    assert!(!is_full || clock::now().since(taken) >= owed * 9 / 10, "the burst is back too early");
+    let passed = passed_at_most(&*store, taken);
+    assert!(!is_full || passed >= owed * 9 / 10, "the burst is back too early");
     Ok(())
 }
 

@@ -12,7 +12,8 @@ use tokio::task::JoinSet;
 
 use crate::Bench;
 use crate::actor::{
-    Actor, PATIENT, careful_client, claim, client, key, lease, share, sleep_until, soon, troubled,
+    Actor, PATIENT, careful_client, claim, client, key, lease, poll_pause, share, sleep_until,
+    soon, troubled, until,
 };
 use crate::cases::trouble::latest_deadline;
 use crate::chaos::{Call, Chaos, Fault};
@@ -397,7 +398,7 @@ async fn until_held<const N: usize>(actor: &Actor, keys: [&str; N]) -> [ClaimId;
         if let Ok(held) = held.try_into() {
             return held;
         }
-        tokio::task::yield_now().await;
+        poll_pause().await;
     }
 }
 
@@ -422,8 +423,7 @@ pub(crate) async fn a_key_that_is_lost_during_a_wait_is_taken_again(bench: &dyn 
             }
         };
         // The key is taken again now, and not after the wait for the last key.
-        soon("another hold", async { while until_held(&operator, [lost]).await == [broken] {} })
-            .await;
+        until("another hold", || async { until_held(&operator, [lost]).await != [broken] }).await;
     }
     last.release().await.expect("releases");
     let guards = soon("the end", locking).await.expect("no panic").expect("all are ours");
