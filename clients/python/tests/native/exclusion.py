@@ -86,7 +86,7 @@ class ExclusionTest(unittest.TestCase):
         log.touch()
         shutil.copy(BUILT / "libleasehold_node.so", log.with_name("leasehold-client-native.node"))
         workers = dict(self.start(kind, store, folder.name) for kind in [*KINDS] * 2)
-        paused = set()
+        pauses = []
 
         def holder(kind):
             """Waits until a worker of this kind begins."""
@@ -102,13 +102,10 @@ class ExclusionTest(unittest.TestCase):
         for kind, fault in random.sample(faults, len(faults)):
             name = holder(kind)
             if fault == "pause":
-                begun = len(log.read_text().splitlines())
                 os.killpg(workers[name].pid, signal.SIGSTOP)
                 time.sleep(2.5)  # longer than the lease
+                pauses.append((name, len(log.read_text().splitlines())))
                 os.killpg(workers[name].pid, signal.SIGCONT)
-                lines = [line.split() for line in log.read_text().splitlines()]
-                own = [line[2] for line in lines[:begun] if line[1] == name][-1:]
-                paused.update(own, [line[2] for line in lines[begun:] if line[1] == name][:1])
             else:
                 self.kill(workers.pop(name))
                 workers.update([self.start(kind, store, folder.name)])
@@ -117,6 +114,11 @@ class ExclusionTest(unittest.TestCase):
         for process in workers.values():
             self.kill(process)
         lines = [line.split() for line in log.read_text().splitlines()]
+        paused = set()
+        for name, at in pauses:
+            # The pause may have come between a grant and its first line.
+            paused.update([line[2] for line in lines[:at] if line[1] == name][-1:])
+            paused.update([line[2] for line in lines[at:] if line[1] == name][:1])
         fences = [int(fence) for _, _, fence in lines if fence not in paused]
         self.assertEqual(fences, sorted(fences), "a holder wrote after a later one had begun")
         begun = [fence for word, _, fence in lines if word == "in"]

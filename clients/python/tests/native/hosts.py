@@ -1,5 +1,6 @@
 """Programs that run Python in their own way: eventlet, trio, sub-interpreters, uWSGI, forks."""
 
+import json
 import os
 import signal
 import socket
@@ -21,6 +22,12 @@ lost = held.lost
 client.break_lock(KEY)
 print(lost.wait({PATIENCE / 3}), flush=True)
 """
+
+
+def answer_of(port: int, request: bytes = b"") -> bytes:
+    with socket.create_connection(("127.0.0.1", port), PATIENCE) as asking:
+        asking.sendall(request)
+        return b"".join(iter(lambda: asking.recv(65536), b""))
 
 
 class HostsTest(unittest.TestCase):
@@ -85,14 +92,20 @@ class HostsTest(unittest.TestCase):
         code += "def application(_, start): start('200 OK', []); return []"
         command = ["setpriv", "--pdeathsig", "KILL", "uwsgi_python3", "--master", "--lazy-apps"]
         command += ["--http-socket", f"127.0.0.1:{(port := kept_port())}", "--enable-threads"]
-        command += ["--eval", code]
+        command += ["--stats", f"127.0.0.1:{(stats := kept_port())}", "--eval", code]
+
+        def has_served() -> bool:
+            worker = json.loads(answer_of(stats))["workers"][0]
+            return (worker["requests"], worker["status"]) == (1, "idle")
+
         with subprocess.Popen(command, stderr=subprocess.PIPE, text=True) as server:
             try:
-                self.assertTrue(any("WSGI app 0" in line for line in server.stderr))
+                self.assertTrue(any("Stats server enabled" in line for line in server.stderr))
                 # The worker handles signals only once it serves.
-                with socket.create_connection(("127.0.0.1", port), PATIENCE) as asking:
-                    asking.sendall(b"GET / HTTP/1.0\r\n\r\n")
-                    self.assertTrue(asking.recv(100))
+                self.assertIn(b"200 OK", answer_of(port, b"GET / HTTP/1.0\r\n\r\n"))
+                # It counts as busy for a moment after its answer, and `uwsgi_python_atexit` calls
+                # no exit handler in a busy worker.
+                until(has_served)
             finally:
                 server.send_signal(signal.SIGINT)
             said = server.communicate(timeout=PATIENCE)[1]

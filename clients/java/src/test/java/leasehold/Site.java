@@ -140,6 +140,8 @@ final class Site implements AutoCloseable {
         ProcessHandle process = ProcessHandle.of(pid).orElseThrow();
         keep(process::destroyForcibly);
         signal("STOP", pid);
+        // The threads go on for a moment after the signal.
+        until("it stops", () -> Files.readString(Path.of("/proc/" + pid + "/stat")).contains(") T "));
     }
 
     <T> Background<T> later(Callable<T> call) {
