@@ -10,8 +10,9 @@ source tools/test/provide.sh
 export LEASEHOLD_PROGRAM=${LEASEHOLD:-$(realpath -m "${CARGO_TARGET_DIR:-target}/debug/leasehold")}
 [[ -e $LEASEHOLD_PROGRAM ]] || cargo build --locked --workspace --all-features
 use_go
-# Each further set of flags would compile the standard library again.
-export CGO_ENABLED=0
+# Each further set of flags would compile the standard library again. With the race detector, a
+# process would sleep a second at its end.
+export CGO_ENABLED=1 GOFLAGS="$GOFLAGS -race" GORACE=atexit_sleep_ms=0
 provide_conda "$STATICCHECK"
 PATH=$(conda_prefix "$STATICCHECK")/bin:$PATH
 
@@ -22,10 +23,13 @@ cd clients/go
 module=$PWD
 
 gofmt -d . ../mixed | (! grep '')
-go vet . && go vet ../mixed/contender.go && go -C bench vet . || exit
+go vet .
+go vet ../mixed/contender.go
+# vet compiles the dependencies only for their types, and go-redis is large.
+go -C bench vet -gcflags='github.com/...=-N -l -dwarf=false' .
 staticcheck .
-# Most tests wait for leases, so many run at once. A test process would sleep a second at its end.
-CGO_ENABLED=1 GORACE=atexit_sleep_ms=0 go test -race -count=1 -parallel=24 -timeout=15m "$@" .
+# Most tests wait for leases, so many run at once.
+go test -vet=off -count=1 -parallel=24 -timeout=15m "$@" .
 
 cp -R examples/gocron "$work/service"
 mkdir "$work/service/readme"
@@ -38,6 +42,7 @@ cd "$work"
 export XDG_CONFIG_HOME=$work
 ./readme | grep 'writing with the fencing token [1-9]'
 
+GORACE+=' exitcode=0' # a data race inside gocron is not a fault of the client
 for instance in 1 2 3; do
     setpriv --pdeathsig KILL ./gocronexample "sqlite:$work/jobs.db" >"$instance.log" &
     instances+=($!)

@@ -43,7 +43,8 @@ build_contenders() {
     # Node follows a link, and would then take the library for JavaScript.
     strip -o "$work/node_modules/leasehold-client-native/index.node" "$built/libleasehold_node.so"
 
-    (cd clients/go && CGO_ENABLED=0 go build -o "$work/contender" "$root/clients/mixed/contender.go")
+    # With the flags of clients/go/check.sh, the standard library is compiled already.
+    (cd clients/go && CGO_ENABLED=1 go build -race -o "$work/contender" "$root/clients/mixed/contender.go")
     sources=clients/java/src/main/java
     javac -d "$work/java" -sourcepath "$sources" clients/mixed/Contender.java
 }

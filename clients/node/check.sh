@@ -11,14 +11,16 @@ export LEASEHOLD=${LEASEHOLD:-$built/leasehold}
 library=$built/libleasehold_node.so
 [[ -e $library && -e $LEASEHOLD ]] || cargo build --locked --workspace --all-features
 peers=${LEASEHOLD_PEERS_DIR:-$PWD/target/peers}/node-recipes
-provide_node_modules clients/node/tests/peers "$peers"
+provide_node_modules clients/node/tests/peers "$peers" &
+installing=$!
 
 work=$(mktemp -d)
 server=
-trap '[[ -z $server ]] || kill "$server"; rm -rf "$work"' EXIT
+trap '[[ -z $server ]] || kill "$server"; wait; rm -rf "$work"' EXIT
 # Without its symbols, the library is packed in a third of the time.
 strip -o "$work/library" "$library"
 tools/npm.sh "$work/out" "$work/library"
+wait "$installing"
 
 mkdir "$work/node"
 cp -R clients/cases "$work/"

@@ -6,15 +6,16 @@ cd "$(dirname "$0")/../.."
 root=$PWD
 
 peers=${LEASEHOLD_PEERS_DIR:-$root/target/peers}/python
-if ! cmp -s clients/python/tests/requirements.txt "$peers/requirements.txt"; then
-    python3 -m venv --clear "$peers"
-    "$peers/bin/pip" install --quiet -r clients/python/tests/requirements.txt
-    cp clients/python/tests/requirements.txt "$peers/requirements.txt"
-fi
+(
+    source tools/install.sh
+    provide_venv clients/python/tests/requirements.txt "$peers"
+) &
+installing=$!
 
 place=$(mktemp -d)
-trap 'rm -rf "$place"' EXIT
+trap 'wait; rm -rf "$place"' EXIT
 tools/wheels.sh "$place/wheels" --dev
+wait "$installing"
 "$peers/bin/pip" install --quiet --no-index --find-links "$place/wheels" --target "$place/site" \
     'leasehold-client[native]' leasehold-cli
 

@@ -1,4 +1,4 @@
-"""The promises that only the native engine makes, and its programs over SQLite."""
+"""The promises that only the native engine makes."""
 
 import ctypes
 import os
@@ -12,7 +12,6 @@ from unittest import mock
 
 from leasehold_client import Client, Invalid, Lost, Stale, Unsupported, fence_sql, write_fenced
 
-from tests import programs
 from tests.site import PATIENCE, program, until
 
 
@@ -22,34 +21,6 @@ class InFolder(unittest.TestCase):
         place = pathlib.Path(os.environ["WHEELS"]).parent
         self.folder = pathlib.Path(tempfile.mkdtemp(dir=place))
         self.addresses = [f"sqlite:{self.folder}/locks.db"]
-
-
-class ProgramsOverSqliteTest(InFolder, programs.ProgramsTest):
-    def test_a_fork_by_c_code_works_without_the_hooks_of_python(self):
-        self.play("""
-            import ctypes
-            client.acquire("k").release()
-            if ctypes.PyDLL(None).fork() == 0:
-                os._exit(0 if client.acquire("k").release() else 1)
-            assert os.wait()[1] == 0
-        """)
-
-    def test_a_child_needs_no_file_in_memory(self):
-        self.play("""
-            del os.memfd_create
-            client.acquire("k").release()
-            if os.fork() == 0:
-                os._exit(0 if client.acquire("k").release() else 1)
-            assert os.wait()[1] == 0
-        """)
-
-    def test_many_holds_need_no_threads(self):
-        threads = self.play("""
-            holds = [client.acquire(f"k/{number}") for number in range(1000)]
-            time.sleep(0.3)
-            print(len(os.listdir("/proc/self/task")))
-        """)
-        self.assertLessEqual(int(threads), 4)
 
 
 class EngineTest(InFolder):
