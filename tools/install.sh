@@ -2,8 +2,8 @@
 # Installs packages, only the missing ones, and starts no service. ./test and ./leasehold
 # source this file. They run in the root of the repository.
 
-# Debian keeps servers where only root looks.
-export PATH=$PATH:/usr/sbin:/sbin
+# Debian keeps servers where only root looks. After each change of PATH, cargo compiles PyO3 again.
+[[ $PATH == *:/usr/sbin:/sbin ]] || export PATH=$PATH:/usr/sbin:/sbin
 
 have() { command -v "$1" >/dev/null 2>&1; }
 

@@ -23,6 +23,7 @@ cd clients/go
 module=$PWD
 
 gofmt -d . ../mixed | (! grep '')
+[[ $(go list -f '{{len .CgoFiles}}' .) == 0 ]]
 go vet .
 go vet ../mixed/contender.go
 # vet compiles the dependencies only for their types, and go-redis is large.
