@@ -152,6 +152,7 @@ fn human(job: &JobStatus) -> String {
             let since = job.last_success.map(|time| format!("since {}", show_time(time)));
             format!("failed: no success {}; {how}", since.as_deref().unwrap_or("is known"))
         }
+        (JobHealth::Retrying, RunState::Missed) => how,
         (JobHealth::Retrying, _) => format!("{how}, and waits for its next try"),
         _ => how,
     };
@@ -186,6 +187,9 @@ fn strip(job: &JobStatus) -> String {
         (RunState::Missed, '.'),
         (RunState::Running, '>'),
     ];
+    if job.runs.is_empty() {
+        return format!("{FAINT}no runs are recorded{FAINT:#}");
+    }
     let signs = job.runs.iter().flat_map(|run| {
         let sign = SIGNS.iter().find(|(state, _)| *state == run.state).map_or('?', |it| it.1);
         (0..run.missed.clamp(1, MISSED)).map(move |_| sign)

@@ -168,7 +168,7 @@ fn measured(found: &Examination) -> String {
         Some(probe) => {
             let steps = [
                 ("open", probe.open),
-                ("enter", probe.enter),
+                ("acquire", probe.enter),
                 ("renew", probe.renew),
                 ("release", probe.leave),
             ];

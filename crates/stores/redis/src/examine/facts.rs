@@ -307,11 +307,11 @@ impl Facts {
         let limit = self.number("maxclients");
         let limit = limit.or_else(|| self.directive("maxclients")?.parse().ok())?;
         if limit > 0 && now.saturating_mul(100) / limit < NEAR {
-            let says = format!("The server allows {limit} clients, and {now} are connected.");
+            let says = format!("The server allows {limit} clients, and has {now}.");
             return Some(Finding::fine("clients", says));
         }
         let says = format!(
-            "The server allows {limit} clients, and {now} are connected. The server may refuse a \
+            "The server allows {limit} clients, and has {now}. The server may refuse a \
              process that connects or reconnects, and this process then loses its holds."
         );
         let more = limit.saturating_mul(2).max(10_000);
