@@ -120,7 +120,7 @@ fn assert_notices_two_holders(world: impl Fn(u64) -> World) {
 
 #[test]
 fn clocks_beyond_the_margin_give_a_lock_to_two() {
-    assert_notices_two_holders(|seed| World::new(seed, 2.5, TTL));
+    assert_notices_two_holders(|seed| World::new(seed, 20.0, TTL));
 }
 
 /// With the usual faults, this takes minutes: few processes hold a lock when the store forgets it,

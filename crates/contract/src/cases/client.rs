@@ -187,7 +187,8 @@ pub(crate) async fn a_guard_outlives_its_ttl_and_renewals_are_shared(bench: &dyn
     // Regular renewals come at most once in four fifths of the interval. Each guard can add one
     // early renewal, when a hand-over leaves it a short lease.
     let rounds = elapsed.as_millis() / (every.as_millis() * 4 / 5) + 2;
-    let calls = u128::try_from(GUARDS.div_ceil(batch)).expect("small") * rounds;
+    // A renewal that a busy server does not answer in time is repeated.
+    let calls = u128::try_from(GUARDS.div_ceil(batch)).expect("small") * rounds * 2;
     let made = chaos.count(Call::Renew);
     assert!(u128::try_from(made).expect("small") <= calls, "{made} renewals, {calls} at most");
 }

@@ -67,10 +67,10 @@ impl Bench for Prefix {
     }
 }
 
-fn run(cases: impl Iterator<Item = &'static str>) {
+fn run(cases: impl Iterator<Item = &'static str>, at_once: usize) {
     let server = Azurite::start();
     let name = || leasehold_store::random::token().unwrap();
-    run_each(cases, 4, async || Prefix { port: server.port(), name: name() });
+    run_each(cases, at_once, async || Prefix { port: server.port(), name: name() });
 }
 
 /// The essential cases that keep the emulator busy for long.
@@ -91,16 +91,34 @@ fn cheap_cases() -> impl Iterator<Item = &'static str> {
 
 #[test]
 fn exclusion_holds_in_the_essential_cases() {
-    run(cheap_cases());
+    run(cheap_cases(), 4);
 }
 
 /// All other cases, in parts that end within the time of a test.
 mod nightly {
     use super::{CASES, cheap_cases, run};
 
+    /// These cases need all that the emulator can do, so nothing runs beside them.
+    const HEAVY: [&str; 4] = [
+        "a_far_holder_outlasts_many_near_waiters",
+        "contention_is_not_taken_for_a_store_that_is_away",
+        "a_guard_outlives_its_ttl_and_renewals_are_shared",
+        "five_thousand_keys_at_once",
+    ];
+
+    #[test]
+    fn exclusion_holds_under_heavy_load_on_one_key() {
+        run(HEAVY.into_iter().take(2), 1);
+    }
+
+    #[test]
+    fn exclusion_holds_under_heavy_load_on_many_keys() {
+        run(HEAVY.into_iter().skip(2), 1);
+    }
+
     fn part(number: usize) {
-        let all = CASES.iter().map(|case| case.name);
-        run(all.filter(|case| cheap_cases().all(|it| it != *case)).skip(number).step_by(3));
+        let all = CASES.iter().map(|case| case.name).filter(|case| !HEAVY.contains(case));
+        run(all.filter(|case| cheap_cases().all(|it| it != *case)).skip(number).step_by(3), 4);
     }
 
     #[test]

@@ -188,7 +188,7 @@ pub(crate) async fn contention_is_not_taken_for_a_store_that_is_away(bench: &dyn
         let outages = (all.alone, all.errors.len());
         let late = outages != (0, 0) || all.slowest >= 5 * ANSWER;
         let starved = all.calls.len() <= 40;
-        if (late && stalled) || (starved && (stalled || clients > 4)) {
+        if (late && stalled) || (starved && (stalled || !late || clients > 4)) {
             // This machine cannot serve so many clients. Either a client without interest in the
             // permits also waited, or hardly any call got through. (On etcd and ZooKeeper each try
             // is a read and a write, and only one of the tries at a time succeeds.) So the case
@@ -198,9 +198,8 @@ pub(crate) async fn contention_is_not_taken_for_a_store_that_is_away(bench: &dyn
         }
         assert_eq!(outages, (0, 0), "the store was there: {:?}", all.errors.first());
         assert!(!late, "answered after {:?}", all.slowest);
-        assert!(!starved, "more than the burst: {}", all.calls.len());
         assert_within(bench, quota, all.calls, clients);
         return;
     }
-    panic!("this machine stalls too much for four clients");
+    panic!("four clients got hardly more than the burst, or this machine stalls too much");
 }

@@ -226,9 +226,12 @@ pub(crate) async fn the_list_of_jobs_never_holds_up_a_turn(bench: &dyn Bench) {
 
 /// A host's clock may be ahead of the store's. Its trigger then belongs to the next period.
 pub(crate) async fn a_trigger_that_comes_a_moment_early_waits_for_its_time(bench: &dyn Bench) {
-    const PERIOD: Duration = Duration::from_secs(3);
+    const EARLY: Duration = Duration::from_millis(250);
     let client = client(bench.handle(), PATIENT);
-    let every = Schedule::every(PERIOD).expect("a schedule");
+    // A trigger may be early by a tenth of the period. The clock of a bucket has whole seconds.
+    let is_coarse = client.store().guarantees().clock_uncertainty >= Duration::from_secs(1);
+    let period = if is_coarse { 15 } else { 3 };
+    let every = Schedule::every(Duration::from_secs(period)).expect("a schedule");
     let job = client.job("job", every).expect("a job");
     // The client is connected, so only the request itself remains.
     assert_eq!(job.last().await.expect("answers"), None);
@@ -236,8 +239,8 @@ pub(crate) async fn a_trigger_that_comes_a_moment_early_waits_for_its_time(bench
         let now = std::time::SystemTime::now().duration_since(std::time::UNIX_EPOCH);
         now.expect("after 1970")
     };
-    let next = Duration::from_secs((wall().as_secs() / 3 + 1) * 3);
-    let shortly_before = next.saturating_sub(PERIOD / 12).saturating_sub(wall());
+    let next = Duration::from_secs((wall().as_secs() / period + 1) * period);
+    let shortly_before = next.saturating_sub(EARLY).saturating_sub(wall());
     sleep_until(clock::now() + shortly_before).await;
     turn(&job).await.succeed().await.expect("is written down");
     let run = job.last().await.expect("answers").expect("it was done");
