@@ -28,11 +28,12 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use leasehold_core::{Fence, Key, Moment};
+use leasehold_store::error::{ErrorKind, Result};
+use leasehold_store::findings::Examination;
+use leasehold_store::store::Store;
 use tokio_util::sync::CancellationToken;
 
 use crate::client::ClientBuilder;
-use crate::error::{ErrorKind, Result};
-use crate::findings::Examination;
 use crate::guard::Released;
 use crate::job::{JobStatus, Run, Schedule};
 use crate::limiter::{Away, Rate};
@@ -41,7 +42,6 @@ use crate::operator::forget::Forgotten;
 use crate::operator::history::KeyHistory;
 use crate::operator::incidents::Incidents;
 use crate::session::Wait;
-use crate::store::Store;
 
 pub use election::{Election, Leader};
 pub use job::{Begin, Job, Turn};

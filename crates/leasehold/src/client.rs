@@ -10,22 +10,22 @@ use std::time::Duration;
 use futures::future::join_all;
 use leasehold_core::line::Share;
 use leasehold_core::{Key, Rate, Timing};
+use leasehold_store::error::{Error, ErrorKind, Result};
+use leasehold_store::property::Property;
+use leasehold_store::store::Store;
 use tokio_util::sync::CancellationToken;
 
 pub use self::builder::ClientBuilder;
 
 use crate::election::Election;
-use crate::error::{Error, ErrorKind, Result};
 use crate::job::{Job, Schedule};
 use crate::limiter::{Away, Limiter, Limiters};
 use crate::lock::Lock;
-use crate::property::Property;
 use crate::recorder::Recorder;
 use crate::rwlock::RwLock;
 use crate::semaphore::Semaphore;
 use crate::session::{Handle, Settings};
 use crate::slots::Slots;
-use crate::store::Store;
 use crate::stores;
 use crate::why::{WaitGraph, Why};
 

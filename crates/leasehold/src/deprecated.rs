@@ -18,7 +18,7 @@ pub use leasehold_core::{
 
 #[doc(hidden)]
 #[deprecated(note = "import it from `leasehold::store`")]
-pub use crate::store::{Guarantees, LeaseScope, Store};
+pub use leasehold_store::store::{Guarantees, LeaseScope, Store};
 
 #[doc(hidden)]
 #[deprecated(note = "use the bound `std::fmt::Display`")]

@@ -6,15 +6,15 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use leasehold_core::{Fence, Left, Moment};
+use leasehold_store::error::{Effect, Error, ErrorKind, Result};
+use leasehold_store::random;
+use leasehold_store::store::Store;
 
 use crate::client::Client;
 use crate::clock;
-use crate::error::{Effect, Error, ErrorKind, Result};
 use crate::grant::Grant;
 use crate::guard::Released;
-use crate::random;
 use crate::recorder::stored::HoldState;
-use crate::store::Store;
 
 pub use claim::Claimed;
 

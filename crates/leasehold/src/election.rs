@@ -6,12 +6,13 @@ mod observe;
 
 use futures::stream::Stream;
 use leasehold_core::{Fence, Note, Party, Record};
+use leasehold_store::error::{ErrorKind, Result};
+use leasehold_store::random;
 use tokio_util::sync::CancellationToken;
 
-use crate::error::{ErrorKind, Result};
 use crate::guard::{Guard, Released};
 use crate::lock::Lock;
-use crate::{metrics, random};
+use crate::metrics;
 
 use self::history::OfficeChange;
 

@@ -6,8 +6,7 @@ use leasehold_core::shard::hash;
 use leasehold_core::{
     Claim, ClaimId, Fence, Key, Moment, Note, Party, Provided, SessionId, Timing,
 };
-
-use crate::error::{Error, ErrorKind, Result};
+use leasehold_store::error::{Error, ErrorKind, Result};
 
 /// The beginning of the token of a place in line. Without it, another process could take the place
 /// for a hold.

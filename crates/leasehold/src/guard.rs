@@ -9,13 +9,13 @@ use leasehold_core::line::Share;
 use leasehold_core::{Backoff, Fence, Key, Left, Moment, Note, Record};
 #[cfg(any(feature = "etcd", feature = "zookeeper"))]
 use leasehold_core::{Claim, SessionId};
+use leasehold_store::error::{Effect, Error, ErrorKind, Result};
+use leasehold_store::random;
 use parking_lot::Mutex;
 use tokio_util::sync::CancellationToken;
 
 use crate::clock;
-use crate::error::{Effect, Error, ErrorKind, Result};
 use crate::grant::Grant;
-use crate::random;
 use crate::recorder::RecordedHold;
 use crate::session::{Alarm, ClaimEnd, Entry, Handle, Hold};
 

@@ -14,13 +14,14 @@ use futures::stream::{self, StreamExt};
 use leasehold_core::shard::hash;
 use leasehold_core::text::quoted;
 use leasehold_core::{Key, Provided, Record, Version};
+use leasehold_store::error::{Error, ErrorKind, Result};
+use leasehold_store::random;
 use serde::{Deserialize, Serialize};
 use tokio::task::JoinHandle;
 
-use crate::error::{Error, ErrorKind, Result};
+use crate::clock;
 use crate::records::{self, AT_ONCE, millis};
 use crate::session::Handle;
-use crate::{clock, random};
 
 const PAGE: &str = "list-page/1";
 const DIRECTORY: &str = "list-directory/1";

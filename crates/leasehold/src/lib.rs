@@ -35,8 +35,6 @@ pub use client::{Client, ClientBuilder};
 pub use deprecated::*;
 pub use detached::{Claimed, Standing};
 pub use election::{Election, Leader, Leadership, Observed, OfficeObserver};
-pub use error::{Effect, Error, ErrorKind, Result};
-pub use findings::{ClockOffset, Examination, Examined, Finding, Probe, RoundTrip, Severity};
 pub use grant::Grant;
 pub use guard::{Guard, Released};
 pub use job::{
@@ -49,18 +47,21 @@ pub use leasehold_core::{
     Ahead, Fence, FenceError, Key, KeyError, Line, LineHead, Moment, Note, Party, Timing,
     TimingError, change, duration,
 };
+pub use leasehold_store::error::{Effect, Error, ErrorKind, Result};
+pub use leasehold_store::findings::{
+    ClockOffset, Examination, Examined, Finding, Probe, RoundTrip, Severity,
+};
 #[doc(hidden)]
 pub use leasehold_store::input;
+pub use leasehold_store::property::{Properties, Property};
 #[doc(inline)]
 pub use leasehold_store::store;
-use leasehold_store::{error, findings, property, random};
 pub use limiter::{Away, Decision, Limiter, Quota, Rate, RateError};
 pub use lock::within::{OuterHold, inside};
 pub use lock::{Attempt, Lock};
 pub use operator::forget::Forgotten;
 pub use operator::history::{KeyHistory, KeyKind, PastHold};
 pub use operator::incidents::{HistoryBudget, Incident, Incidents};
-pub use property::{Properties, Property};
 pub use recorder::incident_log::IncidentKind;
 pub use recorder::stored::HoldState;
 pub use rwlock::RwLock;

@@ -11,10 +11,10 @@ use std::time::Duration;
 use futures::future::OptionFuture;
 use leasehold_core::line::Share;
 use leasehold_core::{Ahead, Enter, Key, Moment, Note};
+use leasehold_store::error::{Error, ErrorKind, Result};
 
 use self::within::Polled;
 use crate::clock;
-use crate::error::{Error, ErrorKind, Result};
 use crate::guard::{Guard, Released};
 use crate::recorder::Recorder;
 use crate::session::{self, Acquired, Handle, Hold, Observer, Request, Wait, Wanted};

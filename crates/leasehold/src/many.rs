@@ -7,9 +7,9 @@ use std::time::Duration;
 use futures::future::{join_all, try_join_all};
 use futures::stream::{FuturesUnordered, StreamExt};
 use leasehold_core::{Enter, Moment};
+use leasehold_store::error::{Error, ErrorKind, Result};
 
 use crate::client::Client;
-use crate::error::{Error, ErrorKind, Result};
 use crate::guard::Guard;
 use crate::lock::Lock;
 use crate::session::{self, Acquired, Hold, Request};

@@ -9,9 +9,9 @@ use ::metrics::{Gauge, counter, gauge, histogram};
 use absent::{Nothing as Gauge, counter, gauge, histogram};
 use futures::FutureExt as _;
 use leasehold_core::{Decision, Fence, Key, Moment, Timing};
+use leasehold_store::error::{Effect, Result};
 
 use crate::clock;
-use crate::error::{Effect, Result};
 
 /// Bounds for the buckets of the histograms, for the recorder: from half a millisecond to a day.
 pub const BUCKETS: [f64; 20] = [

@@ -5,13 +5,13 @@ use std::time::Duration;
 
 use futures::future::join_all;
 use leasehold_core::{Key, Provided, Reading, Record};
+use leasehold_store::error::{Error, ErrorKind, Result};
+use leasehold_store::property::Property;
+use leasehold_store::store::Store;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
-use crate::error::{Error, ErrorKind, Result};
-use crate::property::Property;
 use crate::session::Handle;
-use crate::store::Store;
 use crate::stores::Shards;
 
 const ATTEMPT: &str = "read the record of";

@@ -1,8 +1,8 @@
 //! Many readers, or one writer.
 
 use leasehold_core::line::Share;
+use leasehold_store::error::Result;
 
-use crate::error::Result;
 use crate::guard::Guard;
 use crate::lock::Lock;
 

@@ -1,8 +1,8 @@
 //! Semaphores: a fixed number of holders at a time.
 
 use leasehold_core::line::Share;
+use leasehold_store::error::{ErrorKind, Result};
 
-use crate::error::{ErrorKind, Result};
 use crate::guard::Guard;
 use crate::lock::Lock;
 

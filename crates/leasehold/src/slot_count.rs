@@ -2,9 +2,9 @@
 
 use leasehold_core::Key;
 use leasehold_core::line::Share;
+use leasehold_store::error::{ErrorKind, Result};
 use serde::{Deserialize, Serialize};
 
-use crate::error::{ErrorKind, Result};
 use crate::records;
 use crate::session::Handle;
 

@@ -1,8 +1,8 @@
 //! Semaphores whose limit an operator can change.
 
 use leasehold_core::Record;
+use leasehold_store::error::{ErrorKind, Result};
 
-use crate::error::{ErrorKind, Result};
 use crate::guard::Guard;
 use crate::lock::Lock;
 use crate::records;

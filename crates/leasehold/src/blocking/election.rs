@@ -4,11 +4,11 @@ use std::sync::Arc;
 
 use futures::StreamExt as _;
 use leasehold_core::Fence;
+use leasehold_store::error::Result;
 use tokio_util::sync::CancellationToken;
 
 use super::runtime::{Releasing, Runtime};
 use crate::election::{Leadership, Observed};
-use crate::error::Result;
 use crate::guard::Released;
 
 /// The blocking twin of [`crate::Election`].

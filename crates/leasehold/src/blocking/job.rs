@@ -3,9 +3,9 @@
 use std::sync::Arc;
 
 use leasehold_core::Fence;
+use leasehold_store::error::Result;
 
 use super::runtime::{Releasing, Runtime};
-use crate::error::Result;
 use crate::guard::Released;
 use crate::job::Run;
 

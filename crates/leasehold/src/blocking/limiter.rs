@@ -4,9 +4,9 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use leasehold_core::Key;
+use leasehold_store::error::Result;
 
 use super::Runtime;
-use crate::error::Result;
 use crate::limiter::{Away, Decision, Quota};
 
 /// The blocking twin of [`crate::Limiter`].

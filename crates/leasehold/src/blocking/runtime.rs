@@ -17,12 +17,11 @@ use std::thread::{self, JoinHandle};
 use std::time::Duration;
 
 use futures::future::join_all;
+use leasehold_store::error::{Error, ErrorKind, Result};
 use parking_lot::{Condvar, Mutex};
 use tokio::runtime::Handle;
 use tokio::sync::Notify;
 use tokio_util::sync::CancellationToken;
-
-use crate::error::{Error, ErrorKind, Result};
 
 /// How often the thread looks whether a caller still drives. So the tasks wait for at most twice
 /// this time.

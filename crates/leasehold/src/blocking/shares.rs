@@ -2,8 +2,9 @@
 
 use std::sync::Arc;
 
+use leasehold_store::error::Result;
+
 use super::{Guard, Lock, Runtime};
-use crate::error::Result;
 
 /// The blocking twin of [`crate::RwLock`].
 #[derive(Debug, Clone)]

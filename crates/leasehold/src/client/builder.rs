@@ -6,16 +6,16 @@ use std::time::Duration;
 
 use leasehold_core::duration::exact;
 use leasehold_core::{Note, Terms, Timing};
+use leasehold_store::error::{Error, ErrorKind, Result};
+use leasehold_store::property::{Properties, Property};
+use leasehold_store::store::Store;
 
 use super::Client;
 use crate::clock;
-use crate::error::{Error, ErrorKind, Result};
 use crate::limiter::Limiters;
 use crate::metrics::KeyGroups;
-use crate::property::{Properties, Property};
 use crate::recorder::Recorder;
 use crate::session::{Background, Handle, Settings, WatchSettings};
-use crate::store::Store;
 use crate::stores;
 use crate::why::name_inside;
 

@@ -4,9 +4,9 @@ use std::fmt;
 
 use futures::future::try_join_all;
 use leasehold_core::{Key, Note};
+use leasehold_store::error::{ErrorKind, Result};
 
 use super::Client;
-use crate::error::{ErrorKind, Result};
 use crate::job::{self, JobStatus, Pause, PauseEnd, Run};
 use crate::key_list::{Gap, KeyList, Listing};
 use crate::records;

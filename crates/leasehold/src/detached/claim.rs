@@ -11,18 +11,18 @@ use leasehold_core::acquire::{Course, End, Event, Question, Round, Rounds, Setba
 use leasehold_core::backoff::Backoff;
 use leasehold_core::line::Share;
 use leasehold_core::{Ahead, Claim, Enter, Moment, Place, Renewed, Terms, Waiting};
+use leasehold_store::error::{Error, ErrorKind, Result};
+use leasehold_store::property::Property;
+use leasehold_store::random;
+use leasehold_store::store::LeaseScope;
 
 use super::{LastAnswer, short_limit};
 use crate::client::Client;
 use crate::clock;
-use crate::error::{Error, ErrorKind, Result};
 use crate::grant::Grant;
 use crate::lock::{Lock, watch};
 use crate::metrics::{WaitMetrics, WaitOutcome};
-use crate::property::Property;
-use crate::random;
 use crate::session::{Claimant, Handle, close_later, heard, pursue};
-use crate::store::LeaseScope;
 
 const ATTEMPT: &str = "claim";
 

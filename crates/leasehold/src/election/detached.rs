@@ -3,10 +3,10 @@
 use std::num::NonZeroU32;
 
 use leasehold_core::{Fence, Note};
+use leasehold_store::error::{ErrorKind, Result};
 
 use super::Election;
 use super::history::OfficeChange;
-use crate::error::{ErrorKind, Result};
 use crate::grant::Grant;
 use crate::{metrics, records};
 

@@ -3,12 +3,12 @@
 use std::collections::VecDeque;
 
 use leasehold_core::{Fence, Record};
+use leasehold_store::error::{ErrorKind, Result};
+use leasehold_store::property::Property;
 use serde::{Deserialize, Serialize};
 
 use super::{Election, Leadership};
-use crate::error::{ErrorKind, Result};
 use crate::key_list::{Arrival, KeyList};
-use crate::property::Property;
 use crate::records;
 
 /// The kind of record that an election writes.

@@ -4,10 +4,10 @@ use std::time::Duration;
 
 use futures::stream::{self, Stream, StreamExt as _};
 use leasehold_core::{Fence, Note};
+use leasehold_store::error::{Error, Result};
 
 use super::history::{OfficeChange, ReadHistory};
 use super::{Election, Leadership, Observed};
-use crate::error::{Error, Result};
 
 /// How often [`Election::observe`] looks.
 const LOOK: Duration = Duration::from_millis(500);

@@ -32,8 +32,8 @@
 
 use leasehold_core::Fence;
 use leasehold_store::block;
+use leasehold_store::error::{Error, ErrorKind, Result};
 
-use crate::error::{Error, ErrorKind, Result};
 use crate::guard::Guard;
 use crate::stores::etcd::Etcd;
 

@@ -40,8 +40,7 @@ use std::os::unix::fs::{MetadataExt as _, fchown};
 use std::path::{Path, PathBuf};
 
 use leasehold_core::Fence;
-
-use crate::error::{Error, ErrorKind, Result};
+use leasehold_store::error::{Error, ErrorKind, Result};
 
 const ATTEMPT: &str = "write under a fence";
 

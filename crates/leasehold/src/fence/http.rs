@@ -61,12 +61,12 @@ use http::header::CONTENT_TYPE;
 use http::request::Parts;
 use http::{HeaderMap, HeaderName, HeaderValue, Request, Response, StatusCode};
 use leasehold_core::{Fence, StaleFence};
+use leasehold_store::error::{Error, ErrorKind};
 use serde_json::json;
 use tower_layer::Layer;
 use tower_service::Service;
 
 use super::Ledger;
-use crate::error::{Error, ErrorKind};
 
 /// The header with the writer's fence: `Leasehold-Fence`.
 pub const HEADER: HeaderName = HeaderName::from_static("leasehold-fence");

@@ -5,9 +5,8 @@ use std::fmt;
 
 use async_trait::async_trait;
 use leasehold_core::Fence;
+use leasehold_store::error::{Error, ErrorKind, Result};
 use parking_lot::Mutex;
-
-use crate::error::{Error, ErrorKind, Result};
 
 /// The greatest fence that each resource has seen.
 #[async_trait]

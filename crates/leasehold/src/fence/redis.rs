@@ -40,8 +40,7 @@
 
 use leasehold_core::StaleFence;
 use leasehold_core::shard::hashed_part;
-
-use crate::error::{Error, ErrorKind, Result};
+use leasehold_store::error::{Error, ErrorKind, Result};
 
 /// The script, for `EVAL`, `EVALSHA` and `SCRIPT LOAD`.
 pub const SCRIPT: &str = concat!(include_str!("write.lua"), "\nreturn write(KEYS, ARGV)\n");

@@ -92,8 +92,7 @@
 //! ```
 
 use leasehold_core::StaleFence;
-
-use crate::error::{Error, ErrorKind, Result};
+use leasehold_store::error::{Error, ErrorKind, Result};
 
 /// The SQLSTATE of a refusal in PostgreSQL and MySQL.
 pub const STALE: &str = "LHF01";

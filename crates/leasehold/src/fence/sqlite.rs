@@ -9,12 +9,12 @@ use std::time::Duration;
 
 use async_trait::async_trait;
 use leasehold_core::Fence;
+use leasehold_store::error::{Error, ErrorKind, Result};
 use parking_lot::Mutex;
 use rusqlite::{Connection, ErrorCode, OptionalExtension as _, TransactionBehavior};
 
 use super::ledger::Ledger;
 use super::sql;
-use crate::error::{Error, ErrorKind, Result};
 use crate::stores::sqlite::{
     FileIdentity, FilesInUse, check_place, prepare_directory, refuse_fork,
 };

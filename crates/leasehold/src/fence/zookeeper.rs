@@ -27,7 +27,8 @@
 //! Use the same check in every transaction that writes the resource. A `check` needs permission to
 //! read the node.
 
-use crate::error::{Error, ErrorKind, Result};
+use leasehold_store::error::{Error, ErrorKind, Result};
+
 use crate::guard::Guard;
 use crate::stores::zookeeper::ZooKeeper;
 

@@ -1,11 +1,11 @@
 //! The run of a process that has a [`Grant`] and no [`Turn`](super::Turn).
 
 use leasehold_core::{Fence, Provided};
+use leasehold_store::error::{ErrorKind, Result};
 
 use super::state::{self, JobState};
 use super::{Begin, Job, index};
 use crate::clock;
-use crate::error::{ErrorKind, Result};
 use crate::grant::Grant;
 use crate::lock::Lock;
 use crate::metrics;

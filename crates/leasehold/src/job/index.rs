@@ -5,12 +5,12 @@ use std::sync::Arc;
 use futures::future::BoxFuture;
 use futures::stream::{self, StreamExt};
 use leasehold_core::Key;
+use leasehold_store::error::Result;
 use tokio::task::JoinHandle;
 
 use super::state::{self, JobState};
 use super::status::{self, JobStatus};
 use super::{pause, seen};
-use crate::error::Result;
 use crate::key_list::{Arrival, Gap, KeyList, Listing, or_nothing};
 use crate::records::{self, AT_ONCE};
 use crate::session::Handle;

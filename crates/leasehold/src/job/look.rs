@@ -4,13 +4,13 @@ use std::time::Duration;
 
 use leasehold_core::schedule::{self as rule, Due, Period};
 use leasehold_core::{Fence, Provided, Version};
+use leasehold_store::error::Result;
 use tokio::task::JoinHandle;
 
 use super::pause::{self, Pause};
 use super::schedule::StoredPlan;
 use super::state::{self, JobState};
 use super::{Begin, Job, index, next};
-use crate::error::Result;
 use crate::{clock, records};
 
 /// The state of a job when it was read.

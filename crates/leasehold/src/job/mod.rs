@@ -21,11 +21,11 @@ use std::time::Duration;
 
 use leasehold_core::schedule::{Due, Period, Policy};
 use leasehold_core::{Ahead, Fence, Key, Moment, Provided};
+use leasehold_store::error::{ErrorKind, Result};
 use tokio::task::JoinHandle;
 
 use self::state::JobState;
 use crate::clock;
-use crate::error::{ErrorKind, Result};
 use crate::guard::{Certainty, Guard, Released};
 use crate::lock::{Attempt, Lock};
 use crate::metrics;

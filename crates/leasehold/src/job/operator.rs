@@ -3,11 +3,11 @@
 use std::time::Duration;
 
 use leasehold_core::{Key, Record};
+use leasehold_store::error::{ErrorKind, Result};
 
 use super::index;
 use super::pause::{self, Pause, PauseEnd};
 use super::state::{self, JobState};
-use crate::error::{ErrorKind, Result};
 use crate::records;
 use crate::session::Handle;
 

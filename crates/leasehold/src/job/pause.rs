@@ -4,10 +4,10 @@
 use std::time::Duration;
 
 use leasehold_core::{Key, Provided, Record};
+use leasehold_store::error::{ErrorKind, Result};
 use serde::{Deserialize, Serialize};
 
 use crate::clock;
-use crate::error::{ErrorKind, Result};
 use crate::recorder::stored::name_under;
 use crate::records::{self, millis};
 use crate::session::Handle;

@@ -6,11 +6,11 @@ use leasehold_core::duration::exact;
 use leasehold_core::schedule::{Period, Policy};
 #[cfg(feature = "cron")]
 use leasehold_core::text::quoted;
+use leasehold_store::error::{Error, ErrorKind, Result};
 use serde::{Deserialize, Serialize};
 
 #[cfg(feature = "cron")]
 use super::cron::Cron;
-use crate::error::{Error, ErrorKind, Result};
 use crate::records::millis;
 
 /// When a job runs: once in each period, or once for each version.

@@ -3,10 +3,10 @@
 use std::time::Duration;
 
 use leasehold_core::{Fence, Key};
+use leasehold_store::error::Result;
 
 use super::pause::{self, Pause};
 use super::state::{JobState, KIND, Run, RunState};
-use crate::error::Result;
 use crate::session::Handle;
 use crate::{clock, records};
 

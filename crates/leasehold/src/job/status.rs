@@ -3,13 +3,13 @@
 use std::time::Duration;
 
 use leasehold_core::{Fence, Key};
+use leasehold_store::error::Result;
 
 use super::next::{self, NextPeriod};
 use super::pause::Pause;
 use super::schedule::Schedule;
 use super::seen::{self, SeenJob};
 use super::state::{GRACE, Run, RunState};
-use crate::error::Result;
 use crate::recorder::stored::{self, StoredRun, add_run};
 use crate::session::Handle;
 

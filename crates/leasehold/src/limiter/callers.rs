@@ -8,13 +8,13 @@ use std::time::Duration;
 use leasehold_core::backoff::Backoff;
 use leasehold_core::rate::{Batch, Crowd, Drawn, Meter, Order};
 use leasehold_core::{Decision, Key, Moment, Quota, Rate};
+use leasehold_store::error::{Error, Result};
+use leasehold_store::random;
+use leasehold_store::store::Store;
 use parking_lot::Mutex;
 use tokio::sync::{Notify, oneshot};
 
 use crate::clock;
-use crate::error::{Error, Result};
-use crate::random;
-use crate::store::Store;
 
 /// How long the limiter does not ask a store that is away.
 const LEFT_ALONE: (Duration, Duration) = (Duration::from_millis(50), Duration::from_secs(1));

@@ -1,10 +1,10 @@
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use leasehold_core::Rate;
+use leasehold_store::error::ErrorKind;
 
 use super::super::exchange::enqueue;
 use super::*;
-use crate::error::ErrorKind;
 use crate::stores;
 
 type Outcome = oneshot::Receiver<Result<Decision>>;

@@ -6,13 +6,13 @@ use std::time::Duration;
 
 use leasehold_core::rate::{ANSWER, Drawn, KIND, Meter, Now, Order, Taken};
 use leasehold_core::{Decision, Moment, Provided, Version};
+use leasehold_store::error::{Error, ErrorKind, Result};
+use leasehold_store::random;
 use tokio::sync::oneshot;
 
 use super::callers::{Away, Callers, NextStep, PermitCall, is_away};
 use crate::clock;
-use crate::error::{Error, ErrorKind, Result};
 use crate::metrics;
-use crate::random;
 use crate::records;
 
 const ATTEMPT: &str = "limit";

@@ -12,13 +12,13 @@ use leasehold_core::Key;
 use leasehold_core::duration::exact;
 pub use leasehold_core::rate::{ANSWER, WINDOW};
 pub use leasehold_core::{Decision, Quota, Rate, RateError};
+use leasehold_store::error::{Error, ErrorKind, Result};
+use leasehold_store::store::Store;
 use parking_lot::Mutex;
 
 use crate::clock;
-use crate::error::{Error, ErrorKind, Result};
 use crate::metrics::{self, KeyGroups};
 use crate::records;
-use crate::store::Store;
 
 pub use callers::Away;
 use callers::Callers;

@@ -5,11 +5,11 @@ use std::future::pending;
 use std::time::Duration;
 
 use leasehold_core::{Claim, ClaimId};
+use leasehold_store::error::{Error, ErrorKind, Result};
 use tokio::time::sleep;
 
 use super::{Lock, within};
 use crate::clock;
-use crate::error::{Error, ErrorKind, Result};
 use crate::guard::Guard;
 use crate::session::{Notices, Observer, Wait};
 use crate::why::{NamedHold, Notice, OwnDeadlock, WaitGraph, Why, has_boards};

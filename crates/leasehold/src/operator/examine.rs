@@ -8,14 +8,14 @@ use leasehold_core::advice::Experience;
 use leasehold_core::{
     Claim, Enter, Fence, Key, Left, Note, Place, Renewed, SessionId, Terms, Timing,
 };
+use leasehold_store::error::{Error, ErrorKind, Result, in_full};
+use leasehold_store::findings::{Examination, Finding, Probe, Severity};
+use leasehold_store::property::Property;
+use leasehold_store::random;
+use leasehold_store::store::{Guarantees, Store};
 
 use crate::client::Client;
 use crate::clock;
-use crate::error::{Error, ErrorKind, Result, in_full};
-use crate::findings::{Examination, Finding, Probe, Severity};
-use crate::property::Property;
-use crate::random;
-use crate::store::{Guarantees, Store};
 #[cfg(feature = "redlock")]
 use crate::stores::redlock::Votes;
 
@@ -373,7 +373,7 @@ fn note_limits(guarantees: Guarantees, found: &mut Examination) {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::findings::{ClockOffset, Examined, RoundTrip};
+    use leasehold_store::findings::{ClockOffset, Examined, RoundTrip};
 
     const SECOND: Duration = Duration::from_secs(1);
 

@@ -5,10 +5,10 @@ use std::time::Duration;
 
 use leasehold_core::Key;
 use leasehold_core::advice::Experience;
+use leasehold_store::error::Result;
+use leasehold_store::property::Property;
 
 use crate::client::Client;
-use crate::error::Result;
-use crate::property::Property;
 use crate::recorder::statistics::{self, ExperiencedKeys, KIND, LIST_KIND, StoredExperience};
 use crate::records;
 use crate::session::Handle;

@@ -5,9 +5,9 @@ use std::sync::Arc;
 
 use leasehold_core::line::Share;
 use leasehold_core::{Ahead, Key, Provided, Record, Version};
+use leasehold_store::error::{ErrorKind, Result};
 
 use crate::client::Client;
-use crate::error::{ErrorKind, Result};
 use crate::job;
 use crate::key_list::{KeyList, or_nothing};
 use crate::lock::{Attempt, Lock};

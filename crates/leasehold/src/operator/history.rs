@@ -6,12 +6,12 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use leasehold_core::{ClaimId, Fence, Key, Party};
+use leasehold_store::error::{ErrorKind, Result};
+use leasehold_store::property::Property;
 
 use crate::client::Client;
-use crate::error::{ErrorKind, Result};
 use crate::job::{self, PastRun, RunState};
 use crate::key_list::or_nothing;
-use crate::property::Property;
 use crate::recorder::incident_log::{self, LogChange, StoredIncident};
 use crate::recorder::stored::{self, HoldState, KEPT, StoredHistory, StoredHold, id_of};
 use crate::recorder::{LAG, budget, of_party};

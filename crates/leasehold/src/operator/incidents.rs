@@ -6,9 +6,9 @@ use std::time::Duration;
 use futures::future::try_join_all;
 use futures::{StreamExt as _, stream};
 use leasehold_core::Key;
+use leasehold_store::error::{ErrorKind, Result};
 
 use crate::client::Client;
-use crate::error::{ErrorKind, Result};
 use crate::operator::history::{HistoryLook, ensure_history};
 use crate::recorder::incident_log::{self, IncidentKind, LogChange, StoredIncident};
 use crate::recorder::stored::{self, HOLD_AGE, StoredHold};

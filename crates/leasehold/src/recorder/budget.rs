@@ -10,12 +10,12 @@ use std::time::Duration;
 
 use leasehold_core::shard::hash;
 use leasehold_core::{Key, Moment, Record};
+use leasehold_store::error::Result;
 use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 
 use super::store_wide::{self, Found};
 use crate::clock;
-use crate::error::Result;
 use crate::records::{self, millis};
 use crate::session::Handle;
 

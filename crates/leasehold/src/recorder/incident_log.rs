@@ -9,12 +9,12 @@ use std::time::Duration;
 
 use leasehold_core::shard::hash;
 use leasehold_core::{Key, Party, Record};
+use leasehold_store::error::Result;
+use leasehold_store::random;
 use serde::{Deserialize, Serialize};
 
 use super::store_wide::{self, Found, RACE_PAUSES, RACES};
 use super::stored::{HOLD_AGE, HoldState, StoredHistory, StoredHold, StoredRun, id_of, shortened};
-use crate::error::Result;
-use crate::random;
 use crate::records;
 use crate::session::Handle;
 

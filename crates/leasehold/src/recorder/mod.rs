@@ -18,6 +18,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use leasehold_core::{Claim, ClaimId, Fence, Key, Moment, Note, Party, Terms};
+use leasehold_store::store::Store;
 
 use self::incident_log::StoredIncident;
 use self::news::{HoldReport, News, PACE, local};
@@ -26,7 +27,6 @@ use self::writer::{MOST_KEYS, Writer, WriterState};
 use crate::clock;
 use crate::records::millis;
 use crate::session::{Entry, Handle, Hold};
-use crate::store::Store;
 
 /// The beginning of a hold is written after this time, so a short hold costs one write.
 const BEGUN: Duration = Duration::from_millis(50);

@@ -5,9 +5,9 @@ use std::time::Duration;
 
 use leasehold_core::Key;
 use leasehold_core::advice::{Durations, Experience};
+use leasehold_store::error::Result;
 use serde::{Deserialize, Serialize};
 
-use crate::error::Result;
 use crate::records::{self, millis};
 use crate::session::Handle;
 

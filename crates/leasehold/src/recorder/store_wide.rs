@@ -5,11 +5,11 @@
 use std::time::Duration;
 
 use leasehold_core::{Key, Provided, Record, Version};
+use leasehold_store::error::{ErrorKind, Result};
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
 
 use crate::clock;
-use crate::error::{ErrorKind, Result};
 use crate::records::{self, millis};
 use crate::session::Handle;
 

@@ -4,11 +4,11 @@ use std::time::Duration;
 
 use leasehold_core::shard::hash;
 use leasehold_core::{ClaimId, Key, Record};
+use leasehold_store::error::Result;
 use serde::{Deserialize, Serialize};
 
 use super::pace::Pace;
 use crate::clock;
-use crate::error::Result;
 use crate::records::{self, millis};
 use crate::session::Handle;
 

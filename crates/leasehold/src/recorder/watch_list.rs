@@ -11,14 +11,14 @@ use std::time::Duration;
 use futures::future::{join_all, try_join_all};
 use leasehold_core::shard::hash;
 use leasehold_core::{Key, Record};
+use leasehold_store::error::Result;
+use leasehold_store::random;
 use serde::{Deserialize, Serialize};
 
 use super::incident_log::{self, LogChange, StoredIncident};
 use super::pace::Pace;
 use super::store_wide::{self, Found, RACE_PAUSES, RACES};
 use super::stored::{self, HOLD_AGE, id_of};
-use crate::error::Result;
-use crate::random;
 use crate::records;
 use crate::session::Handle;
 

@@ -6,6 +6,9 @@ use std::time::Duration;
 
 use leasehold_core::advice::Experience;
 use leasehold_core::{Key, Moment, Provided, Record, Version};
+use leasehold_store::error::{Effect, ErrorKind, Result};
+use leasehold_store::random;
+use leasehold_store::store::Store;
 use parking_lot::Mutex;
 use tokio::sync::{Notify, Semaphore};
 
@@ -17,11 +20,8 @@ use super::statistics;
 use super::store_wide::{RACE_PAUSES, RACES};
 use super::stored::{self, StoredHistory, StoredHold};
 use crate::clock;
-use crate::error::{Effect, ErrorKind, Result};
-use crate::random;
 use crate::records::{self, millis};
 use crate::session::Handle;
-use crate::store::Store;
 
 /// The greatest number of keys with news. The news of further keys are dropped.
 pub(super) const MOST_KEYS: usize = 20_000;

@@ -8,6 +8,8 @@ use std::time::Duration;
 
 use leasehold_core::acquire::{Round, Rounds};
 use leasehold_core::{Enter, Key};
+use leasehold_store::error::{Error, ErrorKind, Result};
+use leasehold_store::random;
 
 use super::concurrency::in_one_step;
 use super::pending::{Pending, report};
@@ -15,8 +17,6 @@ use super::pursuit::setback;
 use super::queues::{Seat, Served, WaitingTask};
 use super::request::{Observer, Request, Wait, Wanted};
 use super::{Acquired, Background, Handle, Hold};
-use crate::error::{Error, ErrorKind, Result};
-use crate::random;
 
 /// How long the store may be silent before the waiter is told of trouble. A server that drops
 /// packets never answers.

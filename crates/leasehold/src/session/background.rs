@@ -17,16 +17,15 @@ use std::{io, process, thread};
 use async_trait::async_trait;
 use futures::future::BoxFuture;
 use leasehold_core::{Fences, Key, Line, LineHead};
-use parking_lot::Mutex;
-use tokio::runtime::{Builder, Handle};
-use tokio_util::sync::CancellationToken;
-
-use crate::error::Result;
-use crate::findings::Examination;
-use crate::store::{
+use leasehold_store::error::Result;
+use leasehold_store::findings::Examination;
+use leasehold_store::store::{
     Claim, ClaimId, Enter, Examine, Guarantees, Left, Order, Place, Provided, Reading, Record,
     Renewed, SessionId, Store, Taken, Terms, Together,
 };
+use parking_lot::Mutex;
+use tokio::runtime::{Builder, Handle};
+use tokio_util::sync::CancellationToken;
 
 /// The thread of this process. It never ends, because several clients may share a store, and with
 /// it a connection.

@@ -6,11 +6,11 @@ use std::time::Duration;
 use futures::future::{BoxFuture, FutureExt as _};
 use futures::stream::{FuturesUnordered, StreamExt as _};
 use leasehold_core::{Claim, Moment, Renewed, SessionId};
+use leasehold_store::error::Result;
 use tracing::Span;
 
 use super::{Entry, Shared};
 use crate::clock;
-use crate::error::Result;
 
 const ATTEMPT: &str = "renew the session";
 

@@ -339,7 +339,7 @@ mod tests {
     use leasehold_core::{Key, Note};
 
     use super::*;
-    use crate::random;
+    use leasehold_store::random;
 
     const TTL: Duration = Duration::from_secs(30);
 

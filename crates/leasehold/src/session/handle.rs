@@ -9,7 +9,9 @@ use leasehold_core::advice::Experience;
 use leasehold_core::duration::exact;
 use leasehold_core::line::Share;
 use leasehold_core::{Ahead, Claim, Key, Left, Moment, Party};
+use leasehold_store::error::{Error, ErrorKind, Result};
 use leasehold_store::flight::Flights;
+use leasehold_store::store::{LeaseScope, Store};
 use parking_lot::Mutex;
 use tokio::sync::mpsc::{UnboundedReceiver, UnboundedSender, unbounded_channel};
 use tokio::sync::oneshot;
@@ -20,8 +22,6 @@ use super::request::Wanted;
 use super::{ClaimEnd, Entry, Open, PROMPT, SessionState, Settings, Shared, TaskOrder};
 use super::{awake, losses, opening, quarantine, renewals};
 use crate::clock;
-use crate::error::{Error, ErrorKind, Result};
-use crate::store::{LeaseScope, Store};
 
 /// The task says within this time how long it needs to release everything.
 const CLOSING: Duration = Duration::from_secs(5);

@@ -5,13 +5,13 @@ use std::num::NonZeroU32;
 use std::sync::Arc;
 
 use leasehold_core::{Ahead, Fence, Fences};
+use leasehold_store::error::Result;
 use parking_lot::Mutex;
 
 use super::queues::{NumberedClaim, PassedHold, Seat, Served};
 use super::request::Request;
 use super::{ClaimEnd, Entry, Handle};
 use crate::clock;
-use crate::error::Result;
 use crate::metrics::{HoldMetrics, WaitOutcome};
 
 /// How many fences the store is asked for at least when a hold is first passed on. Each time they

@@ -6,6 +6,9 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use leasehold_core::{Claim, ClaimId, Key, Left, Record, SessionId};
+use leasehold_store::error::{Error, Result};
+use leasehold_store::random;
+use leasehold_store::store::LeaseScope;
 use parking_lot::Mutex;
 use tokio_util::sync::CancellationToken;
 
@@ -13,9 +16,6 @@ use super::concurrency::in_one_step;
 use super::reporter::report;
 use super::{Entry, Shared};
 use crate::clock;
-use crate::error::{Error, Result};
-use crate::random;
-use crate::store::LeaseScope;
 
 /// The longest first wait before the task repeats a request that failed. The later waits depend on
 /// the TTL. But most trouble is short, and a key must not stay blocked because the TTL is long.

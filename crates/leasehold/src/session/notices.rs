@@ -5,12 +5,12 @@ use std::sync::Arc;
 
 use futures::future::select_all;
 use leasehold_core::{Claim, ClaimId, Enter, Place};
+use leasehold_store::error::{Effect, ErrorKind, Result};
+use leasehold_store::store::{LeaseScope, Store};
 use tokio::sync::Semaphore;
 
 use super::{ClaimEnd, Entry, Handle};
 use crate::clock;
-use crate::error::{Effect, ErrorKind, Result};
-use crate::store::{LeaseScope, Store};
 
 const ATTEMPT: &str = "request the lock on";
 

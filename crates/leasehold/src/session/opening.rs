@@ -2,11 +2,11 @@
 
 use std::sync::Arc;
 
+use leasehold_store::error::Result;
 use tokio::sync::mpsc::WeakUnboundedSender;
 
 use super::{Open, Shared, TaskOrder, leaving};
 use crate::clock;
-use crate::error::Result;
 
 /// Opens a session. Callers may give up sooner than a slow store answers, so this is a task that
 /// they share.

@@ -8,15 +8,15 @@ use futures::stream::{FuturesUnordered, StreamExt};
 use leasehold_core::acquire::{Course, End, Event, Question};
 use leasehold_core::backoff::Backoff;
 use leasehold_core::{Claim, Enter, Fence, Moment, SessionId, Waiting};
+use leasehold_store::error::{Effect, Error, ErrorKind, Result};
+use leasehold_store::property::Property;
+use leasehold_store::store::LeaseScope;
 
 use super::pursuit::{Claimant, heard, pursue};
 use super::queues::{Seat, Served};
 use super::request::{Request, Wait};
 use super::{Acquired, ClaimEnd, Entry, Handle, Hold, Open, TaskOrder};
 use crate::clock;
-use crate::error::{Effect, Error, ErrorKind, Result};
-use crate::property::Property;
-use crate::store::LeaseScope;
 
 /// Reports to the caller and, through its seat, to the tasks that wait behind it. Trouble is also
 /// logged.

@@ -7,10 +7,10 @@ use std::time::Duration;
 use leasehold_core::acquire::{ClaimStep, Course, End, Event, Question, Setback};
 use leasehold_core::backoff::Backoff;
 use leasehold_core::{Fence, Waiting};
+use leasehold_store::error::{Effect, Error, ErrorKind, Result};
 
 use super::handle::Handle;
 use super::request::Wait;
-use crate::error::{Effect, Error, ErrorKind, Result};
 
 /// The owner of pending claims. Claimants differ in who keeps the lease meanwhile.
 pub(crate) trait Claimant: Send {

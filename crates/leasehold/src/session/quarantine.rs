@@ -4,9 +4,8 @@ use std::time::Duration;
 
 use leasehold_core::change::{Change, changes};
 use leasehold_core::{Key, Line};
-
-use crate::error::{Error, ErrorKind, QuarantineLeft, Result};
-use crate::store::Store;
+use leasehold_store::error::{Error, ErrorKind, QuarantineLeft, Result};
+use leasehold_store::store::Store;
 
 /// The error of an answer that is unknown for the time `left`.
 pub(super) fn error(store: &dyn Store, attempt: &'static str, left: Duration) -> Error {

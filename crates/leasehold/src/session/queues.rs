@@ -13,6 +13,9 @@ use std::time::Duration;
 use leasehold_core::line::{Share, disagreement};
 use leasehold_core::queue::{LINGER_PATIENCE, Queue, Ticket};
 use leasehold_core::{Ahead, Fence, Fences, Key, Moment, Note, Party};
+use leasehold_store::error::Error;
+use leasehold_store::property::Property;
+use leasehold_store::store::Store;
 use parking_lot::Mutex;
 use tokio::sync::mpsc::WeakUnboundedSender;
 use tokio::sync::oneshot;
@@ -21,10 +24,7 @@ use tokio_util::task::AbortOnDropHandle;
 use self::idle::Lingering;
 use super::{Entry, Shared, TaskOrder};
 use crate::clock;
-use crate::error::Error;
 use crate::metrics::{self, HoldMetrics};
-use crate::property::Property;
-use crate::store::Store;
 
 /// The queues of one client.
 pub(super) struct Queues {

@@ -9,6 +9,9 @@ use futures::future::{BoxFuture, FutureExt, OptionFuture};
 use futures::stream::{FuturesUnordered, StreamExt};
 use leasehold_core::backoff::{Backoff, Random};
 use leasehold_core::{ClaimId, Lease, Moment, Renewed, SessionId};
+use leasehold_store::error::{Error, ErrorKind};
+use leasehold_store::random;
+use leasehold_store::store::LeaseScope;
 use tokio::sync::mpsc::UnboundedReceiver;
 use tokio::sync::oneshot;
 use tokio::task::JoinSet;
@@ -22,10 +25,7 @@ use super::reporter::{self, report};
 use super::trouble::Trouble;
 use super::{ClaimEnd, Entry, Open, Shared, TaskOrder};
 use crate::clock;
-use crate::error::{Error, ErrorKind};
 use crate::metrics;
-use crate::random;
-use crate::store::LeaseScope;
 
 /// How many batches of a renewal are under way at the same time, while the store answers. Until its
 /// answer, a request takes up to a kilobyte for each of its claims, and a client may have 100,000

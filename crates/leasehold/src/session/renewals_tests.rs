@@ -8,15 +8,15 @@ use std::time::Duration;
 
 use async_trait::async_trait;
 use leasehold_core::{Claim, Enter, Key, Left, Line, Note, Place, Terms, Timing};
+use leasehold_store::error::Result;
+use leasehold_store::property::Properties;
+use leasehold_store::store::{Examine, Guarantees, Store};
 use tokio::sync::mpsc::unbounded_channel;
 
 use super::*;
-use crate::error::Result;
 use crate::metrics::KeyGroups;
-use crate::property::Properties;
 use crate::session::opening::open;
 use crate::session::{Handle, Settings};
-use crate::store::{Examine, Guarantees, Store};
 use crate::stores::Memory;
 
 const TTL: Duration = Duration::from_secs(30);

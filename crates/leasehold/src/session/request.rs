@@ -6,8 +6,8 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use leasehold_core::line::Share;
 use leasehold_core::{Ahead, Claim, Enter, Fence, Key, Note};
+use leasehold_store::error::Error;
 
-use crate::error::Error;
 use crate::metrics::{KeyGroups, WaitMetrics, WaitOutcome};
 use crate::traces;
 use crate::why::Why;

@@ -5,11 +5,11 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use leasehold_core::Moment;
+use leasehold_store::error::Error;
 use parking_lot::Mutex;
 
 use super::reporter::report;
 use crate::clock;
-use crate::error::Error;
 
 /// The least time between two warnings of a store that is only slow.
 const QUIET: Duration = Duration::from_mins(10);
@@ -82,7 +82,7 @@ impl Trouble {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::error::ErrorKind;
+    use leasehold_store::error::ErrorKind;
 
     #[tokio::test(start_paused = true)]
     async fn a_slow_store_is_worth_a_warning_once_in_a_while() {

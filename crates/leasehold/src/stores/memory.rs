@@ -10,15 +10,15 @@ use leasehold_core::{
     Claim, ClaimId, Enter, Fences, Key, Left, Line, Order, Place, Provided, Reading, Record,
     Renewed, SessionId, Table, Taken, Terms, Timing, Together,
 };
+use leasehold_store::error::{Error, Result};
+use leasehold_store::findings::{Examination, Finding};
 use leasehold_store::mailbox::Mailbox;
+use leasehold_store::property::{Properties, Property};
+use leasehold_store::random;
+use leasehold_store::store::{Examine, Guarantees, LeaseScope, Store};
 use leasehold_store::{Descriptor, text};
 
 use crate::clock;
-use crate::error::{Error, Result};
-use crate::findings::{Examination, Finding};
-use crate::property::{Properties, Property};
-use crate::random;
-use crate::store::{Examine, Guarantees, LeaseScope, Store};
 
 /// The properties of this store. The page above has their conditions and the missing ones.
 const PROPERTIES: Properties =

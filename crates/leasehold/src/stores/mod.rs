@@ -8,15 +8,14 @@ pub mod shard;
 use std::sync::{Arc, PoisonError, RwLock};
 use std::time::Duration;
 
+use leasehold_store::error::{Error, ErrorKind, Result};
+use leasehold_store::property::Properties;
+use leasehold_store::store::Store;
 pub use leasehold_store::{Descriptor, Opener};
 use leasehold_store::{text, url};
 pub use memory::Memory;
 use prefixed::Prefixed;
 pub use shard::Shards;
-
-use crate::error::{Error, ErrorKind, Result};
-use crate::property::Properties;
-use crate::store::Store;
 
 /// Makes a module of each store's crate, and lists their descriptors. A user's feature is called
 /// like the module. Other schemes are named here, because a build without the store needs them.
@@ -111,7 +110,7 @@ pub fn shards(url: &str) -> Result<Shards> {
 /// A feature of this crate that `url` needs, and that this build lacks.
 #[must_use]
 pub fn missing_feature(url: &str) -> Option<&'static str> {
-    let url = crate::input::trimmed(url);
+    let url = leasehold_store::input::trimmed(url);
     if let Some(urls) = url.strip_prefix(SHARD) {
         return shard::urls(urls).into_iter().find_map(missing_feature);
     }
@@ -200,7 +199,7 @@ fn of_another_client(url: &str) -> Option<&'static str> {
 /// be shown or passed on. The `Display` of its [`Store`] shows it without the password.
 #[must_use]
 pub fn has_password(url: &str) -> bool {
-    if let Some(urls) = crate::input::trimmed(url).strip_prefix(SHARD) {
+    if let Some(urls) = leasehold_store::input::trimmed(url).strip_prefix(SHARD) {
         return shard::urls(urls).into_iter().any(has_password);
     }
     url::has_password(url)

@@ -9,14 +9,14 @@ use std::time::Duration;
 
 use async_trait::async_trait;
 use leasehold_core::{Fences, Key, Line, LineHead};
-use percent_encoding::{percent_decode_str, utf8_percent_encode};
-
-use crate::error::{Error, ErrorKind, Result};
-use crate::findings::Examination;
-use crate::store::{
+use leasehold_store::error::{Error, ErrorKind, Result};
+use leasehold_store::findings::Examination;
+use leasehold_store::store::{
     Claim, ClaimId, Enter, Examine, Guarantees, Left, Order, Place, Provided, Reading, Record,
     Renewed, SessionId, Store, Taken, Terms, Together,
 };
+use percent_encoding::{percent_decode_str, utf8_percent_encode};
+
 use leasehold_store::text::{PLAIN, invalid, is_rest_of_password};
 
 /// Takes the option `prefix` out of a URL. Returns the rest of the URL, and the prefix.

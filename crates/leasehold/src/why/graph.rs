@@ -5,12 +5,12 @@ use std::time::Duration;
 
 use futures::stream::{self, StreamExt as _, TryStreamExt as _};
 use leasehold_core::{ClaimId, Key, Line, Party};
+use leasehold_store::error::Result;
+use leasehold_store::store::Store;
 
 use super::notice::{BOARDS, Notice, board, has_boards};
 use super::waits::{InnerWait, Waits};
 use super::{Why, outer_names};
-use crate::error::Result;
-use crate::store::Store;
 
 /// How many lines are read at the same time.
 const AT_ONCE: usize = 32;

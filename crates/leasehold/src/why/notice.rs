@@ -11,11 +11,11 @@ use std::num::NonZeroU32;
 use leasehold_core::line::Share;
 use leasehold_core::shard::hash;
 use leasehold_core::{Claim, ClaimId, Fence, Key, Note, Party};
+use leasehold_store::property::Property;
+use leasehold_store::store::Store;
 use serde::{Deserialize, Serialize};
 
 use crate::clock;
-use crate::property::Property;
-use crate::store::Store;
 
 /// The beginning of the key of each board.
 pub(super) const BOARDS: &str = "leasehold:waits:";

@@ -6,12 +6,12 @@ use std::time::Duration;
 
 use futures::future::try_join_all;
 use leasehold_core::{Key, Moment, Provided, Reading, Record, Version};
+use leasehold_store::error::{Error, ErrorKind, Result};
+use leasehold_store::store::Store;
 use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 
 use crate::clock;
-use crate::error::{Error, ErrorKind, Result};
-use crate::store::Store;
 
 /// The key of the record. All names of leasehold's own begin like this.
 const NAME: &str = super::Shards::LIST;

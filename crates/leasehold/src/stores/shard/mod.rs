@@ -8,12 +8,12 @@ use std::sync::Arc;
 
 use futures::future::{join_all, try_join_all};
 use leasehold_core::{Key, shard};
+use leasehold_store::error::{Error, ErrorKind, Result};
+use leasehold_store::property::{Properties, Property};
+use leasehold_store::store::{Guarantees, Store};
 
 use self::list::Shard;
 use super::text::is_scheme;
-use crate::error::{Error, ErrorKind, Result};
-use crate::property::{Properties, Property};
-use crate::store::{Guarantees, Store};
 
 /// A store without one of these cannot be a shard. The list of the shards is a record. And if a key
 /// moves, only fences that follow the clock go on growing.

@@ -10,15 +10,15 @@ use std::time::Duration;
 use async_trait::async_trait;
 use futures::future::{FutureExt, join_all, select_all, try_join_all};
 use leasehold_core::{Fences, Key, Line, LineHead, shard};
-
-use super::Shards;
-use super::list::Shard;
-use crate::error::Result;
-use crate::findings::{Examination, Finding};
-use crate::store::{
+use leasehold_store::error::Result;
+use leasehold_store::findings::{Examination, Finding};
+use leasehold_store::store::{
     Claim, ClaimId, Enter, Examine, Guarantees, Left, Order, Place, Provided, Reading, Record,
     Renewed, SessionId, Store, Taken, Terms, Together,
 };
+
+use super::Shards;
+use super::list::Shard;
 
 /// Divides the names of the sessions. No store that can be a shard has it in a name.
 const BETWEEN: char = ',';
