@@ -199,6 +199,10 @@ class Held:
                 self._keeper.stop_if_ending()
                 if error is None:
                     raise self._recall_error()
+        except Error:
+            # The end of the program may overtake the release of a daemon thread.
+            self._keeper.stop_if_ending()
+            raise
         finally:
             self._runner = None
 

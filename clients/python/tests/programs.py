@@ -106,6 +106,19 @@ class ProgramsTest(SiteTest):
         """)
         Client(*self.addresses).acquire_all([f"busy/{it}" for it in range(12)], wait=10).release()
 
+    def test_a_release_that_the_end_overtakes_is_silent(self):
+        self.play("""
+            def work():
+                with client.lock("overtaken") as held:
+                    forget = held._forget
+                    held._forget = lambda: (forget(), leaving.set(), closed.wait())
+                    held._keeper.last_words["test"] = lambda: (closed.set(), thread.join(10))
+
+            leaving, closed = threading.Event(), threading.Event()
+            (thread := threading.Thread(target=work, daemon=True)).start()
+            leaving.wait()
+        """)
+
     def test_ctrl_c_ends_a_wait_and_leaves_no_claim(self):
         client = Client(*self.addresses)
         with client.lock("interrupted"):

@@ -50,7 +50,9 @@ test("BullMQ runs one job of an account at a time", async () => {
 test("one instance of node-cron runs each period", async () => {
   const periods = await notes("report.log", `${schedule.replace("0 3 * * *", "*/2 * * * * *")}
     async function writeReport() {
-      note((await locks.jobs("report"))[0].period);
+      let job; // the first run enters the list in the background
+      while (!job) [job] = await locks.jobs("report");
+      note(job.period);
     }`, 3);
   assert.ok(periods.length >= 3);
   assert.deepEqual(periods, [...new Set(periods)]);

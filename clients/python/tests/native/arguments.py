@@ -8,6 +8,8 @@ from fractions import Fraction
 
 from leasehold_client import Client, Invalid
 
+from tests.site import until
+
 
 class Whole:
     """Like an integer of numpy, it is not an `int`."""
@@ -51,7 +53,8 @@ class ArgumentsTest(unittest.TestCase):
 
     def test_a_member_of_an_enum_counts_by_its_value(self) -> None:
         self.client.begin(Name.KEY, version=Name.KEY, owner=Name.KEY)
-        self.assertEqual([job["key"] for job in self.client.jobs(Name.KEY)], [Name.KEY.value])
+        # A running job enters the list in the background.
+        until(lambda: [job["key"] for job in self.client.jobs(Name.KEY)] == [Name.KEY.value])
         broken = self.client.break_lock(Name.KEY, reason=Name.KEY)
         self.assertEqual([holder["owner"] for holder in broken], [Name.KEY.value])
 
