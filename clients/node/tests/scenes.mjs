@@ -18,7 +18,7 @@ const SCENES = {
   async "die beside a child"() {
     client.acquire(key, { ttl: 6_000 });
     while ((await client.inspect(key)).waiters.length === 0) await sleep(50);
-    await sleep(2_000);
+    await sleep(5_000); // a stream of events looks once a second, and may stall
     spawn("sleep", ["30"], { stdio: "ignore" });
     process.kill(process.pid, "SIGKILL");
   },

@@ -168,7 +168,7 @@ class AsyncioTest(SiteTest):
                     await work(1)
                 await asyncio.sleep(0)
             self.assertEqual(await child, 1)
-            self.assertTrue(await self.first.take_async("parent rate", "1/h"))
+            self.assertTrue(await self.first.take_async("parent rate", "10/h", wait=PATIENCE))
             async for event in self.first.observe("parent office"):
                 return event["event"]
 

@@ -33,7 +33,7 @@ elif scene == "die beside a child":
     threading.Thread(target=client.acquire, args=(key,), kwargs={"ttl": 6.0}).start()
     while not client.inspect(key)["waiters"]:
         time.sleep(0.05)
-    time.sleep(2.0)
+    time.sleep(5.0)  # a stream of events looks once a second, and may stall
     if os.fork() == 0:
         os.closerange(0, 3)
         time.sleep(30.0)

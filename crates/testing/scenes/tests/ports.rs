@@ -1,7 +1,9 @@
 //! A URL that names the port of another protocol.
 
+use std::time::Duration;
+
 use leasehold::stores::connect;
-use leasehold::{ErrorKind, Key};
+use leasehold::{ErrorKind, Key, clock};
 use leasehold_testbed::{Etcd, Postgres, Redis, ZooKeeper};
 
 /// Most wrong URLs differ from the right one in TLS. The error was "no answer within 2s".
@@ -33,7 +35,12 @@ async fn a_port_with_another_protocol_is_told_with_the_remedy() {
         (format!("zookeeper://127.0.0.1:{plain}"), "speaks Redis"),
         (format!("postgres://u@127.0.0.1:{etcd}/db?connect_timeout=4"), "speaks HTTP"),
     ] {
-        let error = connect(&url).unwrap().inspect(&Key::new("k").unwrap()).await.unwrap_err();
+        let (key, began) = (Key::new("k").unwrap(), clock::now());
+        let mut error = connect(&url).unwrap().inspect(&key).await.unwrap_err();
+        // A port has two seconds to show its protocol. The first handshake of a JVM can be slower.
+        if !format!("{error:?}").contains(says) && clock::now() >= began + Duration::from_secs(2) {
+            error = connect(&url).unwrap().inspect(&key).await.unwrap_err();
+        }
         assert!(format!("{error:?}").contains(says), "{url}: {error:?}");
         // A proxy may answer for a server that restarts, and then a wait has to go on.
         assert_eq!(error.kind(), ErrorKind::Unavailable, "{error:?}");
