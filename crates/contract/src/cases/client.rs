@@ -226,7 +226,10 @@ pub(crate) async fn a_grant_is_judged_by_its_own_timing(bench: &dyn Bench) {
     let short = lease(&*bench.handle(), 10);
     for (granted, other) in [(short, PATIENT), (PATIENT, short)] {
         let [alice, bob] = [granted, other].map(|ttl| detached_client(bench.handle(), ttl));
+        let begun = clock::now();
         let guard = soon("free", alice.mutex("k").expect("a mutex").lock()).await.expect("locks");
+        // The store counts from a later moment than the holder, by this time at most.
+        let took = clock::now().since(begun);
         let (deadline, token) = (guard.deadline(), guard.detach().token());
         let grant = leasehold::Grant::from_token(key("k"), &token).expect("a token");
         // The process that acquired it has ended, as in a script.
@@ -234,7 +237,7 @@ pub(crate) async fn a_grant_is_judged_by_its_own_timing(bench: &dyn Bench) {
         let asked = clock::now();
         let standing = bob.check(&grant).await.expect("answers").expect("it is held");
         // The store's clock may have a resolution of a second.
-        let latest = deadline.since(asked) + Duration::from_secs(1);
+        let latest = deadline.since(asked) + took + Duration::from_secs(1);
         assert_left(&**bob.store(), standing.left, Duration::ZERO..=latest);
         assert_eq!(bob.release(&grant).await.expect("answers"), Released::Held);
     }

@@ -388,7 +388,8 @@ pub(crate) async fn a_waiter_outlasts_the_server(bench: &dyn Bench) {
 }
 
 pub(crate) async fn a_client_whose_session_lapsed_opens_another(bench: &dyn Bench) {
-    let (chaos, alice) = troubled(bench, lease(&*bench.handle(), 6));
+    // A release after the deadline is sent once, and waits for a sixth of the TTL.
+    let (chaos, alice) = troubled(bench, lease(&*bench.handle(), 10));
     let guard = alice.mutex("k").expect("a mutex").lock().await.expect("free");
     chaos.always(Call::Renew, Fault::Freeze);
     soon("the loss", guard.lost()).await;

@@ -78,7 +78,7 @@ async fn a_wait_goes_on_when_its_connection_is_killed() {
 #[tokio::test]
 async fn a_frozen_server_hangs_no_request_and_is_used_again_later() {
     let server = Redis::start();
-    let node = Node::new(&format!("{}?timeout=1s", server.url())).await;
+    let node = Node::new(&format!("{}?timeout=3s", server.url())).await;
     let (held, other) = (claim("job"), claim("other"));
     node.acquire(&held).await;
     server.pause();

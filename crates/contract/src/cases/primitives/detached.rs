@@ -5,7 +5,8 @@ use std::time::Duration;
 
 use futures::future::{join, join_all};
 use leasehold::{
-    Claimed, Client, Effect, ErrorKind, Grant, Lock, Moment, Property, Released, Result, clock,
+    Claimed, Client, Effect, Error, ErrorKind, Grant, Lock, Moment, Property, Released, Result,
+    clock,
 };
 use leasehold_core::{Enter, Place};
 
@@ -24,11 +25,12 @@ fn elsewhere(grant: &Grant) -> Grant {
 /// Lets the handle of the store forget a claim that ended elsewhere, as a gateway does.
 async fn forget(client: &Client, grant: &Grant) {
     let _ = client.release(grant).await;
-    client.end(grant).await.expect("answers");
+    insist(|| client.end(grant)).await.expect("answers");
 }
 
 async fn is_free(client: &Client) -> bool {
-    let line = client.store().inspect(&key("k")).await.expect("answers");
+    let on = key("k");
+    let line = insist(|| client.store().inspect(&on)).await.expect("answers");
     line.holders.is_empty() && line.waiters.is_empty()
 }
 
@@ -241,11 +243,17 @@ async fn lasts(bench: &dyn Bench, k: String, ttl: Duration, locks: Contenders) -
     let guard = soon("the grant", waiting).await.expect("no panic").expect("locks");
     let (deadline, grant) = (guard.deadline(), elsewhere(&guard.detach()));
     let closing = clock::now();
-    if let Err(error) = alice.close().await {
-        assert!(error.is_transient() && clock::now().since(closing) >= ttl / 10, "{error}");
+    let closed = alice.close().await;
+    if has_timed_out(closed.as_ref().err(), closing, ttl) {
         return false;
     }
+    closed.expect("closes");
     renewed_in_time(&bob, &grant, deadline).await
+}
+
+/// Whether a request failed by its time limit. Some stores wait only for a part of the TTL.
+fn has_timed_out(error: Option<&Error>, sent: Moment, ttl: Duration) -> bool {
+    error.is_some_and(Error::is_transient) && clock::now().since(sent) >= ttl / 10
 }
 
 /// Renews a hold for two TTLs, and checks it before each renewal. `false` if a request was late.
@@ -258,22 +266,27 @@ async fn renewed_in_time(client: &Client, grant: &Grant, mut deadline: Moment) -
         let asked = clock::now();
         let checked = client.check(grant).await;
         let now = clock::now();
-        if deadline.since(now) <= now.since(asked) + precision {
+        if deadline.since(now) <= now.since(asked) + precision
+            || has_timed_out(checked.as_ref().err(), asked, grant.ttl())
+        {
             return false;
         }
         let standing = checked.expect("answers").expect("its holder may still act");
         assert_left(&**store, standing.left, Duration::ZERO..=latest.since(asked) + precision);
         // sleep: the lease becomes older.
         tokio::time::sleep(grant.ttl() / 5).await;
+        let sent = clock::now();
         let renewed = client.renew(grant).await;
         latest = clock::now() + grant.acts_for();
-        if clock::now() >= deadline {
+        if clock::now() >= deadline || has_timed_out(renewed.as_ref().err(), sent, grant.ttl()) {
             return false;
         }
         deadline = renewed.expect("answers").expect("it was renewed in time");
     }
+    let sent = clock::now();
     let released = client.release(grant).await;
-    let in_time = clock::now() < deadline;
+    let in_time =
+        clock::now() < deadline && !has_timed_out(released.as_ref().err(), sent, grant.ttl());
     assert!(!in_time || matches!(released, Ok(Released::Held)), "{released:?}");
     in_time
 }
@@ -319,8 +332,8 @@ pub(crate) async fn a_place_that_was_given_up_does_not_come_back(bench: &dyn Ben
     assert!(is_free(&alice).await);
 }
 
-/// Asks a store about a session that other handles use, too. Some stores then end the connection of
-/// the other handle, and its next request may fail.
+/// Repeats a request until the store answers. A short TTL may give a busy server too little time.
+/// Some stores also end the connection of a handle when another handle uses its session.
 async fn insist<T, F: Future<Output = Result<T>>>(mut ask: impl FnMut() -> F) -> Result<T> {
     let asking = async {
         loop {

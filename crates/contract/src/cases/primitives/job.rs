@@ -403,8 +403,9 @@ pub(crate) async fn what_is_forgotten_begins_anew(bench: &dyn Bench) {
     until_listed(&client, &["job"]).await;
 
     let limiter = client.limiter("rate", "1/h", Away::Closed).expect("a limiter");
-    // The permit of a lost answer counts as taken.
+    // If the answer is late, the request goes on, and its permit counts as taken.
     limiter.try_acquire(1).await.ok();
+    until("it is taken", || async { limiter.peek().await.is_ok_and(|it| it.remaining == 0) }).await;
     let remaining = async || loop {
         match limiter.peek().await {
             Ok(decision) => return decision.remaining,
@@ -412,7 +413,6 @@ pub(crate) async fn what_is_forgotten_begins_anew(bench: &dyn Bench) {
         }
         poll_pause().await;
     };
-    assert_eq!(remaining().await, 0);
     assert_eq!(client.forget("rate").await.expect("answers"), Forgotten::Done);
     assert_eq!(remaining().await, 1);
 }

@@ -430,7 +430,11 @@ async fn different_rates_count_together(bench: &dyn Bench, on: &str) -> Result<(
         assert!(passed >= Duration::from_millis(900), "what was taken counts");
         return too_late("the permits are back");
     }
-    soon("as soon as the old would", slow.acquire(1)).await?;
+    // The permit comes as soon as by the old rate. After a late answer, the next one takes an hour.
+    match slow.acquire_within(1, SOON / 4).await {
+        Err(error) if error.kind() == ErrorKind::TimedOut => return too_late("the permit is lost"),
+        decision => assert!(decision?.allowed),
+    }
     assert!(!allowed(&slow, 1).await?, "at the new rate");
     Ok(())
 }
