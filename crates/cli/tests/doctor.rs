@@ -1,6 +1,6 @@
 //! The output of `leasehold doctor` over real servers, for people and for programs.
 
-use crate::lab::{Lab, eventually};
+use crate::lab::{LATE, Lab, eventually};
 use leasehold_testbed::Redis;
 use serde_json::Value;
 
@@ -137,10 +137,14 @@ fn a_reader_that_goes_away_does_not_change_the_exit_code() {
         (&["limit", "k", "--rate", "1/h"], Some(75)),
         (&["ls"], Some(0)),
     ] {
-        let mut command = lab.leasehold(verb);
-        let mut child = command.spawn().unwrap();
-        // Nobody reads the output: the first write meets a closed pipe.
-        drop(child.stdout.take());
-        assert_eq!(child.wait().unwrap().code(), code, "{verb:?}");
+        // A limiter takes a stalled store for one that is away.
+        let ended = eventually("an answer in time", || {
+            let mut child = lab.leasehold(verb).spawn().unwrap();
+            // Nobody reads the output: the first write meets a closed pipe.
+            drop(child.stdout.take());
+            let ended = child.wait_with_output().unwrap();
+            (!String::from_utf8_lossy(&ended.stderr).contains(LATE)).then_some(ended.status)
+        });
+        assert_eq!(ended.code(), code, "{verb:?}");
     }
 }

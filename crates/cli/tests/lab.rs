@@ -18,8 +18,11 @@ pub(crate) const PATIENCE: Duration = Duration::from_mins(1);
 pub(crate) const ANSWERED: &str = "--wait=4s";
 
 /// A wait that runs out as a busy lock, even if the store has not answered. From 250 ms on, a store
-/// without an answer counts as away.
+/// without an answer counts as away. Only the exit code is certain: a message needs [`ANSWERED`].
 pub(crate) const BRIEF: &str = "--wait=100ms";
+
+/// The error of a limiter whose store has stalled.
+pub(crate) const LATE: &str = "no answer within 1s";
 
 /// A lease for a test that waits for a renewal or a lapse. It outlasts a stall of three seconds.
 pub(crate) const SHORT_LEASE: [&str; 2] = ["--ttl=6s", "--grace=100ms"];
@@ -273,6 +276,13 @@ fn read_beside(stream: Option<impl std::io::Read + Send + 'static>) -> JoinHandl
 }
 
 impl Finished {
+    /// `None` if the store took longer than the second that a limiter gives it. The permit may be
+    /// lost then.
+    pub(crate) fn in_time(self) -> Option<Self> {
+        let is_late = self.code == Some(69) && self.stderr.contains(LATE);
+        (!is_late).then_some(self)
+    }
+
     /// The signal that ended the program.
     pub(crate) fn signal(&self) -> Option<i32> {
         self.status.signal()

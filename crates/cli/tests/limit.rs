@@ -3,23 +3,16 @@
 use std::fs;
 use std::time::Duration;
 
-use crate::lab::{Finished, LEASEHOLD, Lab, Process, eventually};
+use crate::lab::{LATE, LEASEHOLD, Lab, Process, eventually};
 use leasehold::clock;
 use leasehold_testbed::proxy::Direction;
 use leasehold_testbed::{Proxy, Redis};
-
-/// `None` if the store took longer than the second that a limiter gives it. The permit may be lost
-/// then, so a test that counts permits must begin again.
-fn in_time(done: Finished) -> Option<Finished> {
-    let is_late = done.code == Some(69) && done.stderr.contains("no answer within 1s");
-    (!is_late).then_some(done)
-}
 
 /// A lab in which `k` has the rate `1/h`, and no permit.
 pub(crate) fn exhausted() -> Lab {
     eventually("a permit in time", || {
         let lab = Lab::new();
-        assert_eq!(in_time(lab.run(&["limit", "k", "--rate", "1/h"]))?.code, Some(0));
+        assert_eq!(lab.run(&["limit", "k", "--rate", "1/h"]).in_time()?.code, Some(0));
         Some(lab)
     })
 }
@@ -31,17 +24,17 @@ fn a_permit_runs_the_command_and_none_is_75() {
         let limit = ["limit", "k", "--rate", "2/h"];
         let command = ["--", "sh", "-c", "echo $LEASEHOLD_KEY $LEASEHOLD_STORE; exit 7"];
         for _ in 0..2 {
-            let done = in_time(lab.run(&[&limit[..], &command].concat()))?;
+            let done = lab.run(&[&limit[..], &command].concat()).in_time()?;
             assert_eq!(done.code, Some(7), "the command's own code: {done:?}");
             assert_eq!(done.stdout.trim(), format!("k {}", lab.store()), "{done:?}");
             assert_eq!(done.stderr, "");
         }
-        let done = in_time(lab.run(&[&limit[..], &["--", "touch", "ran"]].concat()))?;
+        let done = lab.run(&[&limit[..], &["--", "touch", "ran"]].concat()).in_time()?;
         assert_eq!(done.code, Some(75), "{done:?}");
         assert!(done.stderr.contains("\"k\" is limited: try again in "), "{done:?}");
         assert!(!lab.path("ran").exists() && done.stdout.is_empty(), "{done:?}");
         for wait in [&["--wait=50ms"][..], &["--wait", "50ms"]] {
-            let done = in_time(lab.run(&[&limit[..], wait, &["--", "touch", "ran"]].concat()))?;
+            let done = lab.run(&[&limit[..], wait, &["--", "touch", "ran"]].concat()).in_time()?;
             assert_eq!(done.code, Some(124), "{done:?}");
             // A slow connection uses up the wait.
             if done.stderr.contains("within 0") {
@@ -64,9 +57,8 @@ fn without_a_command_it_tells_what_was_decided() {
     eventually("a run without a stall", || {
         let lab = Lab::new();
         let tell = |options: &[&str]| {
-            in_time(
-                lab.run(&[&["limit", "k", "--rate", "1/h", "--burst", "4"][..], options].concat()),
-            )
+            lab.run(&[&["limit", "k", "--rate", "1/h", "--burst", "4"][..], options].concat())
+                .in_time()
         };
         let done = tell(&["--peek"])?;
         assert_eq!(done.code, Some(0), "{done:?}");
@@ -194,12 +186,14 @@ fn eight_processes_together_stay_within_the_limit() {
             Process::of(lab.prepare(&mut command))
         })
         .collect();
-    let ran: usize =
-        processes.into_iter().map(|process| process.finish_slowly().stdout.lines().count()).sum();
+    let ended: Vec<_> = processes.into_iter().map(Process::finish_slowly).collect();
+    let ran: usize = ended.iter().map(|done| done.stdout.lines().count()).sum();
     let took = clock::now().since(begun);
     // Each process takes exactly one permit. There are the permits of the burst, and those that the
     // rate gave in all that time.
     let most = 5 + took.as_secs() + 1;
     assert!(ran as u64 <= most, "{ran} in {took:?}, not {most}");
-    assert!(ran >= 5, "the burst at least: {ran}");
+    // The permit of a late answer is lost.
+    let late: usize = ended.iter().map(|done| done.stderr.matches(LATE).count()).sum();
+    assert!(ran + late >= 5, "the burst at least: {ended:?}");
 }

@@ -11,7 +11,7 @@ use serde_json::{Value, json};
 
 use crate::lab::{Finished, Lab, SHORT_LEASE, eventually};
 use crate::serve::access::{entry, guarded};
-use crate::serve::gateway::send;
+use crate::serve::gateway::{in_time, send};
 
 fn rules() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("../../docs/prometheus")
@@ -67,7 +67,8 @@ fn the_gateway_shows_what_happens_to_its_locks() {
     let refused = gateway.post("/v1/locks/other/acquire", &json!({}));
     assert_eq!(refused.status, 409);
     gateway.release("jobs%2F7", &hold["token"]);
-    let asked = gateway.post("/v1/limits/jobs%2Fapi/take", &json!({ "rate": "1/h", "burst": 2 }));
+    let rate = json!({ "rate": "1/h", "burst": 9 });
+    let asked = in_time(|| gateway.post("/v1/limits/jobs%2Fapi/take", &rate));
     assert_eq!(asked.status, 200, "{asked:?}");
     let leader = gateway.post("/v1/elections/boss/campaign", &json!({})).body;
 

@@ -4,6 +4,7 @@
 use std::io::{BufRead as _, BufReader};
 
 use crate::lab::{Finished, LEASEHOLD, Lab, eventually, signal};
+use crate::serve::gateway::in_time;
 use leasehold_testbed::{Etcd, Postgres, Redis, ZooKeeper};
 use serde_json::{Value, json};
 
@@ -112,7 +113,9 @@ impl Limited {
         let turn = &run["turn"];
         let end = json!({ "token": turn["token"], "fence": turn["fence"], "ok": true });
         ask("/v1/jobs/jobs%2Fp/end", end);
-        ask("/v1/limits/jobs%2Fm/take", json!({ "rate": "100/s" }));
+        let rate = json!({ "rate": "100/s" });
+        let taken = in_time(|| gateway.post("/v1/limits/jobs%2Fm/take", &rate));
+        assert_eq!(taken.status, 200, "{taken:?}");
     }
 }
 

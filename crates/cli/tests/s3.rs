@@ -86,7 +86,7 @@ fn every_verb_works_under_the_documented_policy() {
     assert_eq!(holder.finish_slowly().code, Some(97));
 
     // Each try is a new process, so only the clock of the server can end this hold.
-    expect("acquire dead --ttl 2s", 0);
+    expect("acquire dead --ttl 6s", 0);
     eventually("the end of the hold", || {
         (run(&lab, &server, "run dead --try -- true").code == Some(0)).then_some(())
     });

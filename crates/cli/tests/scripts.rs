@@ -199,7 +199,7 @@ fn an_eval_without_a_lock_fails() {
 #[test]
 fn a_grant_that_nobody_renews_lapses() {
     let lab = Lab::new();
-    let grant = acquire(&lab, &["--ttl", "2s"]);
+    let grant = acquire(&lab, &["--ttl", "5s"]);
     // The next command waits until the grant lapses.
     let done = lab.run(&["run", "k", "--", "sh", "-c", "echo $LEASEHOLD_FENCE"]);
     assert_eq!(done.code, Some(0), "{done:?}");

@@ -1,6 +1,6 @@
 //! `leasehold run --shared` and `--slots`: several holders at a time.
 
-use crate::lab::{BRIEF, LEASEHOLD, Lab};
+use crate::lab::{ANSWERED, LEASEHOLD, Lab};
 
 /// Holds the lock until the file `go` is there.
 const HOLD: &str = "while ! test -e go; do sleep 0.02; done; echo $LEASEHOLD_FENCE >> fences";
@@ -156,7 +156,7 @@ fn several_keys_are_held_together_or_not_at_all() {
     let busy = lab.run(&["run", "c", "--and", "a", "--try", "--", "true"]);
     let told = busy.stderr.contains("\"c\", \"a\" are not all free");
     assert!(busy.code == Some(75) && told, "{busy:?}");
-    let late = lab.run(&["run", "c", "--and", "b", BRIEF, "--", "true"]);
+    let late = lab.run(&["run", "c", "--and", "b", ANSWERED, "--", "true"]);
     let told = late.stderr.contains("could not lock all keys")
         && late.stderr.contains("\"c\", \"b\" were not all granted");
     assert!(late.code == Some(124) && told, "{late:?}");

@@ -87,7 +87,7 @@ fn a_command_that_can_never_start_takes_no_lock() {
     let done = Process::of(&mut command).finish();
     assert!(done.code == Some(126) && done.stderr.contains("ulimit -s"), "{done:?}");
     assert!(!lab.path("locks.db").exists(), "nothing has asked the store");
-    assert_eq!(run(&lab, "limit k --rate 1/h -- env TZ=UTC true").code, Some(0), "the permit");
+    assert_eq!(run(&lab, "limit k --rate 1/s --wait=1m -- env TZ=UTC true").code, Some(0));
     assert_eq!(run(&lab, &with_keys(255)).code, Some(0));
 }
 

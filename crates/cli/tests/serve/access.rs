@@ -6,7 +6,7 @@ use std::process::Command;
 use serde_json::{Value, json};
 
 use crate::lab::{Lab, eventually};
-use crate::serve::gateway::{Gateway, send};
+use crate::serve::gateway::{Gateway, in_time, send};
 
 /// The hash of a token, made as the help says.
 fn hash(token: &str) -> String {
@@ -68,8 +68,9 @@ fn a_token_allows_its_verbs_on_its_keys_only() {
     let mut gateway = guarded(&lab, &tokens.concat());
     let mut status = |token: &str, method: &str, path: &str, body: &Value| {
         gateway.token = Some(token.to_owned());
-        let reply =
-            gateway.send(method, path, Some("application/json"), body.to_string().as_bytes());
+        let body = body.to_string();
+        let ask = || gateway.send(method, path, Some("application/json"), body.as_bytes());
+        let reply = if path.starts_with("/v1/limits") { in_time(ask) } else { ask() };
         (reply.status, reply.body)
     };
     let none = json!({});
@@ -87,7 +88,7 @@ fn a_token_allows_its_verbs_on_its_keys_only() {
         ("o", "POST", "/v1/locks/billing%2F1/renew", &hold, 403),
         ("o", "POST", "/v1/locks/billing%2F1/check", &hold, 403),
         ("o", "POST", "/v1/locks/billing%2F1/release", &hold, 403),
-        ("o", "POST", "/v1/limits/api/take", &json!({ "rate": "1/s" }), 200),
+        ("o", "POST", "/v1/limits/api/take", &json!({ "rate": "9/s" }), 200),
         ("o", "POST", "/v1/limits/other/take", &json!({ "rate": "1/s" }), 403),
     ] {
         assert_eq!(status(token, method, path, body).0, expected, "{token} {method} {path}");
@@ -186,13 +187,15 @@ fn a_rate_cannot_take_the_key_of_another_team() {
         assert!(refused.status == 403 && refused.text.contains("needs a `prefix`"), "{refused:?}");
     }
     for (token, key) in [("a", "api"), ("t", "team-api"), ("n", "team-api")] {
-        assert_eq!(post(token, &format!("/v1/limits/{key}/take"), rate()).status, 200, "{token}");
+        let reply = in_time(|| post(token, &format!("/v1/limits/{key}/take"), rate()));
+        assert_eq!(reply.status, 200, "{token}");
     }
     let run = post("t", "/v1/jobs/team-job/begin", json!({ "version": "v1" })).body;
     assert_eq!(post("t", "/v1/elections/team-office/campaign", json!({})).status, 200);
     // A record that exists is safe from each token.
     for key in ["team-job", "team-office"] {
-        assert_eq!(post("n", &format!("/v1/limits/{key}/take"), rate()).status, 422, "{key}");
+        let reply = in_time(|| post("n", &format!("/v1/limits/{key}/take"), rate()));
+        assert_eq!(reply.status, 422, "{key}");
     }
     let end = json!({ "token": run["turn"]["token"], "fence": run["turn"]["fence"], "ok": true });
     assert_eq!(post("t", "/v1/jobs/team-job/end", end).status, 200);

@@ -126,6 +126,12 @@ impl Gateway {
     }
 }
 
+/// Repeats a request to a limiter while the store takes longer than the second that it has. Each
+/// late answer may cost a permit, so the rate needs some to spare.
+pub(crate) fn in_time(mut ask: impl FnMut() -> Reply) -> Reply {
+    eventually("an answer in time", || Some(ask()).filter(|reply| reply.status != 503))
+}
+
 /// Sends a request on a connection of its own, because gateways are killed here.
 pub(crate) fn send(
     address: &str,

@@ -2,7 +2,7 @@
 
 use serde_json::json;
 
-use crate::lab::Lab;
+use crate::lab::{Lab, eventually};
 use crate::serve::gateway::{Gateway, over_each};
 
 #[test]
@@ -141,8 +141,12 @@ fn share_a_rate(gateways: &[Gateway; 2], key: &str) -> bool {
     let listed = json!({
         "key": key, "rate": "4/d", "limit": 4, "remaining": 0, "taken": 2, "refused": 1,
     });
-    let rates = gateways[0].get("/v1/limits").body["rates"].clone();
-    assert!(rates.as_array().unwrap().contains(&listed), "{rates}");
+    // The list lacks a rate for which the store answers late.
+    let found = eventually("the rate in the list", || {
+        let list = gateways[0].get("/v1/limits").body;
+        list["rates"].as_array()?.iter().find(|rate| rate["key"] == key).cloned()
+    });
+    assert_eq!(found, listed);
     true
 }
 

@@ -28,7 +28,7 @@ const JSON: [&str; 19] = [
     "jobs --json",
     "history job --json",
     "history broken --json",
-    "limit api --rate 3/day --json",
+    "limit api --rate 3/day --json --wait",
     "advise job --json",
     "doctor --json",
     "fence check report --fence 2 --fences fences.db --json",

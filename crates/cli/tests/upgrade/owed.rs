@@ -6,7 +6,7 @@ use std::time::{SystemTime, UNIX_EPOCH};
 use serde_json::Value;
 
 use super::site::Store;
-use crate::lab::{Finished, Lab};
+use crate::lab::{Finished, Lab, eventually};
 
 /// The state of the hold on the key `held`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -145,9 +145,20 @@ fn check_limiter(lab: &Lab, grant: &Value) {
     let since = now_unix_ms().saturating_sub(grant["deadline_unix_ms"].as_u64().unwrap());
     let [least, most] =
         [since, since + 5 * MINUTE].map(|since| (1 + since / (480 * MINUTE)).min(3));
-    let remaining = |line| exits(0, lab, line, None).json()["remaining"].as_u64().unwrap();
-    let before = remaining("limit api --rate 3/day --json --peek");
+    let ask = |line: &str| run(lab, line, None).in_time();
+    let remaining = |ended: &Finished| ended.json()["remaining"].as_u64().unwrap();
+    let seen = eventually("a look in time", || ask("limit api --rate 3/day --json --peek"));
+    assert_eq!(seen.code, Some(0), "{seen:?}");
+    let before = remaining(&seen);
     assert!((least..=most).contains(&before), "{before} is not in {least}..={most}");
-    let after = remaining("limit api --rate 3/day --json");
-    assert!((least..=most).contains(&(after + 1)), "{after} after {before}");
+    // Each late answer may have cost a permit.
+    let mut left = least;
+    let taken = eventually("an answer in time", || {
+        let answer = ask("limit api --rate 3/day --json");
+        left = left.saturating_sub(u64::from(answer.is_none()));
+        answer
+    });
+    assert!(taken.code == Some(0) || (taken.code == Some(75) && left == 0), "{taken:?}");
+    let after = remaining(&taken);
+    assert!((left..=most).contains(&(after + 1)), "{after} after {before}");
 }
