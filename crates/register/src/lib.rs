@@ -8,6 +8,7 @@ mod lane;
 mod memory;
 mod options;
 mod outside;
+mod overtaken;
 mod pending;
 mod register;
 mod service;

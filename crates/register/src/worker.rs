@@ -12,6 +12,7 @@ use tokio::sync::oneshot;
 
 use crate::flight::{Landed, SLOW, fly};
 use crate::lane::{Lane, Reply, Request, Standstill};
+use crate::overtaken::{self, Overtaken};
 use crate::pending::Pending;
 use crate::register::Register;
 use crate::service::{self, Proposal, Service, Snapshot};
@@ -297,10 +298,17 @@ impl<R: Register> Worker<R> {
             std::mem::replace(&mut state.is_in_doubt, true)
         };
         let swap = || self.service.swap(&self.lane.key, base, proposal);
+        let (key, sent) = (&self.lane.key, clock::now());
+        let watch = overtaken::watch(&self.service, key, &self.batch, base, proposal.nonce);
         let landed = tokio::select! {
             biased;
             landed = fly(&self.lane, &self.batch, swap) => landed,
-            () = self.overtaken(base, proposal) => None,
+            Some(overtaken) = watch => match overtaken {
+                Overtaken::Certainly => {
+                    Some(Landed { answer: Ok((None, clock::now().since(sent))), was_copied: false })
+                }
+                Overtaken::Probably => None,
+            },
         };
         let unanswered = || Landed { answer: Err(Failure::unanswered(SLOW)), was_copied: true };
         let Landed { answer, was_copied } = landed.unwrap_or_else(unanswered);
@@ -333,24 +341,6 @@ impl<R: Register> Worker<R> {
             Some(failure) => self.after_failure(failure, is_unknown).map(Err),
             None => self.after_conflict(base).map(Err),
         }
-    }
-
-    /// Resolves if another write has landed before a holder's write that is slower than announced.
-    /// The holder has no time to wait for the conflict.
-    async fn overtaken(&self, base: &Snapshot<R::Version>, proposal: &Proposal) {
-        let mut entries = self.requests().filter_map(|request| request.entry(&base.view));
-        if let Some(hold) = entries.find(|entry| entry.fence.is_some()) {
-            tokio::time::sleep((SLOW * 3).max(base.view.pace(hold.beat).trip * 2)).await;
-            while let Ok(read) = self.service.read(&self.lane.key, &base.view).await
-                && !read.nonces.contains(proposal.nonce)
-            {
-                if read.nonces.all() != base.nonces.all() && !read.view.is_behind() {
-                    return;
-                }
-                tokio::time::sleep(SLOW).await;
-            }
-        }
-        std::future::pending::<()>().await;
     }
 
     fn after_failure(&mut self, failure: Failure, is_unknown: bool) -> Result<Attempt, Failure> {

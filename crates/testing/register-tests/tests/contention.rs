@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use futures::future::join_all;
 use leasehold::store::{Claim, Enter, Place, Store};
-use leasehold::{Claimed, Client, ErrorKind, Note, Released, clock};
+use leasehold::{Away, Claimed, Client, ErrorKind, Note, Released, clock};
 use leasehold_register::{MemoryRegister, RegisterStore};
 
 use crate::faulty::{Fault, Faulty};
@@ -117,4 +117,29 @@ async fn after_a_conflict_only_a_waiter_pauses() {
         let sent = u32::try_from(requests(&alice.store).iter().sum::<usize>()).unwrap();
         assert_eq!(clock::now().since(began) > round_trip * sent, pauses);
     }
+}
+
+/// Whether a limiter whose write hangs decides without the store.
+async fn decides_alone(has_rival: bool) -> bool {
+    let server = server();
+    let [ours, theirs] = [(); 2].map(|()| RegisterStore::new(Faulty::new(&server)));
+    let [limiter, rival] = [ours.clone(), theirs].map(|store| {
+        let client = Client::builder().store(store).build().unwrap();
+        client.limiter("k", "10/h", Away::Open).unwrap()
+    });
+    assert!(limiter.try_acquire(1).await.unwrap().allowed);
+    ours.register().planned.lock().push(Fault::Hangs);
+    let meanwhile = async {
+        pass(Duration::from_millis(100)).await;
+        assert!(!has_rival || rival.try_acquire(9).await.unwrap().allowed);
+    };
+    let (decision, ()) = tokio::join!(limiter.try_acquire(1), meanwhile);
+    let decision = decision.unwrap();
+    assert_eq!(decision.allowed, decision.alone, "{decision:?}");
+    decision.alone
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_limiter_tells_a_slow_lost_race_from_an_outage() {
+    assert_eq!([decides_alone(true).await, decides_alone(false).await], [false, true]);
 }
