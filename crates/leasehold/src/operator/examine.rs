@@ -275,10 +275,10 @@ fn judge_time(timing: Timing, found: &mut Examination) {
             format!(
                 "Requests took up to {slowest:.1?}. With a TTL of {ttl:?}, a hold is renewed every \
                  {:.1?}. No hold is lost if the store does not answer for up to about \
-                 {silence:.1?}. In a longer outage, a holder with a grace of {:.1?} goes on for at \
+                 {silence:.1?}. In a longer outage, a holder with a grace of {:.1}s goes on for at \
                  least {room:.1?}.",
                 timing.renew_every(),
-                timing.grace()
+                timing.grace().as_secs_f64()
             ),
         )
     });
