@@ -12,6 +12,7 @@ from .errors import Cancelled
 from .holds import Held
 from .outer import caller
 from .shapes import KeyEvent
+from .statements import statement_of, watched
 from .steps import Cancel, Steps, raise_if, running_task
 from .way import Feed
 
@@ -44,12 +45,19 @@ class Block(Generic[Entered]):
         return take(*arguments, **self._options)
 
     def __enter__(self) -> Entered:
+        statement = statement_of(self)
         held = run(self._begin(), self._options.get("cancel"))
         if held is not None:
+            try:
+                held._end_with(statement, held._abandon)
+            except BaseException:  # of a signal that came with the grant
+                held._abandon()
+                raise
             held._enter(caller(), self._options)
             self._held = held
         return held
 
+    @watched
     def __exit__(
         self,
         kind: type[BaseException] | None,
@@ -62,14 +70,20 @@ class Block(Generic[Entered]):
 
     async def __aenter__(self) -> Entered:
         refuse_cancel(self._options)
-        task = need_asyncio()
+        statement, task = statement_of(self), need_asyncio()
         held = await run_async(self._begin(), False, task)
         if held is not None:
+            try:
+                held._end_with(statement, held._abandon)
+            except BaseException:  # of a signal that came with the grant
+                held._abandon()
+                raise
             held._interrupt_on_loss(task, self._maker)
             held._enter(task, self._options)
             self._held = held
         return held
 
+    @watched
     async def __aexit__(
         self,
         kind: type[BaseException] | None,

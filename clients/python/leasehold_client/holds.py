@@ -9,12 +9,13 @@ from collections.abc import Callable
 from types import TracebackType
 from typing import Any, TypeVar
 
-from .drivers import need_asyncio, run, run_async
+from .drivers import abandon, need_asyncio, run, run_async
 from .errors import Error, Invalid, Lost
 from .forks import process_id
 from .outer import caller, note_block
 from .process import this_process
-from .steps import Cancel, Steps, call_soon, running_task
+from .statements import statement_of, watched
+from .steps import Cancel, Pending, Steps, call_soon, running_task
 from .way import Grip, Way
 
 Hold = TypeVar("Hold", bound="Held")
@@ -29,6 +30,8 @@ class Held:
     _is_recalled = False
     #: The thread or task whose block has the hold.
     _runner: weakref.ref[Any] | None = None
+    #: Calls back if the `with` statement ends before the hold.
+    _statement: weakref.ref[Any] | None = None
     _is_detached = False
     _interruption: Interruption | None = None
 
@@ -49,9 +52,11 @@ class Held:
         raise TypeError("a hold belongs to its process: pass on the token of `detach()`")
 
     def __enter__(self: Hold) -> Hold:
+        self._end_with(statement_of(self), self._abandon)
         self._enter(caller(), None)
         return self
 
+    @watched
     def __exit__(
         self,
         kind: type[BaseException] | None,
@@ -61,12 +66,14 @@ class Held:
         run(self._leave(error), None, True)
 
     async def __aenter__(self: Hold) -> Hold:
-        task = need_asyncio()
+        statement, task = statement_of(self), need_asyncio()
+        self._end_with(statement, self._abandon)
         if not self._is_over():
             self._interrupt_on_loss(task, None)
         self._enter(task, None)
         return self
 
+    @watched
     async def __aexit__(
         self,
         kind: type[BaseException] | None,
@@ -145,8 +152,18 @@ class Held:
         return self._is_recalled or (self.remaining() <= 0.0 and not self._is_released)
 
     def _forget(self) -> None:
-        self._is_released = True
+        self._is_released, self._statement = True, None
         self._keeper.holds.discard(self)
+
+    def _end_with(self, statement: weakref.ref[Any] | None, end: Callable[[Any], None]) -> None:
+        if statement is not None and not self._is_released:
+            self._statement = weakref.ref(statement(), end)
+
+    def _abandon(self, _statement: object = None) -> None:
+        """Releases in the background, after an exception has cut off the end of the block."""
+        if self._keeper.ending_thread is None:
+            self._forget()
+            abandon(self._grip.release(), Pending(), True, self._process)
 
     def _lose(self) -> None:
         if not self._is_over():
@@ -191,6 +208,7 @@ class Held:
 
     def _leave(self, error: BaseException | None) -> Steps[None]:
         """Ends the hold after its block."""
+        was_released = self._is_released
         try:
             if not self._is_recalled:
                 yield from self._finish(error)
@@ -202,6 +220,10 @@ class Held:
         except Error:
             # The end of the program may overtake the release of a daemon thread.
             self._keeper.stop_if_ending()
+            raise
+        except BaseException:
+            if not was_released:
+                self._abandon()
             raise
         finally:
             self._runner = None

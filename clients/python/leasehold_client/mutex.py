@@ -4,12 +4,13 @@ from __future__ import annotations
 
 import threading
 from types import TracebackType
-from typing import Any, cast
+from typing import Any
 
 from .calls import Calls
 from .drivers import run
 from .forks import process_id
 from .holds import Held
+from .statements import statement_of, watched
 from .steps import now
 
 
@@ -30,7 +31,8 @@ class Mutex:
 
     def acquire(self, blocking: bool = True, timeout: float = -1) -> bool:
         """Returns whether the lock was taken. Trouble with the store is an exception."""
-        turn, begun = self._turns.setdefault(process_id(), threading.Lock()), now()
+        process = process_id()
+        turn, begun = self._turns.setdefault(process, threading.Lock()), now()
         if not turn.acquire(blocking, timeout):
             return False
         wait = None if blocking and timeout < 0 else max(0.0, begun + timeout - now())
@@ -42,7 +44,7 @@ class Mutex:
         if held is None:
             turn.release()
             return False
-        self._holds[process_id()] = held
+        self._holds[process] = held
         return True
 
     def release(self) -> None:
@@ -54,9 +56,17 @@ class Mutex:
         return self.held is not None or run(self._calls.is_locked(self.key))
 
     def __enter__(self) -> Held:
+        statement, process = statement_of(self), process_id()
         self.acquire()
-        return cast("Held", self.held).__enter__()
+        held = self._holds[process]
+        try:
+            held._end_with(statement, lambda _: self._abandon(held))
+        except BaseException:  # of a signal that came with the grant
+            self._abandon(held)
+            raise
+        return held.__enter__()
 
+    @watched
     def __exit__(
         self,
         kind: type[BaseException] | None,
@@ -64,6 +74,12 @@ class Mutex:
         traceback: TracebackType | None,
     ) -> None:
         self._end(error)
+
+    def _abandon(self, held: Held) -> None:
+        held._abandon()
+        if self.held is held:
+            del self._holds[process_id()]
+            self._turns[process_id()].release()
 
     def _end(self, error: BaseException | None) -> None:
         held = self._holds.pop(process_id(), None)
