@@ -35,7 +35,7 @@ pub(crate) struct RawScripts {
     connections: Vec<MultiplexedConnection>,
     /// The acquire and the release, each with the numbers of its keys and its arguments.
     scripts: [(Script, usize, usize); 2],
-    names: [String; 5],
+    names: [String; 6],
 }
 
 impl RawScripts {
@@ -44,10 +44,10 @@ impl RawScripts {
         let parts = [
             ("the acquire is a script too", [(SET, 1, 2), give]),
             ("a fence that follows the server's clock", [(FENCED, 2, 3), give]),
-            ("the holder's name, and a look for waiters", [(ENTER, 3, 5), (LEAVE, 2, 1)]),
-            ("the names of the line's keys", [(ENTER, 5, 5), (LEAVE, 5, 1)]),
+            ("the holder's name, and a look for waiters", [(ENTER, 4, 5), (LEAVE, 2, 1)]),
+            ("the names of the line's keys", [(ENTER, 6, 5), (LEAVE, 5, 1)]),
         ];
-        // Redlock has three keys.
+        // Redlock has no line.
         let parts = &parts[..if urls.len() == 1 { 4 } else { 3 }];
         let mut steps: Vec<Step> = Vec::new();
         for (number, (part, scripts)) in parts.iter().enumerate() {
@@ -56,9 +56,11 @@ impl RawScripts {
                 client.get_multiplexed_async_connection().await.unwrap()
             };
             let connections = join_all(urls.iter().map(connect)).await;
-            let scripts =
-                scripts.map(|(text, keys, arguments)| (Script::new(text), keys, arguments));
-            let names = ["lock", "meta", "line", "wait", "hold"]
+            let scripts = scripts.map(|(text, keys, arguments)| {
+                // The tombstone is the last key.
+                (Script::new(&text.replace("KEYS[6]", "KEYS[#KEYS]")), keys, arguments)
+            });
+            let names = ["lock", "meta", "line", "wait", "hold", "late"]
                 .map(|kind| format!("raw:{{step}}:{kind}:{number}"));
             steps.push((part, Box::new(Self { connections, scripts, names })));
         }
