@@ -77,7 +77,7 @@ func (p *problem) err() error {
 
 func programError(program string, cause error) error {
 	return fmt.Errorf("%w %q: %w; install leasehold 0.2.0 or later (in its checkout: "+
-		"cargo install --locked --path crates/cli --features all-stores), "+
+		"cargo install --locked --profile source --path crates/cli), "+
 		"and put it into PATH or name it in LEASEHOLD_PROGRAM",
 		ErrProgram, program, cause)
 }

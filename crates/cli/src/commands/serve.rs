@@ -74,7 +74,7 @@ pub(crate) async fn serve(args: &ServeArgs, common: &Common, output: Output) -> 
     if option_env!("LEASEHOLD_QUICK_BUILD").is_some() {
         output.warn(
             "./leasehold is not optimised, and serves about a third as many requests as a release; \
-             build that with: cargo install --locked --path crates/cli --features all-stores",
+             optimise it with: cargo install --locked --profile source --path crates/cli",
         );
     }
     // HUP asks a server to read its files again, and the gateway does this by itself.

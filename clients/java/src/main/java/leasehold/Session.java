@@ -21,7 +21,7 @@ final class Session {
     private static final long PROTOCOL = 1;
     private static final int EXIT_USAGE = 64;
     private static final String INSTALL = ". Install leasehold 0.2.0 or later: in its checkout, run `cargo install"
-            + " --locked --path crates/cli --features all-stores` (docs/install.md has other ways). Then put it into"
+            + " --locked --profile source --path crates/cli` (docs/install.md has other ways). Then put it into"
             + " PATH, or name it in LEASEHOLD_PROGRAM or with `Leasehold.builder().program(...)`";
     /** The timer sleeps by the monotonic clock. So it sees the end of a suspend after this time at most. */
     private static final long LONGEST_SLEEP = TimeUnit.MILLISECONDS.toNanos(100);
