@@ -179,7 +179,7 @@ fn run_row(run: &PastRun, now: Duration) -> [String; 6] {
         };
         return ["-".into(), period, "-".into(), "-".into(), "-".into(), result];
     }
-    let code = run.code.filter(|_| run.state == RunState::Failed);
+    let code = run.code.filter(|_| run.state != RunState::Succeeded);
     let code = code.map(|code| format!(" with exit code {code}"));
     let code = code.unwrap_or_else(|| killed(run.signal));
     [

@@ -53,13 +53,22 @@ pub(crate) fn check(command: &[OsString], locks: &[Lock], store: &str) -> Result
     child::check(command, size + store.len() + OTHERS)
 }
 
-/// How the work of a hold ended. Returns `None` for work that was interrupted or lost its lock. The
-/// next host then tries, unless the work took up the longest time of the hold.
-fn finished(result: &SupervisionResult) -> Option<Ended> {
+/// How the work of a hold ended.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum WorkEnd {
+    Finished(Ended),
+    /// It was interrupted or lost its lock. The next host then tries, unless the work took up the
+    /// longest time of the hold.
+    BrokenOff,
+    /// The command could not start, with this exit code. The next host tries.
+    NotStarted(u8),
+}
+
+fn finished(result: &SupervisionResult) -> WorkEnd {
     let done = result.ended == Ended::Exited(0);
     let interrupted = result.interrupted || was_told_to_end(result.ended);
     let broken_off = result.lost || result.unguarded || (interrupted && !done);
-    (!broken_off).then_some(result.ended)
+    if broken_off { WorkEnd::BrokenOff } else { WorkEnd::Finished(result.ended) }
 }
 
 /// Whether a signal told the command to end. systemd and a terminal that closes signal all
@@ -88,7 +97,7 @@ impl CommandHold {
         }
     }
 
-    async fn end(self, work: Option<Ended>) -> leasehold::Result<Released> {
+    async fn end(self, work: WorkEnd) -> leasehold::Result<Released> {
         match self {
             Self::Locks(guard, others) => {
                 let all = std::iter::once(guard).chain(others).map(Guard::release);
@@ -106,9 +115,10 @@ impl CommandHold {
             Self::Office(leader) => leader.resign().await,
             Self::Turn(turn) => {
                 let recorded = match work {
-                    Some(Ended::Exited(code)) => turn.end(code == 0, Some(code)).await,
-                    Some(Ended::Killed(signal)) => turn.fail_by_signal(signal).await,
-                    None => return turn.give_up().await,
+                    WorkEnd::Finished(Ended::Exited(code)) => turn.end(code == 0, Some(code)).await,
+                    WorkEnd::Finished(Ended::Killed(signal)) => turn.fail_by_signal(signal).await,
+                    WorkEnd::BrokenOff => return turn.give_up().await,
+                    WorkEnd::NotStarted(code) => return turn.give_up_with_code(code.into()).await,
                 };
                 match recorded {
                     Ok(()) => Ok(Released::Held),
@@ -176,7 +186,7 @@ impl Execution<'_> {
                 Err(error) => cannot_start(&command[0], &error),
                 Ok(_) => not_begun(&self.hold.all()).await,
             };
-            self.release(None).await?;
+            self.release(WorkEnd::NotStarted(failure.code)).await?;
             return Err(failure);
         };
         let result = supervisor.watch().await?;
@@ -207,11 +217,12 @@ impl Execution<'_> {
         environment
     }
 
-    /// Releases the hold after its work, which is `None` if it did not end or never began. Returns
-    /// whether the hold was ours to the end, as far as the store could be asked.
-    async fn release(self, work: Option<Ended>) -> Result<bool, Failure> {
+    /// Releases the hold after its work. Returns whether the hold was ours to the end, as far as
+    /// the store could be asked.
+    async fn release(self, work: WorkEnd) -> Result<bool, Failure> {
         let good = self.hold.all().are_good();
-        let done = matches!(self.hold, CommandHold::Turn(_)) && work == Some(Ended::Exited(0));
+        let done = matches!(self.hold, CommandHold::Turn(_))
+            && work == WorkEnd::Finished(Ended::Exited(0));
         // If the success of a job is not written down, the job runs again. So the release waits for
         // as long as the success can be written.
         let patience =

@@ -92,7 +92,9 @@ pub(crate) async fn skipped(args: &OnceArgs, job: &Job, begin: &Begin, output: O
     // The outcome is certain, also if the store does not answer again.
     let times = tokio::time::timeout(TIMES, job.times()).await.ok().and_then(Result::ok).flatten();
     let (mut said, code) = match begin {
-        Begin::Ran(run) => (format!("{key:?} has been done: it began {}", began(run)), 0),
+        Begin::Ran(run) => {
+            (format!("{key:?} has been done: its latest run began {}", began(run)), 0)
+        }
         Begin::Failed(run) => (not_again(args, run), exit::FAILED),
         Begin::TooSoon(run) => {
             (format!("{key:?} is skipped, because it ran a moment ago: it began {}", began(run)), 0)

@@ -413,6 +413,13 @@ impl Turn {
         Ok(released)
     }
 
+    /// Like [`Turn::give_up`], for a program that could not start here. Records the exit code that
+    /// a shell has for the cause, such as 127.
+    pub async fn give_up_with_code(mut self, code: i32) -> Result<Released> {
+        self.state.code = Some(code);
+        self.give_up().await
+    }
+
     /// Records the end of the work, with the exit code of a program, and releases the lock.
     ///
     /// Its cancel safety and its errors are those of [`Turn::succeed`].

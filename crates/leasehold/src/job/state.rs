@@ -48,7 +48,7 @@ pub struct Run {
     pub ended: Option<Duration>,
     /// Whether the run succeeded; `None` as for `ended`, and if the run was interrupted.
     pub ok: Option<bool>,
-    /// The exit code, if a program was run and exited.
+    /// The exit code, if a program exited or could not start.
     pub code: Option<i32>,
     /// The number of the signal, if the run failed because a signal killed its program.
     pub signal: Option<i32>,
@@ -111,7 +111,7 @@ pub(super) struct JobState {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     ok: Option<bool>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    code: Option<i32>,
+    pub(super) code: Option<i32>,
     /// The run ended without success or failure.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     interrupted: bool,

@@ -65,7 +65,7 @@ pub struct PastRun {
     pub started: Duration,
     /// When the run ended, or the last missed period; `None` while it runs, and if its runner died.
     pub ended: Option<Duration>,
-    /// The exit code, if a program was run and exited.
+    /// The exit code, if a program exited or could not start.
     pub code: Option<i32>,
     /// The number of the signal, if the run failed because a signal killed its program.
     pub signal: Option<i32>,
