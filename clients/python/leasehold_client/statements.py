@@ -28,6 +28,11 @@ ENTERING = threading.local()
 class WatchedExit:
     def __init__(self, method: Callable[..., Any]) -> None:
         self._method, self._is_async = method, method.__name__ == "__aexit__"
+        functools.update_wrapper(self, method)
+
+    def __call__(self, *arguments: Any, **options: Any) -> Any:
+        """For mocks and tracers, which take the method from the dictionary of its class."""
+        return self._method(*arguments, **options)
 
     def __get__(self, manager: object, owner: type | None = None) -> Any:
         frame = sys._getframe().f_back
@@ -56,5 +61,5 @@ def watched(method: ExitMethod) -> ExitMethod:
 def statement_of(manager: object) -> weakref.ref[Any] | None:
     """Refers to an object that ends with the statement. `__enter__` calls this before it waits."""
     statement: weakref.ref[Any] | None = vars(ENTERING).pop("statement", None)
-    bound = statement and statement()
+    bound = None if statement is None else statement()
     return statement if bound is not None and bound.args[0] is manager else None

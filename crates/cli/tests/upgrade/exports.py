@@ -25,6 +25,8 @@ for name in leasehold_client.__all__:
                 print(f"{name} is {base.__name__}")
         for member in {member for base in ours for member in vars(base)}:
             value = inspect.getattr_static(exported, member)
+            if member in ("__exit__", "__aexit__"):  # these have a descriptor
+                value = getattr(exported, member)
             is_special = member.startswith("__") and inspect.isfunction(value)
             if not member.startswith("_") or (is_special and member != "__repr__"):
                 print(f"{name}.{member}")
