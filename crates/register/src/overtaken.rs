@@ -9,7 +9,7 @@ use crate::pending::Pending;
 use crate::register::Register;
 use crate::service::{Service, Snapshot};
 
-/// What a read shows about a write that is still under way.
+/// The fate of a write that is still under way, as a read shows it.
 pub(crate) enum Overtaken {
     /// Its version is gone, so it can only end in a conflict.
     Certainly,
