@@ -21,7 +21,8 @@ def add(name: str, texts: dict[str, str], homes: dict[str, str]) -> None:
     for node in ast.walk(tree):
         if isinstance(node, ast.ImportFrom) and (node.level or node.module == "__future__"):
             if node.level:
-                add(str(node.module), texts, homes)
+                path = name.split("/")[: -node.level] + str(node.module).split(".")
+                add("/".join(path), texts, homes)
             for number in range(node.lineno - 1, node.end_lineno or 0):
                 lines[number] = ""
     for node in tree.body:

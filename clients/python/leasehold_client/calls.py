@@ -57,7 +57,7 @@ class Calls:
         if self._is_store and (token is not None or tls is not None):
             raise ValueError("`token` and `tls` are for gateways: a store has both in its URL")
         if not self._is_store:
-            from .remote import checked_tls
+            from .http.transport import checked_tls
 
             self._context = checked_tls(addresses, token, tls)
             if demand is not None:
@@ -89,7 +89,7 @@ class Calls:
             way = EngineWay(self.addresses[0], self.options)
             self.addresses = (way.engine.url_for_others(self.addresses[0]),)
         else:
-            from .remote import GatewayWay
+            from .http.transport import GatewayWay
 
             way = GatewayWay(self.addresses, self.token, self._context)
         this_process().ways.add(way)

@@ -1,4 +1,4 @@
-"""What both ways do: gateways (`remote.py`), and the native engine (`engine.py`)."""
+"""What both ways do: gateways (`http/`), and the native engine (`engine.py`)."""
 
 from __future__ import annotations
 

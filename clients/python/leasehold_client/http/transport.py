@@ -1,4 +1,4 @@
-"""The way through gateways. It needs nothing but the standard library."""
+"""The calls of a client, as requests to gateways."""
 
 from __future__ import annotations
 
@@ -8,7 +8,7 @@ import socket
 import urllib.parse
 from typing import TYPE_CHECKING, Any
 
-from .errors import (
+from ..errors import (
     AWAY,
     Answer,
     Error,
@@ -18,17 +18,17 @@ from .errors import (
     holder_in,
     not_acquired,
 )
+from ..logs import warn
+from ..process import this_process
+from ..steps import Pause, Steps, Wait, now
+from ..way import Feed, Grip
+from ..wishes import MOST_OUTER, JobWish, LockWish, RateWish, Terms, end_of
 from .feeds import GatewayFeed
 from .gateways import ANSWER, PROMPT, Gateways, Probe, quoted
-from .logs import warn
 from .nesting import QUIET, Nesting
 from .permits import Permits
-from .process import this_process
 from .queues import Queues
 from .renewals import Lease, Renewals
-from .steps import Pause, Steps, Wait, now
-from .way import Feed, Grip
-from .wishes import MOST_OUTER, JobWish, LockWish, RateWish, Terms, end_of
 
 if TYPE_CHECKING:
     import ssl

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import threading
 
-from .steps import Pending, Result, Signal, Steps, Wait
+from ..steps import Pending, Result, Signal, Steps, Wait
 
 
 class Queues:

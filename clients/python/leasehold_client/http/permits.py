@@ -6,12 +6,12 @@ import math
 import re
 import threading
 
+from ..errors import AWAY, Answer, Error, Invalid
+from ..steps import Pause, Steps, Wait, now
+from ..wishes import RateWish, end_of
 from .answers import is_decision
-from .errors import AWAY, Answer, Error, Invalid
 from .gateways import ANSWER, PROMPT, Gateways, quoted
 from .queues import Queues
-from .steps import Pause, Steps, Wait, now
-from .wishes import RateWish, end_of
 
 UNITS = {"w": 604_800.0, "d": 86_400.0, "h": 3600.0, "m": 60.0, "s": 1.0, "ms": 0.001}
 LONG_UNITS = {"week": "w", "day": "d", "hour": "h", "hr": "h", "minute": "m", "min": "m"}

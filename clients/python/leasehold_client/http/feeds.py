@@ -2,11 +2,11 @@
 
 from __future__ import annotations
 
+from ..errors import Answer, error_of
+from ..logs import warn
+from ..steps import Pause, Steps, now
 from .answers import parsed
-from .errors import Answer, error_of
 from .gateways import ANSWER, Gateways
-from .logs import warn
-from .steps import Pause, Steps, now
 from .wire import LONGEST, Connection, NoAnswer
 
 

@@ -9,13 +9,13 @@ import sys
 import urllib.parse
 from typing import TYPE_CHECKING
 
+from ..errors import AWAY, Answer, Error, Unavailable, error_of
+from ..logs import warn
+from ..process import this_process
+from ..steps import Steps, Wait, now
+from ..version import __version__
 from .answers import is_answer, parsed
-from .errors import AWAY, Answer, Error, Unavailable, error_of
-from .logs import warn
-from .process import this_process
 from .queues import Queues
-from .steps import Steps, Wait, now
-from .version import __version__
 from .wire import GARBAGE, Connection, Host, NoAnswer, Unreachable, connect
 
 if TYPE_CHECKING:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import json
 
-from .errors import Answer
+from ..errors import Answer
 
 
 def parsed(said: bytes) -> Answer:

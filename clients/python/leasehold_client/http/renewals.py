@@ -6,12 +6,12 @@ import math
 import threading
 from collections.abc import Callable
 
+from ..background import background
+from ..errors import Answer, Error, Lost, error_of
+from ..steps import LOOK, Pause, Signal, Steps, Wait, now
+from ..wishes import Terms
 from .answers import has_fields
-from .background import background
-from .errors import Answer, Error, Lost, error_of
 from .gateways import ANSWER, SETTLED, Gateways, Probe, quoted
-from .steps import LOOK, Pause, Signal, Steps, Wait, now
-from .wishes import Terms
 
 RENEW_AT_LEAST = 50.0  # seconds, so that the gateway keeps the connection
 BATCH = 200_000  # bytes of one renewal: a gateway takes 256 KiB

@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
-from .errors import Answer, Error
-from .logs import warn
-from .wishes import LockWish
+from ..errors import Answer, Error
+from ..logs import warn
+from ..wishes import LockWish
 
 QUIET = 0.1  # seconds: the first request waits so long without naming the holds
 

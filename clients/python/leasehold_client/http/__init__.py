@@ -1,0 +1,1 @@
+"""The transport through gateways. It needs nothing but the standard library."""
