@@ -6,6 +6,10 @@
   <module name="FileTabCharacter"/>
   <module name="LineLength"><property name="max" value="120"/></module>
   <module name="NewlineAtEndOfFile"/>
+  <module name="SuppressionSingleFilter">
+    <property name="checks" value="MissingJavadocMethod"/>
+    <property name="files" value="leasehold.internal."/>
+  </module>
   <module name="TreeWalker">
     <module name="AvoidStarImport"/>
     <module name="ConstantName"/>

@@ -5,6 +5,8 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
+import leasehold.internal.Fields;
+import leasehold.internal.Threads;
 
 /**
  * A request that a thread waits for. Either its answer or its cancellation settles it, and never both.

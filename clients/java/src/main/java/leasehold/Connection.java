@@ -8,6 +8,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Supplier;
+import leasehold.internal.Fields;
+import leasehold.internal.Json;
+import leasehold.internal.Lease;
 
 /** The requests of a client. If the child has ended, the next request starts a new child. */
 final class Connection {

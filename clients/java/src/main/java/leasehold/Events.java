@@ -3,6 +3,8 @@ package leasehold;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
+import leasehold.internal.Fields;
+import leasehold.internal.Json;
 
 /** The present state of a key, and then each change. One thread at a time reads it, and any thread may close it. */
 public final class Events implements AutoCloseable {

@@ -4,6 +4,7 @@ import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.Lock;
+import leasehold.internal.Threads;
 
 /**
  * A distributed {@link Lock} that belongs to a thread, and is re-entrant for it. All instances of one client and one

@@ -2,6 +2,8 @@ package leasehold;
 
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
+import leasehold.internal.Fields;
+import leasehold.internal.Lease;
 
 /**
  * A lock that this process holds. It is renewed until it is released or lost. Any thread may use and release it.

@@ -1,5 +1,8 @@
 package leasehold;
 
+import leasehold.internal.Fields;
+import leasehold.internal.Lease;
+
 /** The hold of the leader of an election. Its fencing token is the term, and its release is the resignation. */
 public final class Leader extends Hold {
     Leader(Session session, Lease lease, String key) {

@@ -10,6 +10,10 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.locks.ReadWriteLock;
 import java.util.function.LongSupplier;
+import leasehold.internal.Fields;
+import leasehold.internal.Json;
+import leasehold.internal.Log;
+import leasehold.internal.Threads;
 
 /**
  * A client of one store. It is thread-safe, and one client is enough for a program.

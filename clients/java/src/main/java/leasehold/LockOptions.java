@@ -2,6 +2,7 @@ package leasehold;
 
 import java.time.Duration;
 import java.util.Objects;
+import leasehold.internal.Fields;
 
 /** The options of a hold. They are immutable: each method returns a copy. */
 public final class LockOptions {

@@ -4,6 +4,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.OptionalLong;
+import leasehold.internal.Json;
 
 /**
  * A holder, a waiter or a leader.

@@ -16,6 +16,9 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
+import leasehold.internal.Fields;
+import leasehold.internal.Json;
+import leasehold.internal.Threads;
 
 /** The child process, and the lines to and from it (docs/pipe.md). No method waits for room in the pipe. */
 final class Pipe {

@@ -1,6 +1,7 @@
 package leasehold;
 
 import java.util.Map;
+import leasehold.internal.Json;
 
 /** A failure on its way to the thread that throws it, so that the stack trace is that of the caller. */
 record Problem(String name, String detail) {

@@ -2,6 +2,9 @@ package leasehold;
 
 import java.time.Duration;
 import java.util.Map;
+import leasehold.internal.Fields;
+import leasehold.internal.Json;
+import leasehold.internal.Threads;
 
 /** A rate that all callers of a key share. It is immutable, and any thread may use it. */
 public final class RateLimiter {

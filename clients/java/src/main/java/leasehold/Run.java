@@ -1,5 +1,8 @@
 package leasehold;
 
+import leasehold.internal.Fields;
+import leasehold.internal.Lease;
+
 /**
  * The hold of the process that runs a job. End it with {@link #succeed} or {@link #fail}. A release without them gives
  * the job back, and the next process that asks runs it.

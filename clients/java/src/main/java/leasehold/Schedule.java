@@ -3,6 +3,7 @@ package leasehold;
 import java.time.Duration;
 import java.time.ZoneId;
 import java.time.ZoneOffset;
+import leasehold.internal.Fields;
 
 /** When a job is due, by the clock of the store. It is immutable: each method returns a copy. */
 public final class Schedule {

@@ -2,6 +2,7 @@ package leasehold;
 
 import java.util.ArrayList;
 import java.util.List;
+import leasehold.internal.Fields;
 
 /**
  * The holds that belong to each thread: those of a {@link FencedLock}, and those of a block. A hold from

@@ -12,6 +12,13 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BiConsumer;
 import java.util.function.LongSupplier;
+import leasehold.internal.Fields;
+import leasehold.internal.Json;
+import leasehold.internal.Lease;
+import leasehold.internal.Log;
+import leasehold.internal.Moment;
+import leasehold.internal.Signals;
+import leasehold.internal.Threads;
 
 /** One child process with its holds. This class has the four rules of a client in docs/pipe.md. */
 final class Session {

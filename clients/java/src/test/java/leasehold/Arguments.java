@@ -4,6 +4,7 @@ import java.time.Duration;
 import java.time.ZoneId;
 import java.util.List;
 import java.util.Map;
+import leasehold.internal.Fields;
 
 /** The arguments of a step. The options have the names of the gateway, and become those of the client. */
 record Arguments(List<?> values, Map<String, Object> options) {

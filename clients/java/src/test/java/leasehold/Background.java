@@ -7,6 +7,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import leasehold.internal.Threads;
 
 /** A call on a thread of its own. From Java 21 on, this is a virtual thread. */
 final class Background<T> implements AutoCloseable {

@@ -12,6 +12,7 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicLong;
+import leasehold.internal.Json;
 
 /** A child whose lines the test writes, so that it decides their order. The test also moves the wall clock. */
 final class FakeChild {

@@ -17,6 +17,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.ReadWriteLock;
 import java.util.stream.Stream;
+import leasehold.internal.Threads;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 

@@ -9,6 +9,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
+import leasehold.internal.Threads;
 
 /** A relay for TCP in front of Redis. It keeps its port while it is killed, so no other program can take the port. */
 final class Relay implements AutoCloseable {

@@ -6,6 +6,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
+import leasehold.internal.Threads;
 
 /** The programs that the tests start: {@code Scenes STORE SCENE KEY CODE}. */
 final class Scenes {

@@ -18,6 +18,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Stream;
+import leasehold.internal.Json;
 
 /** Carries out the steps of one case through the public API. */
 final class Steps {

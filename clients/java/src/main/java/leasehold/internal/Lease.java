@@ -1,4 +1,4 @@
-package leasehold;
+package leasehold.internal;
 
 import java.util.ArrayList;
 import java.util.List;
@@ -9,7 +9,7 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /** The one deadline of a hold. No method blocks or runs code of the user while it has the monitor. */
-final class Lease {
+public final class Lease {
     private final long number;
     private final long fence;
     private final Supplier<Moment> clock;
@@ -24,28 +24,28 @@ final class Lease {
     private boolean hasEnded;
     private Thread owner;
 
-    Lease(long number, long fence, Supplier<Moment> clock, Consumer<CompletableFuture<Void>> signal) {
+    public Lease(long number, long fence, Supplier<Moment> clock, Consumer<CompletableFuture<Void>> signal) {
         this.number = number;
         this.fence = fence;
         this.clock = clock;
         this.signal = signal;
     }
 
-    long number() {
+    public long number() {
         return number;
     }
 
-    long fence() {
+    public long fence() {
         return fence;
     }
 
     /** Only this thread can release the hold, so the end of the thread ends the hold. */
-    synchronized void belongTo(Thread thread) {
+    public synchronized void belongTo(Thread thread) {
         owner = thread;
     }
 
     /** Moves the deadline, unless it has passed: a loss is final. */
-    synchronized void extend(Moment asked, long leftMillis) {
+    public synchronized void extend(Moment asked, long leftMillis) {
         Moment now = clock.get();
         if (deadline != null && left(now) == 0) {
             return;
@@ -55,7 +55,7 @@ final class Lease {
     }
 
     /** The nanoseconds until the loss. This reads the clocks, so it is right directly after a pause. */
-    synchronized long left() {
+    public synchronized long left() {
         return left(clock.get());
     }
 
@@ -68,7 +68,7 @@ final class Lease {
     }
 
     /** Looks at the deadline. Returns the nanoseconds until the next look, or 0 if the child must be asked now. */
-    synchronized long look(Moment now) {
+    public synchronized long look(Moment now) {
         long left = left(now);
         if (left == 0) {
             return Long.MAX_VALUE;
@@ -82,7 +82,7 @@ final class Lease {
         return next;
     }
 
-    synchronized void lose(String why) {
+    public synchronized void lose(String why) {
         if (whyLost == null && !hasEnded) {
             whyLost = why;
             listeners.forEach(signal);
@@ -91,11 +91,11 @@ final class Lease {
     }
 
     /** Null unless the hold was lost before its end. */
-    synchronized String whyLost() {
+    public synchronized String whyLost() {
         return whyLost;
     }
 
-    synchronized CompletableFuture<Void> lost() {
+    public synchronized CompletableFuture<Void> lost() {
         left();
         CompletableFuture<Void> future = whyLost == null ? new CompletableFuture<>()
                 : CompletableFuture.completedFuture(null);
@@ -107,7 +107,7 @@ final class Lease {
     }
 
     /** Stops the deadline, so that {@link #whyLost} is final. Returns false if the hold had ended before. */
-    synchronized boolean end() {
+    public synchronized boolean end() {
         left();
         boolean isFirst = !hasEnded;
         hasEnded = true;
@@ -115,11 +115,11 @@ final class Lease {
         return isFirst;
     }
 
-    void markReleased() {
+    public void markReleased() {
         released.countDown();
     }
 
-    boolean awaitRelease(long nanos) throws InterruptedException {
+    public boolean awaitRelease(long nanos) throws InterruptedException {
         return released.await(nanos, TimeUnit.NANOSECONDS);
     }
 }

@@ -1,36 +1,36 @@
-package leasehold;
+package leasehold.internal;
 
 import java.time.Duration;
 
 /** Threads and waits. No thread of the client keeps the JVM running. */
-final class Threads {
+public final class Threads {
     /** A wait for at most so many nanoseconds. It returns whether the event has happened. */
-    interface Wait {
+    public interface Wait {
         boolean await(long nanos) throws InterruptedException;
     }
 
     private Threads() {
     }
 
-    static Thread create(String name, Runnable work) {
+    public static Thread create(String name, Runnable work) {
         Thread thread = new Thread(null, work, "leasehold-" + name, 0, false);
         thread.setDaemon(true);
         return thread;
     }
 
-    static void start(String name, Runnable work) {
+    public static void start(String name, Runnable work) {
         create(name, work).start();
     }
 
     /** A thread that is interrupted already sends no request. */
-    static void checkInterrupt() throws InterruptedException {
+    public static void checkInterrupt() throws InterruptedException {
         if (Thread.interrupted()) {
             throw new InterruptedException();
         }
     }
 
     /** Waits through interrupts, and keeps the interrupt status. */
-    static boolean uninterruptibly(Duration limit, Wait wait) {
+    public static boolean uninterruptibly(Duration limit, Wait wait) {
         long end = System.nanoTime() + limit.toNanos();
         boolean wasInterrupted = false;
         try {

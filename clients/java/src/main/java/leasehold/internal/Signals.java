@@ -1,4 +1,4 @@
-package leasehold;
+package leasehold.internal;
 
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
@@ -10,7 +10,7 @@ import java.util.concurrent.atomic.AtomicInteger;
  * Completes the futures of losses. Their listeners are code of the user, and may block. So one thread completes all
  * futures while it is quick, and the number of threads doubles while a future has to wait.
  */
-final class Signals {
+public final class Signals {
     private static final long PATIENCE = TimeUnit.MILLISECONDS.toNanos(20);
 
     private final Queue<Signal> queue = new ConcurrentLinkedQueue<>();
@@ -20,12 +20,12 @@ final class Signals {
     private record Signal(CompletableFuture<Void> future, long since) {
     }
 
-    void add(CompletableFuture<Void> future) {
+    public void add(CompletableFuture<Void> future) {
         queue.add(new Signal(future, System.nanoTime()));
     }
 
     /** Starts the threads that are needed. Returns whether futures wait. Only one thread calls this. */
-    boolean dispatch() {
+    public boolean dispatch() {
         Signal first = queue.peek();
         if (first == null) {
             return false;

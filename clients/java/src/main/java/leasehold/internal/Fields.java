@@ -1,4 +1,4 @@
-package leasehold;
+package leasehold.internal;
 
 import java.time.Duration;
 import java.util.LinkedHashMap;
@@ -6,10 +6,10 @@ import java.util.Map;
 import java.util.Objects;
 
 /** The fields of a request. It is immutable, and has no {@code toString} because it may contain a password. */
-final class Fields {
-    static final Fields NONE = new Fields(Map.of());
+public final class Fields {
+    public static final Fields NONE = new Fields(Map.of());
     /** A longer time counts as this time, so that no sum of nanoseconds overflows. */
-    static final Duration FOREVER = Duration.ofDays(36_500);
+    public static final Duration FOREVER = Duration.ofDays(36_500);
 
     private final Map<String, Object> values;
 
@@ -17,27 +17,27 @@ final class Fields {
         this.values = values;
     }
 
-    static Fields op(String op) {
+    public static Fields op(String op) {
         return new Fields(Map.of("op", op));
     }
 
-    static Fields op(String op, String key) {
+    public static Fields op(String op, String key) {
         return new Fields(Map.of("op", op, "key", Objects.requireNonNull(key, "key")));
     }
 
     /** Refuses a negative time, and shortens a time that is longer than {@link #FOREVER}. */
-    static Duration bounded(String name, Duration time) {
+    public static Duration bounded(String name, Duration time) {
         if (time.isNegative()) {
             throw new IllegalArgumentException("`" + name + "` is " + time + "; give a time that is not negative");
         }
         return time.compareTo(FOREVER) < 0 ? time : FOREVER;
     }
 
-    Fields with(String name, Object value) {
+    public Fields with(String name, Object value) {
         return with(new Fields(Map.of(name, Objects.requireNonNull(value, name))));
     }
 
-    Fields with(Fields more) {
+    public Fields with(Fields more) {
         if (more == NONE) {
             return this;
         }
@@ -47,20 +47,20 @@ final class Fields {
     }
 
     /** Adds a time in milliseconds, rounded up. */
-    Fields withTime(String name, Duration time) {
+    public Fields withTime(String name, Duration time) {
         return with(name + "_ms", bounded(name, time).plusNanos(999_999).toMillis());
     }
 
-    Fields withWait(Duration wait) {
+    public Fields withWait(Duration wait) {
         return wait.equals(FOREVER) ? this : withTime("wait", wait);
     }
 
-    Object get(String name) {
+    public Object get(String name) {
         return values.get(name);
     }
 
     /** The id stands first, so that the child can answer a malformed request. */
-    String line(long id) {
+    public String line(long id) {
         StringBuilder line = new StringBuilder(160).append("{\"id\":").append(id);
         int brace = line.length();
         Json.write(line, values).setCharAt(brace, ',');

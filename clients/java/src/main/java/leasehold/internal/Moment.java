@@ -1,19 +1,19 @@
-package leasehold;
+package leasehold.internal;
 
 import java.util.concurrent.TimeUnit;
 
 /** A time on two clocks. The monotonic clock misses a suspend, and the wall clock can be set back. */
-record Moment(long nanos, long wallMillis) {
-    Moment plusMillis(long millis) {
+public record Moment(long nanos, long wallMillis) {
+    public Moment plusMillis(long millis) {
         return new Moment(nanos + TimeUnit.MILLISECONDS.toNanos(millis), wallMillis + millis);
     }
 
-    Moment noLaterThan(Moment limit) {
+    public Moment noLaterThan(Moment limit) {
         return new Moment(nanos + Math.min(0, limit.nanos - nanos), Math.min(wallMillis, limit.wallMillis));
     }
 
     /** The nanoseconds until a later moment, by the clock that reaches it first. */
-    long until(Moment later) {
+    public long until(Moment later) {
         return Math.min(later.nanos - nanos, TimeUnit.MILLISECONDS.toNanos(later.wallMillis - wallMillis));
     }
 }

@@ -1,4 +1,4 @@
-package leasehold;
+package leasehold.internal;
 
 import java.util.ArrayList;
 import java.util.Collection;
@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.Map;
 
 /** JSON as maps, lists, strings, booleans, numbers and null. The client has no dependency that could read it. */
-final class Json {
+public final class Json {
     private final String text;
     private int at;
 
@@ -17,7 +17,7 @@ final class Json {
     }
 
     /** Throws an {@link IllegalArgumentException} if the text is not JSON. An integer becomes a {@code Long}. */
-    static Object parse(String text) {
+    public static Object parse(String text) {
         Json json = new Json(text);
         try {
             Object value = json.value();
@@ -29,17 +29,17 @@ final class Json {
     }
 
     @SuppressWarnings("unchecked")
-    static Map<String, Object> object(Object value) {
+    public static Map<String, Object> object(Object value) {
         return (Map<String, Object>) value;
     }
 
     @SuppressWarnings("unchecked")
-    static List<Map<String, Object>> objects(Object value) {
+    public static List<Map<String, Object>> objects(Object value) {
         return (List<Map<String, Object>>) value;
     }
 
     /** Appends a value. A field whose value is null is left out. */
-    static StringBuilder write(StringBuilder out, Object value) {
+    public static StringBuilder write(StringBuilder out, Object value) {
         if (value instanceof Map<?, ?> fields) {
             int start = out.append('{').length();
             fields.forEach((name, field) -> {

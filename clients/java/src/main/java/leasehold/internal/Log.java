@@ -1,4 +1,4 @@
-package leasehold;
+package leasehold.internal;
 
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
@@ -8,17 +8,17 @@ import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 
 /** Logs on a thread of its own. If the logger blocks, lines are dropped, and no hold is affected. */
-final class Log {
+public final class Log {
     private final Logger logger;
     private final Executor thread = new ThreadPoolExecutor(0, 1, 10, TimeUnit.SECONDS, new ArrayBlockingQueue<>(1000),
             work -> Threads.create("log", work), new ThreadPoolExecutor.DiscardPolicy());
 
     /** Null is the logger {@code leasehold}. The first line looks it up, because this starts the logging framework. */
-    Log(Logger logger) {
+    public Log(Logger logger) {
         this.logger = logger;
     }
 
-    void write(Object levelName, String text) {
+    public void write(Object levelName, String text) {
         Level level = switch (String.valueOf(levelName)) {
             case "error" -> Level.ERROR;
             case "warn" -> Level.WARNING;
