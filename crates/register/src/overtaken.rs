@@ -1,8 +1,11 @@
 //! A slow write that another write has overtaken. Some services keep the loser of a race waiting
 //! for seconds, and a read tells of the conflict sooner.
 
+use std::time::Duration;
+
 use leasehold_core::Key;
-use leasehold_core::register::{Condition, Operation};
+use leasehold_core::register::{Condition, IDLE, Operation, View};
+use leasehold_store::clock;
 
 use crate::flight::SLOW;
 use crate::pending::Pending;
@@ -34,6 +37,7 @@ pub(crate) async fn watch<R: Register>(
         None if batch.iter().any(races_for_the_record) => (SLOW, SLOW / 2),
         None => return None,
     };
+    let sent = base.view.estimate(clock::now());
     // The first write of a handle begins with this, which would otherwise be cut off each time.
     service.prepare().await.ok()?;
     tokio::time::sleep(patience).await;
@@ -46,14 +50,25 @@ pub(crate) async fn watch<R: Register>(
             if hold.is_some() {
                 return Some(Overtaken::Probably);
             }
-            // Each write of the record draws a fence, so a stale read has no greater one.
-            let fence = |it: &Snapshot<R::Version>| it.view.state().map(|state| state.fence);
-            if fence(&read) > fence(base) {
+            if follows(&read.view, &base.view, sent) {
                 return read.nonces.reach_back_to(&base.nonces).then_some(Overtaken::Certainly);
             }
         }
         tokio::time::sleep(pause).await;
     }
+}
+
+/// Whether `read` shows a later version of the register than `base`, with no clean-up since the
+/// write was `sent`, on the server's clock.
+///
+/// Each write of the record draws a fence, so a stale read has no greater fence. But a register
+/// begins again without a fence and without nonces after a clean-up. The clean-up waits for
+/// [`IDLE`] after the last write, so both writes must be recent.
+fn follows(read: &View, base: &View, sent: Duration) -> bool {
+    read.state().is_some_and(|state| {
+        base.state().is_none_or(|base| state.fence > base.fence)
+            && read.estimate(read.answered()) < sent.min(state.written) + IDLE / 2
+    })
 }
 
 /// A read is part of a write if it has to be confirmed.

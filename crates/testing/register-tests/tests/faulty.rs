@@ -17,6 +17,7 @@ use leasehold_store::findings::{Examination, Examine};
 use leasehold_store::property::Property;
 use leasehold_store::{ErrorKind, Result, random};
 use parking_lot::Mutex;
+use tokio::sync::oneshot;
 
 /// The fate of a write.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -31,12 +32,20 @@ pub(crate) enum Fault {
     Overtaken,
     /// A proxy sends it twice, so the answer is a conflict.
     Repeated,
-    /// It is never answered.
+    /// It waits in [`Faulty::hanging`], where only the test can deliver and answer it.
     Hangs,
     /// The user may not write.
     Denied,
     /// Its condition is ignored.
     Unconditional,
+}
+
+/// A write that is under way.
+pub(crate) struct Hanging {
+    pub(crate) expected: Option<u64>,
+    pub(crate) text: String,
+    /// It is closed when the store gives the write up.
+    pub(crate) answer: oneshot::Sender<Swapped<u64>>,
 }
 
 const AT_RANDOM: [Fault; 5] =
@@ -57,6 +66,9 @@ pub(crate) struct Faulty {
     pub(crate) shift: Arc<AtomicI64>,
     /// The fates of the next writes, the next one last.
     pub(crate) planned: Mutex<Vec<Fault>>,
+    pub(crate) hanging: Mutex<Vec<Hanging>>,
+    /// The answer to the next read, in place of the present value.
+    pub(crate) replica: Mutex<Option<Stored<u64>>>,
     pub(crate) reads: AtomicUsize,
     pub(crate) writes: AtomicUsize,
     keys: Mutex<HashMap<Key, KeyFaults>>,
@@ -84,6 +96,8 @@ impl Faulty {
             latency: Duration::ZERO,
             shift: Arc::default(),
             planned: Mutex::default(),
+            hanging: Mutex::default(),
+            replica: Mutex::default(),
             reads: AtomicUsize::new(0),
             writes: AtomicUsize::new(0),
             keys: Mutex::default(),
@@ -151,7 +165,11 @@ impl Faulty {
                 self.server.swap(key, expected, value).await?;
                 self.server.swap(key, expected, value).await
             }
-            Some(Fault::Hangs) => std::future::pending().await,
+            Some(Fault::Hangs) => {
+                let ((answer, answered), text) = (oneshot::channel(), value.text.to_owned());
+                self.hanging.lock().push(Hanging { expected: expected.copied(), text, answer });
+                answered.await.or_else(|_| unknown())
+            }
             Some(Fault::Denied) => Err(Failure::new(ErrorKind::Denied, "this user may only read")),
             Some(Fault::Unconditional) => {
                 let version = self.server.read(key).await?.stored.map(|stored| stored.version);
@@ -179,7 +197,7 @@ impl Register for Faulty {
             }
             it.seen.clone()
         });
-        let time = self.told(time);
+        let (stored, time) = (self.replica.lock().take().or(stored), self.told(time));
         self.travel().await;
         Ok(Loaded { stored, time })
     }

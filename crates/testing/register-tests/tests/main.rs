@@ -6,6 +6,7 @@ mod expiry;
 mod faults;
 mod faulty;
 mod format;
+mod overtaken;
 mod process;
 mod progress;
 mod remote;
