@@ -4,26 +4,24 @@ use std::fs::File;
 use std::path::Path;
 use std::sync::{Arc, OnceLock};
 
-use rustls::RootCertStore;
 use rustls::client::WebPkiServerVerifier;
 use rustls::client::danger::ServerCertVerifier;
 use rustls::crypto::{CryptoProvider, aws_lc_rs};
-use rustls::pki_types::CertificateDer;
 use rustls::pki_types::pem::PemObject;
+use rustls::pki_types::{CertificateDer, PrivateKeyDer};
+use rustls::{ClientConfig, RootCertStore};
 
 use crate::error::ErrorKind;
 use crate::input::{self, shown};
 
 mod form;
-mod lenient;
-mod pinned;
 mod refusal;
-mod setup;
+mod trust;
 
 pub use form::{conversion, explicit_curve};
-pub use lenient::{any_certificate, any_name, any_server};
 pub use refusal::refused_certificate;
-pub use setup::client;
+use trust::Trust;
+pub use trust::{any_certificate, any_name, any_server};
 
 pub use super::failure::Failure;
 pub use super::url::{Identity, Tls, unreadable};
@@ -55,7 +53,41 @@ pub fn verifier(
             let detail = "the server's certificate cannot be checked";
             Failure::new(ErrorKind::Invalid, detail).because(error)
         })?;
-    Ok(Arc::new(pinned::Pinned::new(chain, named)))
+    Ok(Trust::Authorities { chain, named }.verifier(provider))
+}
+
+/// The configuration of a client that checks the server by `verifier`, and shows its own
+/// certificate to servers that ask for it.
+pub fn client(
+    provider: Arc<CryptoProvider>,
+    verifier: Arc<dyn ServerCertVerifier>,
+    identity: Option<&Identity>,
+) -> Result<ClientConfig, Failure> {
+    let unusable = |error: rustls::Error| -> Failure {
+        Failure::new(ErrorKind::Invalid, "no version of TLS is usable").because(error)
+    };
+    let config = ClientConfig::builder_with_provider(provider)
+        .with_safe_default_protocol_versions()
+        .map_err(unusable)?
+        // To rustls, each verifier of a caller is dangerous. These check what the URL demands.
+        .dangerous()
+        .with_custom_certificate_verifier(verifier);
+    let Some((certificate, key)) = identity else {
+        return Ok(config.with_no_client_auth());
+    };
+    let chain = certificates(certificate)?;
+    let secret =
+        PrivateKeyDer::from_pem_slice(&pem(key)?).map_err(|error| unreadable(key, error))?;
+    let curve =
+        explicit_curve(chain.iter().take(1).map(AsRef::as_ref).chain([secret.secret_der()]));
+    config.with_client_auth_cert(chain, secret).map_err(|error| {
+        let (certificate, key) = (shown(certificate), shown(key));
+        let detail = match curve {
+            Some(advice) => format!("{certificate} cannot be used with the key {key}: {advice}"),
+            None => format!("{certificate} is not a client certificate for the key {key}"),
+        };
+        Failure::new(ErrorKind::Invalid, detail).because(error)
+    })
 }
 
 fn trusting(path: &Path, named: &[CertificateDer<'static>]) -> Result<RootCertStore, Failure> {

@@ -1,23 +1,25 @@
-//! Verifiers that check less than the chain and the name of a server's certificate.
+//! The verifier of a server's certificate, and how much it checks.
 
 use std::sync::Arc;
 
 use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
-use rustls::crypto::{WebPkiSupportedAlgorithms, aws_lc_rs};
+use rustls::client::{WebPkiServerVerifier, verify_server_name};
+use rustls::crypto::{CryptoProvider, WebPkiSupportedAlgorithms, aws_lc_rs};
 use rustls::pki_types::{CertificateDer, ServerName, UnixTime};
+use rustls::server::ParsedCertificate;
 use rustls::{CertificateError, DigitallySignedStruct, Error, SignatureScheme};
 
 /// A verifier that takes a certificate of `authorities` for any name.
 #[must_use]
 pub fn any_name(authorities: Arc<dyn ServerCertVerifier>) -> Arc<dyn ServerCertVerifier> {
-    Lenient::verifier(Some(authorities), true)
+    Trust::AnyName(authorities).verifier(&aws_lc_rs::default_provider())
 }
 
 /// A verifier that takes any certificate whose key the server has. This protects only against
 /// listeners, unless the login is bound to the certificate (RFC 5929).
 #[must_use]
 pub fn any_certificate() -> Arc<dyn ServerCertVerifier> {
-    Lenient::verifier(None, true)
+    Trust::AnyCertificate.verifier(&aws_lc_rs::default_provider())
 }
 
 /// A verifier that checks nothing, so it also takes a certificate of X.509 version 1. This protects
@@ -25,45 +27,67 @@ pub fn any_certificate() -> Arc<dyn ServerCertVerifier> {
 /// certificate of the real server.
 #[must_use]
 pub fn any_server() -> Arc<dyn ServerCertVerifier> {
-    Lenient::verifier(None, false)
+    Trust::AnyServer.verifier(&aws_lc_rs::default_provider())
 }
 
 #[derive(Debug)]
-struct Lenient {
-    authorities: Option<Arc<dyn ServerCertVerifier>>,
-    /// Whether the key of the certificate must have signed the handshake.
-    checks_key: bool,
-    algorithms: WebPkiSupportedAlgorithms,
+pub(super) enum Trust {
+    /// Checks the chain, the name and the dates. Also accepts a certificate that is itself among
+    /// the `named` authorities. `openssl req -x509` makes such a certificate, and `chain` refuses
+    /// it, because a chain must not begin with an authority.
+    Authorities {
+        chain: Arc<WebPkiServerVerifier>,
+        named: Vec<CertificateDer<'static>>,
+    },
+    AnyName(Arc<dyn ServerCertVerifier>),
+    AnyCertificate,
+    AnyServer,
 }
 
-impl Lenient {
-    fn verifier(
-        authorities: Option<Arc<dyn ServerCertVerifier>>,
-        checks_key: bool,
-    ) -> Arc<dyn ServerCertVerifier> {
-        let algorithms = aws_lc_rs::default_provider().signature_verification_algorithms;
-        Arc::new(Self { authorities, checks_key, algorithms })
+impl Trust {
+    pub(super) fn verifier(self, provider: &CryptoProvider) -> Arc<dyn ServerCertVerifier> {
+        Arc::new(Verifier { trust: self, algorithms: provider.signature_verification_algorithms })
     }
 }
 
-impl ServerCertVerifier for Lenient {
+#[derive(Debug)]
+struct Verifier {
+    trust: Trust,
+    algorithms: WebPkiSupportedAlgorithms,
+}
+
+impl ServerCertVerifier for Verifier {
     fn verify_server_cert(
         &self,
         certificate: &CertificateDer<'_>,
-        chain: &[CertificateDer<'_>],
+        intermediates: &[CertificateDer<'_>],
         name: &ServerName<'_>,
         ocsp: &[u8],
         now: UnixTime,
     ) -> Result<ServerCertVerified, Error> {
-        let Some(authorities) = &self.authorities else {
-            return Ok(ServerCertVerified::assertion());
+        let ask = |other: &dyn ServerCertVerifier| {
+            other.verify_server_cert(certificate, intermediates, name, ocsp, now)
         };
-        // The name is checked last, after the chain was accepted.
-        match authorities.verify_server_cert(certificate, chain, name, ocsp, now) {
-            Err(Error::InvalidCertificate(
-                CertificateError::NotValidForName | CertificateError::NotValidForNameContext { .. },
-            )) => Ok(ServerCertVerified::assertion()),
-            verified => verified,
+        match &self.trust {
+            Trust::Authorities { chain, named } => match ask(&**chain) {
+                // The dates were checked before, and have errors of their own.
+                Err(Error::InvalidCertificate(CertificateError::Other(_)))
+                    if named.iter().any(|named| named.as_ref() == certificate.as_ref()) =>
+                {
+                    verify_server_name(&ParsedCertificate::try_from(certificate)?, name)?;
+                    Ok(ServerCertVerified::assertion())
+                }
+                verified => verified,
+            },
+            // The name is checked last, after the chain was accepted.
+            Trust::AnyName(authorities) => match ask(&**authorities) {
+                Err(Error::InvalidCertificate(
+                    CertificateError::NotValidForName
+                    | CertificateError::NotValidForNameContext { .. },
+                )) => Ok(ServerCertVerified::assertion()),
+                verified => verified,
+            },
+            Trust::AnyCertificate | Trust::AnyServer => Ok(ServerCertVerified::assertion()),
         }
     }
 
@@ -73,7 +97,7 @@ impl ServerCertVerifier for Lenient {
         certificate: &CertificateDer<'_>,
         signature: &DigitallySignedStruct,
     ) -> Result<HandshakeSignatureValid, Error> {
-        if !self.checks_key {
+        if matches!(self.trust, Trust::AnyServer) {
             return Ok(HandshakeSignatureValid::assertion());
         }
         rustls::crypto::verify_tls12_signature(message, certificate, signature, &self.algorithms)
@@ -85,7 +109,7 @@ impl ServerCertVerifier for Lenient {
         certificate: &CertificateDer<'_>,
         signature: &DigitallySignedStruct,
     ) -> Result<HandshakeSignatureValid, Error> {
-        if !self.checks_key {
+        if matches!(self.trust, Trust::AnyServer) {
             return Ok(HandshakeSignatureValid::assertion());
         }
         rustls::crypto::verify_tls13_signature(message, certificate, signature, &self.algorithms)
