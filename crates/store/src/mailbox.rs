@@ -55,7 +55,6 @@ impl Mailbox {
     /// release, or when the caller gives up because the server is away. Another task may wait for
     /// the claim. This wakes the task, which asks again. Before the release, that could put the
     /// claim back in line.
-    #[allow(dead_code, reason = "a build without a store that needs it")]
     pub const fn leaving(&self, claim: ClaimId) -> LeavingClaim<'_> {
         LeavingClaim(self, claim)
     }
@@ -100,7 +99,6 @@ impl Mailbox {
 
     /// Tells all claims to ask again, because the connection was interrupted and messages may be
     /// lost.
-    #[allow(dead_code, reason = "a build without a store that needs it")]
     pub fn tell_all(&self) {
         for slot in self.claims.lock().values() {
             *slot.place.lock() = None;
@@ -144,7 +142,6 @@ impl Mailbox {
     }
 
     /// Tells all sessions to renew early, because earlier messages may be lost.
-    #[allow(dead_code, reason = "a build without a store that needs it")]
     pub fn disturb_all(&self) {
         for session in self.sessions.lock().values() {
             session.notify_one();

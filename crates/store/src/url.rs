@@ -7,16 +7,18 @@
 mod hint;
 mod host;
 mod options;
+mod percent;
 
 use std::fmt;
 
-use percent_encoding::{AsciiSet, percent_decode_str, utf8_percent_encode};
 use secrecy::SecretString;
 
 pub use self::host::*;
 pub use self::options::*;
+use self::percent::decode;
+pub use self::percent::{encode, encode_path};
 pub use super::text::invalid;
-use super::text::{PLAIN, is_rest_of_password, line};
+use super::text::{is_rest_of_password, line};
 use crate::error::Result;
 
 const ENCODE: &str = "percent-encode the password: `/` is %2F, `?` is %3F (and an `@` in a path \
@@ -65,6 +67,7 @@ impl<'a> StoreUrl<'a> {
             return Err(invalid("the URL of a store has no `#` part; write %23 for a `#`"));
         }
         let (user, password) = login.split_once(':').unwrap_or((login, ""));
+        let some = |text: String| Some(text).filter(|text| !text.is_empty());
         Ok(Self {
             scheme,
             user: some(decode("the user", user)?),
@@ -148,7 +151,7 @@ impl<'a> StoreUrl<'a> {
             let (name, value) = pair.split_once('=').unwrap_or((pair, ""));
             let name =
                 known.iter().chain(unlisted).find(|ours| is_same(ours, name)).ok_or_else(|| {
-                    let hint = hint::instead_of(name, self, known)
+                    let hint = hint::instead_of(name, self.scheme, self.secure, known)
                         .or_else(|| self.query.contains('@').then(|| ENCODE.to_owned()));
                     let hint = hint.map(|hint| format!("; {hint}")).unwrap_or_default();
                     let (at, known) = (at + 1, known.join(", "));
@@ -188,35 +191,6 @@ pub fn show(
     let user = user.map(|user| format!("{}@", encode(user))).unwrap_or_default();
     let servers: Vec<_> = servers.into_iter().map(|server| server.to_string()).collect();
     format!("{scheme}://{user}{}", servers.join(","))
-}
-
-const PLAIN_NAME: &AsciiSet = &PLAIN.add(b'/');
-
-/// Percent-encodes a name for a URL, also its slashes.
-#[must_use]
-pub fn encode(text: &str) -> String {
-    utf8_percent_encode(text, PLAIN_NAME).to_string()
-}
-
-/// Percent-encodes a path for a URL, and keeps its slashes.
-#[must_use]
-pub fn encode_path(text: &str) -> String {
-    utf8_percent_encode(text, PLAIN).to_string()
-}
-
-fn some(text: String) -> Option<String> {
-    Some(text).filter(|text| !text.is_empty())
-}
-
-fn decode(what: &str, text: &str) -> Result<String> {
-    let decoded = percent_decode_str(text).decode_utf8();
-    let decoded =
-        decoded.map_err(|_| invalid(format!("{what} is not UTF-8 once it is percent-decoded")))?;
-    // Protocols and paths end their texts with NUL.
-    if decoded.contains('\0') {
-        return Err(invalid(format!("{what} contains NUL")));
-    }
-    Ok(decoded.into_owned())
 }
 
 #[cfg(test)]

@@ -1,6 +1,6 @@
 //! The options of other clients, and how a URL says the same here.
 
-use super::{StoreUrl, tls_of};
+use super::options::tls_of;
 use crate::input::nearest;
 
 /// Our names of an option (a store has one of them at most), and the names that other clients have
@@ -17,8 +17,12 @@ const OTHERS: &[(&[&str], &str)] = &[
 
 /// Advice for the unknown option `name`. It does not repeat the name, which may be a part of a
 /// password.
-pub(super) fn instead_of(name: &str, url: &StoreUrl<'_>, known: &[&'static str]) -> Option<String> {
-    let scheme = url.scheme;
+pub(super) fn instead_of(
+    name: &str,
+    scheme: &str,
+    secure: Option<&str>,
+    known: &[&'static str],
+) -> Option<String> {
     let known = || known.iter().copied().chain(["prefix"]);
     let plain = name.to_lowercase().replace(['_', '-', '.'], "");
     let is_among = |names: &str| names.split(' ').any(|other| other == plain);
@@ -27,7 +31,7 @@ pub(super) fn instead_of(name: &str, url: &StoreUrl<'_>, known: &[&'static str])
         return Some(format!("this one is called `{ours}` here"));
     }
     let is_tls = is_among("ssl tls usessl usetls secure sslmode tlsmode requiressl");
-    Some(match tls_of(scheme, url.secure).filter(|_| is_tls && !scheme.ends_with("+unix")) {
+    Some(match tls_of(scheme, secure).filter(|_| is_tls && !scheme.ends_with("+unix")) {
         Some((false, secure)) => {
             format!(
                 "the scheme chooses TLS: leave the option out, and begin with {secure}:// for it"

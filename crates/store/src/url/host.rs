@@ -5,8 +5,9 @@ use std::net::Ipv6Addr;
 
 use percent_encoding::percent_decode_str;
 
-use super::{decode, encode, invalid};
+use super::percent::{decode, encode};
 use crate::error::Result;
+use crate::text::invalid;
 
 /// A server that a URL or another server names.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]

@@ -7,10 +7,10 @@ use std::time::Duration;
 use leasehold_core::duration;
 use secrecy::{ExposeSecret as _, SecretString};
 
-use super::{invalid, some};
 use crate::error::{ErrorKind, Result};
 use crate::failure::Failure;
 use crate::input::{self, shown};
+use crate::text::invalid;
 
 /// Whether `scheme` means TLS, and the scheme that differs only in this. `secure` is the store's
 /// [scheme for TLS](super::StoreUrl::secure). `None` if a scheme says nothing about TLS.
@@ -71,7 +71,7 @@ impl Options {
     /// An option whose empty value means that there is none.
     pub fn optional(&mut self, name: &str) -> Option<String> {
         let at = self.given.iter().position(|(given, _)| *given == name)?;
-        some(self.given.swap_remove(at).1)
+        Some(self.given.swap_remove(at).1).filter(|text| !text.is_empty())
     }
 
     /// An option that has a value. An empty value is refused, because a variable was probably not

@@ -20,7 +20,7 @@ use prost::Message;
 use rustls::client::danger::ServerCertVerifier;
 use tokio::sync::Notify;
 use tonic::client::Grpc;
-use tonic::metadata::MetadataValue;
+use tonic::metadata::{Ascii, MetadataValue};
 use tonic::transport::{Channel, ClientTlsConfig, Endpoint, Identity};
 use tonic::{Request, Streaming};
 use tonic_prost::ProstCodec;
@@ -36,7 +36,6 @@ mod login;
 
 use connector::Connector;
 pub(super) use failure::{Failure, FailureExt, Sign};
-use login::LoginToken;
 
 /// The events of the watch stream.
 pub(super) type Incoming = Streaming<WatchResponse>;
@@ -57,6 +56,14 @@ const ANSWER: usize = 64 << 20;
 pub(super) struct Reply<T> {
     pub(super) body: T,
     pub(super) copies: bool,
+}
+
+#[derive(Debug, Clone)]
+enum LoginToken {
+    Unknown,
+    /// The URL has no user, or the cluster has no users.
+    Unneeded,
+    Known(MetadataValue<Ascii>),
 }
 
 /// The connections to the members. One member is preferred until it fails.

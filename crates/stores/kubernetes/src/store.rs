@@ -16,7 +16,8 @@ use serde_json::Value as Json;
 use crate::config::Config;
 use crate::lease::{self, Lease, MICROS, NEEDED};
 use crate::names;
-use crate::wire::{Answer, Verb, Watches, Wire, failure};
+use crate::wire::watch::Watches;
+use crate::wire::{Answer, Verb, Wire, failure};
 
 /// The properties of this store. Its page has their conditions and the missing ones.
 pub(crate) const PROPERTIES: Properties = Properties::of(&[

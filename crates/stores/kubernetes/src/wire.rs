@@ -5,7 +5,7 @@ mod credentials;
 pub(crate) mod failure;
 mod login;
 mod verb;
-mod watch;
+pub(crate) mod watch;
 
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -25,7 +25,6 @@ use serde_json::Value as Json;
 pub(crate) use self::login::Connection;
 use self::login::Login;
 pub(crate) use self::verb::Verb;
-pub(crate) use self::watch::Watches;
 use crate::config::Config;
 
 /// The longest answer. A page of the largest Leases fits.

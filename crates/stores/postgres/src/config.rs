@@ -12,11 +12,10 @@ use std::time::Duration;
 
 use leasehold_store::error::Result;
 use leasehold_store::tls::Identity;
-use leasehold_store::url::{self, StoreUrl, invalid};
+use leasehold_store::url::{self, invalid};
 use secrecy::SecretString;
 
 pub(super) use self::host::Host;
-pub(super) use self::parameters::{SCHEMA_NAMES, schema};
 
 /// The schema of the tables, unless the URL names another schema.
 const SCHEMA: &str = "leasehold";
@@ -145,28 +144,6 @@ impl TlsMode {
 }
 
 impl Config {
-    /// Reads a URL. If the URL leaves something out, libpq's environment variables are read.
-    pub(super) fn parse(text: &str) -> Result<Self> {
-        Self::read(text, &|name| std::env::var(name).ok())
-    }
-
-    fn read(text: &str, environment: &dyn Fn(&str) -> Option<String>) -> Result<Self> {
-        let url = StoreUrl::parse(text)?;
-        if url.scheme != "postgres" && !ALIASES.contains(&url.scheme) {
-            return Err(invalid("a PostgreSQL URL begins with postgres:// or postgresql://"));
-        }
-        let mut given = parameters::of(&url)?;
-        let borrowed = parameters::complete(&mut given, !url.hosts.is_empty(), environment)?;
-        let settings = Host::list(&url, &mut given)
-            .and_then(|hosts| parameters::settings(hosts, given, environment));
-        settings.map_err(|error| {
-            if borrowed.is_empty() {
-                return error;
-            }
-            error.because(format!("taken from the environment: {}", borrowed.join(", ")))
-        })
-    }
-
     /// The name of the schema, without quotes.
     pub(super) fn schema_name(&self) -> &str {
         self.schema.trim_matches('"')
@@ -184,6 +161,21 @@ impl Config {
             name => format!("leasehold schema --schema {name}"),
         }
     }
+}
+
+/// The names that [`schema`] accepts.
+pub(super) const SCHEMA_NAMES: &str = "at most 30 lower-case letters, digits and \
+     underscores, begins with no digit, and not with pg_; the name `begin` is refused, because \
+     psql could not restore a dump";
+
+/// The name becomes a part of SQL, and a part of a channel's name, which has at most 63 bytes.
+/// `pg_dump` writes the schema `begin` without quotes. The word is a trap for psql (life.sql).
+pub(super) fn schema(text: &str) -> Option<String> {
+    let first = text.starts_with(|first: char| first.is_ascii_lowercase() || first == '_');
+    let plain = |c: char| c.is_ascii_lowercase() || c.is_ascii_digit() || c == '_';
+    let free = text != "begin" && !text.starts_with("pg_");
+    let fits = first && text.chars().all(plain) && text.len() <= 30 && free;
+    fits.then(|| quoted(text).into_owned())
 }
 
 /// The schema as SQL needs it. Any name except the default may be a word of SQL, such as `order`.

@@ -32,7 +32,6 @@ pub mod wire;
 
 use std::fmt;
 use std::sync::Arc;
-use std::time::Duration;
 
 use leasehold_store::Descriptor;
 use leasehold_store::error::Result;
@@ -44,10 +43,6 @@ use self::config::Config;
 use self::inbox::Inbox;
 use self::late::Tombstones;
 use self::servers::Servers;
-
-/// With a shorter TTL, a garbage collection, a `BGSAVE` or one retransmitted packet would end the
-/// lease.
-const MIN_TTL: Duration = Duration::from_millis(100);
 
 /// The properties of this store. The page above has their conditions and the missing ones.
 const PROPERTIES: Properties = Properties::of(&[
@@ -69,7 +64,7 @@ const PUT_BACK: Properties =
     Properties::of(&[Property::SurvivesCrash, Property::SurvivesPowerLoss]);
 
 const GUARANTEES: Guarantees = {
-    let mut guarantees = Guarantees::new(MIN_TTL, LeaseScope::Claim);
+    let mut guarantees = Guarantees::new(session::MIN_TTL, LeaseScope::Claim);
     guarantees.properties = PROPERTIES;
     guarantees.renew_batch = servers::RENEW_BATCH;
     guarantees.reserves = true;

@@ -6,6 +6,10 @@ use std::time::Duration;
 use leasehold_core::{Note, SessionId, Terms};
 use percent_encoding::{NON_ALPHANUMERIC, percent_decode_str, utf8_percent_encode};
 
+/// With a shorter TTL, a garbage collection, a `BGSAVE` or one retransmitted packet would end the
+/// lease.
+pub(super) const MIN_TTL: Duration = Duration::from_millis(100);
+
 /// The terms of a session, and the channel on which it receives messages.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct SessionTerms {
@@ -36,7 +40,7 @@ impl SessionTerms {
         let (ttl, owner) = rest.split_once('.')?;
         let random = channel.len() == 32 && channel.bytes().all(|byte| byte.is_ascii_hexdigit());
         let ttl = Duration::from_millis(ttl.parse().ok()?);
-        let bounded = (super::MIN_TTL..=leasehold_core::Timing::MAX_TTL).contains(&ttl);
+        let bounded = (MIN_TTL..=leasehold_core::Timing::MAX_TTL).contains(&ttl);
         let owner = Note::new(&percent_decode_str(owner).decode_utf8().ok()?).ok()?;
         (random && bounded).then(|| Self { channel: channel.to_owned(), ttl, owner })
     }

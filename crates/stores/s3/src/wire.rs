@@ -15,33 +15,22 @@ use http::Extensions;
 use leasehold_register::{Loaded, ServerTime, Stored, Swapped};
 use leasehold_store::ErrorKind;
 use leasehold_store::failure::Failure;
-use object_store::list::{PaginatedListOptions, PaginatedListStore};
+use object_store::list::PaginatedListOptions;
 use object_store::path::Path;
 use object_store::{
-    Attribute, GetOptions, ObjectStore, ObjectStoreExt as _, PutMode, PutOptions, UpdateVersion,
+    Attribute, GetOptions, ObjectStoreExt as _, PutMode, PutOptions, UpdateVersion,
 };
 use parking_lot::Mutex;
 
 use self::answer::Answer;
 use self::connector::{Exchange, Progress};
-use self::login::Source;
 pub(crate) use self::login::Variables;
+use self::login::{Connection, Source};
 use crate::config::{Cloud, Config};
 use crate::endpoint::Endpoint;
 
 /// The condition of a write: an `ETag`, or a generation of Google Cloud Storage.
 pub(crate) type Version = String;
-
-trait Driver: ObjectStore + PaginatedListStore {}
-
-impl<T: ObjectStore + PaginatedListStore> Driver for T {}
-
-/// The driver of a bucket, with the facts that were found for it.
-struct Connection {
-    driver: Box<dyn Driver>,
-    endpoint: Endpoint,
-    source: Source,
-}
 
 pub(crate) struct Wire {
     pub(crate) config: Config,

@@ -19,7 +19,8 @@ use leasehold_store::store::{Guarantees, Store};
 use super::command::Manner;
 use super::failure::{Failure, FailureExt as _};
 use super::peers::Directory;
-use super::wire::{Entered, OnDisk, Refusal, Wire};
+use super::wire::operations::{Entered, Refusal};
+use super::wire::{OnDisk, Wire};
 use super::{GUARANTEES, POLL, Sqlite};
 
 /// A younger session does not bind a socket for messages about its holds.

@@ -10,20 +10,12 @@ use tonic::metadata::{Ascii, MetadataValue};
 use tonic::transport::Channel;
 
 use super::failure::FailureExt as _;
-use super::{Failure, Sign, Wire};
+use super::{Failure, LoginToken, Sign, Wire};
 use crate::procedure::AUTHENTICATE;
 use crate::proto::AuthenticateRequest;
 
 /// How long a login may take.
 const LOGIN: Duration = Duration::from_secs(10);
-
-#[derive(Debug, Clone)]
-pub(super) enum LoginToken {
-    Unknown,
-    /// The URL has no user, or the cluster has no users.
-    Unneeded,
-    Known(MetadataValue<Ascii>),
-}
 
 impl Wire {
     /// The user's token. Authenticates if there is none yet.

@@ -9,8 +9,8 @@ use leasehold_store::url::{Options, StoreUrl, invalid};
 use secrecy::ExposeSecret;
 
 use super::{
-    ChannelBinding, Config, Host, Keepalives, OWN_SCHEMA, SCHEMA, SYSTEM, SslOptions, TlsMode,
-    libpq, quoted,
+    ALIASES, ChannelBinding, Config, Host, Keepalives, OWN_SCHEMA, SCHEMA, SCHEMA_NAMES, SYSTEM,
+    SslOptions, TlsMode, libpq, quoted, schema,
 };
 
 /// How long it may take to make a connection, unless the URL says otherwise.
@@ -55,9 +55,33 @@ const PARAMETERS: &[(&str, &str)] = &[
     ("durability", ""),
 ];
 
+impl Config {
+    /// Reads a URL. If the URL leaves something out, libpq's environment variables are read.
+    pub(crate) fn parse(text: &str) -> Result<Self> {
+        Self::read(text, &|name| std::env::var(name).ok())
+    }
+
+    pub(super) fn read(text: &str, environment: &dyn Fn(&str) -> Option<String>) -> Result<Self> {
+        let url = StoreUrl::parse(text)?;
+        if url.scheme != "postgres" && !ALIASES.contains(&url.scheme) {
+            return Err(invalid("a PostgreSQL URL begins with postgres:// or postgresql://"));
+        }
+        let mut given = in_url(&url)?;
+        let borrowed = complete(&mut given, !url.hosts.is_empty(), environment)?;
+        let settings =
+            Host::list(&url, &mut given).and_then(|hosts| settings(hosts, given, environment));
+        settings.map_err(|error| {
+            if borrowed.is_empty() {
+                return error;
+            }
+            error.because(format!("taken from the environment: {}", borrowed.join(", ")))
+        })
+    }
+}
+
 /// Reads all parts of the URL as parameters, because in libpq the server and the user may be in
 /// either place.
-pub(super) fn of(url: &StoreUrl<'_>) -> Result<Options> {
+fn in_url(url: &StoreUrl<'_>) -> Result<Options> {
     let known: Vec<_> = PARAMETERS.iter().map(|(name, _)| *name).collect();
     let unlisted: Vec<_> = libpq::names().chain(["sslaccept"]).collect();
     let mut given = url.options_or_former(&known, &unlisted)?;
@@ -85,7 +109,7 @@ pub(super) fn of(url: &StoreUrl<'_>) -> Result<Options> {
 
 /// Adds the missing parameters from the environment, as libpq does. Returns the variables that were
 /// used. `placed` says whether the URL has a host before its path.
-pub(super) fn complete(
+fn complete(
     given: &mut Options,
     placed: bool,
     environment: &dyn Fn(&str) -> Option<String>,
@@ -104,7 +128,7 @@ pub(super) fn complete(
 }
 
 /// Turns the parameters into settings.
-pub(super) fn settings(
+fn settings(
     hosts: Vec<Host>,
     mut given: Options,
     environment: &dyn Fn(&str) -> Option<String>,
@@ -210,19 +234,4 @@ fn seconds(text: &str) -> Option<Duration> {
     // Not the other way round: `1m` with an `s` would be a millisecond.
     let time = duration::parse(text).or_else(|_| duration::parse(&format!("{text}s")));
     time.ok().filter(|time| TIMEOUTS.contains(time))
-}
-
-/// The names that [`schema`] accepts.
-pub(in super::super) const SCHEMA_NAMES: &str = "at most 30 lower-case letters, digits and \
-     underscores, begins with no digit, and not with pg_; the name `begin` is refused, because \
-     psql could not restore a dump";
-
-/// The name becomes a part of SQL, and a part of a channel's name, which has at most 63 bytes.
-/// `pg_dump` writes the schema `begin` without quotes. The word is a trap for psql (life.sql).
-pub(in super::super) fn schema(text: &str) -> Option<String> {
-    let first = text.starts_with(|first: char| first.is_ascii_lowercase() || first == '_');
-    let plain = |c: char| c.is_ascii_lowercase() || c.is_ascii_digit() || c == '_';
-    let free = text != "begin" && !text.starts_with("pg_");
-    let fits = first && text.chars().all(plain) && text.len() <= 30 && free;
-    fits.then(|| quoted(text).into_owned())
 }

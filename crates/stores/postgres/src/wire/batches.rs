@@ -7,8 +7,9 @@ use leasehold_store::batch::{BatchAnswers, Batches};
 use tokio_postgres::Row;
 
 use super::failure::{Failure, FailureExt as _, Sign};
+use super::link::Wire;
 use super::params::{Id, Param};
-use super::{Wire, fence, get};
+use super::told::{fence, get};
 use crate::holds::SessionUuid;
 
 /// A batch waits for no lock. So it belongs to no key whose statements wait for each other.

@@ -4,10 +4,11 @@ use std::sync::Arc;
 
 use leasehold_core::{Claim, Place};
 
+use super::failure::{Failure, FailureExt as _};
 use super::link::{ServerLink, Wire};
 use super::params::{Id, Param};
 use super::shortcuts::AWAIT_TURN;
-use super::{Failure, FailureExt as _, fence, get};
+use super::told::{fence, get};
 use crate::holds::SessionUuid;
 
 /// The first connection of a link, while a statement waits on it.

@@ -10,10 +10,10 @@ use tokio_postgres::SimpleQueryRow;
 
 use super::super::config::{Config, Host};
 use super::drive::NotificationInbox;
-use super::failure::FailureExt as _;
+use super::failure::{Failure, FailureExt as _};
 use super::lane::{Dialer, Lane};
+use super::link::Wire;
 use super::tables::PUBLICATION;
-use super::{Failure, Wire};
 
 /// The reasons why old row versions cannot be removed, with their age in transactions: an open
 /// snapshot, the feedback of a standby, a slot, a prepared transaction. Every role may read them.

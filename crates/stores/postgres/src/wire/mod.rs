@@ -30,7 +30,6 @@ use leasehold_core::{
 };
 use leasehold_store::clock;
 use tokio_postgres::Row;
-use tokio_postgres::types::FromSql;
 
 use super::holds::SessionUuid;
 pub(super) use batches::PostgresBatches;
@@ -40,11 +39,9 @@ use lane::Lane;
 use link::ServerLink;
 pub(super) use link::Wire;
 use params::{Id, Param};
+pub(super) use setup::POLL;
 use shortcuts::{ENTER, ENTER_SOLE, FOLLOW, HAND_OVER, LEAVE, LEAVE_SOLE};
-use told::{Told, ToldLine};
-
-/// How often the first waiter asks again if it cannot be woken.
-pub(super) const POLL: Duration = Duration::from_millis(200);
+use told::{Told, ToldLine, fence, get, micros};
 
 /// A crash forgets no longer lease (`life.sql`).
 const LONGEST_QUARANTINE: Duration = Duration::from_mins(1);
@@ -447,16 +444,4 @@ const fn how(enter: Enter) -> &'static str {
 
 fn ttl_of(terms: &Terms) -> i64 {
     i64::try_from(terms.ttl.as_micros()).unwrap_or(i64::MAX)
-}
-
-fn fence(number: i64) -> Result<Fence, Failure> {
-    u64::try_from(number).map(Fence::new).map_err(|_| Failure::strange_answer())
-}
-
-fn micros(number: i64) -> Duration {
-    Duration::from_micros(number.try_into().unwrap_or_default())
-}
-
-fn get<'a, T: FromSql<'a>>(row: &'a Row, at: usize) -> Result<T, Failure> {
-    row.try_get(at).map_err(|_| Failure::strange_answer())
 }

@@ -6,8 +6,7 @@ use std::time::Duration;
 use leasehold_store::{clock, metrics};
 use parking_lot::Mutex;
 
-use super::Failure;
-use super::failure::FailureExt as _;
+use super::failure::{Failure, FailureExt as _};
 use super::lane::Lane;
 use super::params::{Id, Param};
 use crate::holds::{ForgottenSession, Holds};

@@ -3,9 +3,10 @@
 use leasehold_core::rate::Numbers;
 use leasehold_core::{Claim, Key, Order, Provided, Reading, Record, Taken, Version, Written};
 
-use super::failure::FailureExt as _;
+use super::failure::{Failure, FailureExt as _};
+use super::link::Wire;
 use super::params::{Id, Param};
-use super::{Failure, Wire, get, micros};
+use super::told::{get, micros};
 use crate::holds::SessionUuid;
 
 impl Wire {

@@ -1,5 +1,7 @@
 //! Sets up and checks new connections before they are used.
 
+use std::time::Duration;
+
 use leasehold_store::error::ErrorKind;
 
 use super::failure::{Failure, FailureExt as _};
@@ -7,6 +9,9 @@ use super::lane::{Dialer, Lane};
 use super::login::SHORT_WAIT;
 use super::reclaim::{LifeReading, life_in, life_sql, read_life};
 use super::{shortcuts, tables};
+
+/// How often the first waiter asks again if it cannot be woken.
+pub(crate) const POLL: Duration = Duration::from_millis(200);
 
 /// The oldest version with all functions that are used, in the format of `server_version_num`.
 const OLDEST: i32 = 120_000;
@@ -34,8 +39,7 @@ pub(super) async fn establish(dialer: &Dialer) -> Result<(Lane, LifeReading), Fa
         tracing::warn!(
             store = %config,
             "the connection to PostgreSQL goes through a pooler, so waiters cannot be woken; the \
-             first waiter asks every {:?} instead; name the server itself in the URL to avoid it",
-            super::POLL
+             first waiter asks every {POLL:?} instead; name the server itself in the URL to avoid it"
         );
     } else {
         let listen = format!("LISTEN {}", inbox.channel);

@@ -1,14 +1,16 @@
-//! The server's answers about the line of a key. They are JSON, because a row with many columns
-//! costs the server more than a grant.
+//! Reads the server's answers. Those about the line of a key are JSON, because a row with many
+//! columns costs the server more than a grant.
+
+use std::time::Duration;
 
 use leasehold_core::table::NoEntry;
-use leasehold_core::{Ahead, ClaimId, Line, LineHead, Note, Party};
+use leasehold_core::{Ahead, ClaimId, Fence, Line, LineHead, Note, Party};
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
 use tokio_postgres::Row;
+use tokio_postgres::types::FromSql;
 
-use super::failure::FailureExt as _;
-use super::{Failure, fence, get, micros};
+use super::failure::{Failure, FailureExt as _};
 
 /// The answer to a claim, or to several claims (`H` is a list of fences then).
 #[derive(Deserialize)]
@@ -112,6 +114,18 @@ impl Someone {
         party.left = Some(micros(self.remaining));
         Ok(party)
     }
+}
+
+pub(super) fn fence(number: i64) -> Result<Fence, Failure> {
+    u64::try_from(number).map(Fence::new).map_err(|_| Failure::strange_answer())
+}
+
+pub(super) fn micros(number: i64) -> Duration {
+    Duration::from_micros(number.try_into().unwrap_or_default())
+}
+
+pub(super) fn get<'a, T: FromSql<'a>>(row: &'a Row, at: usize) -> Result<T, Failure> {
+    row.try_get(at).map_err(|_| Failure::strange_answer())
 }
 
 fn count(number: i64) -> u32 {

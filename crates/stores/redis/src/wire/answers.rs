@@ -11,8 +11,8 @@ use leasehold_core::{
 };
 
 use super::super::keys;
-use super::decode;
 use super::failure::{Failure, FailureExt as _};
+use super::value::decode;
 
 /// The result of `enter`.
 #[derive(Debug)]

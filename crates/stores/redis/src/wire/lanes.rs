@@ -10,8 +10,8 @@ use leasehold_store::pace::Pace;
 use parking_lot::Mutex;
 use tokio::sync::{Semaphore, SemaphorePermit};
 
-use super::Wire;
 use super::failure::{Failure, FailureExt as _};
+use super::link::Wire;
 
 /// How many requests may wait at the same time, each on its own connection.
 const LANES: usize = 8;

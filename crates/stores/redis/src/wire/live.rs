@@ -14,9 +14,9 @@ use tokio_util::sync::CancellationToken;
 use tokio_util::task::AbortOnDropHandle;
 
 use super::super::config::Config;
-use super::Wire;
 use super::failure::{Failure, FailureExt as _};
 use super::lanes::{Lane, Lanes};
+use super::link::Wire;
 use super::pulse::Stake;
 use super::reclaim::ForgottenHold;
 use super::scripts::Script;

@@ -13,9 +13,10 @@ use std::time::Duration;
 use ::redis::Value;
 use leasehold_core::Moment;
 use leasehold_store::clock;
+use parking_lot::Mutex;
 
-use super::decode;
 use super::failure::Failure;
+use super::value::decode;
 
 /// The keys of `life.lua`. They are not names beside a locked key, so no key can collide with them.
 pub(super) const NAMES: [&str; 2] = ["leasehold:{life}", "leasehold:{life}:promotion"];
@@ -41,6 +42,14 @@ impl Life {
     pub(super) fn continues(&self, earlier: &Self) -> bool {
         self.process == earlier.process && self.began <= earlier.began
     }
+}
+
+/// The life of the server, as a connection with the option `quarantine` knows it.
+#[derive(Debug)]
+pub(super) struct KnownLife {
+    pub(super) grace: Duration,
+    pub(super) life: Mutex<Life>,
+    pub(super) quarantine: Quarantine,
 }
 
 /// Whether the server's own process listens on this machine at the port of the URL. No other

@@ -8,8 +8,8 @@ use leasehold_core::{Claim, Fence};
 
 use super::super::keys;
 use super::super::session::SessionTerms;
-use super::Wire;
 use super::failure::{Failure, within};
+use super::link::Wire;
 use super::quarantine::Quarantine;
 use super::scripts;
 

@@ -13,7 +13,7 @@ use leasehold_core::Moment;
 use leasehold_store::clock;
 use parking_lot::Mutex;
 
-use super::field;
+use super::value::field;
 
 /// The requests of this time share one `HELLO`, so that a busy client hardly pays for it. A
 /// failover loses the grants of such a moment anyway.

@@ -8,18 +8,10 @@ use futures::future::join_all;
 use leasehold_store::error::ErrorKind;
 use parking_lot::Mutex;
 
-use super::Wire;
 use super::failure::{Failure, FailureExt as _};
-use super::quarantine::{self, Life, Quarantine};
+use super::link::Wire;
+use super::quarantine::{self, KnownLife, Life, Quarantine};
 use super::scripts::{self, Form, Script};
-
-/// The life of the server, as a connection with the option `quarantine` knows it.
-#[derive(Debug)]
-pub(super) struct KnownLife {
-    grace: Duration,
-    life: Mutex<Life>,
-    quarantine: Quarantine,
-}
 
 /// The way in which a request names its script.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

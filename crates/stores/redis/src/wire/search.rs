@@ -17,10 +17,10 @@ use tokio_util::task::AbortOnDropHandle;
 use super::super::config::{Address, Config, Location};
 use super::failure::{Failure, FailureExt as _};
 use super::lanes::Lanes;
+use super::link::{PushMessage, Wire};
 use super::live::{Listener, Live};
 use super::reclaim;
 use super::sentinel::SentinelWatch;
-use super::{PushMessage, Wire};
 
 /// The result of a search.
 pub(super) type Found = Flight<Result<Arc<Live>, Failure>>;

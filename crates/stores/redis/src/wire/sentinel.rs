@@ -18,7 +18,7 @@ use tokio::sync::Notify;
 
 use super::super::config::{Address, Config, Sentinels};
 use super::failure::{Failure, FailureExt as _, within};
-use super::{Named, PushMessage, Wire};
+use super::link::{Named, PushMessage, Wire};
 
 /// The channel on which a sentinel announces another primary.
 const SWITCHED: &str = "+switch-master";

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use ::redis::Value;
 use leasehold_store::url::Member;
 
-use super::{decode, fact};
+use super::value::{decode, fact};
 
 /// The topology that one node knows, and its age.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]

@@ -9,8 +9,8 @@ use leasehold_store::{ErrorKind, input};
 use object_store::aws::{AmazonS3Builder, AmazonS3ConfigKey as Setting, Checksum};
 use secrecy::ExposeSecret as _;
 
-use super::login::{self, Source, Variables, checked, denied};
-use super::{Connection, role};
+use super::login::{self, Connection, Source, Variables, checked, denied};
+use super::role;
 use crate::config::{Cloud, Config};
 use crate::endpoint::{self, Endpoint};
 

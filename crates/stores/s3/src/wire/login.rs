@@ -6,12 +6,13 @@ use std::path::{Path, PathBuf};
 
 use leasehold_store::ErrorKind;
 use leasehold_store::failure::Failure;
-use object_store::RetryConfig;
 use object_store::azure::{AzureConfigKey, MicrosoftAzureBuilder};
 use object_store::gcp::GoogleCloudStorageBuilder;
+use object_store::list::PaginatedListStore;
+use object_store::{ObjectStore, RetryConfig};
 
 use super::connector::Connector;
-use super::{Connection, Driver, role};
+use super::role;
 use crate::config::{Cloud, Config};
 use crate::endpoint::{self, Endpoint};
 
@@ -45,6 +46,17 @@ pub(super) enum Source {
     Service,
     /// From the instance metadata, as the last resort.
     Instance,
+}
+
+pub(super) trait Driver: ObjectStore + PaginatedListStore {}
+
+impl<T: ObjectStore + PaginatedListStore> Driver for T {}
+
+/// The driver of a bucket, with the facts that were found for it.
+pub(super) struct Connection {
+    pub(super) driver: Box<dyn Driver>,
+    pub(super) endpoint: Endpoint,
+    pub(super) source: Source,
 }
 
 pub(super) fn cure(cloud: Cloud) -> &'static str {

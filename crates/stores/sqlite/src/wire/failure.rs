@@ -1,5 +1,7 @@
 //! The meaning of the driver's errors.
 
+use std::path::Path;
+
 use leasehold_store::error::ErrorKind;
 use rusqlite::ErrorCode;
 
@@ -88,6 +90,18 @@ pub(super) fn failure_of(error: rusqlite::Error) -> Failure {
         failure
     };
     failure.because(error)
+}
+
+/// The refusal of a database whose old files another connection of this process keeps.
+pub(super) fn kept_open(path: &Path) -> Failure {
+    Failure::new(
+        ErrorKind::Unavailable,
+        format!(
+            "the -wal or the -shm of {} was removed or replaced, and another client of this \
+             process still has the old one open; use that client once, or drop it",
+            path.display()
+        ),
+    )
 }
 
 #[cfg(test)]

@@ -12,7 +12,7 @@ use leasehold_core::{Claim, ClaimId, Fence, Key, Note, Party, SessionId};
 use leasehold_store::error::ErrorKind;
 use rusqlite::{Row, params};
 
-use super::{Wire, failure_of};
+use super::{LongLines, Wire, failure_of};
 use crate::failure::Failure;
 use crate::wake::{Letter, WakeMessage};
 
@@ -21,14 +21,6 @@ const MOST_COUNTED: u32 = 1000;
 
 /// For how long the claims ahead are not counted again if there were so many, in nanoseconds.
 const COUNTED_FOR: i64 = 1_000_000_000;
-
-/// The lines in which a claim had [`MOST_COUNTED`] others ahead a moment ago.
-#[derive(Debug, Default)]
-pub(super) struct LongLines {
-    since: i64,
-    /// The first ticket that has so many claims ahead.
-    tickets: HashMap<Key, i64>,
-}
 
 /// A claim in its line.
 #[derive(Debug, Clone)]

@@ -12,7 +12,7 @@ use std::time::Duration;
 use rusqlite::config::DbConfig;
 use rusqlite::{Connection, OpenFlags};
 
-use super::failure_of;
+use super::failure::failure_of;
 use crate::failure::Failure;
 
 /// How long a writer waits for others before it gives up.

@@ -10,7 +10,7 @@ mod line;
 mod locking;
 mod log;
 mod migration;
-mod operations;
+pub(super) mod operations;
 mod part;
 mod records;
 mod reserve;
@@ -20,36 +20,27 @@ mod sessions;
 #[cfg(test)]
 mod tests;
 
-use std::path::Path;
+use std::collections::HashMap;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
-use leasehold_core::{ClaimId, SessionId};
+use leasehold_core::{ClaimId, Key, SessionId};
 use leasehold_store::error::ErrorKind;
 use leasehold_store::mailbox::Mailbox;
 use rusqlite::types::FromSql;
 use rusqlite::{Connection, OptionalExtension as _, Params, Row};
 
-use self::failure::{NO_SPACE, failure_of};
+use self::failure::{NO_SPACE, failure_of, kept_open};
 use self::fence::Counter;
-use self::line::LongLines;
 pub(super) use self::log::bring_in;
-pub(super) use self::operations::{Entered, Refusal};
 pub(super) use self::part::Part;
+pub use self::schema::protect_locks;
 use super::beside::{self, FilesInUse};
 use super::boot::Boot;
 use super::failure::Failure;
 use super::peers::{Dead, Directory, OwnPeer};
 use super::place::DatabaseFile;
 use super::wake::Letter;
-
-/// Takes the locks on the database at `path` so that no other code of this process can drop them.
-/// Call it before the file is opened. On other systems than 64-bit Linux it does nothing.
-pub fn protect_locks(path: &Path) {
-    #[cfg(all(target_os = "linux", target_pointer_width = "64"))]
-    locking::use_ofd_locks(path);
-    let _ = path;
-}
 
 /// Facts about a file, from `SQLite`.
 #[derive(Debug, Clone)]
@@ -122,6 +113,14 @@ pub(super) struct Wire {
     swept_until: i64,
     long_lines: LongLines,
     after: AfterCommit,
+}
+
+/// The lines in which a claim had `MOST_COUNTED` others ahead a moment ago.
+#[derive(Debug, Default)]
+struct LongLines {
+    since: i64,
+    /// The first ticket that has so many claims ahead.
+    tickets: HashMap<Key, i64>,
 }
 
 /// The work that is left for the time after the commit. A rollback forgets it.
@@ -409,16 +408,4 @@ impl Wire {
     fn batch(&self, sql: &str) -> Result<(), Failure> {
         self.conn.execute_batch(sql).map_err(failure_of)
     }
-}
-
-/// The refusal of a database whose old files another connection of this process keeps.
-fn kept_open(path: &Path) -> Failure {
-    Failure::new(
-        ErrorKind::Unavailable,
-        format!(
-            "the -wal or the -shm of {} was removed or replaced, and another client of this \
-             process still has the old one open; use that client once, or drop it",
-            path.display()
-        ),
-    )
 }

@@ -13,10 +13,9 @@ use leasehold_store::error::ErrorKind;
 use rusqlite::config::DbConfig;
 use rusqlite::{Connection, ErrorCode, OpenFlags};
 
-use super::failure::{damaged, failure_at_opening};
+use super::failure::{damaged, failure_at_opening, failure_of, kept_open};
 use super::log::{PATIENCE, SETTINGS};
 use super::migration::migrate;
-use super::{failure_of, kept_open};
 use crate::beside::FilesInUse;
 use crate::boot::Boot;
 use crate::failure::Failure;
@@ -88,6 +87,14 @@ CREATE INDEX records_until ON records (until);
 INSERT INTO counter VALUES (1, 0, 0, 0, '', '');
 ";
 
+/// Takes the locks on the database at `path` so that no other code of this process can drop them.
+/// Call it before the file is opened. On other systems than 64-bit Linux it does nothing.
+pub fn protect_locks(path: &Path) {
+    #[cfg(all(target_os = "linux", target_pointer_width = "64"))]
+    super::locking::use_ofd_locks(path);
+    let _ = path;
+}
+
 /// Opens the database. Makes its tables if it is empty, and migrates an earlier layout. `pause` is
 /// the longest pause between two tries to get a lock, in microseconds. 0 means a [`SPIN`].
 pub(super) fn open(
@@ -95,7 +102,7 @@ pub(super) fn open(
     boot: &Boot,
     pause: &Arc<AtomicU64>,
 ) -> Result<Connection, Failure> {
-    super::protect_locks(&place.path);
+    protect_locks(&place.path);
     let flags = OpenFlags::SQLITE_OPEN_READ_WRITE | OpenFlags::SQLITE_OPEN_NO_MUTEX;
     let mut conn = Connection::open_with_flags(&place.path, flags).map_err(failure_of)?;
     let (mut since, pause) = (clock::now(), Arc::clone(pause));

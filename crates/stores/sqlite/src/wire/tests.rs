@@ -13,6 +13,7 @@ use leasehold_core::{
     Ahead, Claim, ClaimId, Enter, Key, Left, Note, Place, Renewed, SessionId, Terms,
 };
 
+use super::operations::Refusal;
 use super::*;
 use crate::beside::with_suffix;
 use crate::wake::WakeMessage;

@@ -9,8 +9,7 @@ use leasehold_store::dial::Stream;
 use tokio::io::{AsyncReadExt, AsyncWriteExt, ReadHalf, WriteHalf};
 use tokio::sync::oneshot;
 
-use super::Failure;
-use super::failure::FailureExt as _;
+use super::failure::{Failure, FailureExt as _};
 use super::message::{Answer, Request};
 
 /// The longest accepted answer: the names of a million nodes.

@@ -9,8 +9,7 @@ use leasehold_store::error::ErrorKind;
 use leasehold_store::url::Member;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 
-use super::Failure;
-use super::failure::FailureExt as _;
+use super::failure::{Failure, FailureExt as _};
 use super::message::{self, Credentials};
 use crate::config::Config;
 

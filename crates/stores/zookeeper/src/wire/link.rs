@@ -19,11 +19,10 @@ use tokio_util::sync::{CancellationToken, DropGuard};
 
 use super::connection::{LinkConnection, LinkInput, Outgoing, SentRequest, frame, tell};
 use super::dial::{Connected, Hello};
-use super::failure::FailureExt as _;
+use super::failure::{Failure, FailureExt as _, Sign};
 use super::members::{MemberDialer, Preferred};
 use super::message::{self, Answer, Code, Credentials, Frame, Request};
 use super::typed::TypedRequest;
-use super::{Failure, Sign};
 use crate::config::Config;
 
 /// The pauses between two rounds of trying all members.

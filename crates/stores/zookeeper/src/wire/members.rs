@@ -11,9 +11,8 @@ use leasehold_store::reach::{Port, race};
 use leasehold_store::url::Member;
 use parking_lot::Mutex;
 
-use super::Failure;
 use super::dial::{Connected, Hello, dial};
-use super::failure::FailureExt as _;
+use super::failure::{Failure, FailureExt as _};
 use crate::config::Config;
 
 /// The member that all links of a handle try first, which is the last member that worked, and how

@@ -1,7 +1,6 @@
 //! The requests with the types of their answers.
 
-use super::Failure;
-use super::failure::FailureExt as _;
+use super::failure::{Failure, FailureExt as _};
 use super::message::{Answer, Request, Stat, TogetherOutcome};
 
 /// A request whose answer is an `A`.
@@ -134,7 +133,7 @@ fn done(answer: Answer) -> Result<(), Answer> {
 mod tests {
     use leasehold_store::error::ErrorKind;
 
-    use super::super::Sign;
+    use super::super::failure::Sign;
     use super::*;
 
     #[test]

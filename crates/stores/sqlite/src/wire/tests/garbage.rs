@@ -7,7 +7,8 @@ use leasehold_core::{ClaimId, Enter, Order, Place, Quota, Rate, SessionId};
 use proptest::prelude::*;
 use proptest::sample::select;
 
-use super::super::{Entered, OnDisk, Wire};
+use super::super::operations::Entered;
+use super::super::{OnDisk, Wire};
 use super::{TTL, exclusive, open, open_session, step, terms};
 
 /// A value for a column. One in ten does not fit.

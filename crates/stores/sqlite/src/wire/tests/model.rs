@@ -13,7 +13,8 @@ use leasehold_core::{
     SessionId, Table, Together, Version, Written,
 };
 
-use super::super::{Refusal, Wire};
+use super::super::Wire;
+use super::super::operations::Refusal;
 use super::{TTL, open, open_session, step, terms};
 
 /// The file and the model.

@@ -1,0 +1,31 @@
+//! Percent-encoding.
+
+use percent_encoding::{AsciiSet, percent_decode_str, utf8_percent_encode};
+
+use crate::error::Result;
+use crate::text::{PLAIN, invalid};
+
+const PLAIN_NAME: &AsciiSet = &PLAIN.add(b'/');
+
+/// Percent-encodes a name for a URL, also its slashes.
+#[must_use]
+pub fn encode(text: &str) -> String {
+    utf8_percent_encode(text, PLAIN_NAME).to_string()
+}
+
+/// Percent-encodes a path for a URL, and keeps its slashes.
+#[must_use]
+pub fn encode_path(text: &str) -> String {
+    utf8_percent_encode(text, PLAIN).to_string()
+}
+
+pub(super) fn decode(what: &str, text: &str) -> Result<String> {
+    let decoded = percent_decode_str(text).decode_utf8();
+    let decoded =
+        decoded.map_err(|_| invalid(format!("{what} is not UTF-8 once it is percent-decoded")))?;
+    // Protocols and paths end their texts with NUL.
+    if decoded.contains('\0') {
+        return Err(invalid(format!("{what} contains NUL")));
+    }
+    Ok(decoded.into_owned())
+}
