@@ -170,15 +170,18 @@ fn modules_use_only_what_design_md_lists_below_them() {
     );
 }
 
-/// Java is left out, because its folders are part of its API.
 #[test]
 fn no_source_folder_has_more_than_25_files() {
     let mut counts = BTreeMap::<_, usize>::new();
-    for source in sources().iter().filter(|it| !it.has_extension(&["java"])) {
+    // The packages of Python and Go have no folder `src`.
+    let is_in_package = |it: &Source| {
+        it.path.starts_with("clients/python/leasehold_client/") || it.has_extension(&["go"])
+    };
+    for source in sources().iter().filter(|it| it.path.contains("/src/") || is_in_package(it)) {
         let folder = Path::new(&source.path).with_file_name("").display().to_string();
         *counts.entry(folder).or_default() += 1;
     }
-    counts.retain(|folder, count| folder.contains("/src/") && *count > 25);
+    counts.retain(|_, count| *count > 25);
     assert_none(
         &counts.into_keys().collect::<Vec<_>>(),
         "Move the files of one subject into a folder.",
