@@ -7,6 +7,7 @@ use std::ops::RangeInclusive;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
+use futures::FutureExt as _;
 use leasehold::store::Store;
 use leasehold::{Client, Error, ErrorKind, Lock, Result, clock};
 use leasehold_core::{
@@ -14,6 +15,7 @@ use leasehold_core::{
     Terms, Together, Waiting,
 };
 use rustix::process::{Pid, WaitId, WaitIdOptions, waitid};
+use tokio::task::JoinHandle;
 
 use crate::{Bench, Chaos};
 
@@ -87,6 +89,13 @@ pub(crate) fn random_bytes() -> [u8; 16] {
     let mut bytes = [0; 16];
     getrandom::fill(&mut bytes).expect("the operating system's random source works");
     bytes
+}
+
+/// Like [`tokio::spawn`], which would be compiled anew for the future of each caller.
+pub(crate) fn spawn<T: Send + 'static>(
+    task: impl Future<Output = T> + Send + 'static,
+) -> JoinHandle<T> {
+    tokio::spawn(task.boxed())
 }
 
 pub(crate) fn key(text: &str) -> Key {

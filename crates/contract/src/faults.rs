@@ -16,7 +16,7 @@ use std::collections::BTreeSet;
 use std::path::Path;
 use std::{fs, io};
 
-use crate::CASES;
+use crate::cases::NAMES;
 
 /// A kind of fault of a server, or of the way to it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -98,7 +98,7 @@ pub fn check<'a>(rows: &'a str, tests: &BTreeSet<String>) -> Result<Vec<&'a str>
         match answer.split_once(':') {
             Some(("cannot", reason)) if !reason.is_empty() => {}
             Some(("untested", missing)) if !missing.is_empty() => untested.push(row),
-            _ if tests.contains(answer) || CASES.iter().any(|case| case.name == answer) => {}
+            _ if tests.contains(answer) || NAMES.contains(&answer) => {}
             _ => wrong.push(format!(
                 "line {number}: {answer:?} is not the name of a test, `cannot: REASON` or \
                  `untested: WHAT IS MISSING`"
@@ -165,7 +165,7 @@ mod tests {
     #[test]
     fn the_cases_of_the_catalogue_exist() {
         for name in CATALOGUE.iter().flat_map(|fault| fault.cases) {
-            assert!(CASES.iter().any(|case| case.name == *name), "{name}");
+            assert!(NAMES.contains(name), "{name}");
         }
     }
 }

@@ -8,6 +8,7 @@ use std::time::Duration;
 
 use futures::future::BoxFuture;
 
+use crate::cases::NAMES;
 use crate::{Bench, CASES, turmoil};
 
 /// A case that takes longer hangs. With the rounds of the turmoil, the case ends a minute before a
@@ -47,10 +48,7 @@ impl fmt::Debug for Case {
 ///
 /// If the store breaks the promise, if the case does not end, and if there is no such case.
 pub fn run<B: Bench>(name: &str, bench: impl AsyncFnOnce() -> B) {
-    let case = CASES
-        .iter()
-        .find(|case| case.name == name)
-        .unwrap_or_else(|| panic!("the suite has no case called {name}"));
+    let case = case_named(name);
     let runtime = tokio::runtime::Builder::new_multi_thread()
         .worker_threads(2)
         .enable_all()
@@ -68,6 +66,12 @@ pub fn run<B: Bench>(name: &str, bench: impl AsyncFnOnce() -> B) {
     // A task that spins would delay an orderly end for ever and hide the failure of the case.
     runtime.shutdown_timeout(Duration::from_secs(5));
     outcome.unwrap_or_else(|panic| resume_unwind(panic));
+}
+
+/// This is not generic, so the cases are compiled in this crate, and not for each store.
+fn case_named(name: &str) -> &'static Case {
+    let case = CASES.iter().find(|case| case.name == name);
+    case.unwrap_or_else(|| panic!("the suite has no case called {name}"))
 }
 
 /// How long the long form of the case about a far holder lasts.
@@ -117,14 +121,14 @@ pub fn run_each<B: Bench>(
 /// each fault of a server or a link.
 pub fn essential_cases() -> impl Iterator<Item = &'static str> {
     let list = include_str!("../essential-cases.txt");
-    CASES.iter().map(|case| case.name).filter(|name| is_listed(list, name))
+    NAMES.iter().copied().filter(|name| is_listed(list, name))
 }
 
 /// The names of the cases that are about the store. The other cases are about the client, and send
 /// no kind of request that these do not send.
 pub fn store_cases() -> impl Iterator<Item = &'static str> {
     let list = include_str!("../client-cases.txt");
-    CASES.iter().map(|case| case.name).filter(|name| !is_listed(list, name))
+    NAMES.iter().copied().filter(|name| !is_listed(list, name))
 }
 
 fn is_listed(list: &str, name: &str) -> bool {
@@ -151,10 +155,15 @@ macro_rules! __suite {
             #[allow(unused_imports)]
             use super::*;
 
+            // A closure would have another type in each test, and `run` would be compiled for each.
+            fn __run(case: &str) {
+                $crate::run(case, $bench);
+            }
+
             $($(
                 #[test]
                 fn $case() {
-                    $crate::run(stringify!($case), $bench);
+                    __run(stringify!($case));
                 }
             )+)+
         }

@@ -11,7 +11,7 @@ use tokio::sync::oneshot;
 use tokio::task::unconstrained;
 
 use crate::Bench;
-use crate::actor::{Actor, PATIENT, claim, is_lost, key, soon, terms};
+use crate::actor::{Actor, PATIENT, claim, is_lost, key, soon, spawn, terms};
 
 /// More polls than any call here needs.
 const POLLS: usize = 12;
@@ -151,7 +151,7 @@ pub(crate) async fn a_request_does_not_keep_its_runtime_from_ending(bench: &dyn 
         let _task = task;
         begins.send(()).expect("the test waits");
         // The other thread of the runtime ends all tasks meanwhile.
-        while !tokio::spawn(pending::<()>()).is_finished() {
+        while !spawn(pending::<()>()).is_finished() {
             thread::yield_now();
         }
         // The task of a session asks like this, too.

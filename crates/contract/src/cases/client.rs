@@ -10,7 +10,7 @@ use super::queue::take_turns;
 use crate::Bench;
 use crate::actor::{
     Actor, PATIENT, SOON, assert_left, assert_times_out, claim, client, detached_client, key,
-    lease, revoke_holder, sleep_until, soon, troubled, until,
+    lease, revoke_holder, sleep_until, soon, spawn, troubled, until,
 };
 use crate::chaos::{Call, Fault};
 use crate::history;
@@ -54,7 +54,7 @@ pub(crate) async fn a_client_that_locks_twice_waits_for_itself(bench: &dyn Bench
     let mutex = alice.mutex("k").expect("a mutex");
     let first = mutex.lock().await.expect("free");
     assert!(mutex.try_lock().await.expect("answers").is_none(), "no re-entry");
-    let waiting = tokio::spawn({
+    let waiting = spawn({
         let mutex = mutex.clone();
         async move { mutex.lock().await }
     });
@@ -69,7 +69,7 @@ pub(crate) async fn dropping_a_guard_releases_it(bench: &dyn Bench) {
     for _ in 0..5 {
         let guard = alice.mutex("k").expect("a mutex").lock().await.expect("locks");
         let waiting = bob.mutex("k").expect("a mutex");
-        let waiting = tokio::spawn(async move { waiting.lock().await });
+        let waiting = spawn(async move { waiting.lock().await });
         drop(guard);
         drop(soon("the waiter", waiting).await.expect("ends").expect("locks"));
     }
@@ -153,7 +153,7 @@ pub(crate) async fn a_hold_revoked_before_its_answer_was_read_is_noticed(bench: 
     let ((chaos, alice), bob) = (troubled(bench, PATIENT), Actor::patient(bench).await);
     let mutex = alice.mutex("k").expect("a mutex");
     chaos.once(Call::Enter, Fault::HoldReply);
-    let locking = tokio::spawn(async move { mutex.lock().await });
+    let locking = spawn(async move { mutex.lock().await });
     soon("the grant", chaos.landed(1)).await;
     soon("a listener", chaos.arrived(Call::Disturbed, 1)).await;
     let listened = chaos.count(Call::Disturbed);

@@ -4,7 +4,7 @@ use leasehold::{Effect, ErrorKind};
 use leasehold_core::{Enter, Left};
 
 use crate::Bench;
-use crate::actor::{Actor, brief, claim, share, until};
+use crate::actor::{Actor, brief, claim, share, spawn, until};
 
 pub(crate) async fn a_semaphore_admits_its_limit_and_does_not_overtake(bench: &dyn Bench) {
     let [alice, bob] = [Actor::patient(bench).await, Actor::patient(bench).await];
@@ -127,7 +127,7 @@ pub(crate) async fn a_semaphore_of_a_hundred_never_exceeds_its_limit(bench: &dyn
     for n in 0..100_u32 {
         let actor = Actor::patient(bench).await;
         let inside = Arc::clone(&inside);
-        tasks.push(tokio::spawn(async move {
+        tasks.push(spawn(async move {
             let units = 1 + n % 3;
             let hold = share("k", units, LIMIT);
             // The time limit of the case bounds this wait: a hundred contenders need a while.

@@ -6,7 +6,7 @@ use leasehold::Property;
 use leasehold_core::{Fence, Left};
 
 use crate::Bench;
-use crate::actor::{Actor, brief, claim, share, soon};
+use crate::actor::{Actor, brief, claim, share, soon, spawn};
 
 pub(crate) async fn rule_5_fences_grow_through_every_way_a_hold_ends(bench: &dyn Bench) {
     let alice = Actor::patient(bench).await;
@@ -103,7 +103,7 @@ pub(crate) async fn rule_5_fences_of_concurrent_grants_are_unique(bench: &dyn Be
     let mut tasks = Vec::new();
     for _ in 0..4 {
         let actor = Actor::patient(bench).await;
-        tasks.push(tokio::spawn(async move {
+        tasks.push(spawn(async move {
             let mut fences = Vec::new();
             for _ in 0..each {
                 fences.push(actor.holds(&share("k", 1, u32::MAX)).await);

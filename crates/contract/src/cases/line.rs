@@ -8,7 +8,7 @@ use leasehold::store::{LeaseScope, Store};
 use leasehold_core::{Enter, Left, Line, Place};
 
 use crate::Bench;
-use crate::actor::{Actor, PATIENT, brief, claim, client, key, soon, troubled};
+use crate::actor::{Actor, PATIENT, brief, claim, client, key, soon, spawn, troubled};
 use crate::chaos::{Call, Chaos};
 
 pub(crate) async fn twenty_waiters_are_served_in_order(bench: &dyn Bench) {
@@ -195,7 +195,7 @@ pub(crate) async fn a_waiter_is_renewed_only_where_it_stands_in_line(bench: &dyn
     let chaos = Chaos::new(bench.handle());
     let ttl = brief(&chaos);
     let mutex = client(Arc::new(chaos.clone()), ttl).mutex("k").expect("a mutex");
-    let waiting = tokio::spawn(async move { mutex.lock().await });
+    let waiting = spawn(async move { mutex.lock().await });
     if chaos.guarantees().has(Property::Line) || chaos.guarantees().lease == LeaseScope::Session {
         soon("a renewal", chaos.arrived(Call::Renew, 1)).await;
     } else {

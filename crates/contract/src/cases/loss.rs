@@ -9,7 +9,7 @@ use futures::future::join_all;
 use leasehold::store::Store;
 use leasehold::{Client, ErrorKind, Guard, Moment, Released, clock};
 
-use crate::actor::{Actor, PATIENT, careful_client, client, lease, revoke_holder, soon};
+use crate::actor::{Actor, PATIENT, careful_client, client, lease, revoke_holder, soon, spawn};
 use crate::chaos::{Call, Chaos, Fault};
 use crate::{Bench, Server};
 
@@ -173,7 +173,7 @@ pub(crate) async fn rule_4_run_drops_its_future_on_loss(bench: &dyn Bench) {
     let dropped = Arc::new(AtomicBool::new(false));
     let flag = Dropped(Arc::clone(&dropped));
     let mutex = alice.mutex("k").expect("a mutex");
-    let running = tokio::spawn(async move {
+    let running = spawn(async move {
         let work = async |guard: &Guard| {
             let _flag = flag;
             let _ = entered.send(guard.fence());

@@ -297,6 +297,9 @@ macro_rules! each_case {
 
 macro_rules! list {
     ([] $($module:ident needs $need:ident: $($case:ident),+;)+) => {
+        /// The names alone. Code that uses only these does not make the compiler build the cases.
+        pub(crate) const NAMES: &[&str] = &[$($(stringify!($case),)+)+];
+
         /// Every case of the suite.
         pub const CASES: &[Case] = &[$($(
             Case {

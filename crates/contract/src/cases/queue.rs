@@ -13,7 +13,7 @@ use tokio::sync::Notify;
 use tokio::task::JoinSet;
 
 use crate::Bench;
-use crate::actor::{Actor, PATIENT, claim, client, key, revoke_holder, share, soon, until};
+use crate::actor::{Actor, PATIENT, claim, client, key, revoke_holder, share, soon, spawn, until};
 use crate::chaos::{Call, Chaos};
 use crate::history::{self, Held};
 
@@ -180,7 +180,7 @@ pub(crate) async fn a_loss_is_told_to_the_task_that_holds_now(bench: &dyn Bench)
     let mutex = alice.mutex("k").expect("a mutex");
     let first = mutex.lock().await.expect("free");
     let told_first = first.cancellation();
-    let waiting = tokio::spawn(async move { mutex.lock().await });
+    let waiting = spawn(async move { mutex.lock().await });
     tokio::task::yield_now().await;
     assert_eq!(first.release().await.expect("releases"), Released::Held);
     let second = soon("the second", waiting).await.expect("ends").expect("locks");
@@ -198,7 +198,7 @@ pub(crate) async fn tasks_that_give_up_hold_up_nobody(bench: &dyn Bench) {
         let waiting: Vec<_> = (0..10)
             .map(|_| {
                 let mutex = mutex.clone();
-                tokio::spawn(async move { mutex.lock().await.map(drop) })
+                spawn(async move { mutex.lock().await.map(drop) })
             })
             .collect();
         for _ in 0..round {
@@ -230,7 +230,7 @@ pub(crate) async fn a_task_that_gives_up_leaves_its_place_to_the_next(bench: &dy
     let wait = |client: &Client, told: &Arc<Notify>| {
         let told = Arc::clone(told);
         let mutex = client.mutex("k").expect("a mutex").on_wait(move |_| told.notify_one());
-        tokio::spawn(async move { mutex.lock().await })
+        spawn(async move { mutex.lock().await })
     };
     let [others, told] = [(); 2].map(|()| Arc::new(Notify::new()));
     let in_line = async |what: &str, waiters: usize| {

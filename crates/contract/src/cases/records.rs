@@ -8,7 +8,7 @@ use leasehold::{Property, clock};
 use leasehold_core::{Claim, Left, Provided, Reading, Record, SessionId, Version};
 
 use crate::Bench;
-use crate::actor::{Actor, PATIENT, brief, claim, client, key, soon, until};
+use crate::actor::{Actor, PATIENT, brief, claim, client, key, soon, spawn, until};
 
 const DAY: Duration = Duration::from_hours(24);
 
@@ -91,7 +91,7 @@ pub(crate) async fn increments_of_a_record_are_not_lost(bench: &dyn Bench) {
     let mut tasks = Vec::new();
     for _ in 0..5 {
         let actor = Actor::patient(bench).await;
-        tasks.push(tokio::spawn(async move {
+        tasks.push(spawn(async move {
             for _ in 0..EACH {
                 soon("an increment", increment(&actor)).await;
             }

@@ -8,7 +8,7 @@ use leasehold::{Client, ClientBuilder, ErrorKind, Guard, Released, Timing};
 
 use super::cancel::dropped_after;
 use crate::Bench;
-use crate::actor::{Actor, PATIENT, claim, client, key, lease, soon, troubled, until};
+use crate::actor::{Actor, PATIENT, claim, client, key, lease, soon, spawn, troubled, until};
 use crate::chaos::{Chaos, Fault};
 
 /// More awaits than a lock needs.
@@ -77,7 +77,7 @@ pub(crate) async fn rule_6_an_enter_that_lands_after_its_caller_gave_up_is_left(
     let enters = chaos.count(Call::Enter);
     chaos.once(Call::Enter, Fault::HoldRequest);
     let mutex = alice.mutex("k").expect("a mutex");
-    let locking = tokio::spawn(async move { mutex.lock().await });
+    let locking = spawn(async move { mutex.lock().await });
     soon("the enter is on its way", chaos.arrived(Call::Enter, enters + 1)).await;
     locking.abort();
     soon("the caller left", chaos.arrived(Call::Leave, 1)).await;

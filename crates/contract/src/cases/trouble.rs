@@ -11,7 +11,7 @@ use leasehold::{Client, ErrorKind, Moment, Property, Released, Wait, clock};
 use crate::Bench;
 use crate::actor::{
     Actor, PATIENT, assert_at, brief, careful_client, claim, client, key, lease, poll_pause,
-    sleep_until, soon, troubled, until,
+    sleep_until, soon, spawn, troubled, until,
 };
 use crate::chaos::{Call, Chaos, Fault};
 
@@ -22,7 +22,7 @@ pub(crate) async fn rule_2_a_late_grant_is_no_grant_and_is_given_back(bench: &dy
     let bob = Actor::patient(bench).await;
     chaos.once(Call::Enter, Fault::HoldReply);
     let mutex = alice.mutex("k").expect("a mutex");
-    let attempt = tokio::spawn(async move { mutex.try_lock().await });
+    let attempt = spawn(async move { mutex.try_lock().await });
     soon("the enter", chaos.arrived(Call::Enter, 1)).await;
     let sent = chaos.log().iter().find(|sent| sent.call == Call::Enter).expect("arrived").at;
     until("the grant", || async { !bob.inspect("k").await.holders.is_empty() }).await;
@@ -45,7 +45,7 @@ async fn slow_answer_moves_no_deadline(bench: &dyn Bench, slow: Call) {
     let (chaos, alice) = troubled(bench, lease(&*bench.handle(), 8));
     let mutex = alice.mutex(format!("{slow:?}")).expect("a mutex");
     chaos.once(slow, Fault::HoldReply);
-    let locking = tokio::spawn(async move { mutex.lock().await });
+    let locking = spawn(async move { mutex.lock().await });
     soon("the slow call", chaos.arrived(slow, 1)).await;
     // sleep: the answer is to be slow.
     tokio::time::sleep(alice.timing().renew_every() / 4).await;
@@ -100,7 +100,7 @@ async fn hand_over_after(bench: &dyn Bench, bob: &Actor, ttl: Duration, passed: 
     let hold = claim(&on);
     bob.holds(&hold).await;
     let mutex = alice.mutex(&*on).expect("a mutex");
-    let waiting = tokio::spawn(async move { mutex.lock().await });
+    let waiting = spawn(async move { mutex.lock().await });
     until("in line", || async {
         !chaos.guarantees().has(Property::Line) || !bob.line(&on).await.1.is_empty()
     })
@@ -126,7 +126,7 @@ pub(crate) async fn a_short_lease_is_renewed_before_the_guard_is_given_out(bench
         let hold = claim("k");
         bob.until_held(&hold).await;
         let mutex = alice.mutex("k").expect("a mutex");
-        let waiting = tokio::spawn(async move { mutex.lock().await });
+        let waiting = spawn(async move { mutex.lock().await });
         // sleep: the waiter is to be this old when it is granted.
         tokio::time::sleep(every / 2).await;
         bob.leave(&hold).await;
@@ -168,7 +168,7 @@ pub(crate) async fn an_unknown_enter_does_not_stand_in_line_twice(bench: &dyn Be
     bob.holds(&hold).await;
     chaos.once(Call::Enter, Fault::DropReply);
     let mutex = alice.mutex("k").expect("a mutex");
-    let waiting = tokio::spawn(async move { mutex.lock().await });
+    let waiting = spawn(async move { mutex.lock().await });
     soon("asked again", chaos.arrived(Call::Enter, 2)).await;
     soon("waiting", chaos.arrived(Call::Changed, 1)).await;
     let waiters = bob.line("k").await.1.len();
@@ -222,7 +222,7 @@ pub(crate) async fn a_release_whose_reply_got_lost_is_one_until_the_deadline(ben
         let (deadline, loss) = (guard.deadline(), clock::now() + guard.remaining());
         let releases = chaos.count(Call::Leave);
         chaos.always(Call::Leave, Fault::DropReply);
-        let release = tokio::spawn(guard.release());
+        let release = spawn(guard.release());
         soon("a release", chaos.arrived(Call::Leave, releases + 1)).await;
         sleep_until(loss).await;
         chaos.heal();
@@ -249,7 +249,7 @@ pub(crate) async fn a_release_that_is_answered_after_the_deadline_is_one(bench: 
         sleep_until(deadline - alice.timing().ttl() / 10).await;
         let releases = chaos.count(Call::Leave);
         chaos.always(Call::Leave, Fault::DropReply);
-        let release = tokio::spawn(guard.release());
+        let release = spawn(guard.release());
         soon("a release", chaos.arrived(Call::Leave, releases + 1)).await;
         chaos.always(Call::Leave, Fault::HoldReply);
         sleep_until(deadline).await;
@@ -336,7 +336,7 @@ pub(crate) async fn a_waiter_outlasts_trouble_and_says_so(bench: &dyn Bench) {
     assert_at(&error, &chaos);
 
     let opens = chaos.count(Call::Open);
-    let waiting = tokio::spawn(async move { mutex.lock().await });
+    let waiting = spawn(async move { mutex.lock().await });
     soon("asked again", chaos.arrived(Call::Open, opens + 2)).await;
     assert!(troubled.load(Ordering::SeqCst), "the waiter is told");
     chaos.heal();
@@ -358,7 +358,7 @@ pub(crate) async fn a_wait_for_a_store_that_never_answers_says_so(bench: &dyn Be
             seen.add_permits(1);
         }
     });
-    let waiting = tokio::spawn(async move { mutex.lock().await });
+    let waiting = spawn(async move { mutex.lock().await });
     soon("a word", told.acquire()).await.expect("is open").forget();
     assert_eq!(told.available_permits(), 0, "once");
     waiting.abort();
@@ -371,7 +371,7 @@ pub(crate) async fn a_waiter_outlasts_the_server(bench: &dyn Bench) {
     let first = mutex.lock().await.expect("free");
     let Some(server) = bench.server() else {
         // This store cannot go away. The waiter outlasts the holder instead.
-        let waiting = tokio::spawn(async move { mutex.lock().await });
+        let waiting = spawn(async move { mutex.lock().await });
         drop(first);
         drop(soon("granted", waiting).await.expect("no panic").expect("locks"));
         return;
@@ -381,7 +381,7 @@ pub(crate) async fn a_waiter_outlasts_the_server(bench: &dyn Bench) {
     let error = mutex.try_lock().await.expect_err("nobody listens");
     assert_eq!(error.kind(), ErrorKind::Unavailable, "{error}");
     assert_at(&error, &*store);
-    let waiting = tokio::spawn(async move { mutex.lock().await });
+    let waiting = spawn(async move { mutex.lock().await });
     server.start();
     let guard = soon("granted", waiting).await.expect("no panic").expect("locks");
     guard.check().expect("held");

@@ -13,7 +13,7 @@ use tokio_util::sync::CancellationToken;
 
 use super::limiter::{assert_within, limiter, taking};
 use crate::Bench;
-use crate::actor::{Actor, PATIENT, client, key, soon};
+use crate::actor::{Actor, PATIENT, client, key, soon, spawn};
 use crate::chaos::Call;
 
 /// Common rates and bursts, and the extreme ones.
@@ -162,7 +162,7 @@ pub(crate) async fn contention_is_not_taken_for_a_store_that_is_away(bench: &dyn
         let (until, ended) = (clock::now() + Duration::from_secs(3), CancellationToken::new());
         let looks = handles.iter().map(|it| {
             let (handle, ended) = (Arc::clone(it), ended.clone());
-            tokio::spawn(slowest_turn(handle, ended))
+            spawn(slowest_turn(handle, ended))
         });
         let looks: Vec<_> = looks.collect();
         // All these keys are on one server, because the braces have the same text.
@@ -170,7 +170,7 @@ pub(crate) async fn contention_is_not_taken_for_a_store_that_is_away(bench: &dyn
         let contending = (0..clients).map(|number| {
             let client = client(Arc::clone(&handles[number % handles.len()]), PATIENT);
             let away = if number % 2 == 0 { Away::Open } else { Away::Closed };
-            tokio::spawn(contend(limiter(&client, &on, "100/s", 20, away), until))
+            spawn(contend(limiter(&client, &on, "100/s", 20, away), until))
         });
         let mut all = Seen::default();
         for task in contending.collect::<Vec<_>>() {

@@ -13,7 +13,7 @@ use leasehold_core::{Enter, Place};
 use crate::Bench;
 use crate::actor::{
     Actor, PATIENT, assert_left, claim, client, detached_client, key, lease, poll_pause, soon,
-    troubled, until,
+    spawn, troubled, until,
 };
 use crate::chaos::{Call, Fault};
 
@@ -236,7 +236,7 @@ async fn lasts(bench: &dyn Bench, k: String, ttl: Duration, locks: Contenders) -
     let [first, _] = locks(&bob, &k);
     let held = first.lock().await.expect("free");
     let [_, wanted] = locks(&alice, &k);
-    let waiting = tokio::spawn(async move { wanted.lock().await });
+    let waiting = spawn(async move { wanted.lock().await });
     // sleep: the claim becomes older than its TTL.
     tokio::time::sleep(ttl * 5 / 4).await;
     held.release().await.expect("releases");
@@ -297,7 +297,7 @@ pub(crate) async fn rule_2_a_slow_renewal_by_token_moves_no_deadline(bench: &dyn
     let Claimed::Held(grant, _) = claimed else { panic!("{claimed:?}") };
     chaos.once(Call::Renew, Fault::HoldReply);
     let (bob, hold) = (alice.clone(), elsewhere(&grant));
-    let renewing = tokio::spawn(async move { bob.renew(&hold).await });
+    let renewing = spawn(async move { bob.renew(&hold).await });
     soon("the renewal", chaos.arrived(Call::Renew, 1)).await;
     let sent = chaos.log().iter().find(|sent| sent.call == Call::Renew).expect("arrived").at;
     // sleep: the answer is to be slow.
@@ -320,7 +320,7 @@ pub(crate) async fn a_place_that_was_given_up_does_not_come_back(bench: &dyn Ben
     let waits = bob.claim(&wanted, None, ready(())).await.expect("answers");
     let Claimed::Waiting(place, ..) = waits else { panic!("{waits:?}") };
     let again = elsewhere(&place);
-    let waiting = tokio::spawn(async move { bob.claim(&wanted, Some(again), pending()).await });
+    let waiting = spawn(async move { bob.claim(&wanted, Some(again), pending()).await });
     soon("the wait", to_bob.arrived(Call::Enter, 2)).await;
     // sleep: the store has to answer, and changes nothing.
     tokio::time::sleep(Duration::from_millis(100)).await;
@@ -391,7 +391,7 @@ pub(crate) async fn a_detached_claim_that_nobody_knows_is_given_up(bench: &dyn B
     let mutex = alice.mutex("k").expect("a mutex");
     let holder = mutex.lock().await.expect("free");
     let wanted = bob.mutex("k").expect("a mutex");
-    let waits = tokio::spawn(async move { bob.claim(&wanted, None, pending()).await });
+    let waits = spawn(async move { bob.claim(&wanted, None, pending()).await });
     soon("the request", chaos.arrived(Call::Enter, 1)).await;
     if alice.store().guarantees().has(Property::Line) {
         until("the waiter", || async {

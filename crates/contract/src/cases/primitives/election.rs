@@ -7,7 +7,7 @@ use leasehold::{Client, Election, ErrorKind, Leadership, Observed, Property, Rel
 use leasehold_core::{Provided, Record};
 
 use crate::Bench;
-use crate::actor::{Actor, PATIENT, claim, client, key, soon, troubled};
+use crate::actor::{Actor, PATIENT, claim, client, key, soon, spawn, troubled};
 use crate::chaos::{Call, Fault};
 
 /// A client under a name.
@@ -37,7 +37,7 @@ pub(crate) async fn one_leads_and_the_next_follows(bench: &dyn Bench) {
         assert_eq!(told.term, Some(first.term()));
     }
     assert!(theirs.try_campaign("b:1").await.expect("answers").is_none());
-    let campaigning = tokio::spawn(async move { theirs.campaign("b:2").await });
+    let campaigning = spawn(async move { theirs.campaign("b:2").await });
     let term = first.term();
     first.check().expect("leads");
     assert_eq!(first.resign().await.expect("resigns"), Released::Held);
@@ -247,7 +247,7 @@ pub(crate) async fn a_leader_that_resigned_does_not_come_back(bench: &dyn Bench)
     let leader = soon("a leader", office.campaign("a")).await.expect("leads");
     assert_eq!(look().await.iter().map(address).collect::<Vec<_>>(), [Some("a")]);
     chaos.once(Call::Leave, Fault::HoldRequest);
-    let resigning = tokio::spawn(leader.resign());
+    let resigning = spawn(leader.resign());
     soon("the release", chaos.arrived(Call::Leave, 1)).await;
     assert_eq!(look().await, [Observed::Vacant]);
     assert!(look().await.is_empty(), "the lock is still held");
@@ -295,7 +295,7 @@ pub(crate) async fn who_loses_the_office_before_taking_it_campaigns_again(bench:
     chaos.always(Call::Disturbed, Fault::Freeze);
     let writes = chaos.count(Call::Write);
     chaos.once(Call::Write, Fault::HoldRequest);
-    let campaigning = tokio::spawn({
+    let campaigning = spawn({
         let office = office.clone();
         async move { office.campaign("b").await }
     });

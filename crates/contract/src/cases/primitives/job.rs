@@ -11,8 +11,8 @@ use leasehold_core::{Provided, Record};
 
 use crate::Bench;
 use crate::actor::{
-    PATIENT, brief, client, key, lease, poll_pause, revoke_holder, sleep_until, soon, troubled,
-    until,
+    PATIENT, brief, client, key, lease, poll_pause, revoke_holder, sleep_until, soon, spawn,
+    troubled, until,
 };
 use crate::chaos::{Call, Fault};
 
@@ -32,7 +32,7 @@ pub(crate) async fn of_many_clients_one_does_the_job(bench: &dyn Bench) {
     let tasks: Vec<_> = (0..20)
         .map(|_| {
             let (client, done) = (client(bench.handle(), PATIENT), Arc::clone(&done));
-            tokio::spawn(async move {
+            spawn(async move {
                 let job = version(&client, "v1");
                 match job.begin_or_wait().await.expect("answers") {
                     Begin::Turn(turn) => {
@@ -168,7 +168,7 @@ pub(crate) async fn a_late_beginning_does_not_undo_the_end_of_a_job(bench: &dyn 
     let turn = turn(&job).await;
     let leaves = chaos.count(Call::Leave);
     chaos.always(Call::Leave, Fault::Freeze);
-    let ending = tokio::spawn(turn.succeed());
+    let ending = spawn(turn.succeed());
     // The end is recorded and the claim still holds, so that the late write of the beginning can
     // arrive.
     soon("the release", chaos.arrived(Call::Leave, leaves + 1)).await;
@@ -185,7 +185,7 @@ pub(crate) async fn a_recorded_job_is_done_whatever_its_release_finds(bench: &dy
     chaos.always(Call::Disturbed, Fault::Freeze);
     let turn = turn(&version(&alice, "v1")).await;
     chaos.once(Call::Leave, Fault::HoldRequest);
-    let ending = tokio::spawn(turn.succeed());
+    let ending = spawn(turn.succeed());
     soon("the release", chaos.arrived(Call::Leave, 1)).await;
     revoke_holder(&*bench.handle(), "job").await;
     chaos.let_go();
@@ -210,7 +210,7 @@ pub(crate) async fn the_list_of_jobs_never_holds_up_a_turn(bench: &dyn Bench) {
         let (chaos, alice) = troubled(bench, lease(&*bench.handle(), 10));
         let job = version(&alice, &format!("{frozen:?}"));
         chaos.once(Call::Write, Fault::HoldReply);
-        let beginning = tokio::spawn(async move { turn(&job).await });
+        let beginning = spawn(async move { turn(&job).await });
         soon("its beginning is written", chaos.arrived(Call::Write, 1)).await;
         // Now only the list remains to be read and written.
         chaos.always(frozen, Fault::Freeze);
@@ -306,7 +306,7 @@ pub(crate) async fn a_run_that_never_began_has_not_died(bench: &dyn Bench) {
         let (chaos, alice) = troubled(bench, PATIENT);
         chaos.once(Call::Write, Fault::HoldReply);
         let job = version(&alice, "v1");
-        let beginning = tokio::spawn(async move { turn(&job).await });
+        let beginning = spawn(async move { turn(&job).await });
         soon("the record", chaos.landed(1)).await;
         let last = version(&bob, "v1").last().await.expect("answers").expect("it was begun");
         assert!(last.fence > recorded, "this beginning was not recorded: {last:?}");
@@ -345,7 +345,7 @@ pub(crate) async fn jobs_that_begin_together_are_all_listed(bench: &dyn Bench) {
     // The first write is for the run, and the second for the list. Another job changes the list
     // first.
     chaos.once(Call::Write, Fault::HoldReply);
-    let beginning = tokio::spawn({
+    let beginning = spawn({
         let job = named(&alice, "a");
         async move { turn(&job).await }
     });

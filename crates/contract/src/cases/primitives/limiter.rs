@@ -11,7 +11,9 @@ use leasehold::{
 };
 use leasehold_core::{Provided, Record};
 
-use crate::actor::{PATIENT, SOON, assert_at, client, key, poll_pause, soon, troubled, until};
+use crate::actor::{
+    PATIENT, SOON, assert_at, client, key, poll_pause, soon, spawn, troubled, until,
+};
 use crate::cases::process::Worker;
 use crate::chaos::{Call, Fault};
 use crate::{Bench, Chaos, Reach};
@@ -147,7 +149,7 @@ pub(crate) async fn limiters_together_stay_within_the_bound(bench: &dyn Bench) {
         let client = another(bench);
         for task in 0..TASKS {
             let limiter = limiter(&client, "k", "400/s", 40, Away::Closed);
-            tasks.push(tokio::spawn(async move {
+            tasks.push(spawn(async move {
                 let mut calls = Vec::new();
                 for turn in 0..150_u32 {
                     let from = clock::now();
@@ -268,7 +270,7 @@ async fn another_is_faster(bench: &dyn Bench, on: &str) -> Result<()> {
     let slow = limiter(&client, on, "1/h", 2, Away::Closed);
     let fast = limiter(&other, on, "1/h", 2, Away::Closed);
     chaos.once(taking, Fault::HoldRequest);
-    let trying = tokio::spawn(async move { slow.try_acquire(1).await });
+    let trying = spawn(async move { slow.try_acquire(1).await });
     soon("a write", chaos.arrived(taking, 1)).await;
     assert_eq!(drain(&fast).await?, 2);
     chaos.let_go();

@@ -13,7 +13,7 @@ use tokio::task::JoinSet;
 use crate::Bench;
 use crate::actor::{
     Actor, PATIENT, careful_client, claim, client, key, lease, poll_pause, share, sleep_until,
-    soon, troubled, until,
+    soon, spawn, troubled, until,
 };
 use crate::cases::trouble::latest_deadline;
 use crate::chaos::{Call, Chaos, Fault};
@@ -224,7 +224,7 @@ pub(crate) async fn many_locks_that_land_after_their_caller_gave_up_are_left(ben
     let before = chaos.count(call);
     chaos.once(call, Fault::HoldRequest);
     let (locks, client) = (mutexes(&alice, &THREE), alice.clone());
-    let locking = tokio::spawn(async move { client.try_lock_all(locks).await });
+    let locking = spawn(async move { client.try_lock_all(locks).await });
     soon("it is on its way", chaos.arrived(call, before + 1)).await;
     locking.abort();
     let asked = if call == Call::EnterAll { THREE.len() } else { 1 };
@@ -246,7 +246,7 @@ pub(crate) async fn many_locks_hold_from_before_they_were_asked_for(bench: &dyn 
         let arrived = chaos.count(call);
         chaos.once(call, Fault::HoldReply);
         let (locks, client) = (mutexes(&alice, &THREE), alice.clone());
-        let locking = tokio::spawn(async move { client.try_lock_all(locks).await });
+        let locking = spawn(async move { client.try_lock_all(locks).await });
         soon("the slow call", chaos.arrived(call, arrived + 1)).await;
         sleep_until(clock::now() + pause).await;
         chaos.let_go();
@@ -363,7 +363,7 @@ pub(crate) async fn many_keys_are_locked_all_or_nothing(bench: &dyn Bench) {
 pub(crate) async fn when_one_of_many_keys_fails_the_others_are_given_back(bench: &dyn Bench) {
     let ((chaos, alice), bob) = (troubled(bench, PATIENT), client(bench.handle(), PATIENT));
     let first = bob.mutex("a").expect("a mutex").lock().await.expect("is free");
-    let locking = tokio::spawn({
+    let locking = spawn({
         let five = alice.semaphore("b", 5).expect("a semaphore").units(1).expect("units");
         let locks = [alice.mutex("a").expect("a mutex"), five];
         async move { alice.lock_all(locks).await }
@@ -409,7 +409,7 @@ pub(crate) async fn a_key_that_is_lost_during_a_wait_is_taken_again(bench: &dyn 
     let operator = Actor::patient(bench).await;
     let keys = ["c", "a", "b"];
     let last = bob.mutex("c").expect("a mutex").lock().await.expect("is free");
-    let locking = tokio::spawn({
+    let locking = spawn({
         let locks = mutexes(&alice, &keys);
         async move { alice.lock_all(locks).await }
     });

@@ -10,7 +10,8 @@ use leasehold_core::Enter;
 
 use crate::Bench;
 use crate::actor::{
-    Actor, PATIENT, assert_times_out, client, key, revoke_holder, share, soon, troubled, until,
+    Actor, PATIENT, assert_times_out, client, key, revoke_holder, share, soon, spawn, troubled,
+    until,
 };
 use crate::chaos::{Call, Fault};
 use crate::needs;
@@ -56,7 +57,7 @@ pub(crate) async fn readers_share_and_a_waiting_writer_is_not_overtaken(bench: &
     let one = held("a reader", ours.read()).await;
     let two = held("another", theirs.read()).await;
     assert!(theirs.try_write().await.expect("answers").is_none(), "readers are there");
-    let writing = tokio::spawn({
+    let writing = spawn({
         let theirs = theirs.clone();
         async move { theirs.write().await }
     });
@@ -84,7 +85,7 @@ pub(crate) async fn a_writer_downgrades_without_a_gap(bench: &dyn Bench) {
     let later = |write: bool| {
         // Tasks of one client would wait in its queue, and not in the line.
         let theirs = client(bench.handle(), PATIENT).rwlock("k").expect("a lock");
-        tokio::spawn(async move { if write { theirs.write().await } else { theirs.read().await } })
+        spawn(async move { if write { theirs.write().await } else { theirs.read().await } })
     };
     let reading = later(false);
     line_is(&alice, "k", 1, 1).await;
@@ -188,7 +189,7 @@ pub(crate) async fn locking_again_inside_a_run_is_an_error_and_not_a_hang(bench:
         assert!(lock.try_lock().await.expect("answers").is_none());
         let other = alice.mutex("other").expect("a mutex");
         let free = other.run(async |_| other.key().clone()).await.expect("another key");
-        let elsewhere = tokio::spawn({
+        let elsewhere = spawn({
             let lock = lock.clone();
             async move { assert_times_out(&lock).await }
         });
@@ -233,10 +234,10 @@ pub(crate) async fn a_task_that_waits_for_itself_is_warned_and_no_other_is(bench
         }
     });
     let wait = Duration::from_secs(1);
-    let task = tokio::spawn(async move {
+    let task = spawn(async move {
         let guard = held("free", lock.lock()).await;
         let other = lock.clone();
-        let elsewhere = tokio::spawn(async move { other.lock_within(wait).await.map(drop) });
+        let elsewhere = spawn(async move { other.lock_within(wait).await.map(drop) });
         let error = elsewhere.await.expect("no panic").expect_err("it is held");
         assert_eq!(error.kind(), ErrorKind::TimedOut, "{error}");
         assert_eq!(warned.load(Ordering::SeqCst), 0, "another task waits for this one");
@@ -276,7 +277,7 @@ pub(crate) async fn the_number_of_stored_slots_changes_while_they_are_held(bench
     assert!(ours.try_acquire().await.expect("answers").is_none(), "a half and two fourths");
 
     ours.set(1).await.expect("is written down");
-    let alone = tokio::spawn(async move { theirs.acquire().await });
+    let alone = spawn(async move { theirs.acquire().await });
     line_is(&alice, "k", 3, 1).await;
     for guard in [two, three] {
         assert_eq!(guard.release().await.expect("releases"), Released::Held);
