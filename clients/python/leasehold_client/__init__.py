@@ -44,8 +44,8 @@ from .errors import (
     Stale,
     Unavailable,
     Unsupported,
+    logger,
 )
-from .errors import logger
 from .holds import Held, HeldAll, Leader, Turn
 from .mutex import Mutex
 from .shapes import History, JobStatus, KeyEvent, Line, Party, PastHold, PastRun

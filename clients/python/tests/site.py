@@ -15,7 +15,7 @@ from unittest import mock
 
 from leasehold_client import Client
 from leasehold_client.drivers import run
-from leasehold_client.http.wire import NoAnswer
+from leasehold_client.wire import NoAnswer
 
 PATIENCE = 60.0  # seconds, on a machine that is busy with other tests
 NATIVE = os.environ.get("WAY") == "native"

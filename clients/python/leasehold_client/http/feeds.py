@@ -5,9 +5,9 @@ from __future__ import annotations
 from ..errors import Answer, error_of
 from ..logs import warn
 from ..steps import Pause, Steps, now
+from ..wire import LONGEST, Connection, NoAnswer
 from .answers import parsed
 from .gateways import ANSWER, Gateways
-from .wire import LONGEST, Connection, NoAnswer
 
 
 class GatewayFeed:

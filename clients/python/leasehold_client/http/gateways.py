@@ -14,9 +14,9 @@ from ..logs import warn
 from ..process import this_process
 from ..steps import Steps, Wait, now
 from ..version import __version__
+from ..wire import GARBAGE, Connection, Host, NoAnswer, Unreachable, connect
 from .answers import is_answer, parsed
 from .queues import Queues
-from .wire import GARBAGE, Connection, Host, NoAnswer, Unreachable, connect
 
 if TYPE_CHECKING:
     import ssl

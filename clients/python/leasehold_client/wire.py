@@ -12,7 +12,7 @@ import weakref
 from collections.abc import Callable
 from typing import TYPE_CHECKING, Any
 
-from ..steps import Signal, Steps, Wait, now
+from .steps import Signal, Steps, Wait, now
 
 if TYPE_CHECKING:
     import ssl
