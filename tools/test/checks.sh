@@ -1,6 +1,7 @@
 # shellcheck shell=bash disable=SC2154 # ./test sets `tier`, `build` and `advisories`
 # A part of ./test: the checks.
 
+readonly LOG=target/test-log
 # The programs from conda-forge that the checks of --all use.
 readonly TOOLS=(cargo-deny=0.19.0 mdbook=0.5.2 shellcheck=0.11.0 actionlint=1.7.12)
 
@@ -18,9 +19,17 @@ with_tools() { # with_tools COMMAND…
     "$@"
 }
 
-compiler_checks() {
+static_checks() {
+    section "format" cargo fmt --all --check
+    section "dependencies" with_tools dependencies
+    section "release" tools/release.sh --dry-run
+    section "lints of scripts" with_tools tools/lint.sh
+    section "book" with_tools tools/book.sh
+    # Until the tests begin, the build needs the lock of cargo. Most tests wait for leases and
+    # servers, so the compiler's checks take the processor time that the tests leave.
+    until grep -qs Starting "$LOG" || [[ -e $COUNTS ]]; do sleep 1; done
+    chrt --idle --pid 0 "$BASHPID" 2>/dev/null || true
     section "lints" lint
-    [[ $tier != short ]] || return 0
     section "documentation" documentation
     section "features" feature_matrix
 }
@@ -50,31 +59,21 @@ dependencies() {
     fi
 }
 
-# The library with each store as its only one. Features that share no code are checked together.
+# Without any feature, and nightly with each store as the only one. Features that share no code are
+# checked together.
 feature_matrix() {
-    local store features stores=() beside=()
-    for store in crates/stores/*; do
-        # The drivers of the stores over a register would take minutes for another set of features.
-        [[ $tier == nightly ]] || ! grep -q '^leasehold-register' "$store/Cargo.toml" || continue
-        stores+=("${store##*/}")
-        # Beside all stores, the dependencies have the same features each time, and are checked
-        # once. So only the nightly run notices a store that relies on the features of another.
-        [[ $tier == nightly ]] || beside+=(-p "$(package_of "$store")")
-    done
-    for features in "" cron,tower "${stores[@]}"; do
-        lint_alone leasehold "$features" "${beside[@]}"
-    done
+    local features stores=(crates/stores/*)
+    lint_alone leasehold ""
     # The program passes most features on. Without any, it checks the library with `metrics` alone.
     lint_alone leasehold-cli ""
-    lint_alone leasehold-cli serve
-    [[ $tier != nightly ]] || lint_alone leasehold-cli cron,otel,sqlite
+    [[ $tier == nightly ]] || return 0
+    for features in cron,tower "${stores[@]##*/}"; do lint_alone leasehold "$features"; done
+    for features in serve pipe cron,otel,sqlite; do lint_alone leasehold-cli "$features"; done
 }
 
-lint_alone() { # lint_alone CRATE FEATURES [OPTION OF CARGO…]: with these features and no other
-    local crate=$1 features=$2
-    shift 2
-    echo "$crate with ${features:-no feature}"
-    cargo clippy --quiet --locked -p "$crate" "$@" --no-default-features --features "$features" -- -D warnings
+lint_alone() { # lint_alone CRATE FEATURES: with these features and no other
+    echo "$1 with ${2:-no feature}"
+    cargo clippy --quiet --locked -p "$1" --no-default-features --features "$2" -- -D warnings
 }
 
 # Makes the files of a release from the program of the tests, and installs from them.

@@ -171,7 +171,7 @@ name_what_did_not_run() {
     ((${#names[@]} == 0)) || return 0
     case $tier in
         short)
-            echo "Only ./test --all runs the lints of scripts, rustdoc, the book, the checks of dependencies,"
+            echo "Only ./test --all runs the linters, rustdoc, the book, the checks of dependencies,"
             echo "features and packages, the native clients, the tests that need root, and:"
             tests_beyond_tier
             ;;

@@ -1,7 +1,7 @@
 # shellcheck shell=bash disable=SC2030,SC2031 # the job beside the tests counts its own sections
 # A part of ./test: its sections, its temporary files, and the report at its end.
 
-readonly COUNTS=target/test-counts LOG=target/test-log
+readonly COUNTS=target/test-counts
 # .config/nextest.toml asks for this file.
 readonly TIMES=target/nextest/default/junit.xml
 
@@ -34,16 +34,11 @@ section_or_stop() {
     ((${#failed[@]} == 0)) || finish
 }
 
-# Most tests wait for leases and servers. So the compiler's checks run beside them, on the processor
-# time that the tests leave. `finish` prints their sections.
-beside_the_tests() { # beside_the_tests FUNCTION
+in_the_background() { # in_the_background FUNCTION: `finish` prints its sections
     # With a process group of its own, the whole job can be ended.
     set -m
     (
         set +m
-        # Until then, the runner of the tests needs the lock of cargo.
-        until grep -qs Starting "$LOG" || [[ -e $COUNTS ]]; do sleep 1; done
-        chrt --idle --pid 0 "$BASHPID" 2>/dev/null || true
         passed=0 failed=()
         "$1"
         printf '%s\n' "$passed" "${failed[@]}" >"$TMPDIR/background-verdict"
