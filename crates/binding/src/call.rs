@@ -12,8 +12,7 @@ use serde_json::{Map, Value, json};
 
 use crate::engine::{Engine, HoldOptions};
 use crate::handles::Handles;
-use crate::hold::Hold;
-use crate::jobs::Begun;
+use crate::hold::{Hold, Reply};
 use crate::problem::{Problem, Result};
 
 #[derive(Debug, Clone, Copy, Deserialize)]
@@ -89,15 +88,6 @@ pub struct Call {
     /// The other fields are a request of `leasehold-operations`.
     #[serde(flatten)]
     request: Map<String, Value>,
-}
-
-/// The result of a call that succeeded.
-#[derive(Debug)]
-pub enum Reply {
-    /// The transport gives them their numbers, by [`Handles::keep`].
-    Holds(Vec<Hold>),
-    /// Any other answer.
-    Value(Value),
 }
 
 /// The future of a call. Each operation has its own, so a waiter does not have the size of a job.
@@ -192,12 +182,7 @@ impl Call {
             }
             Operation::Begin => {
                 let request = self.request()?;
-                Work::replying(async move {
-                    Ok(match engine.begin(&key, &request, &options, wait).await? {
-                        Begun::Turn(hold) => Reply::Holds(vec![hold]),
-                        Begun::Not(answer) => Reply::Value(answer),
-                    })
-                })
+                Work::replying(async move { engine.begin(&key, &request, &options, wait).await })
             }
             Operation::Take => {
                 let (request, is_open) = (self.request()?, self.away == Some(Away::Open));

@@ -10,9 +10,9 @@ use parking_lot::Mutex;
 use tokio::task::JoinHandle;
 use tokio::time::timeout;
 
-use crate::call::{Reply, Work};
+use crate::call::Work;
 use crate::handles::Handles;
-use crate::hold::Hold;
+use crate::hold::{Hold, Reply};
 use crate::problem::{Problem, Result};
 
 /// How long the end of a client waits for the store. The TTL ends the holds that are left.

@@ -1,4 +1,4 @@
-//! A hold of any kind.
+//! A hold of any kind, and the reply that grants it.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -12,6 +12,15 @@ use crate::problem::{Problem, Result, within};
 
 /// How long a caller waits for a release. It then goes on in the background.
 const RELEASE: Duration = Duration::from_secs(5);
+
+/// The result of a call that succeeded.
+#[derive(Debug)]
+pub enum Reply {
+    /// The transport gives them their numbers, by [`Handles::keep`](crate::Handles::keep).
+    Holds(Vec<Hold>),
+    /// Any other answer.
+    Value(serde_json::Value),
+}
 
 /// A lock, an office or the run of a job. It is renewed until it ends. If it is dropped, it is
 /// released in the background; only an adopted hold then ends with its TTL.

@@ -8,34 +8,23 @@ use leasehold_operations::{JobAnswer, JobRequest};
 use serde_json::{Value, json};
 
 use crate::engine::{Engine, HoldOptions};
-use crate::hold::{Hold, HoldKind};
+use crate::hold::{Hold, HoldKind, Reply};
 use crate::problem::{ANSWER, PROMPT, Result, within};
 
 /// The pause after trouble with the store, and between two looks whether the store answers.
 const PAUSE: Duration = Duration::from_millis(500);
 
-/// Whether the caller runs the job now.
-#[derive(Debug)]
-#[expect(clippy::large_enum_variant, reason = "the caller takes it apart at once")]
-pub enum Begun {
-    /// It does.
-    Turn(Hold),
-    /// It does not. This is the answer of the gateway: `key`, `outcome`, `run`, `holder`, `times`,
-    /// and `pause` if there is one.
-    Not(Value),
-}
-
 impl Engine {
     /// Begins a job if it is due. `wait` is the longest wait for another runner, and through
     /// trouble. If the job is due within 30 seconds, the call waits for this in any case. The TTL
-    /// and the owner are those of `options`.
+    /// and the owner are those of `options`. The reply is the hold of the run, or a [`JobAnswer`].
     pub async fn begin(
         &self,
         key: &str,
         request: &JobRequest,
         options: &HoldOptions,
         wait: Option<Duration>,
-    ) -> Result<Begun> {
+    ) -> Result<Reply> {
         let client = self.claimant(&[key], options).await?;
         let asked = clock::now();
         loop {
@@ -85,12 +74,13 @@ async fn try_to_begin(job: &Job) -> leasehold::Result<Begin> {
     }
 }
 
-async fn answer(job: &Job, begun: Begin, is_version: bool) -> Begun {
+async fn answer(job: &Job, begun: Begin, is_version: bool) -> Reply {
     let key = job.lock().key();
     let holder = match begun {
         Begin::Turn(turn) => {
             let fence = turn.fence().get();
-            return Begun::Turn(Hold::new(key.clone(), fence, HoldKind::Turn(Box::new(turn))));
+            let hold = Hold::new(key.clone(), fence, HoldKind::Turn(Box::new(turn)));
+            return Reply::Holds(vec![hold]);
         }
         Begin::Running(ref ahead) => ahead.holder.as_ref().map(Party::shown),
         _ => None,
@@ -104,5 +94,5 @@ async fn answer(job: &Job, begun: Begin, is_version: bool) -> Begun {
     let mut answer = json!(JobAnswer { holder, times: times.map(shape::Times::from), ..answer });
     // Unlike the gateway, the engine leaves out a turn that is `null`.
     answer.as_object_mut().map(|fields| fields.remove("turn"));
-    Begun::Not(answer)
+    Reply::Value(answer)
 }

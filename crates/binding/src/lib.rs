@@ -25,13 +25,12 @@ mod problem;
 mod rates;
 mod runtime;
 
-pub use call::{Call, Reply, Work};
+pub use call::{Call, Work};
 pub use dispatcher::Dispatcher;
 pub use engine::{Engine, EngineOptions, HoldOptions, check_built, default_store};
 pub use events::Events;
 pub use handles::Handles;
-pub use hold::Hold;
-pub use jobs::Begun;
+pub use hold::{Hold, Reply};
 pub use leasehold::OuterHold;
 pub use leasehold_operations::{LockRequest, OnDeadlock, RateRequest};
 pub use problem::{Problem, Result};

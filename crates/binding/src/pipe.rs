@@ -16,9 +16,10 @@ use tokio::io::{AsyncRead, AsyncWrite, BufReader};
 
 use self::attendance::Attendance;
 use self::lines::{LONGEST, Outbox, Read};
-use crate::call::{Call, Reply, read};
+use crate::call::{Call, read};
 use crate::dispatcher::Dispatcher;
 use crate::engine::{Engine, EngineOptions};
+use crate::hold::Reply;
 use crate::log;
 use crate::problem::{Problem, Result};
 

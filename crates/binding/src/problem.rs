@@ -4,7 +4,8 @@ use std::time::Duration;
 
 use leasehold::{Ahead, Error, ErrorKind, Key};
 use leasehold_json::Party;
-use leasehold_operations::{Cause, ForeignHolder, Kind};
+pub(crate) use leasehold_operations::ANSWER;
+use leasehold_operations::{ErrorCodes, ForeignHolder, Kind};
 use serde_json::{Value, json};
 
 /// `Result` with a [`Problem`].
@@ -12,8 +13,6 @@ pub type Result<T> = std::result::Result<T, Problem>;
 
 /// How long the store may take for an answer after the end of a wait.
 pub(crate) const PROMPT: Duration = Duration::from_secs(3);
-/// How long the store may take for an answer if the call has no wait.
-pub(crate) const ANSWER: Duration = Duration::from_secs(10);
 
 /// A failure. It contains neither a password nor a token.
 #[derive(Debug, Clone)]
@@ -74,14 +73,14 @@ impl Problem {
 
 impl From<ForeignHolder<'_>> for Problem {
     fn from(foreign: ForeignHolder<'_>) -> Self {
-        Self::new(Cause::ForeignHolder.kinds().engine, foreign.to_string())
+        Self::new(ErrorCodes::FOREIGN_HOLDER.engine, foreign.to_string())
     }
 }
 
 impl From<Error> for Problem {
     fn from(error: Error) -> Self {
         // This form has the causes.
-        Self::new(Cause::of(&error).kinds().engine, format!("{error:?}"))
+        Self::new(ErrorCodes::of(&error).engine, format!("{error:?}"))
     }
 }
 

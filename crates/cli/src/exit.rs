@@ -2,49 +2,9 @@
 
 use std::fmt::{self, Write as _};
 
-use leasehold::{Error, ErrorKind};
-use leasehold_operations::{Fault, SettingError};
-
-/// The answer of a verb that asks something is doubtful, or no.
-pub(crate) const DOUBTFUL: u8 = 1;
-/// `doctor` or `torture` found that locks are not safe, or do not work.
-pub(crate) const UNSAFE: u8 = 2;
-/// `jobs --nagios` cannot tell how the jobs are. Plugins of Nagios have the codes 0 to 3.
-pub(crate) const PLUGIN_UNKNOWN: u8 = 3;
-/// Bad usage, or a bad value on the command line (`EX_USAGE`).
-pub(crate) const USAGE: u8 = 64;
-/// The store has something else in this place (`EX_DATAERR`). Another try does not help, so this is
-/// not [`UNAVAILABLE`].
-pub(crate) const DATA: u8 = 65;
-/// The store cannot be reached or used (`EX_UNAVAILABLE`).
-pub(crate) const UNAVAILABLE: u8 = 69;
-/// An error that should not happen, in this program or the system under it (`EX_SOFTWARE`).
-pub(crate) const INTERNAL: u8 = 70;
-/// Somebody else holds the lock, and the caller did not want to wait (`EX_TEMPFAIL`).
-pub(crate) const BUSY: u8 = 75;
-/// The store refused the credentials or the request (`EX_NOPERM`).
-pub(crate) const DENIED: u8 = 77;
-/// A bad value in the environment or the configuration file (`EX_CONFIG`).
-pub(crate) const CONFIG: u8 = 78;
-/// The wait would never end: the holder waits for this process. The code is next to [`NOT_BEGUN`].
-pub(crate) const DEADLOCK: u8 = 95;
-/// The lock was lost before the command began. Nothing was done, so the code differs from [`LOST`].
-pub(crate) const NOT_BEGUN: u8 = 96;
-/// The lock was lost. Neither sysexits.h nor shells nor timeout(1) use this code.
-pub(crate) const LOST: u8 = 97;
-/// A resource has seen a greater fence. Neither sysexits.h nor shells nor timeout(1) use this code.
-pub(crate) const STALE: u8 = 98;
-/// `once`: the job failed or was missed, and is not tried again in this period. The code is next to
-/// [`LOST`].
-pub(crate) const FAILED: u8 = 99;
-/// The lock was not granted in time. timeout(1) exits with the same code.
-pub(crate) const TIMEOUT: u8 = 124;
-/// The command cannot be run (as in shells).
-pub(crate) const CANNOT_RUN: u8 = 126;
-/// The command was not found (as in shells).
-pub(crate) const NOT_FOUND: u8 = 127;
-/// Ctrl-C ended the wait: 128 and the number of the signal (as in shells).
-const INTERRUPTED: u8 = 130;
+use leasehold::Error;
+pub(crate) use leasehold_operations::exit_code::*;
+use leasehold_operations::{ErrorCodes, SettingError};
 
 /// The meaning of each code, for `--help` and the man page.
 const TABLE: [(u8, &str); 18] = [
@@ -188,44 +148,19 @@ impl fmt::Display for Failure {
 
 impl From<Error> for Failure {
     fn from(error: Error) -> Self {
-        Self::new(code_of(error.kind()), format!("{error:?}"))
+        Self::new(ErrorCodes::of(&error).program, format!("{error:?}"))
     }
 }
 
 impl From<SettingError> for Failure {
     fn from(error: SettingError) -> Self {
-        Self::new(of_fault(error.fault), error.message)
-    }
-}
-
-/// Returns the code for a setting that is refused.
-pub(crate) const fn of_fault(fault: Fault) -> u8 {
-    match fault {
-        Fault::Usage => USAGE,
-        Fault::Configuration => CONFIG,
-        Fault::NewerFormat => DATA,
+        Self::new(error.exit_code, error.message)
     }
 }
 
 impl From<std::io::Error> for Failure {
     fn from(error: std::io::Error) -> Self {
         Self::new(INTERNAL, error.to_string())
-    }
-}
-
-/// Returns the code for a kind of failure of the library.
-fn code_of(kind: ErrorKind) -> u8 {
-    match kind {
-        ErrorKind::Invalid | ErrorKind::Unsupported | ErrorKind::Disagrees => USAGE,
-        ErrorKind::Unavailable | ErrorKind::SessionEnded | ErrorKind::Full => UNAVAILABLE,
-        ErrorKind::Corrupt => DATA,
-        ErrorKind::Denied => DENIED,
-        ErrorKind::TimedOut => TIMEOUT,
-        ErrorKind::Lost => LOST,
-        ErrorKind::Stale => STALE,
-        ErrorKind::Deadlock => DEADLOCK,
-        // The library may add kinds.
-        _ => INTERNAL,
     }
 }
 

@@ -1,6 +1,5 @@
 //! Errors as problem details for HTTP (RFC 9457).
 
-use std::collections::BTreeMap;
 use std::time::Duration;
 
 use axum::Json;
@@ -9,12 +8,10 @@ use axum::response::{Html, IntoResponse, Response};
 use leasehold::Error;
 use leasehold_json::{Decision, Party};
 pub(crate) use leasehold_operations::Kind;
-use leasehold_operations::{Cause, ForeignHolder};
+use leasehold_operations::{ErrorCodes, ForeignHolder};
 use serde::Serialize;
-use utoipa::openapi::{
-    self, ContentBuilder, HeaderBuilder, Object, Ref, RefOr, ResponseBuilder, Type,
-};
-use utoipa::{IntoResponses, ToSchema};
+use utoipa::ToSchema;
+use utoipa::openapi::{Content, HeaderBuilder, Object, OpenApi, Ref, RefOr, ResponseBuilder, Type};
 
 /// The path of the page that explains the problems.
 pub(crate) const PAGE: &str = "/problems";
@@ -85,23 +82,28 @@ impl Problem {
     }
 }
 
-/// Every request can get a problem, so the description of each path names this type.
-impl IntoResponses for Problem {
-    fn responses() -> BTreeMap<String, RefOr<openapi::Response>> {
-        let schema = Ref::from_schema_name(Self::name());
-        let content = ContentBuilder::new().schema(Some(schema)).build();
-        let seconds = HeaderBuilder::new().schema(Some(Object::with_type(Type::Integer)));
-        let seconds = seconds.description(Some("Seconds after which the request may succeed"));
-        let response = ResponseBuilder::new().description("A problem");
-        let response = response.header("Retry-After", seconds.build());
-        let response = response.content("application/problem+json", content).build();
-        BTreeMap::from([("default".to_owned(), response.into())])
+/// Adds to the description that every request can fail, and that each failure is a [`Problem`].
+pub(crate) fn describe(api: &mut OpenApi) {
+    let body = RefOr::T(Content::new(Some(Ref::from_schema_name(Problem::name()))));
+    let seconds = HeaderBuilder::new().schema(Some(Object::with_type(Type::Integer)));
+    let seconds = seconds.description(Some("Seconds after which the request may succeed")).build();
+    let any =
+        ResponseBuilder::new().description("A problem").header("Retry-After", seconds).build();
+    let methods = api.paths.paths.values_mut().flat_map(|path| [&mut path.get, &mut path.post]);
+    for operation in methods.flatten() {
+        let responses = &mut operation.responses.responses;
+        responses.insert("default".to_owned(), RefOr::T(any.clone()));
+        for (_, failure) in responses.iter_mut().filter(|(status, _)| !status.starts_with('2')) {
+            if let RefOr::T(failure) = failure {
+                failure.content.insert("application/problem+json".to_owned(), body.clone());
+            }
+        }
     }
 }
 
 impl From<ForeignHolder<'_>> for Problem {
     fn from(foreign: ForeignHolder<'_>) -> Self {
-        let problem = Self::new(Cause::ForeignHolder.kinds().gateway, foreign.to_string());
+        let problem = Self::new(ErrorCodes::FOREIGN_HOLDER.gateway, foreign.to_string());
         problem.held_by(Some(Party::shown(foreign.holder)))
     }
 }
@@ -109,7 +111,7 @@ impl From<ForeignHolder<'_>> for Problem {
 impl From<Error> for Problem {
     fn from(error: Error) -> Self {
         // The sentence has the causes, and neither passwords nor tokens.
-        let problem = Self::new(Cause::of(&error).kinds().gateway, format!("{error:?}"));
+        let problem = Self::new(ErrorCodes::of(&error).gateway, format!("{error:?}"));
         Self { retry_after: error.quarantine().or(problem.retry_after), ..problem }
     }
 }

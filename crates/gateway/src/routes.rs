@@ -37,10 +37,13 @@ use crate::request::input::{self, LONGEST_BODY};
 
 /// The description of the interface, without the paths.
 #[derive(OpenApi)]
-#[openapi(info(
-    title = "leasehold",
-    description = "Distributed locks that are leases and come with fencing tokens"
-))]
+#[openapi(
+    components(schemas(Problem)),
+    info(
+        title = "leasehold",
+        description = "Distributed locks that are leases and come with fencing tokens"
+    )
+)]
 struct Description;
 
 pub(crate) fn router(gateway: &Arc<Gateway>) -> Router {
@@ -79,6 +82,7 @@ pub(crate) fn router(gateway: &Arc<Gateway>) -> Router {
         .routes(routes!(dapr::lock))
         .routes(routes!(dapr::unlock))
         .split_for_parts();
+    problem::describe(&mut api);
     let bearer = SecurityScheme::Http(HttpBuilder::new().scheme(HttpAuthScheme::Bearer).build());
     api.components.get_or_insert_default().add_security_scheme("token", bearer);
     // Without tokens of its own, the gateway also answers a client that has none.

@@ -5,13 +5,11 @@ use std::collections::HashMap;
 use std::time::Duration;
 
 use leasehold::{Error, ErrorKind, Moment, clock};
-use leasehold_operations::Cause;
+use leasehold_operations::{ANSWER, ErrorCodes};
 use parking_lot::Mutex;
 
 use crate::problem::Kind;
 
-/// How long the store may take for an answer.
-pub(crate) const ANSWER: Duration = Duration::from_secs(10);
 /// How long there must be no failure before an answer ends the trouble. One damaged record would
 /// otherwise fill the log.
 const QUIET: Duration = Duration::from_secs(10);
@@ -24,7 +22,7 @@ impl StoreTrouble {
     /// Notes the answer of the store to a caller. Errors of most kinds are the caller's.
     pub(crate) fn note<T>(&self, answer: &leasehold::Result<T>) {
         let is_of_the_store = |error: &Error| {
-            [Kind::StoreAway, Kind::StoreFailed].contains(&Cause::of(error).kinds().gateway)
+            [Kind::StoreAway, Kind::StoreFailed].contains(&ErrorCodes::of(error).gateway)
         };
         if answer.as_ref().err().is_none_or(is_of_the_store) {
             self.note_own(answer);
@@ -36,7 +34,7 @@ impl StoreTrouble {
         let now = clock::now();
         match answer {
             Ok(_) if self.ends(now) => tracing::warn!("the store answers again"),
-            Err(error) if self.begins(Cause::of(error).kinds().gateway, now) => {
+            Err(error) if self.begins(ErrorCodes::of(error).gateway, now) => {
                 tracing::warn!(?error, "the store fails");
             }
             _ => {}

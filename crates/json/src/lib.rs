@@ -89,6 +89,9 @@ impl Party {
     }
 }
 
+/// The way in which a front end shows a holder or a waiter.
+pub type Show = fn(&leasehold::Party) -> Party;
+
 /// A hold, and what the work of its holder waits for.
 #[derive(Debug, Serialize, ToSchema)]
 pub struct Link {
@@ -101,11 +104,35 @@ pub struct Link {
 }
 
 impl Link {
-    /// A link whose parties are shown by `show`.
-    #[must_use]
-    pub fn new(link: &leasehold::Link, show: fn(&leasehold::Party) -> Party) -> Self {
+    fn new(link: &leasehold::Link, show: Show) -> Self {
         let waiter = link.waiter.as_ref().map(show);
         Self { key: link.key.to_string(), holder: show(&link.holder), waiter }
+    }
+}
+
+/// Why a key is not free.
+#[derive(Debug, Serialize, ToSchema)]
+pub struct Why {
+    /// The holder of the key, then the holder that the first one waits for, and so on.
+    links: Vec<Link>,
+    /// The keys whose holders wait for each other in a cycle.
+    deadlock: Vec<String>,
+    /// The waiter that closed the cycle. If it gives up, the others can go on.
+    closed_by: Option<Party>,
+    /// Whether the gateway could read all queues in time. If not, a holder that waits for another
+    /// key may seem to work.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = bool, required = true)]
+    is_complete: Option<bool>,
+}
+
+impl Why {
+    /// The answer, with parties that are shown by `show`. Only the gateway gives `is_complete`.
+    #[must_use]
+    pub fn new(why: &leasehold::Why, show: Show, is_complete: Option<bool>) -> Self {
+        let Deadlock { keys: deadlock, closed_by, .. } = Deadlock::new(why, show);
+        let links = why.links.iter().map(|link| Link::new(link, show)).collect();
+        Self { links, deadlock, closed_by, is_complete }
     }
 }
 
@@ -123,7 +150,7 @@ pub struct Deadlock {
 impl Deadlock {
     /// The circle of `why`, with parties that are shown by `show`.
     #[must_use]
-    pub fn new(why: &leasehold::Why, show: fn(&leasehold::Party) -> Party) -> Self {
+    pub fn new(why: &leasehold::Why, show: Show) -> Self {
         Self {
             keys: why.deadlock().iter().map(|link| link.key.to_string()).collect(),
             links: why.deadlock().iter().map(|link| Link::new(link, show)).collect(),

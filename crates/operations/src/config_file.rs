@@ -7,8 +7,8 @@ use serde::Deserialize;
 use serde::de::DeserializeOwned;
 use toml::Spanned;
 
-use crate::origin::{Environment, Fault, Origin, SettingError};
-use crate::typos;
+use crate::origin::{Environment, Origin, SettingError};
+use crate::{exit_code, typos};
 
 /// The format that this version reads. A file without `format` has the first one.
 const FORMAT: u32 = 1;
@@ -66,9 +66,8 @@ impl SettingsFile {
             (None, None) => None,
         };
         if let Some(path) = named {
-            let text = input::read_file(&path).map_err(|error| {
-                SettingError::new(Fault::Configuration, unreadable(&path, &error))
-            })?;
+            let text = input::read_file(&path)
+                .map_err(|error| SettingError::new(exit_code::CONFIG, unreadable(&path, &error)))?;
             let doubt = Some(format!("the configuration file {} names no store", shown(&path)));
             return Ok(Self { doubt, ..Self::parse(path, text)? });
         }
@@ -102,7 +101,7 @@ impl SettingsFile {
         // The file may name the store. With the default store, the lock would exclude nobody else.
         if !has_store {
             let message = format!("{said}; it may name the store: correct it, or give --store");
-            return Err(SettingError::new(Fault::Configuration, message));
+            return Err(SettingError::new(exit_code::CONFIG, message));
         }
         tracing::warn!("{said}; going on without it");
         Ok(Self::default())
@@ -117,7 +116,7 @@ impl SettingsFile {
                  version of leasehold; upgrade this one",
                 shown(&file.path)
             );
-            return Err(SettingError::new(Fault::NewerFormat, message));
+            return Err(SettingError::new(exit_code::DATA, message));
         }
         Ok(Self { contents: file.read()?, ..file })
     }
@@ -145,7 +144,7 @@ impl SettingsFile {
             let pasted = pasted.map_or_else(String::new, |c| {
                 format!("; the line has U+{:04X}: type its blanks and quotes anew", u32::from(c))
             });
-            SettingError::new(Fault::Configuration, format!("{}: {said}{pasted}", self.origin(at)))
+            SettingError::new(exit_code::CONFIG, format!("{}: {said}{pasted}", self.origin(at)))
         })
     }
 
@@ -176,7 +175,7 @@ fn named(path: &Path, origin: &Origin) -> Result<PathBuf, SettingError> {
     let Some(text) = path.to_str().filter(|_| !path.exists()) else { return Ok(path.to_owned()) };
     input::value(text).map(PathBuf::from).map_err(|why| {
         SettingError::new(
-            Fault::Configuration,
+            exit_code::CONFIG,
             format!("{origin}: there is no file {}: {why}", shown(path)),
         )
     })

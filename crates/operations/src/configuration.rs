@@ -8,9 +8,9 @@ use leasehold::input::{self, quoted};
 use toml::Spanned;
 
 use crate::config_file::{Contents, SettingsFile};
-use crate::origin::{Environment, Fault, Origin, SettingError, Sourced, process_environment};
+use crate::origin::{Environment, Origin, SettingError, Sourced, process_environment};
 use crate::store_choice::{self, STORE_VARIABLE};
-use crate::typos;
+use crate::{exit_code, typos};
 
 /// The environment and the configuration file, and the store that they name.
 pub struct Configuration<'a> {
@@ -106,7 +106,7 @@ impl<'a> Configuration<'a> {
         let (text, origin) = if let Some(value) = (self.environment)(variable) {
             let text = value.into_string().map_err(|_| {
                 SettingError::new(
-                    Fault::Configuration,
+                    exit_code::CONFIG,
                     format!("{variable}: bad value: it is not UTF-8"),
                 )
             })?;
@@ -121,7 +121,7 @@ impl<'a> Configuration<'a> {
             Err(why) => {
                 let why = input::value(&text).map_or_else(str::to_owned, |_| why.to_string());
                 let message = format!("{origin}: bad value {}: {why}", quoted(&text));
-                Err(SettingError::new(origin.fault(), message))
+                Err(SettingError::new(origin.exit_code(), message))
             }
         }
     }

@@ -2,7 +2,7 @@
 //!
 //! The requests are typed data with the gateway's field names, their defaults and their checks. The
 //! comments on their fields are the text of the gateway's `/openapi.json`. A front end adds only its
-//! transport. [`Cause::kinds`] is the table of the problems that the front ends answer with.
+//! transport. [`ErrorCodes`] is the table of the problems and the exit codes of all front ends.
 //!
 //! [`Configuration`] decides which store is meant. Two programs that decided this differently would
 //! not exclude each other, and nothing would tell.
@@ -10,6 +10,7 @@
 mod config_file;
 mod configuration;
 mod events;
+pub mod exit_code;
 mod jobs;
 mod locks;
 mod operator;
@@ -25,8 +26,8 @@ pub use events::{Event, Watch, event_of};
 pub use jobs::{JobAnswer, JobRequest};
 pub use locks::{Ended, Granted, LockRequest, OnDeadlock, Within, objects, release};
 pub use operator::{BreakRequest, ForeignHolder, HistoryRequest, Inspection, record_of};
-pub use origin::{Environment, Fault, Origin, SettingError, Sourced, process_environment};
-pub use problem::{Cause, Kind, Kinds};
+pub use origin::{Environment, Origin, SettingError, Sourced, process_environment};
+pub use problem::{ANSWER, ErrorCodes, Kind};
 pub use rates::RateRequest;
 pub use store_choice::{
     REDACTED_VARIABLE, STORE_VARIABLE, check_default, check_state_file, second_store,

@@ -4,6 +4,8 @@ use std::ffi::OsString;
 use std::fmt;
 use std::path::PathBuf;
 
+use crate::exit_code;
+
 /// Where a value came from.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Origin {
@@ -28,39 +30,28 @@ impl fmt::Display for Origin {
 }
 
 impl Origin {
-    /// The fault of a bad value from this origin.
+    /// The exit code for a bad value from this origin.
     #[must_use]
-    pub const fn fault(&self) -> Fault {
+    pub const fn exit_code(&self) -> u8 {
         match self {
-            Self::Default | Self::Flag(_) => Fault::Usage,
-            Self::Variable(_) | Self::File(..) => Fault::Configuration,
+            Self::Default | Self::Flag(_) => exit_code::USAGE,
+            Self::Variable(_) | Self::File(..) => exit_code::CONFIG,
         }
     }
-}
-
-/// The kind of a [`SettingError`].
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Fault {
-    /// The caller gave a bad value.
-    Usage,
-    /// The environment or the configuration file has a bad value.
-    Configuration,
-    /// The configuration file is for a newer version.
-    NewerFormat,
 }
 
 /// A setting that is refused.
 #[derive(Debug)]
 pub struct SettingError {
-    /// Its kind.
-    pub fault: Fault,
+    /// The exit code of the program.
+    pub exit_code: u8,
     /// One sentence without a full stop, and without a password.
     pub message: String,
 }
 
 impl SettingError {
-    pub(crate) const fn new(fault: Fault, message: String) -> Self {
-        Self { fault, message }
+    pub(crate) const fn new(exit_code: u8, message: String) -> Self {
+        Self { exit_code, message }
     }
 }
 

@@ -1,6 +1,13 @@
-//! The kinds of problems, and the kind that each front end gives to a failure.
+//! The kinds of problems, and the code that each front end gives to a failure.
+
+use std::time::Duration;
 
 use leasehold::{Error, ErrorKind};
+
+use crate::exit_code;
+
+/// How long the gateway and the engines let the store take for a request that has no wait.
+pub const ANSWER: Duration = Duration::from_secs(10);
 
 /// The address of the heading that explains a problem. Clients match its fragment.
 macro_rules! page {
@@ -64,49 +71,41 @@ impl Kind {
     }
 }
 
-/// The reason why an operation failed.
+/// The answers of the front ends to one failure. The kinds differ only where the releases did.
 #[derive(Debug, Clone, Copy)]
-pub enum Cause {
-    /// An error of the library.
-    Library(ErrorKind),
-    /// A [`ForeignHolder`](crate::ForeignHolder) cannot be ended.
-    ForeignHolder,
-}
-
-/// The kinds of problems that the front ends answer with. They differ only where the releases did.
-#[derive(Debug, Clone, Copy)]
-pub struct Kinds {
+pub struct ErrorCodes {
     /// Over HTTP.
     pub gateway: Kind,
     /// In the native packages and the pipe.
     pub engine: Kind,
+    /// The exit code.
+    pub program: u8,
 }
 
-impl Cause {
-    /// The cause of an error of the library.
+impl ErrorCodes {
+    /// A [`ForeignHolder`](crate::ForeignHolder) cannot be ended.
+    pub const FOREIGN_HOLDER: Self =
+        Self { gateway: Kind::Forbidden, engine: Kind::Invalid, program: exit_code::DENIED };
+
+    /// The answers to an error of the library.
     #[must_use]
     pub fn of(error: &Error) -> Self {
-        Self::Library(error.kind())
-    }
-
-    /// The one table of all answers. The subcommands of the program have exit codes in their place.
-    #[must_use]
-    pub const fn kinds(self) -> Kinds {
-        let (gateway, engine) = match self {
-            Self::ForeignHolder => (Kind::Forbidden, Kind::Invalid),
-            Self::Library(ErrorKind::TimedOut) => (Kind::StoreAway, Kind::Held),
-            Self::Library(ErrorKind::Stale) => (Kind::Lost, Kind::Stale),
-            Self::Library(ErrorKind::Invalid) => (Kind::Invalid, Kind::Invalid),
-            Self::Library(ErrorKind::Unsupported) => (Kind::Unsupported, Kind::Unsupported),
-            Self::Library(ErrorKind::Disagrees) => (Kind::Disagrees, Kind::Disagrees),
-            Self::Library(ErrorKind::Deadlock) => (Kind::Deadlock, Kind::Deadlock),
-            Self::Library(ErrorKind::Lost) => (Kind::Lost, Kind::Lost),
-            Self::Library(ErrorKind::Denied | ErrorKind::Corrupt) => {
-                (Kind::StoreFailed, Kind::StoreFailed)
+        let (gateway, engine, program) = match error.kind() {
+            ErrorKind::TimedOut => (Kind::StoreAway, Kind::Held, exit_code::TIMEOUT),
+            ErrorKind::Stale => (Kind::Lost, Kind::Stale, exit_code::STALE),
+            ErrorKind::Invalid => (Kind::Invalid, Kind::Invalid, exit_code::USAGE),
+            ErrorKind::Unsupported => (Kind::Unsupported, Kind::Unsupported, exit_code::USAGE),
+            ErrorKind::Disagrees => (Kind::Disagrees, Kind::Disagrees, exit_code::USAGE),
+            ErrorKind::Deadlock => (Kind::Deadlock, Kind::Deadlock, exit_code::DEADLOCK),
+            ErrorKind::Lost => (Kind::Lost, Kind::Lost, exit_code::LOST),
+            ErrorKind::Denied => (Kind::StoreFailed, Kind::StoreFailed, exit_code::DENIED),
+            ErrorKind::Corrupt => (Kind::StoreFailed, Kind::StoreFailed, exit_code::DATA),
+            ErrorKind::Unavailable | ErrorKind::SessionEnded | ErrorKind::Full => {
+                (Kind::StoreAway, Kind::StoreAway, exit_code::UNAVAILABLE)
             }
             // The library may add kinds.
-            Self::Library(_) => (Kind::StoreAway, Kind::StoreAway),
+            _ => (Kind::StoreAway, Kind::StoreAway, exit_code::INTERNAL),
         };
-        Kinds { gateway, engine }
+        Self { gateway, engine, program }
     }
 }

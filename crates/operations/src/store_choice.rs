@@ -6,7 +6,8 @@ use std::path::{Path, PathBuf};
 use leasehold::input::{self, quoted};
 use leasehold::stores::connect;
 
-use crate::origin::{Environment, Fault, Origin, SettingError, Sourced};
+use crate::exit_code;
+use crate::origin::{Environment, Origin, SettingError, Sourced};
 
 /// The variable that names the store, also for the command under a lock.
 pub const STORE_VARIABLE: &str = "LEASEHOLD_STORE";
@@ -28,7 +29,7 @@ pub(crate) fn trimmed(store: Sourced<String>) -> Result<Sourced<String>, Setting
              is no file without the blank, remove it from the names of this file and its -wal too",
             quoted(path)
         );
-        return Err(SettingError::new(origin.fault(), message));
+        return Err(SettingError::new(origin.exit_code(), message));
     }
     Ok(Sourced { value: meant.to_owned(), origin })
 }
@@ -51,7 +52,7 @@ pub(crate) fn without_guessing(
         return Ok(Sourced { value: input::trimmed(url).to_owned(), origin: store.origin });
     }
     Err(SettingError::new(
-        Fault::Configuration,
+        exit_code::CONFIG,
         format!(
             "{STORE_VARIABLE} is {} without the password, which the leasehold around this one \
              does not pass on: give the whole URL by --store, {STORE_VARIABLE} or the configuration \
@@ -77,7 +78,7 @@ pub(crate) fn check_path(store: &Sourced<String>) -> Result<(), SettingError> {
          write the path from the root, as in sqlite:/var/lib/app/locks.db",
         quoted(value)
     );
-    Err(SettingError::new(origin.fault(), message))
+    Err(SettingError::new(origin.exit_code(), message))
 }
 
 /// Refuses the default store if there is a second one.
@@ -143,5 +144,5 @@ pub fn check_state_file(
          variable, such as those of cron, and the users of one file do not see the other: name one \
          file for all by {flag}, or remove {other} if nobody uses it"
     );
-    Err(SettingError::new(Fault::Configuration, message))
+    Err(SettingError::new(exit_code::CONFIG, message))
 }

@@ -102,7 +102,7 @@ fn open_tls(settings: &Settings) -> Result<Option<Tls>, Failure> {
              same file",
             given.origin
         );
-        return Err(Failure::new(exit::of_fault(given.origin.fault()), message));
+        return Err(Failure::new(given.origin.exit_code(), message));
     };
     let client_ca = client_ca.as_ref().map(|path| path.value.as_path());
     let tls = Tls::open(&cert.value, &key.value, client_ca);

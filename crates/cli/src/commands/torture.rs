@@ -66,7 +66,7 @@ pub(crate) async fn torture(args: &TortureArgs, common: &Common, output: Output)
         // The keys of the test need a prefix, and each shard would need it in its URL.
         let message = "`torture` tests one store: give the URL of each shard by itself, without \
                        shard:";
-        return Err(Failure::new(exit::of_fault(settings.store.origin.fault()), message));
+        return Err(Failure::new(settings.store.origin.exit_code(), message));
     }
     let client = settings.client(|client| client.detached(true).history(false))?;
     // The first request shows whether there is a store at all.

@@ -3,7 +3,6 @@
 use std::fmt::Write as _;
 
 use leasehold::Why;
-use leasehold_json::{Link, Party};
 use serde::Serialize;
 
 use super::inspect::{facts, shown};
@@ -17,21 +16,16 @@ use crate::output::{Output, STRONG, printable};
 #[derive(Serialize)]
 struct WhyOutput<'a> {
     key: &'a str,
-    links: Vec<Link>,
-    deadlock: Vec<&'a str>,
-    closed_by: Option<Party>,
+    #[serde(flatten)]
+    answer: leasehold_json::Why,
 }
 
 pub(crate) async fn why(args: &WhyArgs, common: &Common, output: Output) -> exit::Result {
     let client = plain_client(common)?;
     let why = client.why(args.key.clone(), &args.among).await?;
     if args.json {
-        output.json(&WhyOutput {
-            key: args.key.as_str(),
-            links: why.links.iter().map(|link| Link::new(link, shown)).collect(),
-            deadlock: why.deadlock().iter().map(|link| link.key.as_str()).collect(),
-            closed_by: why.last_of_deadlock().map(shown),
-        })?;
+        let answer = leasehold_json::Why::new(&why, shown, None);
+        output.json(&WhyOutput { key: args.key.as_str(), answer })?;
     } else {
         output.print(&human(args.key.as_str(), &client.store().to_string(), &why))?;
     }

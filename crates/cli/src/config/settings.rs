@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use leasehold::{Client, ClientBuilder, ErrorKind, Properties};
 use leasehold_operations::{
-    Configuration, Environment, Fault, Origin, Sourced, check_default, process_environment,
+    Configuration, Environment, Origin, Sourced, check_default, process_environment,
 };
 
 use crate::args::{Common, LockArgs};
@@ -191,7 +191,7 @@ impl Settings {
                  excludes nobody; leave the store out for a file that the processes of this machine \
                  share, or name a server"
             );
-            return Err(Failure::new(exit::of_fault(origin.fault()), message));
+            return Err(Failure::new(origin.exit_code(), message));
         }
         Ok(())
     }
@@ -223,7 +223,7 @@ impl Settings {
         origins.retain(|(_, origin)| **origin != Origin::Default);
         // A flag is the nearest origin, because the person who typed it can change it.
         if !origins.is_empty()
-            && origins.iter().all(|(_, origin)| origin.fault() == Fault::Configuration)
+            && origins.iter().all(|(_, origin)| origin.exit_code() == exit::CONFIG)
         {
             failure.code = exit::CONFIG;
         }

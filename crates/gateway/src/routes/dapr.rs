@@ -66,7 +66,7 @@ pub(crate) struct Locked {
     post, path = "/v1.0-alpha1/lock/{store}", tag = "dapr",
     request_body = TryLock,
     params(("store" = String, Path, description = "The beginning of the key")),
-    responses((status = 200, description = "Whether the lock was free", body = Locked), Problem),
+    responses((status = 200, description = "Whether the lock was free", body = Locked)),
 )]
 pub(crate) async fn lock(
     State(gateway): State<Arc<Gateway>>,
@@ -117,7 +117,7 @@ pub(crate) struct Unlocked {
     post, path = "/v1.0-alpha1/unlock/{store}", tag = "dapr",
     request_body = Unlock,
     params(("store" = String, Path, description = "The beginning of the key")),
-    responses((status = 200, description = "What became of the hold", body = Unlocked), Problem),
+    responses((status = 200, description = "What became of the hold", body = Unlocked)),
 )]
 pub(crate) async fn unlock(
     State(gateway): State<Arc<Gateway>>,

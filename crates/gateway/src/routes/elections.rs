@@ -49,11 +49,8 @@ impl ToSchema for Campaign {}
     responses(
         (status = 200, description = "The caller leads", body = Granted),
         (status = 202, description = "The request still waits", body = Waiting),
-        (status = 409, description = "There is a leader, and nothing is left", body = Problem,
-            content_type = "application/problem+json"),
-        (status = 410, description = "The place has lapsed: begin without it", body = Problem,
-            content_type = "application/problem+json"),
-        Problem,
+        (status = 409, description = "There is a leader, and nothing is left"),
+        (status = 410, description = "The place has lapsed: begin without it"),
     ),
 )]
 pub(crate) async fn campaign(
@@ -84,9 +81,7 @@ pub(crate) struct Proclaim {
     params(Name),
     responses(
         (status = 200, description = "Others see the new note", body = Office),
-        (status = 410, description = "The caller does not lead any more", body = Problem,
-            content_type = "application/problem+json"),
-        Problem,
+        (status = 410, description = "The caller does not lead any more"),
     ),
 )]
 pub(crate) async fn proclaim(
@@ -110,7 +105,7 @@ pub(crate) async fn proclaim(
     post, path = "/v1/elections/{key}/resign", tag = "elections",
     request_body = Hold,
     params(Name),
-    responses((status = 200, description = "The caller does not lead", body = Ended), Problem),
+    responses((status = 200, description = "The caller does not lead", body = Ended)),
 )]
 pub(crate) async fn resign(
     State(gateway): State<Arc<Gateway>>,
@@ -161,7 +156,7 @@ pub(crate) struct OfficePage {
 /// A new election may be missing for some seconds. The leaders are those of this moment.
 #[utoipa::path(
     get, path = "/v1/elections", tag = "elections", operation_id = "list_offices", params(Lookup),
-    responses((status = 200, description = "The elections", body = OfficePage), Problem),
+    responses((status = 200, description = "The elections", body = OfficePage)),
 )]
 pub(crate) async fn list(
     State(gateway): State<Arc<Gateway>>,
@@ -191,7 +186,7 @@ pub(crate) async fn list(
 #[utoipa::path(
     get, path = "/v1/elections/{key}", tag = "elections",
     params(Name),
-    responses((status = 200, description = "The election", body = Office), Problem),
+    responses((status = 200, description = "The election", body = Office)),
 )]
 pub(crate) async fn leader(
     State(gateway): State<Arc<Gateway>>,
@@ -212,7 +207,6 @@ pub(crate) async fn leader(
     params(Name),
     responses(
         (status = 200, description = "The events", body = Event, content_type = "text/event-stream"),
-        Problem,
     ),
 )]
 pub(crate) async fn observe(

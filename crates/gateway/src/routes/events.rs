@@ -54,7 +54,6 @@ pub(crate) fn stream(
     params(Name),
     responses(
         (status = 200, description = "The events", body = Event, content_type = "text/event-stream"),
-        Problem,
     ),
 )]
 pub(crate) async fn watch(

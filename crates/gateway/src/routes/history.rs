@@ -28,7 +28,7 @@ impl Parameters for HistoryRequest {
 #[utoipa::path(
     get, path = "/v1/locks/{key}/history", tag = "operators", operation_id = "history",
     params(Name, HistoryRequest),
-    responses((status = 200, description = "The history, perhaps empty", body = History), Problem),
+    responses((status = 200, description = "The history, perhaps empty", body = History)),
 )]
 pub(crate) async fn show(
     State(gateway): State<Arc<Gateway>>,
@@ -64,7 +64,7 @@ impl Parameters for Recent {
 #[utoipa::path(
     get, path = "/v1/incidents", tag = "operators", operation_id = "incidents",
     params(Recent),
-    responses((status = 200, description = "The list, perhaps empty", body = Incidents), Problem),
+    responses((status = 200, description = "The list, perhaps empty", body = Incidents)),
 )]
 pub(crate) async fn incidents(
     State(gateway): State<Arc<Gateway>>,

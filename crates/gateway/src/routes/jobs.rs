@@ -45,7 +45,7 @@ pub(crate) struct Jobs {
 /// list is shared between callers: see `age_ms`.
 #[utoipa::path(
     get, path = "/v1/jobs", tag = "jobs", operation_id = "list_jobs", params(Wanted),
-    responses((status = 200, description = "The jobs", body = Jobs), Problem),
+    responses((status = 200, description = "The jobs", body = Jobs)),
 )]
 pub(crate) async fn list(
     State(gateway): State<Arc<Gateway>>,
@@ -87,7 +87,7 @@ pub(crate) async fn list(
     post, path = "/v1/jobs/{key}/begin", tag = "jobs",
     request_body = JobRequest,
     params(Name),
-    responses((status = 200, description = "Whether the caller runs it", body = JobAnswer), Problem),
+    responses((status = 200, description = "Whether the caller runs it", body = JobAnswer)),
 )]
 pub(crate) async fn begin(
     State(gateway): State<Arc<Gateway>>,
@@ -194,9 +194,7 @@ pub(crate) struct Recorded {
     params(Name),
     responses(
         (status = 200, description = "The end is recorded", body = Recorded),
-        (status = 410, description = "The hold was lost before, and the next client may run the job",
-            body = Problem, content_type = "application/problem+json"),
-        Problem,
+        (status = 410, description = "The hold was lost before, and the next client may run the job"),
     ),
 )]
 pub(crate) async fn end(

@@ -38,14 +38,12 @@ const MOST_LISTED: usize = 200;
             ("RateLimit-Remaining" = u64, description = "How many permits could be taken now"),
             ("RateLimit-Reset" = u64, description = "Seconds until the whole burst is there")
         )),
-        (status = 429, description = "There are too few permits: see `decision`", body = Problem,
-            content_type = "application/problem+json", headers(
+        (status = 429, description = "There are too few permits: see `decision`", headers(
             ("Retry-After" = u64, description = "Seconds until the permits can be there"),
             ("RateLimit-Limit" = u64, description = "The burst"),
             ("RateLimit-Remaining" = u64, description = "How many permits could be taken now"),
             ("RateLimit-Reset" = u64, description = "Seconds until the whole burst is there")
         )),
-        Problem,
     ),
 )]
 pub(crate) async fn take(
@@ -121,7 +119,7 @@ pub(crate) struct UsedRate {
 /// rates. Only rates that the caller may read are listed.
 #[utoipa::path(
     get, path = "/v1/limits", tag = "limits", operation_id = "list_rates",
-    responses((status = 200, description = "The rates", body = Rates), Problem),
+    responses((status = 200, description = "The rates", body = Rates)),
 )]
 pub(crate) async fn list(
     State(gateway): State<Arc<Gateway>>,

@@ -91,7 +91,7 @@ pub(crate) struct Summary {
 /// waiters are current. The search and the order use data that may be some seconds old.
 #[utoipa::path(
     get, path = "/v1/lines", tag = "operators", params(LinesWanted),
-    responses((status = 200, description = "The keys and their queues", body = Page), Problem),
+    responses((status = 200, description = "The keys and their queues", body = Page)),
 )]
 pub(crate) async fn lines(
     State(gateway): State<Arc<Gateway>>,
@@ -145,7 +145,7 @@ pub(crate) struct Health {
 /// old, or older if the examination takes long. A token needs the permission `read` for all keys.
 #[utoipa::path(
     get, path = "/v1/health", tag = "operators",
-    responses((status = 200, description = "The findings", body = Health), Problem),
+    responses((status = 200, description = "The findings", body = Health)),
 )]
 pub(crate) async fn health(
     State(gateway): State<Arc<Gateway>>,

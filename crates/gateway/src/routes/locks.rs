@@ -10,7 +10,7 @@ use axum::response::{IntoResponse, Response};
 use futures::future::join_all;
 use leasehold::{Ahead, Claimed, Client, Fence, Grant, Key, Lock, Moment, Note, clock};
 use leasehold_json::{Party, millis};
-use leasehold_operations::{Ended, Granted, LockRequest};
+use leasehold_operations::{ANSWER, Ended, Granted, LockRequest};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
@@ -22,7 +22,7 @@ use crate::problem::{Kind, Problem};
 use crate::request::access::{Caller, Verb};
 use crate::request::input::{self, Input, Name};
 use crate::routes::nesting::Nesting;
-use crate::trouble::{ANSWER, late};
+use crate::trouble::late;
 
 /// How long after the end of its wait a claim in line may answer.
 const AFTERWARDS: Duration = Duration::from_secs(1);
@@ -87,11 +87,8 @@ pub(crate) struct Standing {
     responses(
         (status = 200, description = "The lock is held", body = Granted),
         (status = 202, description = "The request still waits", body = Waiting),
-        (status = 409, description = "The lock is not free, and nothing is left", body = Problem,
-            content_type = "application/problem+json"),
-        (status = 410, description = "The place has lapsed: begin without it", body = Problem,
-            content_type = "application/problem+json"),
-        Problem,
+        (status = 409, description = "The lock is not free, and nothing is left"),
+        (status = 410, description = "The place has lapsed: begin without it"),
     ),
 )]
 pub(crate) async fn acquire(
@@ -274,9 +271,7 @@ fn place_and_ttl(
     params(Name),
     responses(
         (status = 200, description = "The hold goes on", body = Renewal),
-        (status = 410, description = "The hold has ended: stop the work", body = Problem,
-            content_type = "application/problem+json"),
-        Problem,
+        (status = 410, description = "The hold has ended: stop the work"),
     ),
 )]
 pub(crate) async fn renew(
@@ -335,10 +330,7 @@ pub(crate) enum Renewed {
 #[utoipa::path(
     post, path = "/v1/renew", tag = "locks",
     request_body = Holds,
-    responses(
-        (status = 200, description = "A result for each hold", body = RenewedHolds),
-        Problem,
-    ),
+    responses((status = 200, description = "A result for each hold", body = RenewedHolds)),
 )]
 pub(crate) async fn renew_many(
     State(gateway): State<Arc<Gateway>>,
@@ -390,9 +382,7 @@ async fn renewed(
     params(Name),
     responses(
         (status = 200, description = "The hold goes on", body = Standing),
-        (status = 410, description = "The hold has ended: stop the work", body = Problem,
-            content_type = "application/problem+json"),
-        Problem,
+        (status = 410, description = "The hold has ended: stop the work"),
     ),
 )]
 pub(crate) async fn check(
@@ -434,10 +424,7 @@ pub(crate) fn hold(caller: &Caller, key: Key, token: &str) -> Result<Grant, Prob
     post, path = "/v1/locks/{key}/release", tag = "locks",
     request_body = Hold,
     params(Name),
-    responses(
-        (status = 200, description = "The caller does not hold it any more", body = Ended),
-        Problem,
-    ),
+    responses((status = 200, description = "The caller does not hold it any more", body = Ended)),
 )]
 pub(crate) async fn release(
     State(gateway): State<Arc<Gateway>>,

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use axum::Json;
 use axum::extract::State;
 use leasehold::input::shown;
-use leasehold_json::{Advice, Link, Party};
+use leasehold_json::{Advice, Party, Why};
 use leasehold_operations::{BreakRequest, Inspection};
 use serde::Serialize;
 use utoipa::ToSchema;
@@ -31,10 +31,7 @@ pub(crate) struct Keys {
 /// The list may be a second old, or older if the store has very many keys.
 #[utoipa::path(
     get, path = "/v1/locks", tag = "operators", operation_id = "list_keys", params(Lookup),
-    responses(
-        (status = 200, description = "The keys", body = Keys),
-        Problem,
-    ),
+    responses((status = 200, description = "The keys", body = Keys)),
 )]
 pub(crate) async fn list(
     State(gateway): State<Arc<Gateway>>,
@@ -52,7 +49,6 @@ pub(crate) async fn list(
     params(Name, Extent),
     responses(
         (status = 200, description = "The holders and waiters, perhaps none", body = Inspection),
-        Problem,
     ),
 )]
 pub(crate) async fn inspect(
@@ -68,20 +64,6 @@ pub(crate) async fn inspect(
     Ok(Json(gateway.ask(Inspection::read(gateway.client.store(), &key, most, with_lease)).await?))
 }
 
-/// Why a key is not free.
-#[derive(Debug, Serialize, ToSchema)]
-pub(crate) struct Why {
-    /// The holder of the key, then the holder that the first one waits for, and so on.
-    links: Vec<Link>,
-    /// The keys whose holders wait for each other in a cycle.
-    deadlock: Vec<String>,
-    /// The waiter that closed the cycle. If it gives up, the others can go on.
-    closed_by: Option<Party>,
-    /// Whether the gateway could read all queues in time. If not, a holder that waits for another
-    /// key may seem to work.
-    is_complete: bool,
-}
-
 /// Say why a key is not free
 ///
 /// Follows the holder to the key that its work waits for, as `leasehold why` does. The queues may
@@ -89,10 +71,7 @@ pub(crate) struct Why {
 #[utoipa::path(
     get, path = "/v1/locks/{key}/why", tag = "operators",
     params(Name),
-    responses(
-        (status = 200, description = "The holds. A free key has none", body = Why),
-        Problem,
-    ),
+    responses((status = 200, description = "The holds. A free key has none", body = Why)),
 )]
 pub(crate) async fn why(
     State(gateway): State<Arc<Gateway>>,
@@ -103,14 +82,7 @@ pub(crate) async fn why(
     let others = gateway.ask(gateway.cache.lines()).await?;
     let readable = others.only(|key| caller.can(Verb::Read, key.as_str()));
     let why = gateway.ask(readable.why_now(gateway.client.store().as_ref(), &key)).await?;
-    let chain = why.links.iter().map(|link| Link::new(link, Party::shown));
-    let deadlock = why.deadlock().iter().map(|link| link.key.to_string());
-    Ok(Json(Why {
-        links: chain.collect(),
-        deadlock: deadlock.collect(),
-        closed_by: why.last_of_deadlock().map(Party::shown),
-        is_complete: others.are_complete,
-    }))
+    Ok(Json(Why::new(&why, Party::shown, Some(others.are_complete))))
 }
 
 /// Say which TTL suits a lock
@@ -119,7 +91,6 @@ pub(crate) async fn why(
     params(Name),
     responses(
         (status = 200, description = "The advice, and the numbers that it is from", body = Advice),
-        Problem,
     ),
 )]
 pub(crate) async fn advise(
@@ -156,7 +127,6 @@ pub(crate) struct Broken {
     params(Name),
     responses(
         (status = 200, description = "The holds that were ended, perhaps none", body = Broken),
-        Problem,
     ),
 )]
 pub(crate) async fn r#break(

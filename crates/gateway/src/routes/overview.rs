@@ -149,7 +149,7 @@ fn waited(line: &Line) -> Option<Duration> {
 /// the store has very many keys. A token needs the permission `read` for some keys.
 #[utoipa::path(
     get, path = "/v1/overview", tag = "operators",
-    responses((status = 200, description = "The overview", body = Overview), Problem),
+    responses((status = 200, description = "The overview", body = Overview)),
 )]
 pub(crate) async fn overview(
     State(gateway): State<Arc<Gateway>>,

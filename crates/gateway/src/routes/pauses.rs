@@ -51,7 +51,7 @@ pub(crate) struct PauseChange {
     post, path = "/v1/jobs/{key}/pause", tag = "jobs", operation_id = "pause_job",
     request_body = PauseWish,
     params(Name),
-    responses((status = 200, description = "The job is paused", body = PauseChange), Problem),
+    responses((status = 200, description = "The job is paused", body = PauseChange)),
 )]
 pub(crate) async fn pause(
     State(gateway): State<Arc<Gateway>>,
@@ -85,7 +85,7 @@ pub(crate) async fn pause(
     post, path = "/v1/jobs/{key}/resume", tag = "jobs", operation_id = "resume_job",
     request_body = ResumeWish,
     params(Name),
-    responses((status = 200, description = "The job is not paused", body = PauseChange), Problem),
+    responses((status = 200, description = "The job is not paused", body = PauseChange)),
 )]
 pub(crate) async fn resume(
     State(gateway): State<Arc<Gateway>>,

@@ -4,7 +4,7 @@ use std::io::{self, BufRead as _, IsTerminal as _};
 
 use leasehold::{Client, HoldState, Line, Note};
 use leasehold_json::Party;
-use leasehold_operations::BreakRequest;
+use leasehold_operations::{BreakRequest, ErrorCodes};
 use serde::Serialize;
 
 use crate::args::{BreakArgs, Common};
@@ -33,7 +33,7 @@ pub(crate) async fn r#break(args: &BreakArgs, common: &Common, output: Output) -
     let line = store.inspect(&args.key).await?;
     if let Err(foreign) = BreakRequest::default().chosen(&args.key, &line) {
         return Err(Failure::new(
-            exit::DENIED,
+            ErrorCodes::FOREIGN_HOLDER.program,
             format!(
                 "{key:?} is held by {}: break ends only holds of leasehold; end this one with the \
                  tool that took it",
