@@ -314,7 +314,7 @@ impl Store for Postgres {
 
     async fn take(&self, key: &Key, order: &Order) -> Result<Taken> {
         let taken = self.wire.take(key, order).await;
-        taken.map_err(self.failed_on("take from the record of", key))
+        taken.map_err(self.failed_on("take permits of", key))
     }
 
     async fn revoke(&self, key: &Key, claim: &ClaimId) -> Result<bool> {

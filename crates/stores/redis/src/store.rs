@@ -213,7 +213,7 @@ impl Store for Redis {
     }
 
     async fn take(&self, key: &Key, order: &Order) -> Result<Taken> {
-        self.about(key, "take from the record of", || self.ask_to_take(key, order)).await
+        self.about(key, "take permits of", || self.ask_to_take(key, order)).await
     }
 
     async fn revoke(&self, key: &Key, claim: &ClaimId) -> Result<bool> {

@@ -293,7 +293,7 @@ impl Store for Sqlite {
     async fn take(&self, key: &Key, order: &Order) -> Result<Taken> {
         let (name, order) = (key.clone(), order.clone());
         let work = move |wire: &mut Wire, now| wire.take(now, clock::wall(), &name, &order);
-        self.run(Manner::BRIEF, "take from the record of", Some(key), work).await
+        self.run(Manner::BRIEF, "take permits of", Some(key), work).await
     }
 
     async fn revoke(&self, key: &Key, claim: &ClaimId) -> Result<bool> {
