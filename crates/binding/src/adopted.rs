@@ -66,9 +66,9 @@ impl Adopted {
         let grant = self.detach();
         // The release goes on if the caller gives up.
         let releasing = tokio::spawn(async move {
-            let released = client.release(&grant).await?;
+            let ended = leasehold_operations::release(&client, &grant).await?;
             client.end(&grant).await.ok();
-            Ok(released)
+            Ok(if ended.held { Released::Held } else { Released::Lost })
         });
         releasing.await.unwrap_or(Ok(Released::Lost))
     }

@@ -137,6 +137,13 @@ class EngineTest(InFolder):
         token = program(code, *self.addresses).stdout.strip()
         self.assertTrue(Client(*self.addresses).adopt("k", token).release())
 
+    def test_the_history_shows_an_adopted_hold_as_lost_and_not_as_died(self):
+        client = Client(*self.addresses, history=True)
+        held = client.adopt("k", client.acquire("k", detached=True).detach())
+        Client(*self.addresses, history=False).break_lock("k", fence=held.fence)
+        self.assertFalse(held.release())
+        until(lambda: [hold["state"] for hold in client.history("k")["holds"]] == ["lost"])
+
     def test_pip_installs_the_client_from_a_git_url(self):
         repository, git = self.folder / "repository", ["git", "-c", "user.name=t", "-c"]
         git += ["user.email=t@example.org", "-C", repository]
