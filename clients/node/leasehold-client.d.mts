@@ -67,9 +67,10 @@ export function writeFenced(path: string, fence: number, data: string | Uint8Arr
 /**
  * The SQL that lets a database refuse stale writers, as from `leasehold fence sql`. With `table` it
  * has a trigger: `key` names a row, and `column` has the fence. Needs the native engine.
+ * The text for "mysql" has the command `DELIMITER`, so give it to the program `mysql`.
  */
 export function fenceSql(
-  dialect: "postgres" | "sqlite",
+  dialect: "postgres" | "mysql" | "sqlite",
   options?: { schema?: string; table?: string; key?: string; column?: string },
 ): string;
 

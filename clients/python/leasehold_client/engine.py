@@ -357,6 +357,7 @@ def fence_sql(
     key: str | None = None,
     column: str | None = None,
 ) -> str:
-    """The SQL that lets a "postgres" or "sqlite" database refuse a stale writer. The options are
-    those of `leasehold fence sql`. Needs the native package."""
+    """The SQL that lets a "postgres", "mysql" or "sqlite" database refuse a stale writer. The
+    options are those of `leasehold fence sql`. The text for "mysql" has the command `DELIMITER`,
+    so give it to the program `mysql`. Needs the native package."""
     return str(native_module().fence_sql(dialect, schema, table, key, column))

@@ -68,7 +68,7 @@ impl Bridge {
     ) -> String {
         let sql =
             fence::sql(&dialect, &schema, table.as_deref(), key.as_deref(), column.as_deref());
-        to_json(sql.map(Value::from))
+        to_json(sql.map(Value::from).map_err(Into::into))
     }
 
     /// Answers with the number of a store, and with its URL for other processes. `linger` is in

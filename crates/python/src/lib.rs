@@ -40,7 +40,7 @@ fn fence_sql(
     key: Option<&str>,
     column: Option<&str>,
 ) -> PyResult<String> {
-    fence::sql(dialect, schema, table, key, column).map_err(|problem| raised(py, &problem))
+    fence::sql(dialect, schema, table, key, column).map_err(|error| raised(py, &error.into()))
 }
 
 #[pymodule]

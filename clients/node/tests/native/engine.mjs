@@ -106,8 +106,10 @@ test("a file and a database refuse a stale writer", async () => {
   await writeFenced(file, 8, Buffer.from("new"));
   await assert.rejects(writeFenced(file, 7, "old"), Stale);
   assert.equal(fs.readFileSync(file, "utf8"), "new");
-  const printed = execFileSync(LEASEHOLD, ["fence", "sql"], { encoding: "utf8" });
-  assert.ok(printed.includes(fenceSql("postgres").trim()));
+  for (const dialect of ["postgres", "mysql", "sqlite"]) {
+    const printed = execFileSync(LEASEHOLD, ["fence", "sql", "--dialect", dialect], { encoding: "utf8" });
+    assert.equal(fenceSql(dialect), printed);
+  }
   assert.match(fenceSql("sqlite", { table: "invoices", column: "fence" }), /TRIGGER[^]*invoices/);
 });
 

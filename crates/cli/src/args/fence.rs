@@ -2,7 +2,8 @@
 
 use std::path::PathBuf;
 
-use clap::{Args as Group, Subcommand, ValueEnum};
+use clap::builder::PossibleValue;
+use clap::{Args as Group, Subcommand};
 use leasehold::Fence;
 
 use crate::exit;
@@ -91,8 +92,8 @@ pub(crate) struct FenceWrite {
 #[derive(Debug, Group)]
 pub(crate) struct FenceSql {
     /// The dialect of the SQL
-    #[arg(long, value_name = "NAME", default_value = "postgres")]
-    pub(crate) dialect: Dialect,
+    #[arg(long, value_name = "NAME", default_value = "postgres", value_parser = dialects())]
+    pub(crate) dialect: String,
     /// The schema of the table and the functions, in PostgreSQL
     #[arg(long, value_name = "SCHEMA", default_value = "public")]
     pub(crate) schema: String,
@@ -108,11 +109,6 @@ pub(crate) struct FenceSql {
     pub(crate) column: Option<String>,
 }
 
-/// A dialect of SQL.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
-pub(crate) enum Dialect {
-    Postgres,
-    #[value(alias = "mariadb")]
-    Mysql,
-    Sqlite,
+fn dialects() -> [PossibleValue; 3] {
+    ["postgres".into(), PossibleValue::new("mysql").alias("mariadb"), "sqlite".into()]
 }

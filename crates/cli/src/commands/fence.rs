@@ -4,11 +4,11 @@ use std::io::Read as _;
 use std::path::{Path, PathBuf};
 
 use leasehold::Fence;
-use leasehold::fence::{file, redis, sql};
-use leasehold_operations::{check_state_file, process_environment};
+use leasehold::fence::{file, redis};
+use leasehold_operations::{check_state_file, fence_sql, process_environment};
 use serde::Serialize;
 
-use crate::args::{Dialect, FenceArgs, FenceCheck, FenceSql, FenceVerb, FenceWrite};
+use crate::args::{FenceArgs, FenceCheck, FenceSql, FenceVerb, FenceWrite};
 use crate::exit::{self, Failure, Outcome};
 use crate::output::Output;
 
@@ -27,8 +27,9 @@ pub(crate) fn fence(verb: FenceVerb, output: Output) -> exit::Result {
     match verb {
         FenceVerb::Check(args) => check(args, output),
         FenceVerb::Write(args) => write(&args, output),
-        FenceVerb::Sql(args) => {
-            output.print(&text(&args)?)?;
+        FenceVerb::Sql(FenceSql { dialect, schema, table, key, column }) => {
+            let [table, key, column] = [&table, &key, &column].map(Option::as_deref);
+            output.print(&fence_sql(&dialect, &schema, table, key, column)?)?;
             Ok(Outcome::OK)
         }
         FenceVerb::Redis { function } => {
@@ -117,25 +118,4 @@ fn report(
         }
         _ => Ok(accepted.map(|()| Outcome::OK)?),
     }
-}
-
-fn text(args: &FenceSql) -> Result<String, Failure> {
-    let table = args.table.as_deref().map(|name| sql::Table {
-        name,
-        key: args.key.as_deref(),
-        column: args.column.as_deref(),
-    });
-    let mut text = match args.dialect {
-        Dialect::Postgres => sql::postgres(&args.schema)?,
-        Dialect::Mysql => sql::MYSQL.to_owned(),
-        Dialect::Sqlite => sql::SQLITE.to_owned(),
-    };
-    if let Some(table) = table {
-        text += &match args.dialect {
-            Dialect::Postgres => sql::postgres_table(&args.schema, &table)?,
-            Dialect::Mysql => sql::mysql_table(&table)?,
-            Dialect::Sqlite => sql::sqlite_table(&table)?,
-        };
-    }
-    Ok(text)
 }
