@@ -104,7 +104,9 @@ pub struct Link {
 }
 
 impl Link {
-    fn new(link: &leasehold::Link, show: Show) -> Self {
+    /// A link whose parties are shown by `show`.
+    #[must_use]
+    pub fn new(link: &leasehold::Link, show: Show) -> Self {
         let waiter = link.waiter.as_ref().map(show);
         Self { key: link.key.to_string(), holder: show(&link.holder), waiter }
     }
