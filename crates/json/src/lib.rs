@@ -89,9 +89,6 @@ impl Party {
     }
 }
 
-/// The way in which a front end shows a holder or a waiter.
-pub type Show = fn(&leasehold::Party) -> Party;
-
 /// A hold, and what the work of its holder waits for.
 #[derive(Debug, Serialize, ToSchema)]
 pub struct Link {
@@ -106,7 +103,7 @@ pub struct Link {
 impl Link {
     /// A link whose parties are shown by `show`.
     #[must_use]
-    pub fn new(link: &leasehold::Link, show: Show) -> Self {
+    pub fn new(link: &leasehold::Link, show: fn(&leasehold::Party) -> Party) -> Self {
         let waiter = link.waiter.as_ref().map(show);
         Self { key: link.key.to_string(), holder: show(&link.holder), waiter }
     }
@@ -131,7 +128,11 @@ pub struct Why {
 impl Why {
     /// The answer, with parties that are shown by `show`. Only the gateway gives `is_complete`.
     #[must_use]
-    pub fn new(why: &leasehold::Why, show: Show, is_complete: Option<bool>) -> Self {
+    pub fn new(
+        why: &leasehold::Why,
+        show: fn(&leasehold::Party) -> Party,
+        is_complete: Option<bool>,
+    ) -> Self {
         let Deadlock { keys: deadlock, closed_by, .. } = Deadlock::new(why, show);
         let links = why.links.iter().map(|link| Link::new(link, show)).collect();
         Self { links, deadlock, closed_by, is_complete }
@@ -152,7 +153,7 @@ pub struct Deadlock {
 impl Deadlock {
     /// The circle of `why`, with parties that are shown by `show`.
     #[must_use]
-    pub fn new(why: &leasehold::Why, show: Show) -> Self {
+    pub fn new(why: &leasehold::Why, show: fn(&leasehold::Party) -> Party) -> Self {
         Self {
             keys: why.deadlock().iter().map(|link| link.key.to_string()).collect(),
             links: why.deadlock().iter().map(|link| Link::new(link, show)).collect(),
