@@ -70,7 +70,8 @@ impl Why {
         self.circle.and_then(|begin| self.links.get(begin..)).unwrap_or_default()
     }
 
-    /// The claim that closed the circle. If it gives up, the others can go on.
+    /// The claim that closed the circle. If it gives up, the others can go on. Of waits that began
+    /// within the time of one request to the store, it may be any.
     #[must_use]
     pub fn last_of_deadlock(&self) -> Option<&Party> {
         let waiters = self.deadlock().iter().filter_map(|link| link.waiter.as_ref());

@@ -245,6 +245,21 @@ async fn a_circle_that_has_ended_since_it_was_read_is_none() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn an_old_graph_names_the_waiter_that_came_last() {
+    let [one, other] = programs();
+    let _waits = nested(failing(&one, "x"), 1, one.mutex("y").unwrap());
+    let _crosses = nested(failing(&other, "y"), 2, other.mutex("x").unwrap());
+    pass(LONG).await;
+    let store = one.store().as_ref();
+    let old = WaitGraph::read(store, "", LONG).await.unwrap();
+    pass(Duration::from_secs(5)).await;
+    for key in ["x", "y"] {
+        let why = old.clone().why_now(store, failing(&one, key).key()).await.unwrap();
+        assert_eq!(why.last_of_deadlock().unwrap().owner.as_str(), "p1", "asked for {key}");
+    }
+}
+
+#[tokio::test(start_paused = true)]
 async fn a_short_wait_posts_no_notice() {
     let [one, other] = programs();
     let held = failing(&other, "y").lock().await.unwrap();

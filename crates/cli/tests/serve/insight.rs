@@ -1,6 +1,7 @@
 //! Why a lock is not free, and which TTL suits it: the gateway says the same as the program.
 
 use std::io::{BufRead as _, BufReader};
+use std::time::Duration;
 
 use serde_json::{Value, json};
 
@@ -30,17 +31,20 @@ fn claim(gateway: &Gateway, key: &str, owner: &str) {
     assert!(reply.status < 300, "{reply:?}");
 }
 
-/// Claims with their owners. The last one closes a circle.
-const CIRCLE: [(&str, &str); 4] =
-    [("a", "h:1"), ("b", "i:2"), ("b", "h:3 in h:1"), ("a", "i:4 in i:2")];
+fn close_a_cycle(gateway: &Gateway) {
+    for (key, owner) in [("a", "h:1"), ("b", "i:2"), ("b", "h:3 in h:1")] {
+        claim(gateway, key, owner);
+    }
+    // sleep: the ages of the waits must differ by more than the reading of their keys can take.
+    std::thread::sleep(Duration::from_secs(3));
+    claim(gateway, "a", "i:4 in i:2");
+}
 
 #[test]
 fn watch_tells_who_closed_a_deadlock() {
     let lab = Lab::new();
     let gateway = lab.gateway(&[]);
-    for (key, owner) in CIRCLE {
-        claim(&gateway, key, owner);
-    }
+    close_a_cycle(&gateway);
     let mut watch = lab.leasehold(&["watch", "a", "--json"]).spawn().unwrap();
     let lines = BufReader::new(watch.stdout.take().unwrap()).lines();
     let mut events = lines.map(|line| serde_json::from_str::<Value>(&line.unwrap()).unwrap());
@@ -59,9 +63,7 @@ fn a_deadlock_is_named_to_those_who_may_read_its_keys() {
     ];
     let mut gateway = guarded(&lab, &tokens.concat());
     gateway.token = Some("all".to_owned());
-    for (key, owner) in CIRCLE {
-        claim(&gateway, key, owner);
-    }
+    close_a_cycle(&gateway);
     let why = gateway.get("/v1/locks/a/why").body;
     assert_eq!(why["deadlock"], json!(["a", "b"]));
     assert_eq!(why["closed_by"]["owner"], "i:4 in i:2");

@@ -55,10 +55,17 @@ async fn read_key(store: &dyn Store, key: Key) -> Result<(Key, Line, Vec<Party>)
     }
 }
 
-/// Keeps the claims that a later reading has, too.
+/// Keeps the claims that a later reading has, too, with the ages of that reading. Only the ages of
+/// one moment tell which waiter came last.
 fn keep_unchanged(earlier: &mut Vec<Party>, later: &[Party]) {
-    let later: BTreeSet<_> = later.iter().map(|party| (party.claim, party.units)).collect();
-    earlier.retain(|party| later.contains(&(party.claim, party.units)));
+    let ages: BTreeMap<_, _> = later.iter().map(|it| ((it.claim, it.units), it.age)).collect();
+    earlier.retain_mut(|party| {
+        let Some(age) = ages.get(&(party.claim, party.units)) else { return false };
+        if party.claim.is_some() {
+            party.age = *age;
+        }
+        true
+    });
 }
 
 impl WaitGraph {
