@@ -10,7 +10,7 @@ use leasehold_core::{Left, Place};
 use tokio::task::JoinSet;
 
 use crate::Bench;
-use crate::actor::{Actor, PATIENT, assert_left, claim, key, note, terms};
+use crate::actor::{Actor, PATIENT, assert_left, claim, key, note, terms, until};
 use crate::history::{self, Held};
 
 pub(crate) async fn one_holds_and_the_other_is_told_by_whom(bench: &dyn Bench) {
@@ -111,5 +111,10 @@ pub(crate) async fn rule_8_a_ttl_below_the_minimum_is_refused_by_name(bench: &dy
         assert_eq!(error.store(), Some(store.to_string().as_str()), "{error}");
         assert!(error.to_string().contains(&format!("{min:?}")), "says the least TTL: {error}");
     }
-    store.open(&terms(min, "at the limit")).await.expect("the minimum itself is fine");
+    // A store waits for its server no longer than the TTL, which is too short for a busy machine.
+    let opens = || async {
+        let opened = store.open(&terms(min, "at the limit")).await;
+        opened.inspect_err(|error| assert!(error.is_transient(), "{error}")).is_ok()
+    };
+    until("a session with the minimum itself", opens).await;
 }
