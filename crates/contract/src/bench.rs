@@ -48,6 +48,12 @@ pub trait Bench: fmt::Debug + Send + Sync {
         let _ = time;
     }
 
+    /// Whether the store confirms each read by a write. A client can then lose every race for a
+    /// second, so its rate limiter may take contention for an outage.
+    fn confirms_reads(&self) -> bool {
+        false
+    }
+
     /// A new way to the service for one worker, over a network of its own that can be disturbed.
     /// `None` for a store without a network (a file), and for clients that find their servers by
     /// themselves.

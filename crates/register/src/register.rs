@@ -92,6 +92,9 @@ pub struct Profile {
     /// Whether a read may miss an acknowledged write. The store then confirms each answer by a
     /// write. Without this, no answer is older than the last write of its handle, but a stale read
     /// may cause a needless refusal, and an old answer about a line or a record.
+    ///
+    /// With this, reads race like writes. So under heavy contention a rate limiter may get no answer
+    /// for a second, and `Away::Open` then lets calls through. No built-in backend sets it.
     pub stale_reads: bool,
     /// The least time between two writes that the service takes for one key. A handle also learns
     /// it from throttled writes.

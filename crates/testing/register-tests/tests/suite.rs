@@ -54,6 +54,10 @@ impl Bench for RegisterBench {
         None
     }
 
+    fn confirms_reads(&self) -> bool {
+        self.has_faults
+    }
+
     fn link(&self) -> Option<Box<dyn Link>> {
         None
     }

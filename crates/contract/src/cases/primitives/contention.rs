@@ -158,6 +158,7 @@ pub(crate) async fn contention_is_not_taken_for_a_store_that_is_away(bench: &dyn
         // Without a session, ZooKeeper needs a connection for each request.
         Actor::open(Arc::clone(handle), PATIENT).await;
     }
+    let may_starve = bench.confirms_reads();
     for round in 0..30 {
         let (until, ended) = (clock::now() + Duration::from_secs(3), CancellationToken::new());
         let looks = handles.iter().map(|it| {
@@ -169,7 +170,7 @@ pub(crate) async fn contention_is_not_taken_for_a_store_that_is_away(bench: &dyn
         let on = format!("{{k}}/{round}");
         let contending = (0..clients).map(|number| {
             let client = client(Arc::clone(&handles[number % handles.len()]), PATIENT);
-            let away = if number % 2 == 0 { Away::Open } else { Away::Closed };
+            let away = if number % 2 == 0 && !may_starve { Away::Open } else { Away::Closed };
             spawn(contend(limiter(&client, &on, "100/s", 20, away), until))
         });
         let mut all = Seen::default();
@@ -185,6 +186,7 @@ pub(crate) async fn contention_is_not_taken_for_a_store_that_is_away(bench: &dyn
         for look in looks {
             stalled |= soon("a look", look).await.expect("ends well") > ANSWER / 4;
         }
+        all.errors.retain(|error| !(may_starve && error.is_transient()));
         let outages = (all.alone, all.errors.len());
         let late = outages != (0, 0) || all.slowest >= 5 * ANSWER;
         let starved = all.calls.len() <= 40;
