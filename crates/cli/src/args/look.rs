@@ -46,9 +46,9 @@ pub(crate) struct InspectArgs {
 /// Say why a key is not free
 ///
 /// Shows who holds KEY, what the work of the holder waits for, who holds that, and so on. This
-/// follows each wait inside a `leasehold run`, and inside a block or scope of Rust, Python and
-/// Node, on all machines. If the holders wait for each other in a cycle, this is a deadlock, and
-/// the exit code is 1. One `run` that waits in the cycle exits with 95.
+/// follows each wait inside a `leasehold run`, and inside a block or scope of each client library,
+/// on all machines. If the holders wait for each other in a cycle, this is a deadlock, and the exit
+/// code is 1. One `run` that waits in the cycle exits with 95.
 ///
 /// Some deadlocks are not noticed: a cycle across several stores, a `run --shared` inside another
 /// one while a writer waits in between, and a cycle of keys that the user may not list. A --wait of

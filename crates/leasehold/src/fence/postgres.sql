@@ -25,7 +25,8 @@ DECLARE
 BEGIN
     IF resource IS NULL OR token IS NULL OR token < 0 THEN
         RAISE EXCEPTION 'leasehold: no fence for %', coalesce(resource, 'no resource')
-            USING ERRCODE = 'LHF02', HINT = 'SET LOCAL leasehold.fence, or write the column';
+            USING ERRCODE = 'LHF02',
+                HINT = 'SET LOCAL leasehold.fence. A trigger made with --column reads that column.';
     END IF;
     -- One statement inserts or locks the row. If it has to wait, it then sees the row that the
     -- other transaction left, and not the older snapshot.
