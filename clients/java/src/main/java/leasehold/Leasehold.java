@@ -171,31 +171,36 @@ public final class Leasehold implements AutoCloseable {
 
     /**
      * Runs a job if {@link #begin} allows it, and records the result. Returns whether this call has done the work. An
-     * exception is thrown when no retry is left. After an interrupt, the job is given back.
+     * exception of the work is thrown when no retry is possible, and an {@link Error} at once. Another process may take
+     * a retry. After an interrupt, the job is given back.
      */
     public <E extends Exception> boolean runJob(String key, Schedule schedule, LockOptions options, Task<E> work)
             throws E, InterruptedException {
-        for (int failures = 0;; failures++) {
-            Optional<Run> begun = begin(key, schedule, options);
-            if (begun.isEmpty()) {
-                return false;
-            }
+        Optional<Run> begun = begin(key, schedule, options);
+        for (int failures = 0; begun.isPresent(); failures++) {
             try (Run run = begun.get()) {
-                Scopes.Scope scope = connection.scopes().enter(run, LockOptions.defaults());
                 try {
-                    work.run(run);
+                    runInScope(run, work);
                 } catch (Exception e) {
                     if (!recordFailure(run, e) || failures >= schedule.retries()) {
                         throw e;
                     }
+                    try {
+                        begun = begin(key, schedule, options);
+                    } catch (LeaseholdException refusal) {
+                        e.addSuppressed(refusal);
+                        throw e;
+                    }
                     continue;
-                } finally {
-                    connection.scopes().leave(scope);
+                } catch (Error e) {
+                    recordFailure(run, e);
+                    throw e;
                 }
                 run.succeed();
                 return true;
             }
         }
+        return false;
     }
 
     /** Returns the limiter of a key, for a rate such as {@code 100/s}. This sends no request. */
@@ -255,7 +260,16 @@ public final class Leasehold implements AutoCloseable {
         return Json.object(connection.ask(Fields.op("history", key).with(name + "_unix_ms", time.toEpochMilli())));
     }
 
-    private static boolean recordFailure(Run run, Exception failure) {
+    private <E extends Exception> void runInScope(Run run, Task<E> work) throws E {
+        Scopes.Scope scope = connection.scopes().enter(run, LockOptions.defaults());
+        try {
+            work.run(run);
+        } finally {
+            connection.scopes().leave(scope);
+        }
+    }
+
+    private static boolean recordFailure(Run run, Throwable failure) {
         if (failure instanceof InterruptedException || Thread.currentThread().isInterrupted()) {
             return false;
         }

@@ -141,7 +141,7 @@ final class Session {
         }
     }
 
-    /** Signals the loss of all holds, gives their work time to stop, and then lets the child release them. */
+    /** Signals the loss of all holds, gives their work time to stop, and then releases them. */
     void close() {
         isClosed = true;
         calls.forEach(call -> call.cancel(Problem.CLOSED));
@@ -151,6 +151,8 @@ final class Session {
         for (Lease lease : held) {
             Threads.uninterruptibly(Duration.ofNanos(end - System.nanoTime()), lease::awaitRelease);
         }
+        // The child would take a run that is left for a death.
+        leases.values().forEach(lease -> finish(lease, Fields.op("release")));
         pipe.close(TIME_TO_EXIT);
     }
 

@@ -197,6 +197,21 @@ class LockTest {
     }
 
     @Test
+    void anErrorFailsAJob() {
+        assertThrows(NoClassDefFoundError.class, () -> client.runJob("job", Schedule.version("1"), hold -> {
+            throw new NoClassDefFoundError();
+        }));
+        assertEquals("failed", client.jobs("job").get(0).get("state"));
+    }
+
+    @Test
+    void closeGivesARunBack() throws Exception {
+        client.begin("job", Schedule.version("1"), Site.LONG).orElseThrow();
+        client.close();
+        assertEquals("interrupted", site.client().jobs("job").get(0).get("state"));
+    }
+
+    @Test
     void anInterruptedJobIsGivenBack() throws Exception {
         assertThrows(InterruptedException.class, () -> client.runJob("job", Schedule.version("1"), hold -> {
             Thread.currentThread().interrupt();

@@ -142,6 +142,21 @@ class RulesTest {
     }
 
     @Test
+    void aRetryThatDoesNotBeginKeepsTheException() throws Exception {
+        FakeChild child = new FakeChild(site);
+        Schedule schedule = Schedule.version("1").retries(1);
+        for (String outcome : List.of("failed", "missed")) {
+            Background<Boolean> job = site.later(() -> child.client().runJob("k", schedule, hold -> {
+                throw new ArithmeticException();
+            }));
+            child.grant(child.expect("begin"), 1, ZERO);
+            child.answer(child.expect("end"), "null");
+            child.answer(child.expect("begin"), "{\"outcome\":\"" + outcome + "\"}");
+            assertThrows(ArithmeticException.class, job::end);
+        }
+    }
+
+    @Test
     void closeSignalsTheLossBeforeTheRelease() throws Exception {
         FakeChild child = new FakeChild(site);
         CompletableFuture<CompletableFuture<Void>> lost = new CompletableFuture<>();
@@ -161,8 +176,9 @@ class RulesTest {
         });
         assertEquals("closed", assertThrows(LeaseholdException.class, waiting::end).problem());
         child.expect("cancel");
-        child.expect("eof");
+        child.expect("release");
         assertTrue(System.nanoTime() - start >= 3e9, "the work had no time to stop");
+        child.expect("eof");
         Site.await(lost.get());
         stopped.complete(null);
         assertTrue(assertThrows(LostException.class, block::end).getMessage().contains("its client was closed"));
