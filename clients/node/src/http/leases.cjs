@@ -84,7 +84,8 @@ class GatewayLease {
   async release() {
     const isOurs = this.remaining() > 0;
     if (this.#kind === "jobs") {
-      return this.end({}).then(() => isOurs, (error) => {
+      // Work that hangs has failed. Otherwise it would hang on each machine in turn.
+      return this.end(this.#term.isUsedUp ? { ok: false } : {}).then(() => isOurs, (error) => {
         if (error instanceof Lost) return false;
         throw error;
       });

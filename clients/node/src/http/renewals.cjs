@@ -37,6 +37,11 @@ class Term {
     return Math.min(this.deadline - this.ttl / 20, this.longest);
   }
 
+  /** Whether `maxHold` has ended it before its lease did. */
+  get isUsedUp() {
+    return this.lostAt === this.longest && this.longest <= now();
+  }
+
   remaining() {
     return this.isLost ? 0 : Math.max(0, this.lostAt - now());
   }
