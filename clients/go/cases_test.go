@@ -17,7 +17,7 @@ import (
 // The cases that cannot apply to Go, beside those whose name ends with "(gateway)".
 var inapplicable = map[string]string{
 	"settings of TLS are not ignored":     "the client speaks to no gateway, so it has no settings of TLS",
-	"an exit in a job counts by its code": "os.Exit runs no hook; TestAnExitInAJobGivesItBack has what happens instead",
+	"an exit in a job counts by its code": "os.Exit runs no hook; TestAnExitInAJobCountsAsADeath has what happens instead",
 }
 
 // TestCases carries out ../cases in the native way. Its README.md says what the steps mean.

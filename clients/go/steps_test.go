@@ -24,7 +24,7 @@ func (a *arguments) add(name string, value any) {
 	number, _ := value.(float64)
 	n := int(number)
 	option, known := map[string]Option{
-		"ttl_ms": TTL(ms(n)), "wait_ms": Wait(ms(n)), "owner": Owner(text), "note": Note(text),
+		"ttl_ms": TTL(ms(n)), "wait_ms": Wait(ms(n)), "max_hold_ms": MaxHold(ms(n)), "owner": Owner(text), "note": Note(text),
 		"shared": Shared(), "slots": Slots(n), "units": Units(n), "detached": Detached(),
 		"fail_on_deadlock": FailOnDeadlock(), "permits": Permits(n), "burst": Burst(n), "away": FailOpen(),
 		"every_ms": Every(ms(n)), "cron": Cron(text), "version": Version(text), "zone": Zone(text),

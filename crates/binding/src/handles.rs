@@ -73,6 +73,10 @@ impl Handles {
         self.holds.lock().all.remove(&number)
     }
 
+    pub(crate) fn abandon_runs(&self) {
+        self.holds.lock().all.values().for_each(|hold| hold.abandon_run());
+    }
+
     pub(crate) fn take_holds(&self) -> HashMap<i64, Arc<Hold>> {
         std::mem::take(&mut self.holds.lock().all)
     }

@@ -12,6 +12,8 @@ use crate::problem::{Problem, Result, within};
 
 /// How long a caller waits for a release. It then goes on in the background.
 const RELEASE: Duration = Duration::from_secs(5);
+/// The deadline in a parent process comes a little before ours, by the delay of the pipe.
+const EARLY: Duration = Duration::from_millis(250);
 
 /// The result of a call that succeeded.
 #[derive(Debug)]
@@ -61,7 +63,7 @@ impl HoldKind {
             Self::Lock(guard) | Self::Detached(guard, _) => guard.release().await,
             Self::Adopted(adopted, _) => adopted.release().await,
             // These are on the heap, so that the release of a lock stays small.
-            Self::Turn(turn) => Box::pin(turn.give_up()).await,
+            Self::Turn(turn) => Box::pin(give_up(*turn)).await,
             Self::Leader(leader) => match Arc::into_inner(leader) {
                 Some(leader) => Box::pin(leader.resign()).await,
                 // The end of the `proclaim` resigns.
@@ -69,6 +71,14 @@ impl HoldKind {
             },
         }
     }
+}
+
+/// A run that its caller has stopped for `max_hold` is a failure only after our own deadline.
+async fn give_up(turn: Turn) -> leasehold::Result<Released> {
+    if turn.guard().remaining() < EARLY {
+        let _ = tokio::time::timeout(EARLY, turn.guard().lost()).await;
+    }
+    turn.give_up().await
 }
 
 impl Hold {
@@ -127,11 +137,23 @@ impl Hold {
         }
     }
 
+    /// Makes the run of a job a plain lock, so that its release counts as a death. A run that is
+    /// given back would be repeated for ever, even if it kills its process.
+    pub(crate) fn abandon_run(&self) {
+        if let Some(turn) = self.take_turn() {
+            *self.kind.lock() = Some(HoldKind::Lock(turn.into_guard()));
+        }
+    }
+
+    fn take_turn(&self) -> Option<Box<Turn>> {
+        let turn = self.kind.lock().take_if(|kind| matches!(kind, HoldKind::Turn(_)));
+        if let Some(HoldKind::Turn(turn)) = turn { Some(turn) } else { None }
+    }
+
     /// Records the end of a job's run, with the exit code of a program. After an error, another
     /// client may do the work, too.
     pub async fn end(&self, ok: bool, code: Option<i32>) -> Result<()> {
-        let turn = self.kind.lock().take_if(|kind| matches!(kind, HoldKind::Turn(_)));
-        let Some(HoldKind::Turn(turn)) = turn else { return Err(Problem::lost(&self.key)) };
+        let turn = self.take_turn().ok_or_else(|| Problem::lost(&self.key))?;
         Ok(turn.end(ok, code).await?)
     }
 

@@ -89,6 +89,7 @@ pub async fn serve(
             // A flood of requests must leave time for the renewals.
             tokio::task::consume_budget().await;
         }
+        pipe.dispatcher.handles.abandon_runs();
         pipe.dispatcher.finish(&[]).await;
         pipe.outbox.close();
         tokio::time::sleep(FLUSH).await;

@@ -63,7 +63,11 @@ impl Pipe {
 
     /// Returns the number of the hold.
     fn acquire(&mut self, key: &str, ttl_ms: u64) -> Value {
-        let answer = self.ask(json!({ "op": "acquire", "key": key, "ttl_ms": ttl_ms }));
+        self.hold(json!({ "op": "acquire", "key": key, "ttl_ms": ttl_ms }))
+    }
+
+    fn hold(&mut self, request: Value) -> Value {
+        let answer = self.ask(request);
         answer["value"]["holds"][0].get("hold").unwrap_or_else(|| panic!("{answer}")).clone()
     }
 
@@ -219,6 +223,61 @@ fn the_end_of_the_input_releases_everything() {
     assert_eq!(pipe.end(), Some(0));
     assert!(is_free(&lab, "k"));
     lab.wait_for_line("other", 1, 0);
+}
+
+#[test]
+fn a_job_that_kills_its_parents_fails_at_the_fourth() {
+    let lab = Lab::new();
+    let begin = |version| json!({ "op": "begin", "key": "k", "version": version, "ttl_ms": HOUR });
+    for _ in 0..4 {
+        let mut pipe = Pipe::open(&lab);
+        pipe.hold(begin("1"));
+        assert_eq!(pipe.end(), Some(0));
+        assert!(is_free(&lab, "k"));
+    }
+    let mut pipe = Pipe::open(&lab);
+    assert_eq!(pipe.ask(begin("1"))["value"]["outcome"], "failed");
+    pipe.hold(begin("2"));
+}
+
+/// The engine keeps only the clients for the last few sets of options.
+#[test]
+fn the_end_of_the_input_frees_the_runs_of_all_owners() {
+    let lab = Lab::new();
+    let mut pipe = Pipe::open(&lab);
+    pipe.hold(json!({ "op": "begin", "key": "k", "version": "1", "ttl_ms": HOUR }));
+    for owner in 0..20 {
+        let mut other = json!({ "op": "begin", "key": "done", "version": "1", "wait_ms": 0 });
+        other["owner"] = owner.to_string().into();
+        if let Some(hold) = pipe.ask(other)["value"]["holds"][0].get("hold") {
+            pipe.ask(json!({ "op": "end", "hold": hold, "ok": true }));
+        }
+    }
+    assert_eq!(pipe.end(), Some(0));
+    assert!(is_free(&lab, "k"));
+}
+
+#[test]
+fn the_run_of_a_paused_parent_counts_as_a_death() {
+    let lab = Lab::new();
+    let mut pipe = Pipe::open(&lab);
+    pipe.hold(json!({ "op": "begin", "key": "k", "version": "1", "ttl_ms": 6_000 }));
+    eventually("the release", || is_free(&lab, "k").then_some(()));
+    assert_eq!(pipe.ask(json!({ "op": "jobs", "prefix": "k" }))["value"][0]["state"], "died");
+}
+
+#[test]
+fn a_run_that_stops_a_moment_before_max_hold_has_failed() {
+    let lab = Lab::new();
+    let mut pipe = Pipe::open(&lab);
+    // The loss comes a twentieth of the TTL before `max_hold_ms`.
+    let begin = json!({
+        "op": "begin", "key": "k", "version": "1", "ttl_ms": 200_000, "max_hold_ms": 16_000,
+    });
+    let hold = pipe.hold(begin.clone());
+    eventually("the parent's deadline", || (pipe.remaining(&hold) < 200).then_some(()));
+    pipe.release(&hold);
+    assert_eq!(pipe.ask(begin)["value"]["outcome"], "failed");
 }
 
 #[test]

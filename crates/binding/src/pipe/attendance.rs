@@ -87,6 +87,7 @@ impl Attendance {
             let key = hold.key();
             tracing::warn!(key, "the program has not asked about a lock for a TTL; releasing it");
         }
+        hold.abandon_run();
         hold.release().await;
     }
 

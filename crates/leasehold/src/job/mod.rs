@@ -340,6 +340,12 @@ impl Turn {
         &self.guard
     }
 
+    /// Leaves the run without a result, as dropping it does, and returns its hold. The caller can
+    /// then wait for the release.
+    pub fn into_guard(self) -> Guard {
+        self.guard
+    }
+
     /// The fencing token of this run, as [`Guard::fence`].
     #[must_use]
     pub const fn fence(&self) -> Fence {
