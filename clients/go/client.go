@@ -56,6 +56,10 @@ type Client struct {
 
 // Open returns a client of the store with this URL. See [Config.Open].
 func Open(ctx context.Context, store string) (*Client, error) {
+	// An unset variable must not select a file that excludes no other machine.
+	if store == "" {
+		return nil, fmt.Errorf("%w: the URL of the store is empty; for the default store, use Config{}.Open", ErrInvalid)
+	}
 	return Config{Store: store}.Open(ctx)
 }
 
@@ -81,6 +85,9 @@ func (config Config) Open(ctx context.Context) (*Client, error) {
 	return c, nil
 }
 
+// Format prints no field, because the URL and the environment may contain secrets.
+func (c *Client) Format(state fmt.State, _ rune) { fmt.Fprint(state, "leasehold.Client") }
+
 // Close fails all waits, cancels the contexts of all holds, and then releases the holds.
 //
 // It waits three seconds for the functions of [Client.WithLock] and its relatives, and for the tasks
@@ -97,13 +104,17 @@ func (c *Client) Close() error {
 		return nil
 	}
 	p.mu.Lock()
-	p.loseAll(ErrClosed)
+	numbers := p.loseAll(ErrClosed)
 	p.mu.Unlock()
 
 	idle := make(chan struct{})
 	go func() {
 		c.blocks.Wait()
 		close(idle)
+		// The child would take a run that is left for a death.
+		p.mu.Lock()
+		p.giveBack(numbers)
+		p.mu.Unlock()
 		p.shut(ErrClosed)
 	}()
 	select {

@@ -100,11 +100,13 @@ func (p *pipe) ask(holds []*Hold, numbers []int64) {
 	})
 }
 
-func (p *pipe) loseAll(cause error) {
-	for _, h := range p.holds {
+func (p *pipe) loseAll(cause error) (numbers []int64) {
+	for number, h := range p.holds {
 		h.lose(cause)
+		numbers = append(numbers, number)
 	}
 	clear(p.holds)
+	return numbers
 }
 
 // giveBack releases holds, and does not wait for the answers.

@@ -85,14 +85,24 @@ func TestASignalToTheGroupLeavesTheLockToTheWork(t *testing.T) {
 	}
 }
 
-func TestAnExitInAJobGivesItBack(t *testing.T) {
+func TestAnExitInAJobCountsAsADeath(t *testing.T) {
 	t.Parallel()
 	receive(t, startScene(t, "exit in a job", redisURL, t.Name(), 0).gone)
 	c := open(t, redisURL)
-	if jobs := check(c.Jobs(background, t.Name())); len(jobs) != 1 || jobs[0].State != "interrupted" {
+	if jobs := check(c.Jobs(background, t.Name())); len(jobs) != 1 || jobs[0].State != "died" {
 		t.Fatalf("got %+v", jobs)
 	}
 	want(t, errOf(c.BeginJob(background, t.Name(), Version("1"))), nil)
+}
+
+func TestCloseGivesARunBack(t *testing.T) {
+	t.Parallel()
+	c := open(t, redisURL)
+	check(c.BeginJob(background, t.Name(), Version("1"), long))
+	want(t, c.Close(), nil)
+	if jobs := check(open(t, redisURL).Jobs(background, t.Name())); len(jobs) != 1 || jobs[0].State != "interrupted" {
+		t.Fatalf("got %+v", jobs)
+	}
 }
 
 func TestCloseCancelsABlockBeforeItReleases(t *testing.T) {
@@ -219,7 +229,7 @@ func TestAPasswordIsInNoArgumentAndNoError(t *testing.T) {
 	want(t, refused, ErrDenied)
 	_, invalid := Open(background, "redis://user:sesame@"+redisAddr+"/no-number")
 	want(t, invalid, ErrInvalid)
-	said := errors.Join(refused, invalid).Error()
+	said := errors.Join(refused, invalid).Error() + fmt.Sprintf("%v %+v %#v", c, c, c)
 	for _, file := range []string{"cmdline", "environ"} {
 		said += string(check(os.ReadFile(fmt.Sprintf("/proc/%d/%s", childOf(c).Pid, file))))
 	}

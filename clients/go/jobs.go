@@ -46,7 +46,7 @@ func (c *Client) BeginJob(ctx context.Context, key string, schedule Option, opti
 	return &Run{h}, nil
 }
 
-func begin(key string) request { return request{"op": "begin", "key": key, "wait_ms": 0} }
+func begin(key string) request { return request{"op": "begin", "key": key, "wait_ms": millis(0)} }
 
 // Succeed records the success and releases the hold. It returns [ErrLost] if the result may not be
 // recorded, so that another client may run the job too.

@@ -31,7 +31,7 @@ func (c *Client) Acquire(ctx context.Context, key string, options ...Option) (*H
 
 // TryAcquire is [Client.Acquire], but returns [ErrNotAcquired] if the lock is not free.
 func (c *Client) TryAcquire(ctx context.Context, key string, options ...Option) (*Hold, error) {
-	return c.acquire(ctx, request{"op": "acquire", "key": key, "wait_ms": 0}, options)
+	return c.acquire(ctx, request{"op": "acquire", "key": key, "wait_ms": millis(0)}, options)
 }
 
 // AcquireAll is [Client.Acquire] for several keys. It takes all or none.

@@ -168,6 +168,7 @@ func TestBadInputIsRefusedAndEndsNoHold(t *testing.T) {
 	c := open(t, "memory:")
 	h := acquire(t, c, "held", long)
 	for i, err := range []error{
+		errOf(Open(background, "")),
 		errOf(c.Acquire(background, "")),
 		errOf(c.Acquire(background, "\xff")),
 		errOf(c.Acquire(background, strings.Repeat("k", 2<<20))),

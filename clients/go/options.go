@@ -59,7 +59,8 @@ func Units(n int) Option { return Option{lockOps, "units", n} }
 func Detached() Option { return Option{"acquire", "detached", true} }
 
 // FailOnDeadlock lets a wait fail with [ErrDeadlock] if it is part of a deadlock. A call waits
-// inside the holds from whose contexts its own context is derived.
+// inside the hold from whose context its own context is derived. If that is the hold of a callback,
+// the holds around the callback count too.
 func FailOnDeadlock() Option { return Option{claimOps, "on_deadlock", "fail"} }
 
 // Every is the schedule of a job that runs once in each period of this length.

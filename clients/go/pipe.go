@@ -39,6 +39,10 @@ type pipe struct {
 	ended   chan struct{} // the pipe takes no more requests
 	exited  chan struct{} // the process is gone
 
+	// overtime is how long the child may take beyond a limited wait. It waits 30 seconds for a job
+	// that is due soon, and its limits for the store are shorter.
+	overtime time.Duration
+
 	mu       sync.Mutex
 	err      error // why the pipe has ended
 	unsent   []byte
@@ -62,7 +66,7 @@ func startPipe(cmd *exec.Cmd, open request, logger *slog.Logger, closing <-chan 
 		return nil, programError(cmd.Args[0], err)
 	}
 	p := &pipe{
-		cmd: cmd, input: input, output: output, closing: closing,
+		cmd: cmd, input: input, output: output, closing: closing, overtime: time.Minute,
 		opened: make(chan struct{}), ended: make(chan struct{}), exited: make(chan struct{}),
 		handlers: map[int64]handler{}, holds: map[int64]*Hold{},
 	}
@@ -124,6 +128,12 @@ func (p *pipe) call(ctx context.Context, r request, accept func(json.RawMessage)
 	if r["op"] == "release" || r["op"] == "end" {
 		closing = nil
 	}
+	var overdue <-chan time.Time
+	if wait, isLimited := r["wait_ms"].(int64); isLimited && wait < (Forever-p.overtime).Milliseconds() {
+		timer := time.NewTimer(time.Duration(wait)*time.Millisecond + p.overtime)
+		defer timer.Stop()
+		overdue = timer.C
+	}
 	done := make(chan error, 1)
 	p.mu.Lock()
 	id := p.send(r, func(value json.RawMessage, err error) {
@@ -142,6 +152,8 @@ func (p *pipe) call(ctx context.Context, r request, accept func(json.RawMessage)
 		cause = ctx.Err()
 	case <-closing:
 		cause = ErrClosed
+	case <-overdue:
+		cause = fmt.Errorf("%w: the child process %q does not answer", ErrUnavailable, p.cmd.Args[0])
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -207,6 +207,18 @@ func TestWhatCrossesItsCancellationIsEnded(t *testing.T) {
 	}
 }
 
+func TestALimitedWaitEndsWithoutAnAnswer(t *testing.T) {
+	f := openFake(t, nil)
+	f.client.pipe.overtime = time.Millisecond
+	for number, options := range [][]Option{nil, {Wait(time.Millisecond)}} {
+		result := later(func() error { return errOf(f.client.TryAcquire(background, "k", options...)) })
+		want(t, receive(t, result), ErrUnavailable)
+		f.answer(f.expect("acquire"), grantOf(number, hourMs))
+		f.expect("cancel")
+		f.expect("release")
+	}
+}
+
 func TestAFullPipeDelaysNoLoss(t *testing.T) {
 	f := openFake(t, nil)
 	reported, expired := f.hold(1), f.hold(2)
