@@ -110,6 +110,8 @@ fn opens_whole(store: Store) {
         let hold = match &site {
             Site::Sqlite(_) => {
                 std::fs::write(site.sqlite_file(), std::fs::read(&file).unwrap()).unwrap();
+                // The saved lease of 50 s stays if its times fit the uptime of this machine.
+                Lab::patient(site.url()).wait_for_line("held", 0, 0);
                 Hold::Ended
             }
             Site::Redis(server) => {
