@@ -143,6 +143,18 @@ mod tests {
     }
 
     #[tokio::test]
+    async fn a_job_that_kills_its_runners_at_once_is_listed() {
+        let client = client();
+        let job = client.job("k", Schedule::version("1").unwrap()).unwrap();
+        for _ in 0..2 {
+            let crate::Begin::Turn(turn) = job.begin().await.unwrap() else { panic!("not due") };
+            turn.listing.abort();
+            turn.into_guard().release().await.unwrap();
+        }
+        assert_eq!(client.job_statuses("").await.unwrap().len(), 1);
+    }
+
+    #[tokio::test]
     async fn no_caller_can_write_an_internal_record() {
         let client = client();
         let hourly = || Schedule::every(Duration::from_hours(1)).unwrap();

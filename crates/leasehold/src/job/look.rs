@@ -116,6 +116,13 @@ impl JobLook {
         written.ok()?.then(|| index::enter(handle, key, &state, false))
     }
 
+    /// Lists a job whose last run has no end. Its process may have died before it listed the job,
+    /// and the next process may die as quickly.
+    pub(super) fn list_after_death(&self, job: &Job) -> Option<JoinHandle<()>> {
+        let state = self.state.as_ref().filter(|state| state.run().ended.is_none())?;
+        Some(index::enter(job.lock.handle(), job.lock.key(), state, state.is_one_off()))
+    }
+
     /// The periods without a run before this one: when the first began, and their number. Nobody
     /// knows when a schedule was changed, so the time until then has no missed periods.
     fn missed(&self, job: &Job) -> Option<(Duration, u64)> {

@@ -294,6 +294,9 @@ impl Job {
             guard.release().await.ok();
             return Ok(settled);
         }
+        if let Some(listing) = looked.list_after_death(self) {
+            let _ = tokio::time::timeout(LISTING, listing).await;
+        }
         let was_one_off = looked.is_one_off();
         let state = looked.begun(self, guard.fence());
         // The run may be recorded and not begin: the caller gives up, or the answer is lost. Such a
