@@ -22,10 +22,12 @@ import (
 // closeGrace is how long Close waits for the functions that run under a hold.
 const closeGrace = 3 * time.Second
 
-// Config describes a client. The zero value uses the store of "leasehold run".
+// Config describes a client. Do not log it, because Store may contain a password.
 type Config struct {
 	// Store is a URL such as "redis://localhost" or "sqlite:/var/lib/app/locks.db".
 	Store string
+	// DefaultStore lets an empty Store mean the store of "leasehold run".
+	DefaultStore bool
 	// Command is the program and any arguments that precede "pipe". The default is the variable
 	// LEASEHOLD_PROGRAM, or else "leasehold" in PATH.
 	Command []string
@@ -56,16 +58,16 @@ type Client struct {
 
 // Open returns a client of the store with this URL. See [Config.Open].
 func Open(ctx context.Context, store string) (*Client, error) {
-	// An unset variable must not select a file that excludes no other machine.
-	if store == "" {
-		return nil, fmt.Errorf("%w: the URL of the store is empty; for the default store, use Config{}.Open", ErrInvalid)
-	}
 	return Config{Store: store}.Open(ctx)
 }
 
 // Open starts the child, which checks the URL but contacts no server yet. The context limits only
 // this call.
 func (config Config) Open(ctx context.Context) (*Client, error) {
+	// An unset variable must not select a file that excludes no other machine.
+	if config.Store == "" && !config.DefaultStore {
+		return nil, fmt.Errorf("%w: the URL of the store is empty; give one, or set Config.DefaultStore", ErrInvalid)
+	}
 	config.Command = slices.Clone(config.Command)
 	if len(config.Command) == 0 {
 		config.Command = []string{"leasehold"}

@@ -16,8 +16,8 @@ const (
 )
 
 var (
-	errLapsed = errors.New("its lease ran out, or it was broken")
-	errLate   = errors.New("no renewal was confirmed before its deadline")
+	errLapsed = errors.New("its lease ran out, it was broken, or it reached its MaxHold")
+	errLate   = errors.New("no renewal was confirmed in time, or it reached its MaxHold")
 )
 
 // A deadline is a moment on two clocks. The monotonic clock misses a suspend, and the wall clock

@@ -35,7 +35,7 @@ func (c *Client) Leader(ctx context.Context, key string) (*Party, error) {
 	return query[*Party](ctx, c, request{"op": "leader", "key": key})
 }
 
-// Observe is [Client.Watch] for an election. Its events are "leads", "vacant" and "missed".
+// Observe is [Client.Watch] for an election. Its events are "leads", "vacant", "missed" and "trouble".
 func (c *Client) Observe(ctx context.Context, key string, handle func(Event) error) error {
 	return c.follow(ctx, request{"op": "observe", "key": key}, handle)
 }

@@ -214,7 +214,7 @@ func TestAMissingOrOldProgramSaysHowToInstall(t *testing.T) {
 		"no such file":            {t.TempDir() + "/leasehold"},
 		"unrecognized subcommand": {"sh", "-c", "echo unrecognized subcommand >&2; exit 64"},
 	} {
-		_, err := Config{Command: command}.Open(background)
+		_, err := Config{Store: "memory:", Command: command}.Open(background)
 		want(t, err, ErrProgram)
 		if !strings.Contains(err.Error(), "cargo install") || !strings.Contains(err.Error(), part) {
 			t.Errorf("got %v", err)

@@ -169,6 +169,7 @@ func TestBadInputIsRefusedAndEndsNoHold(t *testing.T) {
 	h := acquire(t, c, "held", long)
 	for i, err := range []error{
 		errOf(Open(background, "")),
+		errOf(Config{History: true}.Open(background)),
 		errOf(c.Acquire(background, "")),
 		errOf(c.Acquire(background, "\xff")),
 		errOf(c.Acquire(background, strings.Repeat("k", 2<<20))),

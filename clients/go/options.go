@@ -37,7 +37,8 @@ func Wait(d time.Duration) Option {
 // TTL is how long a hold lasts after its last renewal. The default is 30 seconds.
 func TTL(d time.Duration) Option { return Option{holdOps, "ttl_ms", millis(d)} }
 
-// MaxHold ends a hold after this time, so that work that hangs does not keep it.
+// MaxHold ends a hold after this time, so that work that hangs does not keep it. Its context ends
+// a twentieth of the TTL earlier.
 func MaxHold(d time.Duration) Option { return Option{holdOps, "max_hold_ms", millis(d)} }
 
 // Owner is the name of the holder that others see.

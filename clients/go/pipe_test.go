@@ -31,7 +31,7 @@ func openFake(t *testing.T, logger *slog.Logger) *fakeChild {
 	listener := check(net.Listen("unix", fmt.Sprintf("@leasehold-%d-%s", os.Getpid(), t.Name())))
 	defer listener.Close()
 	f := &fakeChild{t: t}
-	config := Config{Command: []string{"env", "SCENE=bridge", os.Args[0], listener.Addr().String()}, Logger: logger}
+	config := Config{DefaultStore: true, Command: []string{"env", "SCENE=bridge", os.Args[0], listener.Addr().String()}, Logger: logger}
 	opened := later(func() (err error) {
 		f.client, err = config.Open(background)
 		return err

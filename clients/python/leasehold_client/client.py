@@ -55,7 +55,10 @@ class Client:
                 "http://127.0.0.1:7600; `Client.default()` has the store of `leasehold run`"
             )
         if not all(isinstance(address, str) for address in gateways):
-            raise TypeError("give each address as an argument: Client(one, another)")
+            raise TypeError(
+                "an address is a string, not None or a list; "
+                "give each address as an argument: Client(one, another)"
+            )
         if demand is not None and not isinstance(demand, str):
             demand = ",".join(demand)
         self._calls = Calls(gateways, token, tls, demand or None, history, linger)
