@@ -56,6 +56,29 @@ class ReadmeTest {
         assertEquals(List.of("1", "0"), program.inputReader().lines().toList());
     }
 
+    @Test
+    void aLossCancelsTheTaskOfAPool(@TempDir Path folder) throws Exception {
+        Path source = Files.writeString(folder.resolve("Pool.java"), """
+                import java.util.concurrent.*;
+                import leasehold.*;
+
+                class Pool {
+                    public static void main(String[] args) throws Exception {
+                        Leasehold client = Leasehold.open(args[0]);
+                        ExecutorService pool = Executors.newSingleThreadExecutor();
+                        Callable<Object> work = () -> {
+                            client.breakLock("export", "a test");
+                            return new CompletableFuture<>().get();
+                        };
+                        %s
+                        pool.shutdown();
+                    }
+                }""".formatted(block("pool.submit")));
+        Process program = site.start(Site.java(source.toString(), site.url()));
+        assertEquals(0, site.end(program));
+        assertEquals("the lock was lost", program.inputReader().readLine());
+    }
+
     private static String block(String word) throws Exception {
         return Pattern.compile("(?s)```java\n(.*?)```").matcher(Files.readString(Path.of("README.md"))).results()
                 .map(block -> block.group(1)).filter(block -> block.contains(word)).findFirst().orElseThrow();
