@@ -285,6 +285,18 @@ fn break_asks_first_and_says_what_it_did() {
 }
 
 #[test]
+fn break_with_a_fence_spares_a_later_holder() {
+    let lab = Lab::new();
+    let fence = acquire(&lab, &[])["fence"].to_string();
+    let words = ["break", "k", "--yes", "--fence", &fence];
+    assert!(lab.run(&words).stderr.contains("broke the hold"));
+    let later = acquire(&lab, &[]);
+    let spared = lab.run(&words);
+    assert!(spared.stderr.contains(&format!("with the fencing token {fence}")), "{spared:?}");
+    assert_eq!(lab.inspect("k")["holders"][0]["fence"], later["fence"]);
+}
+
+#[test]
 fn watch_tells_what_happens_and_ends_with_a_signal() {
     let lab = Lab::new();
     let mut command = lab.leasehold(&["watch", "k", "--json", "--every", "10ms"]);

@@ -139,6 +139,9 @@ pub(crate) struct WatchArgs {
 pub(crate) struct BreakArgs {
     /// The key
     pub(crate) key: Key,
+    /// End only the hold with this fencing token, so that a later holder is safe
+    #[arg(long, value_name = "N")]
+    pub(crate) fence: Option<u64>,
     /// Why, for `leasehold history`, which also names this user and host: at most 1024 bytes
     #[arg(long, value_name = "TEXT", value_parser = Note::new)]
     pub(crate) reason: Option<Note>,

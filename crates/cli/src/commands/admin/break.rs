@@ -30,17 +30,19 @@ pub(crate) async fn r#break(args: &BreakArgs, common: &Common, output: Output) -
     let store = client.store();
     let name = store.to_string();
     let key = args.key.as_str();
-    let line = store.inspect(&args.key).await?;
-    if let Err(foreign) = BreakRequest::default().chosen(&args.key, &line) {
-        return Err(Failure::new(
+    let mut line = store.inspect(&args.key).await?;
+    let request = BreakRequest { fence: args.fence, ..BreakRequest::default() };
+    let chosen = request.chosen(&args.key, &line).map_err(|foreign| {
+        Failure::new(
             ErrorCodes::FOREIGN_HOLDER.program,
             format!(
                 "{key:?} is held by {}: break ends only holds of leasehold; end this one with the \
                  tool that took it",
                 describe(foreign.holder)
             ),
-        ));
-    }
+        )
+    })?;
+    line.holders = chosen.into_iter().cloned().collect();
     let mut broken = false;
     if !line.holders.is_empty() {
         confirm(args, &name, &line, output)?;
@@ -56,7 +58,8 @@ pub(crate) async fn r#break(args: &BreakArgs, common: &Common, output: Output) -
         let holders = line.holders.iter().map(shown).collect();
         output.json(&BreakOutput { key, broken, holders, reason_is_recorded })?;
     } else if line.holders.is_empty() {
-        output.note(format_args!("nobody holds {key:?} at {name}"));
+        let with = args.fence.map(|it| format!(" with the fencing token {it}")).unwrap_or_default();
+        output.note(format_args!("nobody holds {key:?}{with} at {name}"));
     } else if broken {
         output.note(format_args!("broke the hold on {key:?}"));
     } else {
