@@ -47,8 +47,8 @@ func TestANewChildOpensTheSameStore(t *testing.T) {
 	defer os.Chdir(check(os.Getwd()))
 	want(t, os.Chdir(t.TempDir()), nil)
 	t.Setenv("LEASEHOLD_STORE", "sqlite:"+check(os.Getwd())+"/locks.db")
-	clients := []*Client{open(t, ""), open(t, "sqlite:locks.db")}
-	acquire(t, open(t, ""), "k", long)
+	clients := []*Client{openWith(t, Config{DefaultStore: true}), open(t, "sqlite:locks.db")}
+	acquire(t, openWith(t, Config{DefaultStore: true}), "k", long)
 	want(t, os.Chdir(t.TempDir()), nil)
 	t.Setenv("LEASEHOLD_STORE", "memory:")
 	for i, c := range clients {
