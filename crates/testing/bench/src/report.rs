@@ -38,12 +38,8 @@ const SHOWN: &[&str] = &[
     "processes",
     "hand-off",
     "linger",
-    "http",
-    "run",
     "python",
     "others",
-    "node",
-    "registers",
 ];
 
 /// The tables so far.

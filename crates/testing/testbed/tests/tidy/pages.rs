@@ -61,20 +61,26 @@ fn the_figures_of_the_readme_are_those_of_the_benchmark() {
     assert_none(&breaches, "Take the figures of README.md from docs/performance/figures.md.");
 }
 
-/// The first table of the page about performance is a selection of the same figures.
+/// Each row of the first table about performance links to the files that have its figures. Java and
+/// Go (`†`) have their own benchmarks, which write no file.
 #[test]
 fn the_overview_of_the_performance_has_measured_figures() {
-    let read = |page| fs::read_to_string(root().join(page)).expect("it can be read");
-    let (page, figures) = (read("docs/performance/README.md"), read("docs/performance/figures.md"));
+    let folder = root().join("docs/performance");
+    let read = |file: &str| fs::read_to_string(folder.join(file)).expect("it can be read");
+    let page = read("README.md");
     let overview = page.split("\n## ").next().expect("a beginning");
-    let is_figure = |cell: &&str| {
-        !cell.is_empty() && cell.chars().all(|sign| sign.is_ascii_digit() || "≈,.".contains(sign))
-    };
-    let cells = overview.split('|').map(|cell| cell.trim_matches([' ', '*']));
-    let shown: Vec<_> = cells.filter(is_figure).collect();
-    assert!(shown.len() > 20, "{overview}");
-    let is_measured = |figure: &&str| figures.contains(&format!("| {figure} |"));
-    let breaches: Vec<_> =
-        shown.into_iter().filter(|it| !is_measured(it)).map(Into::into).collect();
-    assert_none(&breaches, "Take the figures of the overview from docs/performance/figures.md.");
+    let (mut figures, mut breaches) = (0, Vec::new());
+    for row in overview.lines().filter(|row| row.starts_with('|') && !row.contains('†')) {
+        let files = row.split("](").skip(1).filter_map(|rest| rest.split(')').next());
+        let measured: String = files.map(read).collect();
+        let cells = row.split('|').map(|cell| cell.replace([' ', '*', '≈', ','], ""));
+        for figure in cells.filter(|cell| cell.parse::<f64>().is_ok()) {
+            figures += 1;
+            if !measured.split([',', '\n']).any(|field| field == figure) {
+                breaches.push(format!("{figure} in {row}"));
+            }
+        }
+    }
+    assert!(figures > 20, "{overview}");
+    assert_none(&breaches, "Take the figures of a row from the CSV files that it links to.");
 }
