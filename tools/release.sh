@@ -63,13 +63,13 @@ set_address() { # set_address ADDRESS
     sed -i "s|](\.\./\.\./|]($1/blob/main/|g" clients/*/README.md
 }
 
-# The changes since the last release get the new version as their heading.
+# The first section has the changes since the last release. Its heading gets the version and a date.
 set_changelog() { # set_changelog VERSION
-    grep -q '^## Unreleased$' CHANGELOG.md || stop "CHANGELOG.md has no section 'Unreleased'"
-    # Not `grep -q`: it ends early, and sed then fails because nobody reads its output.
-    [[ -n $(sed -n '/^## Unreleased$/,/^## [0-9]/p' CHANGELOG.md | grep '^- ') ]] ||
-        stop "the section 'Unreleased' of CHANGELOG.md is empty"
-    sed -i "s/^## Unreleased$/## Unreleased\n\n## $1 - $(date -u +%F)/" CHANGELOG.md
+    [[ $(grep -m1 '^## ' CHANGELOG.md) != *' - '* ]] ||
+        stop "the first section of CHANGELOG.md has a date already: add a section for $1"
+    [[ -n $(awk '/^## / { section++ } section == 1 && /^- /' CHANGELOG.md) ]] ||
+        stop "the first section of CHANGELOG.md is empty"
+    sed -i "0,/^## .*/s//## $1 - $(date -u +%F)/" CHANGELOG.md
 }
 
 package() { # package VERSION [OPTION OF CARGO…]
