@@ -77,7 +77,7 @@ fn a_job_that_kills_its_runners_does_not_go_on_for_ever() {
     }
     let told = lab.run(&deadly);
     assert!(told.code == Some(99) && told.stderr.contains("its last runners died"), "{told:?}");
-    assert!(told.stderr.contains("`leasehold forget job` lets it run again"), "{told:?}");
+    assert!(told.stderr.contains("--retry-failed 1 runs it again"), "{told:?}");
     assert_eq!(lines(&lab, "log"), 4);
     let allowed = once(&["--version", "v1", "--retry-failed", "1"], "true");
     assert_eq!(lab.run(&allowed).code, Some(0));
@@ -90,11 +90,12 @@ fn a_failure_is_told_and_tried_again_as_often_as_wanted() {
     assert_eq!(lab.run(&once(&["--version", "v1"], failing)).code, Some(3), "its own code");
     let told = lab.run(&once(&["--version", "v1"], failing));
     assert!(told.code == Some(99) && told.stderr.contains("exit code 3"), "{told:?}");
-    assert!(told.stderr.contains("`leasehold forget job` lets it run again"), "{told:?}");
+    assert!(told.stderr.contains("--retry-failed 1 runs it again"), "{told:?}");
     assert_eq!(lines(&lab, "log"), 1);
     let again = once(&["--version", "v1", "--retry-failed", "1"], failing);
     assert_eq!(lab.run(&again).code, Some(3));
-    assert_eq!(lab.run(&again).code, Some(99));
+    let told = lab.run(&again);
+    assert!(told.code == Some(99) && told.stderr.contains("--retry-failed 2 runs"), "{told:?}");
     assert_eq!(lines(&lab, "log"), 2);
     let listed = job(&lab);
     assert!(listed["ok"] == false && listed["code"] == 3 && listed["failures"] == 2, "{listed}");

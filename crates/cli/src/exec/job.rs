@@ -190,10 +190,10 @@ fn not_again(args: &OnceArgs, run: &Run) -> String {
         (_, Some(code)) => format!(" with exit code {code}"),
         _ => killed(run.signal),
     };
-    let word = for_a_shell(&printable(key));
+    let (word, retries) = (for_a_shell(&printable(key)), run.failures);
     format!(
-        "{key:?} failed{how}, and is not tried again: it began {began}; `leasehold forget {word}` \
-         lets it run again, or --retry-failed N"
+        "{key:?} failed{how}, and is not tried again: it began {began}; --retry-failed {retries} \
+         runs it again, and `leasehold forget {word}` deletes all its runs"
     )
 }
 
