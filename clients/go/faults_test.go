@@ -25,6 +25,14 @@ func TestAStoppedChildCausesALossInTime(t *testing.T) {
 	want(t, h.Release(), ErrLost)
 }
 
+func TestAStatusNamesAQuarantine(t *testing.T) {
+	t.Parallel()
+	c := open(t, "redis://"+redisAddr+"/9?quarantine=1h&timeout=8s")
+	if hidden, free := status(c, t.Name()), status(open(t, redisURL), t.Name()); !hidden.InQuarantine || free.InQuarantine {
+		t.Fatalf("in quarantine: %+v; otherwise: %+v", hidden, free)
+	}
+}
+
 func TestAKilledChildLosesAllAndFreesNothing(t *testing.T) {
 	t.Parallel()
 	for _, store := range []string{redisURL, "sqlite:" + t.TempDir() + "/locks.db"} {

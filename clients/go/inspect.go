@@ -17,6 +17,8 @@ type Party struct {
 type Status struct {
 	Holders []Party `json:"holders"`
 	Waiters []Party `json:"waiters"`
+	// InQuarantine says that the store may have forgotten holders, so the key is not known to be free.
+	InQuarantine bool `json:"in_quarantine"`
 }
 
 // An Event is a change of a lock or of an election.
@@ -78,7 +80,12 @@ type History struct {
 
 // Inspect returns the holders and the waiters of a key. The answer may be out of date at once.
 func (c *Client) Inspect(ctx context.Context, key string) (Status, error) {
-	return query[Status](ctx, c, request{"op": "inspect", "key": key})
+	answer, err := query[struct {
+		Status
+		QuarantineMs *int64 `json:"quarantine_ms"`
+	}](ctx, c, request{"op": "inspect", "key": key})
+	answer.InQuarantine = answer.QuarantineMs != nil
+	return answer.Status, err
 }
 
 // Jobs returns the jobs whose keys begin with prefix.

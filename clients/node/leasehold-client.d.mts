@@ -219,7 +219,7 @@ export class HeldAll implements AsyncDisposable {
   [Symbol.asyncDispose](): Promise<void>;
 }
 
-/** An office that is held. `fence` is the term: a follower refuses a smaller one. */
+/** The leadership of an election. `fence` is the term: a follower refuses a smaller one. */
 export class Leader extends Held {
   /** Changes the note. Followers see it at once. */
   proclaim(note: string): Promise<void>;
@@ -334,7 +334,7 @@ export interface History {
   key: string;
   kind: "lock" | "job" | "office";
   now_unix_ms: number;
-  /** The oldest comes first. Those of an office are its leaders. */
+  /** The oldest comes first. Those of an election are its leaders. */
   holds: PastHold[];
   runs: PastRun[];
   /** How many holds are missing. If this is not exact, there may be more. */
@@ -439,7 +439,7 @@ export class Client {
   /** The holders and the waiters of a key. */
   inspect(key: string): Promise<Line>;
   /**
-   * The last holds and runs of a lock, a job or an office. `at` leaves those that went on at this
+   * The last holds and runs of a lock, a job or an election. `at` leaves those that went on at this
    * time, and `since` also the later ones. Both are times as from `Date.now()`.
    */
   history(key: string, options?: { at?: number; since?: number }): Promise<History>;

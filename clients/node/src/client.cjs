@@ -2,7 +2,7 @@
 "use strict";
 
 const { holdsAround, inside, isBlocked, isInside } = require("./blocks.cjs");
-const { JobFailed, JobMissed, Nested, NotAcquired, Unsupported } = require("./errors.cjs");
+const { JobFailed, JobMissed, Nested, NotAcquired, Unavailable, Unsupported } = require("./errors.cjs");
 const { Gateways } = require("./http/gateways.cjs");
 const { Held, HeldAll, Leader, Turn } = require("./held.cjs");
 const { HttpWay } = require("./http.cjs");
@@ -194,14 +194,18 @@ class Client {
 
   /** @param {string} key */
   async isLocked(key) {
-    return (await this.inspect(key)).holders.length > 0;
+    const line = await this.inspect(key);
+    if (line.holders.length === 0 && "quarantine_ms" in line) {
+      throw new Unavailable(`the store may have forgotten holders: ask again in ${line.quarantine_ms} ms`);
+    }
+    return line.holders.length > 0;
   }
 
   /** @param {string} key */
   async inspect(key) {
     checkKey(key);
-    const { holders, waiters, record } = await this.#way.inspect(key);
-    return { key, holders, waiters, record };
+    const { holders, waiters, record, quarantine_ms } = await this.#way.inspect(key);
+    return { key, holders, waiters, record, ...(quarantine_ms === undefined ? {} : { quarantine_ms }) };
   }
 
   /** @param {string} key @param {{ at?: number, since?: number }} options */

@@ -6,7 +6,7 @@ import time
 from collections.abc import Iterable
 from typing import TYPE_CHECKING, Any
 
-from .errors import Invalid, JobFailed, JobMissed, NotAcquired, Unsupported
+from .errors import Invalid, JobFailed, JobMissed, NotAcquired, Unavailable, Unsupported
 from .forks import process_id
 from .holds import Held, HeldAll, Leader, Turn
 from .outer import can_wait_for, holds_around, open_blocks, refuse_nesting
@@ -148,7 +148,10 @@ class Calls:
             return None
 
     def is_locked(self, key: str) -> Steps[bool]:
-        return bool((yield from self.about(key).inspect(key))["holders"])
+        line = yield from self.about(key).inspect(key)
+        if not line["holders"] and (left := line.get("quarantine_ms")) is not None:
+            raise Unavailable(f"the store may have forgotten holders: ask again in {left} ms")
+        return bool(line["holders"])
 
     def acquire_all(self, keys: Iterable[str], **options: Any) -> Steps[HeldAll]:
         if isinstance(keys, str):

@@ -236,7 +236,7 @@ class Client:
         return cast("Line", await run_async(self._calls.about(key).inspect(key)))
 
     def history(self, key: str, *, at: float | None = None, since: float | None = None) -> History:
-        """The last holds and runs of a lock, a job or an office: a dict with `holds` and `runs`,
+        """The last holds and runs of a lock, a job or an election: a dict with `holds` and `runs`,
         the oldest first. `at` leaves those that went on at this time, and `since` also the later
         ones. Both are times as from `time.time()`."""
         return cast("History", run(self._calls.history(key, at, since)))

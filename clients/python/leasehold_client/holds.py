@@ -330,7 +330,7 @@ class Grips(Grip):
 
 
 class Leader(Held):
-    """An office that is held. `fence` is the term: a follower refuses a smaller one."""
+    """The leadership of an election. `fence` is the term: a follower refuses a smaller one."""
 
     def proclaim(self, note: str) -> None:
         """Changes the note. Followers see it at once."""

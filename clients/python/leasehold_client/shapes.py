@@ -13,13 +13,18 @@ class Party(TypedDict):
     note: str
 
 
-class Line(TypedDict):
+class LineHead(TypedDict):
     key: str
     holders: list[Party]
     #: The next one comes first.
     waiters: list[Party]
     #: The state of an election, a job or a rate.
     record: dict[str, Any] | None
+
+
+class Line(LineHead, total=False):
+    #: For how long the store may still have forgotten holders. The key may then not be free.
+    quarantine_ms: int
 
 
 class EventHead(TypedDict):
@@ -30,7 +35,7 @@ class EventHead(TypedDict):
 
 
 class KeyEvent(EventHead, total=False):
-    """A change of a lock or an office."""
+    """A change of a lock or an election."""
 
     fence: int
     owner: str

@@ -33,7 +33,8 @@ impl Engine {
         request.check()?;
         // Otherwise the next lock would take the broken hold.
         self.release_idle(key.as_str()).await;
-        let line = within(ANSWER, client.store().inspect(&key)).await?;
+        let reading = leasehold::inspect_after(client.store().as_ref(), &key, None);
+        let line = within(ANSWER, reading).await?;
         let mut ended = Vec::new();
         for holder in request.chosen(&key, &line)? {
             if within(ANSWER, client.revoke(&key, holder, client.owner(), &request.reason)).await? {

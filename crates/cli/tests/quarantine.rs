@@ -87,6 +87,31 @@ fn no_observer_calls_a_key_free_during_a_quarantine() {
     });
 }
 
+#[cfg(all(feature = "serve", feature = "sqlite", feature = "redis"))]
+#[test]
+fn why_calls_no_key_free_during_a_quarantine() {
+    over_each_store_in_quarantine(|lab| {
+        let (gateway, store) = (lab.gateway(&[]), lab.store());
+        let told = lab.run(&["why", "k"]).stdout;
+        assert!(told.contains("forgotten") && !told.contains("free at"), "{store}: {told}");
+        for why in [lab.run(&["why", "k", "--json"]).json(), gateway.get("/v1/locks/k/why").body] {
+            assert!(why["quarantine_ms"].as_u64() > Some(0), "{store}: {why}");
+        }
+    });
+}
+
+/// The hidden holder may put its hold back.
+#[cfg(all(feature = "serve", feature = "sqlite", feature = "redis"))]
+#[test]
+fn a_break_that_finds_no_holder_fails_during_a_quarantine() {
+    over_each_store_in_quarantine(|lab| {
+        let done = lab.run(&["break", "k", "--yes"]);
+        assert_eq!(done.code, Some(69), "{}: {done:?}", lab.store());
+        let reply = lab.gateway(&[]).post("/v1/locks/k/break", &serde_json::json!({}));
+        assert_eq!(reply.status, 503, "{}: {reply:?}", lab.store());
+    });
+}
+
 #[test]
 fn a_run_that_a_quarantine_hides_is_not_called_dead() {
     let server = Postgres::start();

@@ -228,7 +228,6 @@ fn a_nested_program_without_the_password_says_what_to_do() {
     assert_eq!((done.code, done.stdout.as_str()), (Some(0), "ran\n"), "{done:?}");
 }
 
-/// The key is free, and nobody gets it.
 #[test]
 fn inspect_explains_that_a_server_may_have_forgotten_a_hold() {
     let redis = Redis::start();
@@ -237,8 +236,10 @@ fn inspect_explains_that_a_server_may_have_forgotten_a_hold() {
     assert_eq!(done.code, Some(69), "{done:?}");
     let explains = || {
         let done = lab.run(&["inspect", "k"]);
-        assert!(done.code == Some(0) && done.stdout.starts_with("k  free at "), "{done:?}");
-        done.stdout.contains("may have forgotten holds. It grants no new locks for ")
+        let explains = done.stdout.contains("may have forgotten holds");
+        let is_free = done.stdout.starts_with("k  free at ");
+        assert!(done.code == Some(0) && is_free != explains, "{done:?}");
+        explains
     };
     assert!(explains());
     redis.end_quarantine();

@@ -118,6 +118,10 @@ pub struct Why {
     deadlock: Vec<String>,
     /// The waiter that closed the cycle. If it gives up, the others can go on.
     closed_by: Option<Party>,
+    /// For how long the store may still have forgotten holders. A key without links is then not
+    /// known to be free.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    quarantine_ms: Option<u64>,
     /// Whether the gateway could read all queues in time. If not, a holder that waits for another
     /// key may seem to work.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -135,7 +139,8 @@ impl Why {
     ) -> Self {
         let Deadlock { keys: deadlock, closed_by, .. } = Deadlock::new(why, show);
         let links = why.links.iter().map(|link| Link::new(link, show)).collect();
-        Self { links, deadlock, closed_by, is_complete }
+        let quarantine_ms = why.quarantine.map(millis_up);
+        Self { links, deadlock, closed_by, quarantine_ms, is_complete }
     }
 }
 

@@ -6,6 +6,7 @@ mod waits;
 
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
+use std::time::Duration;
 
 use leasehold_core::{Key, Line, Note, Party};
 
@@ -48,8 +49,11 @@ pub struct Link {
 #[non_exhaustive]
 pub struct Why {
     /// The holder of the key, then the holder that the first one waits for, and so on. Empty if the
-    /// key is free.
+    /// store knows no holder.
     pub links: Vec<Link>,
+    /// The [quarantine](Line::quarantine) of the key's store. While it lasts, a key without links
+    /// is not known to be free.
+    pub quarantine: Option<Duration>,
     /// The link that the last link waits for.
     circle: Option<usize>,
 }

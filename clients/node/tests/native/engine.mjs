@@ -11,7 +11,7 @@ import { inspect } from "node:util";
 import * as leasehold from "../../leasehold-client.mjs";
 import { MODULE, start } from "../programs.mjs";
 
-const { Client, Invalid, Stale, Unsupported, fenceSql, writeFenced } = leasehold;
+const { Client, Invalid, Stale, Unavailable, Unsupported, fenceSql, writeFenced } = leasehold;
 const { LEASEHOLD, OLDEST_NODE, STORE } = process.env;
 const folder = fs.mkdtempSync(path.join(os.tmpdir(), "leasehold-"));
 const stores = [STORE, `sqlite:${folder}/locks.db`];
@@ -21,6 +21,13 @@ test("an event loop that stands still loses no lock", async () => {
   const holds = await Promise.all(stores.map((store) => new Client(store).acquire("busy", { ttl: 6_000 })));
   Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 7_000);
   for (const held of holds) assert.equal(await held.release(), true);
+});
+
+test("a key in quarantine is not called free", async () => {
+  const client = new Client(`redis://${new URL(STORE).host}/9?quarantine=1h&timeout=8s`);
+  assert.ok((await client.inspect("hidden")).quarantine_ms > 0);
+  await assert.rejects(client.isLocked("hidden"), Unavailable);
+  await assert.rejects(client.breakLock("hidden"), Unavailable);
 });
 
 test("a loop of locks lets timers run", async () => {

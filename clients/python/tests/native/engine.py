@@ -9,8 +9,18 @@ import tempfile
 import textwrap
 import unittest
 from unittest import mock
+from urllib.parse import urlsplit
 
-from leasehold_client import Client, Invalid, Lost, Stale, Unsupported, fence_sql, write_fenced
+from leasehold_client import (
+    Client,
+    Invalid,
+    Lost,
+    Stale,
+    Unavailable,
+    Unsupported,
+    fence_sql,
+    write_fenced,
+)
 
 from tests.site import PATIENCE, program, until
 
@@ -28,6 +38,13 @@ class EngineTest(InFolder):
         with Client(os.environ["STORE"]).lock("gil", ttl=6.0) as held:
             ctypes.PyDLL(None).sleep(7)  # this keeps the GIL
             held.check()
+
+    def test_a_key_in_quarantine_is_not_called_free(self):
+        server = urlsplit(os.environ["STORE"]).netloc
+        client = Client(f"redis://{server}/9?quarantine=1h&timeout=8s")
+        self.assertGreater(client.inspect("hidden")["quarantine_ms"], 0)
+        self.assertRaises(Unavailable, client.is_locked, "hidden")
+        self.assertRaises(Unavailable, client.break_lock, "hidden")
 
     def test_greenlets_run_while_others_wait(self):
         code = """

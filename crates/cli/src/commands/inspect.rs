@@ -5,22 +5,19 @@ use std::io::{self, IsTerminal as _};
 use std::time::Duration;
 
 use leasehold::store::Store;
-use leasehold::{ClientBuilder, Key, Line, LineHead, Party};
+use leasehold::{Key, Line, LineHead, Party};
 use serde::Serialize;
 
 use super::plain_client;
 use crate::args::{Common, InspectArgs};
 use crate::duration::show;
-use crate::exec::waiting::describe;
+use crate::exec::waiting::{describe, describe_quarantine};
 use crate::exit::{self, Outcome};
 use crate::output::{FAINT, Output, STRONG, printable};
 
 /// How many holders and how many waiters a terminal shows. A long line would push its holder off
 /// the screen.
 pub(crate) const ON_SCREEN: usize = 20;
-
-/// How long the explanation of a free key may take.
-const HINT: Duration = Duration::from_secs(3);
 
 /// A key with its line, as `--json` prints it. The field names are part of the interface.
 #[derive(Serialize)]
@@ -58,32 +55,19 @@ pub(crate) async fn inspect(args: &InspectArgs, common: &Common, output: Output)
     if args.json {
         output.json(&LineOutput::new(args.key.as_str(), &name, &head.line))?;
     } else {
-        let mut text = human(args.key.as_str(), &name, &head);
-        if head.line.holders.is_empty() {
-            // Only the shard of the key matters.
-            let shards = store.shards();
-            let asked = shards.get(store.shard_of(&args.key)).unwrap_or(store);
-            text.push_str(&quarantine(asked.as_ref()).await);
-        }
-        output.print(&text)?;
+        output.print(&human(args.key.as_str(), &name, &head))?;
     }
     Ok(Outcome::OK)
 }
 
-/// Explains why nobody gets a free key: a store that may have forgotten its holder grants nothing
-/// new for a while. Trouble with this explanation is not worth an error.
-async fn quarantine(store: &dyn Store) -> String {
-    let mut text = String::new();
-    let examining = store.examine(ClientBuilder::DEFAULT_TTL);
-    if let Ok(Ok(found)) = tokio::time::timeout(HINT, examining).await {
-        for finding in found.about("quarantine") {
-            let server = finding.server.as_ref().filter(|_| found.servers.len() > 1);
-            let server = server.map_or_else(String::new, |name| format!("{}: ", printable(name)));
-            // Writing to a `String` cannot fail.
-            let _ = writeln!(text, "  {server}{}", printable(&finding.says));
-        }
+/// Describes a key without a known holder. It may be held at another store, so the text names the
+/// store that was asked.
+pub(crate) fn without_holder(store: &str, quarantine: Option<Duration>) -> String {
+    let store = printable(store);
+    match quarantine {
+        None => format!("free at {store}"),
+        Some(left) => format!("unknown at {store}: {}", describe_quarantine(left)),
     }
-    text
 }
 
 /// Reads as much of a line as stdout gets. Another program gets the whole line.
@@ -92,14 +76,13 @@ pub(crate) async fn look(store: &dyn Store, key: &Key, json: bool) -> leasehold:
     store.head(key, if is_screen { ON_SCREEN } else { usize::MAX }).await
 }
 
-/// Writes the line of a key for people. A free key may be held at another store, so the text then
-/// names the store that was asked.
+/// Writes the line of a key for people.
 pub(crate) fn human(key: &str, store: &str, head: &LineHead) -> String {
     let LineHead { line, more_holders, more_waiters } = head;
     let mut text = format!("{STRONG}{}{STRONG:#}", printable(key));
     // Writing to a `String` cannot fail.
     if line.holders.is_empty() {
-        let _ = write!(text, "  free at {}", printable(store));
+        let _ = write!(text, "  {}", without_holder(store, line.quarantine));
     }
     text.push('\n');
     for holder in &line.holders {

@@ -5,7 +5,7 @@ use std::fmt::Write as _;
 use leasehold::Why;
 use serde::Serialize;
 
-use super::inspect::{facts, shown};
+use super::inspect::{facts, shown, without_holder};
 use super::plain_client;
 use crate::args::{Common, WhyArgs};
 use crate::exec::waiting::describe;
@@ -48,7 +48,7 @@ pub(super) fn describe_deadlock(why: &Why) -> Option<String> {
 
 fn human(key: &str, store: &str, why: &Why) -> String {
     if why.links.is_empty() {
-        return format!("{}  free at {}\n", name(key), printable(store));
+        return format!("{}  {}\n", name(key), without_holder(store, why.quarantine));
     }
     let mut text = String::new();
     // Writing to a `String` cannot fail.

@@ -13,6 +13,7 @@ use leasehold_operations::LockRequest;
 use rustix::process::Signal;
 
 use self::line::WaitingLine;
+pub(crate) use self::line::describe_quarantine;
 use crate::args::{Sharing, SlotCount};
 use crate::duration::Patience;
 use crate::exec::signals::Signals;
@@ -140,7 +141,7 @@ async fn past_quarantine<T, F: Future<Output = leasehold::Result<T>>>(
         let give_up = *give_up.get_or_insert(now + QUARANTINE);
         let Some(left) = left.filter(|left| now + *left <= give_up) else { return outcome };
         if is_first {
-            output.note(format_args!("waiting: {}", line::describe_quarantine(left)));
+            output.note(format_args!("waiting: {}", describe_quarantine(left)));
         }
         tokio::time::sleep(left).await;
     }

@@ -270,6 +270,13 @@ const walks = {
     assert.deepEqual(errorsOf(browser), []);
   },
 
+  async "a key in quarantine is not free"(browser) {
+    await browser.go(`${locks}/k`);
+    await browser.until(`${text("h1.key")} === "k"`);
+    assert.equal(await browser.evaluate(text(".head .faint")), "unknown");
+    assert.match(await browser.evaluate(text("main")), /may have forgotten a holder/);
+  },
+
   async "a gateway that is gone is told"(browser) {
     await post("v1/locks/k/acquire", { ttl_ms: 600_000, owner: "web-1" });
     await browser.go(locks);

@@ -54,6 +54,13 @@ fn jobs_leaders_and_the_health_of_the_store_are_shown() {
 }
 
 #[test]
+fn the_page_of_a_key_names_a_quarantine() {
+    let redis = Redis::start();
+    let lab = Lab::patient(format!("{}?quarantine=15m", redis.url()));
+    succeeds(walk(&lab, &lab.gateway(&[]), "a key in quarantine is not free"));
+}
+
+#[test]
 fn the_incidents_of_a_night_are_on_one_page() {
     let lab = Lab::new();
     crate::incidents::have_a_bad_night(&lab);

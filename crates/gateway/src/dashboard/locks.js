@@ -110,7 +110,7 @@ function nothing(search, isWaiting, found) {
     return make("p", empty, "No key in use, owner or note contains this text. A free key may ",
       "have a history: ", keyLink(search));
   }
-  return make("p", empty, "Nobody holds a lock, and nobody waits. Try ",
+  return make("p", empty, "The store knows of no holder and no waiter. Try ",
     make("code", {}, "leasehold run demo -- sleep 60"), " at the same store.");
 }
 
@@ -168,6 +168,10 @@ export const lock = {
 
   draw(line, elapsed, key, query) {
     const isHeld = line.holders.length > 0;
+    const [state, withoutHolder] = line.quarantine_ms === undefined
+      ? ["free", "Nobody holds this key."]
+      : ["unknown", "The store may have forgotten a holder, and grants nothing new for "
+        + `${span(line.quarantine_ms)}.`];
     const room = document.getElementById("view").clientWidth - 40;
     const [why, history] = ["why", "history"].map((name) => answerTo(key, name));
     const age = (party) => (party.age_ms === null ? "" : span(party.age_ms + elapsed));
@@ -187,12 +191,12 @@ export const lock = {
       make("p", { class: "path" }, make("a", { href: "#/locks" }, "Locks"), " /"),
       make("div", { class: "head" },
         make("h1", { class: "key" }, visible(key)),
-        make("p", { class: "faint" }, isHeld ? "held" : "free")),
+        make("p", { class: "faint" }, isHeld ? "held" : state)),
       isHeld && why?.links && deadlock(why),
       make("h2", {}, count(line.holders.length + line.more_holders, "holder", "holders")),
       isHeld
         ? table("Holders", ["Held by", "#Since", "Time left", "Share", "#Fence", ""], holders)
-        : make("p", { class: "empty" }, "Nobody holds this key."),
+        : make("p", { class: "empty" }, withoutHolder),
       others(line.more_holders),
       isHeld && studied(key, "What the holder waits for", "why",
         (why, passed) => graph(why, passed, room)),

@@ -138,7 +138,7 @@ pub(crate) async fn r#break(
     caller.must(Verb::Break, &key)?;
     body.check()?;
     let store = gateway.client.store();
-    let line = gateway.ask(store.inspect(&key)).await?;
+    let line = gateway.ask(leasehold::inspect_after(store.as_ref(), &key, None)).await?;
     let mut holders = Vec::new();
     for holder in body.chosen(&key, &line)? {
         if gateway.ask(gateway.client.revoke(&key, holder, &caller.name, &body.reason)).await? {

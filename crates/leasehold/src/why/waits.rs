@@ -3,6 +3,7 @@
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
+use std::time::Duration;
 
 use leasehold_core::line::{self, Share};
 use leasehold_core::{ClaimId, Key, Line, Party};
@@ -31,6 +32,7 @@ pub(super) struct InnerWait<'a> {
 pub(super) struct Waits<'a> {
     holds: Vec<(&'a Key, &'a Party)>,
     of_key: BTreeMap<&'a Key, Range<usize>>,
+    quarantines: BTreeMap<&'a Key, Duration>,
     inner: Vec<InnerWait<'a>>,
     /// For each hold, the indexes of the waits inside of it.
     inside: Vec<Vec<usize>>,
@@ -70,6 +72,7 @@ impl<'a> Waits<'a> {
         let mut all = Self::default();
         let mut of_owner = BTreeMap::<&str, Vec<usize>>::new();
         for (key, line) in lines {
+            all.quarantines.extend(line.quarantine.map(|left| (key, left)));
             let first = all.holds.len();
             for holder in &line.holders {
                 of_owner.entry(holder.owner.as_str()).or_default().push(all.holds.len());
@@ -190,13 +193,18 @@ impl<'a> Waits<'a> {
 
     /// Follows the holders from `key`.
     pub(super) fn why(&self, key: &Key) -> Why {
-        self.follow(key, &self.stuck((0..self.holds.len()).collect(), None))
+        let why = self.follow(key, &self.stuck((0..self.holds.len()).collect(), None));
+        Why { quarantine: self.quarantines.get(key).copied(), ..why }
     }
 
     /// A circle of a deadlock.
     pub(super) fn circle(&self, deadlock: &Holds) -> Why {
         let first = deadlock.first().map(|hold| self.follow(self.holds[*hold].0, deadlock));
-        Why { links: first.unwrap_or_default().deadlock().to_vec(), circle: Some(0) }
+        Why {
+            links: first.unwrap_or_default().deadlock().to_vec(),
+            circle: Some(0),
+            quarantine: None,
+        }
     }
 
     fn follow(&self, key: &Key, stuck: &Holds) -> Why {

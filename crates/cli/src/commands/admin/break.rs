@@ -30,7 +30,7 @@ pub(crate) async fn r#break(args: &BreakArgs, common: &Common, output: Output) -
     let store = client.store();
     let name = store.to_string();
     let key = args.key.as_str();
-    let mut line = store.inspect(&args.key).await?;
+    let mut line = leasehold::inspect_after(store.as_ref(), &args.key, None).await?;
     let request = BreakRequest { fence: args.fence, ..BreakRequest::default() };
     let chosen = request.chosen(&args.key, &line).map_err(|foreign| {
         Failure::new(

@@ -217,7 +217,7 @@ fn describe_wait(state: &WaitState, waited: Duration) -> String {
     text
 }
 
-pub(super) fn describe_quarantine(left: Duration) -> String {
+pub(crate) fn describe_quarantine(left: Duration) -> String {
     let left = left.as_secs() + 1;
     format!("the server may have forgotten holds, and grants nothing new for {left}s")
 }

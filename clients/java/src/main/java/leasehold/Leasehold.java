@@ -211,7 +211,8 @@ public final class Leasehold implements AutoCloseable {
     /** Returns the holders and the waiters of a key. */
     public Inspection inspect(String key) {
         Map<String, Object> answer = Json.object(connection.ask(Fields.op("inspect", key)));
-        return new Inspection(Party.all(answer.get("holders")), Party.all(answer.get("waiters")));
+        return new Inspection(Party.all(answer.get("holders")), Party.all(answer.get("waiters")),
+                answer.containsKey("quarantine_ms"));
     }
 
     /** Follows the holders and the waiters of a key. */

@@ -26,6 +26,15 @@ class FaultsTest {
     @AutoClose
     private final Site site = new Site();
 
+    @Test
+    void anInspectionNamesAQuarantine() {
+        try (Leasehold usual = site.builder(site.url()).open();
+             Leasehold doubtful = site.builder(site.url() + "&quarantine=1h").open()) {
+            assertFalse(usual.inspect("k").inQuarantine());
+            assertTrue(doubtful.inspect("k").inQuarantine());
+        }
+    }
+
     @ParameterizedTest
     @ValueSource(strings = {"redis", "sqlite"})
     void aKilledChildLosesAllHoldsAndIsReplaced(String store, @TempDir Path folder) throws Exception {
