@@ -217,7 +217,8 @@ pub(crate) enum Verb {
     ///
     /// Reads requests as lines of JSON from stdin, and writes the answers to stdout. It renews the
     /// locks. When stdin ends, it releases them and exits with 0. It ignores INT, TERM, HUP and
-    /// QUIT. The manual describes the protocol, in docs/pipe.md.
+    /// QUIT. The manual describes the protocol, in docs/pipe.md. The clients find this program in
+    /// `LEASEHOLD_PROGRAM` or `PATH`.
     #[cfg(feature = "pipe")]
     #[command(after_long_help = exit::ELSEWHERE)]
     Pipe,
@@ -248,15 +249,11 @@ pub(crate) enum Verb {
     Torture(TortureArgs),
     Demo(DemoArgs),
     /// Print a shell's completion script
-    ///
-    /// For bash: leasehold completions bash > ~/.local/share/bash-completion/completions/leasehold
     Completions {
         /// The shell
         shell: Shell,
     },
     /// Print the man page, of the program or of one subcommand
-    ///
-    /// For all of them: leasehold man --dir ~/.local/share/man/man1
     Man {
         /// The subcommand [default: the program]
         #[arg(value_name = "SUBCOMMAND")]

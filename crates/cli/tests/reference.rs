@@ -83,13 +83,18 @@ impl Page {
             } else if title == "Examples:" {
                 format!("{}\n\n", body[0])
             } else if title.contains("ptions") && title.ends_with(':') {
-                self.new_options(command, body, &mut shared)
+                let new = self.new_options(command, body, &mut shared);
+                if new.is_empty() {
+                    continue;
+                }
+                new
             } else {
                 body.iter().flat_map(|line| [line, "\n"]).collect()
             };
-            if !(body.is_empty() && title.ends_with(':')) {
-                write!(shown, "{title}\n{body}").unwrap();
-            }
+            write!(shown, "{title}\n{body}").unwrap();
+        }
+        for line in lines.iter().take_while(|line| !line.starts_with("Usage:")) {
+            assert!(shown.contains(line), "the description of `{command}` lacks {line:?}");
         }
         write!(self.text, "\n## {command}\n\n```text\n{}\n```\n", shown.trim_end()).unwrap();
         for (first, names) in shared.iter().filter(|(first, _)| *first != "leasehold") {

@@ -32,7 +32,8 @@ use super::time::{PastTime, past_time};
 /// "ended_unix_ms", "waited_ms", "broken_by", "reason"}: it lasted at least until `seen` and at
 /// most until `ended`. A run is {"state", "period", "is_periodic", "owner", "fence",
 /// "started_unix_ms", "ended_unix_ms", "duration_ms", "code", "tries", "missed",
-/// "missed_is_exact"}. Missed periods in a row are one run, with their number in `missed`.
+/// "missed_is_exact"}. Missed periods in a row are one run, with their number in `missed`. `kind`
+/// is `lock`, `job` or `office` (an election). `period` is a version, or Unix time in milliseconds.
 ///
 /// With --json and no key: {"now_unix_ms", "since_unix_ms", "incidents": […],
 /// "complete_since_unix_ms", "is_complete", "gaps", "history_bytes", "history_budget_bytes"}. An

@@ -55,7 +55,7 @@ pub(crate) struct InspectArgs {
 /// the inner `run` ends them, too.
 ///
 /// With --json: {"key", "links": [{"key", "holder", "waiter"}], "deadlock": [KEYS], "closed_by"}.
-/// `closed_by` is the waiter that closed the cycle. The holders and the waiters are those of
+/// `closed_by` is the waiter that closed the cycle. Holders, waiters and "quarantine_ms" are as in
 /// `inspect`.
 #[derive(Debug, Group)]
 pub(crate) struct WhyArgs {
@@ -134,7 +134,7 @@ pub(crate) struct WatchArgs {
 /// gets the lock. A `leasehold run` then ends its command within its --grace. Until the old holder
 /// has ended its work, both act, and only the fencing token tells them apart. The lock of another
 /// program is not released. With --json: {"key", "broken", "holders": […], "reason_is_recorded"},
-/// with holders as in `inspect`.
+/// with holders as in `inspect`. The last field appears only after a break with --reason.
 #[derive(Debug, Group)]
 pub(crate) struct BreakArgs {
     /// The key

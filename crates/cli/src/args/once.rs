@@ -103,8 +103,9 @@ pub(crate) struct OnceArgs {
 ///
 /// A job has failed if its runner died, or if a run failed or was interrupted and no next try began
 /// within five minutes and within its period. It is overdue if its next run has not begun within
-/// --no-later-than, or else five minutes later than usual. It runs too long after --too-long-after,
-/// or else after its period or much longer than usual. A paused job raises no alarm.
+/// --no-later-than, or else five minutes later than usual (65 for periods above an hour). It runs
+/// too long after --too-long-after, or else after its period or much longer than usual. A
+/// paused job raises no alarm.
 ///
 /// If jobs may be missing in the list, a warning says why, and the exit code is 1. A job that has
 /// had only one version leaves the list a week after its success.

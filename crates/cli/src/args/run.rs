@@ -18,7 +18,8 @@ pub(crate) struct WaitArgs {
     /// [default: forever]
     #[arg(long, value_name = "DURATION", value_parser = duration::parse_patience)]
     pub(crate) wait: Option<Patience>,
-    /// Do not wait: fail at once if the lock is not free
+    /// Fail at once if the lock is held. If a restarted store grants nothing yet (a quarantine),
+    /// wait for up to a minute
     #[arg(long = "try", conflicts_with = "wait")]
     pub(crate) no_wait: bool,
 }
@@ -119,6 +120,7 @@ pub(crate) struct CommandArgs {
 ///   LEASEHOLD_HOLDER    the name of this holder, by which `why` finds what CMD waits for
 ///   LEASEHOLD_STORE     the store, without its password; if it has one, a `leasehold` inside CMD
 ///                       needs the whole URL, by --store, this variable or the configuration file
+///   LEASEHOLD_STORE_REDACTED  is set if a password was removed
 #[derive(Debug, Group)]
 #[command(verbatim_doc_comment, after_long_help = exit::some_help(exit::OF_A_COMMAND))]
 pub(crate) struct RunArgs {

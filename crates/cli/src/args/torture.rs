@@ -40,7 +40,7 @@ pub(crate) struct TortureArgs {
     /// How long to test, at least
     #[arg(long = "for", value_name = "DURATION", value_parser = duration::parse, default_value = "30s")]
     pub(crate) time: Duration,
-    /// How many processes there are at a time
+    /// How many processes there are at a time: 3 to 100
     #[arg(long, value_name = "N", default_value_t = 6, value_parser = clap::value_parser!(u8).range(3..=100))]
     pub(crate) workers: u8,
     /// The TTL of the locks [default: the shortest that the store allows, and at least 1s]
