@@ -34,7 +34,7 @@ pub(crate) impl Failure {
                 (ErrorKind::Invalid, "this is no usable path; correct it")
             }
             _ if error.raw_os_error() == Some(rustix::io::Errno::LOOP.raw_os_error()) => {
-                (ErrorKind::Invalid, "its symbolic links lead in a circle; correct them")
+                (ErrorKind::Invalid, "its symbolic links form a loop; correct them")
             }
             _ => (ErrorKind::Unavailable, "see the cause"),
         };

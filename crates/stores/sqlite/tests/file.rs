@@ -174,7 +174,7 @@ async fn a_refused_place_works_after_its_cure() {
     for (fault, says, cure) in [
         ("touch l.db; ln l.db other", "keep one name", "rm other"),
         ("ln -s target l.db", "make the file that it points to", "touch target"),
-        ("ln -s l.db l.db", "lead in a circle", "ln -sfn target l.db; touch target"),
+        ("ln -s l.db l.db", "form a loop", "ln -sfn target l.db; touch target"),
         ("ln -s elsewhere l.db-wal", "remove the link", "rm l.db-wal"),
         ("mkdir -m 777 l.db-peers", "correct its owner and mode", "chmod 700 l.db-peers"),
     ] {

@@ -30,8 +30,7 @@ Each table has a CSV file with its figures, and with the least and the greatest 
 );
 
 /// The tables that the page shows. For the others it has only a link to their CSV file.
-const SHOWN: &[&str] =
-    &["one-task", "network", "hot-key", "keys", "hand-off", "linger", "python", "others"];
+const SHOWN: &[&str] = &["one-task", "network", "hot-key", "keys", "hand-off", "linger", "others"];
 
 /// The tables so far.
 pub(crate) struct Report {
