@@ -24,6 +24,8 @@ use crate::endpoint::Endpoint;
 const LONGEST_BODY: usize = 16 << 20;
 /// S3 closes a connection that was idle for about 20 s. A write that meets this end is lost.
 const IDLE: Duration = Duration::from_secs(15);
+/// How long a read goes on after its caller has gone.
+const DRAIN: Duration = Duration::from_secs(2);
 
 /// How far a request to the bucket has come.
 #[derive(Debug, Clone, Default)]
@@ -112,6 +114,23 @@ impl Connector {
         })
     }
 
+    /// Sends a read, which may finish although its caller gives up. A read that is cut off costs
+    /// its connection, and makes `SeaweedFS` block the writes of other objects for many seconds.
+    async fn read(&self, request: HttpRequest) -> Result<(Answer, HttpResponse), Failure> {
+        let (connector, (mut reply, replied)) = (self.clone(), tokio::sync::oneshot::channel());
+        tokio::spawn(async move {
+            let abandoned = async {
+                reply.closed().await;
+                tokio::time::sleep(DRAIN).await;
+            };
+            tokio::select! {
+                outcome = connector.send(request) => drop(reply.send(outcome)),
+                () = abandoned => {}
+            }
+        });
+        replied.await.map_err(|_| Failure::new(ErrorKind::Unavailable, "the runtime has ended"))?
+    }
+
     /// The whole answer, so that a broken body is no answer at all.
     async fn send(&self, request: HttpRequest) -> Result<(Answer, HttpResponse), Failure> {
         let (scheme, host) = (request.uri().scheme_str().unwrap_or_default(), host_of(&request));
@@ -181,7 +200,9 @@ impl HttpService for Connector {
             return Err(HttpError::new(HttpErrorKind::Unknown, NoCredentials(failure)));
         };
         *progress.lock() = Progress::Sent;
-        let (reached, outcome) = match self.send(request).await {
+        let is_read = request.method() == http::Method::GET;
+        let sent = if is_read { self.read(request).await } else { self.send(request).await };
+        let (reached, outcome) = match sent {
             Ok((answer, response)) => (Progress::Answered(answer), Ok(response)),
             Err(failure) => {
                 let error = HttpError::new_boxed(HttpErrorKind::Unknown, "no answer".into());
@@ -198,6 +219,7 @@ mod tests {
     use std::net::TcpListener;
 
     use object_store::client::HttpRequestBody;
+    use tokio::io::AsyncReadExt as _;
 
     use super::*;
 
@@ -211,5 +233,22 @@ mod tests {
         assert!(asked.unwrap().unwrap_err().to_string().ends_with("is not the endpoint"));
         other.set_nonblocking(true).unwrap();
         assert!(other.accept().is_err());
+    }
+
+    #[tokio::test]
+    async fn an_abandoned_read_keeps_its_connection_for_a_while() {
+        let server = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
+        let url = format!("http://{}/", server.local_addr().unwrap());
+        let connector = Connector::new(&Endpoint::parse(&url).unwrap(), None, true).unwrap();
+        let request = http::Request::get(url).extension(Exchange::default());
+        let request = request.body(HttpRequestBody::empty()).unwrap();
+        let caller = tokio::spawn(async move { connector.call(request).await });
+        let (mut connection, _) = server.accept().await.unwrap();
+        connection.read_u8().await.unwrap();
+        let (abandoned, mut rest) = (tokio::time::Instant::now(), Vec::new());
+        caller.abort();
+        let closing = connection.read_to_end(&mut rest);
+        tokio::time::timeout(Duration::from_secs(60), closing).await.unwrap().unwrap();
+        assert!(abandoned.elapsed() >= DRAIN);
     }
 }
