@@ -218,6 +218,7 @@ impl HttpService for Connector {
 mod tests {
     use std::net::TcpListener;
 
+    use leasehold_store::clock;
     use object_store::client::HttpRequestBody;
     use tokio::io::AsyncReadExt as _;
 
@@ -245,10 +246,10 @@ mod tests {
         let caller = tokio::spawn(async move { connector.call(request).await });
         let (mut connection, _) = server.accept().await.unwrap();
         connection.read_u8().await.unwrap();
-        let (abandoned, mut rest) = (tokio::time::Instant::now(), Vec::new());
+        let (abandoned, mut rest) = (clock::now(), Vec::new());
         caller.abort();
         let closing = connection.read_to_end(&mut rest);
-        tokio::time::timeout(Duration::from_secs(60), closing).await.unwrap().unwrap();
-        assert!(abandoned.elapsed() >= DRAIN);
+        tokio::time::timeout(Duration::from_mins(1), closing).await.unwrap().unwrap();
+        assert!(clock::now().since(abandoned) >= DRAIN);
     }
 }
