@@ -86,7 +86,7 @@ func (n notBegun) err(key string) error {
 	case slices.Contains([]string{"ran", "running", "too_soon", "paused"}, n.Outcome):
 		return fmt.Errorf("%w: %q: %s", ErrSkipped, key, n.Outcome)
 	case n.Outcome == "failed":
-		return fmt.Errorf("%w: %q: to run it again, use `leasehold forget KEY`, more retries or a new version", ErrJobFailed, key)
+		return fmt.Errorf("%w: %q: to run it again, use more retries or a new version; `leasehold forget KEY` deletes all its runs", ErrJobFailed, key)
 	case n.Pause != nil:
 		return fmt.Errorf("%w: %q is paused: %q", ErrJobMissed, key, n.Pause.Reason)
 	case n.Times == nil:

@@ -5,7 +5,8 @@
 
 /** The statuses of a gateway, a store or a proxy that is in trouble. `null` is no answer. */
 const AWAY = [null, 500, 502, 503, 504];
-const AGAIN = "to run it again, use `leasehold forget KEY`, more `retries` or a new version";
+const AGAIN = "to run it again, use more `retries` or a new version; "
+  + "`leasehold forget KEY` deletes all its runs";
 
 class LeaseholdError extends Error {
   /** The `name` of the errors of this class, if it is not that of the class. */

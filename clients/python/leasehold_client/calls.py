@@ -29,7 +29,10 @@ if TYPE_CHECKING:
     import ssl
 
 STOPPING = 3.0  # seconds: how long `close` waits for the end of the blocks
-AGAIN = "to run it again, use `leasehold forget KEY`, more `retries` or a new version"
+AGAIN = (
+    "to run it again, use more `retries` or a new version; "
+    "`leasehold forget KEY` deletes all its runs"
+)
 
 
 class Calls:

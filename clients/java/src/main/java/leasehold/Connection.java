@@ -128,7 +128,7 @@ final class Connection {
         switch (outcome) {
             case "ran", "running", "too_soon", "paused" -> { }
             case "failed" -> throw new LeaseholdException("job-failed", job + "failed, and is not repeated: to run it"
-                    + " again, use `leasehold forget KEY`, more `retries` or a new version");
+                    + " again, use more `retries` or a new version; `leasehold forget KEY` deletes all its runs");
             case "missed" -> throw new LeaseholdException("job-missed", job + whyMissed(answer));
             default -> throw new LeaseholdException("program", job + "has the unknown outcome `" + outcome
                     + "`; use the client of the same release as the program");
