@@ -100,6 +100,17 @@ fn why_calls_no_key_free_during_a_quarantine() {
     });
 }
 
+#[test]
+fn ls_warns_of_a_quarantine() {
+    over_each_store_in_quarantine(|lab| {
+        for words in [&["ls"][..], &["ls", "orders/", "--json"]] {
+            let done = lab.run(words);
+            assert_eq!((done.code, done.stdout.as_str()), (Some(0), ""), "{done:?}");
+            assert!(done.stderr.contains("may be incomplete"), "{}: {done:?}", lab.store());
+        }
+    });
+}
+
 /// The hidden holder may put its hold back.
 #[cfg(all(feature = "serve", feature = "sqlite", feature = "redis"))]
 #[test]

@@ -1,9 +1,14 @@
 //! `leasehold ls`: the keys that somebody holds or waits for.
 
+use std::time::Duration;
+
+use leasehold::Key;
+use leasehold::store::Store;
 use serde::Serialize;
 
 use super::{found_nothing, inspect, plain_client};
 use crate::args::{Common, LsArgs};
+use crate::exec::waiting::describe_quarantine;
 use crate::exit::{self, Outcome};
 use crate::output::{Output, printable};
 
@@ -21,6 +26,9 @@ pub(crate) async fn ls(args: &LsArgs, common: &Common, output: Output) -> exit::
     keys.retain(|key| !leasehold::WaitGraph::is_notice_key(key));
     if keys.is_empty() && !args.json {
         output.note(found_nothing("lock of leasehold", &args.prefix, store.as_ref()));
+    }
+    if let Some(left) = quarantine(store.as_ref(), &args.prefix).await {
+        output.warn(format_args!("the list may be incomplete: {}", describe_quarantine(left)));
     }
     for key in keys {
         if Output::reader_is_gone() {
@@ -41,4 +49,11 @@ pub(crate) async fn ls(args: &LsArgs, common: &Common, output: Output) -> exit::
         }
     }
     Ok(Outcome::OK)
+}
+
+/// A store reports its quarantine only with a key, so this reads one. Of several shards, it asks
+/// only one. A failure does not stop the list, which may need fewer permissions.
+async fn quarantine(store: &dyn Store, prefix: &str) -> Option<Duration> {
+    let key = Key::new(&format!("{prefix}*")).ok()?;
+    store.head(&key, 1).await.ok()?.line.quarantine
 }
