@@ -151,8 +151,10 @@ fn a_killed_command_has_failed_a_command_that_never_ran_has_not() {
     assert!(told.code == Some(99) && !told.stderr.contains("exit code"), "{told:?}");
     let missing = lab.run(&["once", "job", "--version", "v2", "--", "./nowhere"]);
     assert_eq!(missing.code, Some(127), "{missing:?}");
-    let listed = lab.run(&["jobs"]);
-    assert!(listed.stdout.contains("could not start (exit code 127)"), "{listed:?}");
+    for words in [&["jobs"][..], &["history", "job"], &["history"]] {
+        let listed = lab.run(words);
+        assert!(listed.stdout.contains("could not start (exit code 127)"), "{words:?}: {listed:?}");
+    }
     assert!(!lab.path("ran").exists());
     assert_eq!(lab.run(&once(&["--version", "v2"], "touch ran")).code, Some(0));
     assert!(lab.path("ran").exists(), "another host has it");

@@ -14,7 +14,7 @@ use self::table::{DAY_AND_TIME, broken, local, table};
 use super::plain_client;
 use crate::args::{Common, HistoryArgs};
 use crate::duration::show;
-use crate::exec::job::killed;
+use crate::exec::job::{killed, not_started};
 use crate::exit::{self, Outcome};
 use crate::output::{FAINT, Output, STRONG, printable};
 
@@ -179,15 +179,18 @@ fn run_row(run: &PastRun, now: Duration) -> [String; 6] {
         };
         return ["-".into(), period, "-".into(), "-".into(), "-".into(), result];
     }
-    let code = run.code.filter(|_| run.state != RunState::Succeeded);
-    let code = code.map(|code| format!(" with exit code {code}"));
-    let code = code.unwrap_or_else(|| killed(run.signal));
+    let state = run.state.as_str();
+    let result = match (run.state, run.code) {
+        (RunState::Succeeded, _) | (_, None) => format!("{state}{}", killed(run.signal)),
+        (RunState::Interrupted, Some(code)) => not_started(code),
+        (_, Some(code)) => format!("{state} with exit code {code}"),
+    };
     [
         local(run.started, DAY_AND_TIME),
         period,
         printable(&run.owner),
         run.duration(now).map_or_else(|| "-".to_owned(), show),
         run.tries.to_string(),
-        format!("{}{code}", run.state.as_str()),
+        result,
     ]
 }

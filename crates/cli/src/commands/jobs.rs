@@ -11,7 +11,7 @@ use super::found_nothing;
 use crate::args::{Common, JobsArgs};
 use crate::config::settings::{Flags, Settings};
 use crate::duration::{show, show_time};
-use crate::exec::job::{killed, paused};
+use crate::exec::job::{killed, not_started, paused};
 use crate::exit::{self, Failure, Outcome};
 use crate::output::{FAINT, Output, STRONG, printable};
 
@@ -141,7 +141,7 @@ fn human(job: &JobStatus) -> String {
         (RunState::Succeeded, _) => format!("done in {took}"),
         (RunState::Failed, Some(code)) => format!("failed with exit code {code} after {took}"),
         (RunState::Failed, None) => format!("failed after {took}{}", killed(run.signal)),
-        (RunState::Interrupted, Some(code)) => format!("could not start (exit code {code})"),
+        (RunState::Interrupted, Some(code)) => not_started(code),
         (RunState::Interrupted, None) => format!("interrupted after {took}"),
         (RunState::Missed, _) => "has never run: its start came too late".to_owned(),
         (RunState::Died, _) => "died before its end".to_owned(),

@@ -122,6 +122,11 @@ pub(crate) fn killed(signal: Option<i32>) -> String {
     signal.map(|signal| format!(", killed by signal {signal}")).unwrap_or_default()
 }
 
+/// The result of an interrupted run that has an exit code.
+pub(crate) fn not_started(code: i32) -> String {
+    format!("could not start (exit code {code})")
+}
+
 /// Says who has paused a job, until when, and why.
 pub(crate) fn paused(pause: &Pause) -> String {
     let until = pause.until.map_or_else(|| "it is resumed".to_owned(), show_time);

@@ -37,7 +37,8 @@ function details({ kind, code, signal, broken_by: by, reason, circle }) {
     case "failed":
       if (signal) return `Killed by signal ${signal}`;
       return code === null ? "The run failed" : `Exit code ${code}`;
-    case "interrupted": return "The run was given up";
+    case "interrupted":
+      return code ? `The command could not start (exit code ${code})` : "The run was given up";
     default: return circle.flatMap(({ key, owner }, index) => [
       index > 0 && make("br", {}), `${visible(owner)} held `, keyLink(key), " and waited",
     ]);

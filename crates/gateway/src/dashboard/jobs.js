@@ -40,7 +40,9 @@ export function outcome({ state, code, signal }) {
   if (signal) return `was killed by signal ${signal}`;
   if (state === "died") return "died with its runner";
   if (state === "running") return "is running";
-  if (state === "interrupted") return "was interrupted";
+  if (state === "interrupted") {
+    return code ? `could not start (exit code ${code})` : "was interrupted";
+  }
   return code === null || code === 0 ? state : `${state} with exit code ${code}`;
 }
 

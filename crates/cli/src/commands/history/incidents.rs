@@ -6,7 +6,7 @@ use leasehold::{Client, Incident, IncidentKind, Incidents};
 
 use super::table::{DAY_AND_TIME, broken, local, table};
 use crate::args::HistoryArgs;
-use crate::exec::job::killed;
+use crate::exec::job::{killed, not_started};
 use crate::exit::{self, Outcome};
 use crate::output::{FAINT, Output, STRONG, printable};
 
@@ -69,6 +69,7 @@ fn row(incident: &Incident) -> [String; 4] {
             broken(incident.broken_by.as_deref(), incident.reason.as_deref())
         }
         (IncidentKind::Failed, Some(code)) => format!("failed with exit code {code}"),
+        (IncidentKind::Interrupted, Some(code)) => not_started(code),
         (IncidentKind::Deadlock, _) => {
             let holds = incident.circle.iter().map(|(key, owner)| format!("{owner} held {key}"));
             printable(&format!("deadlock: {}", holds.collect::<Vec<_>>().join(", ")))
