@@ -135,11 +135,6 @@ impl<'a> Fleet<'a> {
         self.notes.history().broken.push(broken);
     }
 
-    /// Records a breach that needs no judgement.
-    pub(super) fn fails(&self, why: String) {
-        self.notes.history().failures.push(why);
-    }
-
     /// The number of posts.
     pub(super) fn size(&self) -> usize {
         self.posts.len()

@@ -104,7 +104,7 @@ async fn run_fleet(bench: &dyn Bench, plan: &Plan, linger: Duration, slack: Dura
         nemesis.calm().await;
         round += 1;
     }
-    let (faults, fleet) = nemesis.end().await;
+    let (faults, fleet, ordered) = nemesis.end().await;
     let history = fleet.end().await;
     let writes = Writes::count(&history.additions);
     let judged = judge(&history, rules);
@@ -121,6 +121,8 @@ async fn run_fleet(bench: &dyn Bench, plan: &Plan, linger: Duration, slack: Dura
     let verdict = judged.map_err(|breach| breach.why).and_then(|verdict| {
         emptied?;
         writes.check()?;
+        // This comes last, so that it hides no breach of safety.
+        ordered?;
         Ok(verdict)
     });
     Report { faults, verdict, writes, history: history.to_string(), worst }

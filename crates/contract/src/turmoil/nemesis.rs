@@ -387,14 +387,15 @@ impl<'a> Nemesis<'a> {
     ///
     /// The clients of this check have a long TTL. After a crash, some stores grant nothing for as
     /// long as the longest lease. So there are no more faults after this.
-    pub(super) async fn end(self) -> (Faults, Fleet<'a>) {
+    pub(super) async fn end(self) -> (Faults, Fleet<'a>, Result<(), String>) {
         // A crash may have come after the last grants, and a process needs its grant to end.
         self.progress().await;
         let store = self.bench.handle();
         let serving = tokio::time::timeout(self.patience, order::is_kept(&store, KEYS[0]));
-        if let Ok(Ok(false)) = serving.await {
-            self.fleet.fails("a client was overtaken in the queue of a key".to_owned());
-        }
-        (self.faults, self.fleet)
+        let ordered = match serving.await {
+            Ok(Ok(false)) => Err("a client was overtaken in the queue of a key".to_owned()),
+            _ => Ok(()),
+        };
+        (self.faults, self.fleet, ordered)
     }
 }

@@ -20,8 +20,8 @@ const CLIENTS: usize = 3;
 /// allows 40 seconds at most.
 const TTL: Duration = Duration::from_secs(30);
 
-/// Whether the clients get the key in the order in which they came. Also `true` if this cannot be
-/// judged, because the store keeps no line or was in trouble.
+/// Whether the clients get the key in the order in which they joined its queue. Also `true` if this
+/// cannot be judged, because the store keeps no line or was in trouble.
 pub(super) async fn is_kept(store: &Arc<dyn Store>, key: &str) -> Result<bool> {
     if !store.guarantees().has(Property::Line) {
         return Ok(true);
@@ -31,6 +31,8 @@ pub(super) async fn is_kept(store: &Arc<dyn Store>, key: &str) -> Result<bool> {
         let in_line = CancellationToken::new();
         let (told, granted, troubled) = (in_line.clone(), in_line.clone(), trouble.clone());
         let lock = client(Arc::clone(store), TTL).mutex(key)?.on_wait(move |wait| match wait {
+            // It waits outside the queue, so the next client must not come yet.
+            Wait::Behind(ahead) if ahead.rank.is_none() => {}
             Wait::Behind(_) => told.cancel(),
             _ => troubled.cancel(),
         });
@@ -53,9 +55,11 @@ pub(super) async fn is_kept(store: &Arc<dyn Store>, key: &str) -> Result<bool> {
 #[cfg(test)]
 mod tests {
     use leasehold::stores::Memory;
+    use leasehold_register::{MemoryRegister, Register as _, RegisterStore};
 
     use super::*;
     use crate::actor::{Actor, PATIENT, claim, soon, until};
+    use crate::chaos::{Call, Chaos, Fault};
 
     /// An operator may send the first client back to the end of the line.
     async fn is_kept_if(is_sent_back: bool) -> bool {
@@ -82,5 +86,30 @@ mod tests {
     async fn a_client_that_is_overtaken_in_line_is_noticed() {
         assert!(is_kept_if(false).await);
         assert!(!is_kept_if(true).await);
+    }
+
+    #[tokio::test]
+    async fn a_client_outside_the_queue_is_not_called_overtaken() {
+        let register = MemoryRegister::new();
+        let actor = Actor::open(Arc::new(RegisterStore::new(register.clone())), PATIENT).await;
+        actor.holds(&claim("k")).await;
+        for _ in 1..register.profile().longest_line {
+            actor.waits(&claim("k")).await;
+        }
+        // The first client learns late that the queue has room.
+        let chaos = Chaos::new(Arc::clone(&actor.store));
+        chaos.once(Call::Changed, Fault::HoldReply);
+        let store: Arc<dyn Store> = Arc::new(chaos.clone());
+        let kept = tokio::spawn(async move { is_kept(&store, "k").await });
+        let chance_to_overtake = || tokio::time::sleep(Duration::from_millis(200));
+        chance_to_overtake().await;
+        actor.close().await;
+        until("all are served", || async {
+            chance_to_overtake().await;
+            chaos.let_go();
+            kept.is_finished()
+        })
+        .await;
+        assert!(kept.await.unwrap().unwrap());
     }
 }
