@@ -49,8 +49,8 @@ pub enum Together {
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 #[non_exhaustive]
 pub struct Ahead {
-    /// The number of waiters ahead in line, without the holders; `None` if the store keeps no line.
-    /// A store may stop counting at 1,000.
+    /// The number of waiters ahead in line, without the holders; `None` if the store keeps no line,
+    /// or the claim waits outside it. A store may stop counting at 1,000.
     pub rank: Option<u32>,
     /// The present holder, as far as the store knows.
     pub holder: Option<Party>,

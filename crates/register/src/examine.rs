@@ -57,7 +57,7 @@ pub async fn examine_clocks<R: Register>(
     }
     let line = format!(
         "The queue of a key has at most {} entries, holders included. Further requests wait \
-         outside, in no order.",
+         outside, in no order, as may new ones while the service is slow.",
         profile.longest_line
     );
     let skew = judge_skew(&stamps.into_inner(), &profile);
