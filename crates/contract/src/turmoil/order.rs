@@ -101,6 +101,7 @@ mod tests {
         chaos.once(Call::Changed, Fault::HoldReply);
         let store: Arc<dyn Store> = Arc::new(chaos.clone());
         let kept = tokio::spawn(async move { is_kept(&store, "k").await });
+        // sleep: time for the second client to overtake; a sound check never lets it start.
         let chance_to_overtake = || tokio::time::sleep(Duration::from_millis(200));
         chance_to_overtake().await;
         actor.close().await;
