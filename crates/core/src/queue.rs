@@ -95,9 +95,16 @@ impl<W> Queue<W> {
     /// zero every hold goes back to the store.
     #[must_use]
     pub const fn new(quantum: Duration) -> Self {
+        Self::after(0, quantum)
+    }
+
+    /// Like [`Queue::new`], for a queue that replaces another one. Its tickets follow the
+    /// [last ticket](Queue::last_ticket) of the old queue, so an old ticket names none of its tasks.
+    #[must_use]
+    pub const fn after(last_ticket: u64, quantum: Duration) -> Self {
         Self {
             quantum,
-            last: 0,
+            last: last_ticket,
             waiting: BTreeMap::new(),
             claims: Vec::new(),
             fresh: Vec::new(),
@@ -276,6 +283,12 @@ impl<W> Queue<W> {
     #[must_use]
     pub fn is_empty(&self) -> bool {
         self.waiting.is_empty() && self.claims.is_empty()
+    }
+
+    /// The number of the newest ticket, for [`Queue::after`].
+    #[must_use]
+    pub const fn last_ticket(&self) -> u64 {
+        self.last
     }
 
     fn number(&mut self) -> Ticket {

@@ -7,6 +7,7 @@ mod idle;
 use std::collections::HashMap;
 use std::collections::hash_map::Entry as Slot;
 use std::fmt;
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, OnceLock, Weak};
 use std::time::Duration;
 
@@ -33,6 +34,9 @@ pub(super) struct Queues {
     shared: Arc<Shared>,
     orders: WeakUnboundedSender<TaskOrder>,
     by_key: Mutex<HashMap<Key, Box<KeyTasks>>>,
+    /// The greatest ticket of the queues that were removed. A `Seat` or a `WaitingTask` may outlive
+    /// its queue, so a new queue begins above it. The lock of `by_key` orders all accesses.
+    last_ticket: AtomicU64,
     /// The runtime of the timers. A guard may be dropped outside of a runtime.
     runtime: OnceLock<tokio::runtime::Handle>,
 }
@@ -151,8 +155,8 @@ impl Queues {
         orders: WeakUnboundedSender<TaskOrder>,
     ) -> Arc<Self> {
         let linger = if quantum.is_zero() { Duration::ZERO } else { shared.settings.linger };
-        let (by_key, runtime) = (Mutex::default(), OnceLock::new());
-        Arc::new(Self { quantum, linger, shared, orders, by_key, runtime })
+        let (by_key, last_ticket, runtime) = (Mutex::default(), AtomicU64::new(0), OnceLock::new());
+        Arc::new(Self { quantum, linger, shared, orders, by_key, last_ticket, runtime })
     }
 
     fn owner(&self) -> &Note {
@@ -265,7 +269,10 @@ impl Queues {
         let now = clock::now();
         let mut slot = match by_key.entry(key.clone()) {
             Slot::Occupied(slot) => slot,
-            Slot::Vacant(slot) => slot.insert_entry(Box::new(KeyTasks::new(self.quantum))),
+            Slot::Vacant(slot) => {
+                let queue = Queue::after(self.last_ticket.load(Ordering::Relaxed), self.quantum);
+                slot.insert_entry(Box::new(KeyTasks::new(queue)))
+            }
         };
         let tasks = slot.get_mut();
         let outcome = change(tasks, now);
@@ -273,7 +280,7 @@ impl Queues {
         let asking: Vec<_> = std::iter::from_fn(|| tasks.queue.next(now)).collect();
         let look_at = tasks.queue.look_at().filter(|_| tasks.timer.is_none());
         if tasks.queue.is_empty() {
-            slot.remove();
+            self.last_ticket.fetch_max(slot.remove().queue.last_ticket(), Ordering::Relaxed);
         } else if let (Some(at), Some(runtime)) = (look_at, self.runtime.get()) {
             let looking = runtime.spawn(look(Arc::downgrade(self), key.clone(), at));
             tasks.timer = Some(AbortOnDropHandle::new(looking));
@@ -320,8 +327,7 @@ impl Waiter {
 }
 
 impl KeyTasks {
-    const fn new(quantum: Duration) -> Self {
-        let queue = Queue::new(quantum);
+    const fn new(queue: Queue<Waiter>) -> Self {
         Self {
             queue,
             news: KeyNews::Nothing,
@@ -483,6 +489,45 @@ impl Drop for WaitingTask {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::Client;
+    use crate::stores::Memory;
+
+    fn queues_and_key() -> (Arc<Queues>, Key) {
+        let client = Client::builder().store(Memory::new()).build().unwrap();
+        let key = Key::new("k").unwrap();
+        (Arc::clone(&client.handle_of(&key).queues), key)
+    }
+
+    #[test]
+    fn a_task_that_is_dropped_late_removes_no_later_waiter() {
+        let (queues, key) = queues_and_key();
+        let two_tasks = || {
+            let seat = queues.start(&key, Share::MUTEX).unwrap();
+            (seat, queues.join(&key, Share::MUTEX, &Note::default(), true))
+        };
+        let (seat, mut cancelled) = two_tasks();
+        drop(seat);
+        drop(cancelled.unread());
+        assert!(!queues.is_in_use());
+
+        let (seat, mut later) = two_tasks();
+        drop(cancelled);
+        drop(seat);
+        assert!(matches!(later.unread(), Some(Served::Ask(_))));
+    }
+
+    #[test]
+    fn a_seat_that_is_dropped_late_removes_no_later_claim() {
+        let (queues, key) = queues_and_key();
+        let seat = queues.start(&key, Share::MUTEX).unwrap();
+        // A hold that lingers can go back to the store before its seat is dropped.
+        seat.change(|tasks, ticket| tasks.queue.end(ticket));
+        assert!(!queues.is_in_use());
+
+        let _later = queues.start(&key, Share::MUTEX).unwrap();
+        drop(seat);
+        assert!(queues.is_in_use());
+    }
 
     /// A client may hold 100,000 keys, and has a queue for each of them.
     #[test]
