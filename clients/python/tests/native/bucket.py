@@ -19,6 +19,8 @@ PARTS = ("master", "volume", "filer", "s3")
 OPTIONS = """-dir=. -ip=127.0.0.1 -ip.bind=127.0.0.1 -master.telemetry=false -s3 -s3.config=s3.json
     -s3.port.iceberg=0 -master.volumeSizeLimitMB=16 -volume.max=32 -volume.minFreeSpace=0
     -filer.localSocket=filer -s3.localSocket=s3"""
+CURL = """curl --disable --silent --fail --noproxy * --max-time 30 --user id:secret
+    --aws-sigv4 aws:amz:us-east-1:s3 --header x-amz-content-sha256:UNSIGNED-PAYLOAD"""
 
 
 def is_open(port):
@@ -26,9 +28,13 @@ def is_open(port):
         return probe.connect_ex(("127.0.0.1", port)) == 0
 
 
+def succeeds(*request):
+    return subprocess.run([*CURL.split(), *request], stdout=subprocess.DEVNULL).returncode == 0
+
+
 class BucketTest(unittest.TestCase):
     def start(self):
-        """Starts SeaweedFS, and returns its port. The first write makes the bucket."""
+        """Starts SeaweedFS, and returns its port when its bucket takes writes."""
         folder = tempfile.TemporaryDirectory()
         self.addCleanup(folder.cleanup)
         keys = [{"accessKey": "id", "secretKey": "secret"}]
@@ -47,6 +53,9 @@ class BucketTest(unittest.TestCase):
         self.addCleanup(server.wait)
         self.addCleanup(server.kill)
         until(lambda: is_open(ports[3]))
+        bucket = f"http://127.0.0.1:{ports[3]}/bucket"
+        until(lambda: succeeds("--request", "PUT", bucket) or succeeds("--head", bucket))
+        until(lambda: succeeds("--request", "PUT", "--json", "{}", f"{bucket}/ready"))
         return ports[3]
 
     def test_a_lock_in_a_bucket_excludes_another_client(self):
