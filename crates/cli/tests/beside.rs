@@ -36,11 +36,16 @@ fn older_at(site: &Site) -> Lab {
 fn older_has(store: Store) -> bool {
     let is_register =
         matches!(store, Store::Mysql | Store::Mongodb | Store::Kubernetes | Store::S3);
-    let has = !is_register || given("OLDER_CHECKOUT").join("crates/register").exists();
-    if !has {
-        println!("{store:?}: this release does not have the store");
-    }
-    has
+    !is_register || given("OLDER_CHECKOUT").join("crates/register").exists()
+}
+
+/// A release without the store refuses its URL. With another store in its place, the command
+/// would run beside today's holder, or repeat a job.
+fn older_refuses(store: Store, line: &str) {
+    let site = Site::start(store);
+    let ended = run(&older_at(&site), line, Some("echo ran"));
+    assert!(matches!(ended.code, Some(64 | 78)) && ended.stdout.is_empty(), "{ended:?}");
+    assert!(ended.stderr.contains("is no store of this build"), "{ended:?}");
 }
 
 /// Fills a store as `tests/formats/README.md` says, and returns its part of `expected.json`.
@@ -79,6 +84,9 @@ fn is_refused(ended: &Finished) -> bool {
 /// Today's program finds all that the older one stored, with a hold that lasts. Afterwards the
 /// older one repeats no job.
 fn data_carry_over(store: Store) {
+    if !older_has(store) {
+        return older_refuses(store, "once job/version --version v1");
+    }
     let site = Site::start(store);
     let (older, today) = (older_at(&site), Lab::at(site.url()));
     owed::check(&today, store, &fill(&older, store), Hold::Lasts);
@@ -102,6 +110,9 @@ fn alone(home: &Lab, seconds: &str) -> String {
 
 /// The older program holds and waits when today's comes. Then both ask for the key at once.
 fn never_both_hold(store: Store) {
+    if !older_has(store) {
+        return older_refuses(store, "run k --try");
+    }
     let site = Site::start(store);
     let (older, today) = (older_at(&site), Lab::at(site.url()));
     let start = |lab: &Lab, seconds| {
@@ -139,12 +150,12 @@ macro_rules! on_each_store {
         mod $module {
             #[test]
             fn data_carry_over() {
-                if super::older_has(super::Store::$store) { super::data_carry_over(super::Store::$store); }
+                super::data_carry_over(super::Store::$store);
             }
 
             #[test]
             fn never_both_hold() {
-                if super::older_has(super::Store::$store) { super::never_both_hold(super::Store::$store); }
+                super::never_both_hold(super::Store::$store);
             }
         }
     )*};
