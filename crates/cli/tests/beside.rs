@@ -61,6 +61,13 @@ fn fill(lab: &Lab, store: Store) -> Value {
         exits(1, lab, "once job/failed --version v1", Some("false"));
         exits(0, lab, "limit api --rate 3/day --units 2", None);
         exits(0, lab, "slots pool 5", None);
+        let has_pauses = run(lab, "pause --help", None).code == Some(0);
+        if has_pauses {
+            for (key, end) in [("job/paused", ""), ("job/paused-for", " --for 87600h")] {
+                exits(0, lab, &format!("once {key} --version v1"), Some("true"));
+                exits(0, lab, &format!("pause {key} --reason repairs{end}"), None);
+            }
+        }
         expected["jobs"] = owed::jobs_of(lab);
         if run(lab, "history --help", None).code == Some(0) {
             exits(0, lab, "acquire broken", None);
@@ -68,6 +75,13 @@ fn fill(lab: &Lab, store: Store) -> Value {
             let history = |key| exits(0, lab, &format!("history {key} --json"), None).json();
             let keys = ["fenced", "office", "broken", "job/version", "job/failed"];
             expected["histories"] = keys.map(history).into();
+        }
+        // The log of incidents came with the same release as pauses.
+        if has_pauses {
+            let log = exits(0, lab, "history --json", None).json();
+            let kinds: Vec<_> = owed::list(&log["incidents"]).map(|it| &it["kind"]).collect();
+            assert_eq!(kinds, ["failed", "broken"], "{log}");
+            expected["incidents"] = log;
         }
     }
     expected["grant_of_held"] = exits(0, lab, "acquire held --ttl 50s --note nightly", None).json();

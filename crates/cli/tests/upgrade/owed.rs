@@ -42,12 +42,20 @@ pub(crate) fn jobs_of(lab: &Lab) -> Value {
     lines.lines().map(|line| serde_json::from_str::<Value>(line).unwrap()).collect()
 }
 
+/// The items of a list. A release may lack the list.
+pub(crate) fn list(list: &Value) -> impl Iterator<Item = &Value> {
+    list.as_array().into_iter().flatten()
+}
+
 /// `expected` is the part of `expected.json` for this store.
 pub(crate) fn check(lab: &Lab, store: Store, expected: &Value, hold: Hold) {
     // The hold comes first, because its lease runs.
     check_hold(lab, &expected["grant_of_held"], hold);
-    for history in expected["histories"].as_array().into_iter().flatten() {
+    for history in list(&expected["histories"]) {
         check_history(lab, history);
+    }
+    if let Some(log) = expected.get("incidents") {
+        check_incidents(lab, log);
     }
     for (line, last) in
         [("run fenced --try", "last_fence_of_fenced"), ("elect office --try", "term_of_office")]
@@ -59,6 +67,9 @@ pub(crate) fn check(lab: &Lab, store: Store, expected: &Value, hold: Hold) {
     }
     if store.keeps_records() {
         check_jobs(lab, &expected["jobs"]);
+        for job in list(&expected["jobs"]).filter(|job| is_paused(job)) {
+            check_pause(lab, job["key"].as_str().unwrap());
+        }
         assert_eq!(exits(0, lab, "slots pool", None).stdout.trim(), "5");
         check_limiter(lab, &expected["grant_of_held"]);
     }
@@ -114,9 +125,34 @@ fn check_history(lab: &Lab, then: &Value) {
     }
 }
 
+/// The saved incidents are listed for 30 days. The log never counts as damaged.
+fn check_incidents(lab: &Lab, then: &Value) {
+    // The exit code is 1 if the list has a gap.
+    let now = run(lab, &format!("history --json --since {}", then["since_unix_ms"]), None).json();
+    assert!(!now["gaps"].to_string().contains("damaged"), "{now}");
+    let days = now_unix_ms().saturating_sub(then["now_unix_ms"].as_u64().unwrap()) / 86_400_000;
+    for incident in list(&then["incidents"]).filter(|_| days < 29) {
+        let fields = incident.as_object().unwrap();
+        let is_same = |one: &Value| fields.iter().all(|(name, it)| one.get(name) == Some(it));
+        assert!(list(&now["incidents"]).any(is_same), "{incident} is not in {now}");
+    }
+}
+
+fn is_paused(job: &Value) -> bool {
+    job["pause"].is_object()
+}
+
+/// A paused job runs only after `resume`. [`check_jobs`] compares the fields of the pause.
+fn check_pause(lab: &Lab, key: &str) {
+    let once = format!("once {key} --version v2");
+    assert_eq!(exits(99, lab, &once, Some("echo ran")).stdout, "", "{once}");
+    exits(0, lab, &format!("resume {key}"), None);
+    assert_eq!(exits(0, lab, &once, Some("echo ran")).stdout, "ran\n", "{once}");
+}
+
 fn check_jobs(lab: &Lab, jobs: &Value) {
     let listed = jobs_of(lab);
-    assert_eq!(listed.as_array().unwrap().len(), 3, "{listed}");
+    assert_eq!(list(&listed).count(), list(jobs).count(), "{listed}");
     for (then, now) in jobs.as_array().unwrap().iter().zip(listed.as_array().unwrap()) {
         // These fields depend on the time of the question.
         let is_stored = |(field, _): &(&String, _)| !["health", "runs"].contains(&field.as_str());
@@ -135,7 +171,7 @@ fn check_jobs(lab: &Lab, jobs: &Value) {
     }
     exits(0, lab, "forget job/failed", None);
     let listed = jobs_of(lab);
-    let keys: Vec<_> = listed.as_array().unwrap().iter().map(|job| &job["key"]).collect();
+    let keys: Vec<_> = list(&listed).filter(|job| !is_paused(job)).map(|job| &job["key"]).collect();
     assert_eq!(keys, ["job/cron", "job/new", "job/version"]);
 }
 
