@@ -8,6 +8,8 @@ mod lab;
 mod listing;
 #[path = "upgrade/owed.rs"]
 mod owed;
+#[path = "upgrade/pipe.rs"]
+mod pipe;
 #[path = "beside/save.rs"]
 mod save;
 #[path = "upgrade/site.rs"]

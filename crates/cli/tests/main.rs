@@ -60,7 +60,7 @@ mod torture;
 #[cfg(all(feature = "sqlite", feature = "redis", feature = "postgres"))]
 mod tutorial;
 #[cfg(all(feature = "serve", feature = "redlock", feature = "postgres", feature = "etcd"))]
-#[cfg(all(feature = "sqlite", feature = "zookeeper", feature = "cron"))]
+#[cfg(all(feature = "sqlite", feature = "zookeeper", feature = "cron", feature = "pipe"))]
 mod upgrade;
 mod usage;
 mod why;

@@ -13,7 +13,7 @@ pub(crate) type Lines = BTreeSet<String>;
 
 /// Commands that print JSON, in an order in which each has something to say. `TOKEN` is that of the
 /// first command.
-const JSON: [&str; 19] = [
+const JSON: [&str; 21] = [
     "acquire held --note n",
     "check held --json --token TOKEN",
     "renew held --json --token TOKEN",
@@ -25,7 +25,9 @@ const JSON: [&str; 19] = [
     "acquire broken",
     "break broken --yes --json",
     "once job --version v1 -- true",
+    "pause job --reason r --for 1h",
     "jobs --json",
+    "history --json",
     "history job --json",
     "history broken --json",
     "limit api --rate 3/day --json --wait",
@@ -46,6 +48,9 @@ pub(crate) fn of(program: &Path, checkout: &Path) -> Lines {
         add_openapi(&mut lines, &lab);
         add_python(&mut lines, checkout);
         add_node(&mut lines, checkout);
+    }
+    if lines.contains("verb pipe") {
+        super::pipe::add(&mut lines, &lab);
     }
     lines
 }
@@ -95,7 +100,7 @@ fn add_json(lines: &mut Lines, lab: &Lab) {
     }
 }
 
-fn add_fields(lines: &mut Lines, path: &str, value: &Value) {
+pub(crate) fn add_fields(lines: &mut Lines, path: &str, value: &Value) {
     lines.extend(Some(path.trim_end().to_owned()).filter(|_| !value.is_array()));
     let kind = match value {
         Value::Object(fields) => {

@@ -3,6 +3,7 @@
 mod interface;
 mod listing;
 mod owed;
+mod pipe;
 #[expect(dead_code, reason = "the program `beside` uses the rest")]
 mod site;
 
