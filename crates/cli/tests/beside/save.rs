@@ -154,6 +154,8 @@ fn save_the_data() {
     for store in Store::ALL.into_iter().filter(|store| older_has(*store)) {
         let site = Site::start(store);
         expected[store.name()] = fill(&older_at(&site), store);
+        // The URL may have a path of this machine.
+        expected[store.name()]["grant_of_held"].as_object_mut().unwrap().remove("store");
         save_store(&site, &folder.join(store.file()));
     }
     std::fs::write(folder.join("expected.json"), format!("{expected:#}\n")).unwrap();
