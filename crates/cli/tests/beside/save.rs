@@ -164,7 +164,15 @@ fn save_the_data() {
 
 #[test]
 fn save_the_interface() {
-    let lines = listing::of(&given("OLDER_PROGRAM"), &given("OLDER_CHECKOUT"));
+    let checkout = given("OLDER_CHECKOUT");
+    let mut lines = listing::of(&given("OLDER_PROGRAM"), &checkout);
+    let script = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../tools/client-api.sh");
+    for language in ["java", "go"] {
+        if checkout.join("clients").join(language).exists() {
+            let listed = output(Command::new(&script).arg(language).arg(&checkout));
+            lines.extend(listed.lines().map(str::to_owned));
+        }
+    }
     let text = lines.into_iter().collect::<Vec<_>>().join("\n") + "\n";
     std::fs::write(given("OLDER_FOLDER").join("interface.txt"), text).unwrap();
 }

@@ -1,5 +1,6 @@
 //! Today's verbs, flags, variables, exit codes, JSON fields, routes and clients have all that each
-//! release had. The test `tidy` does the same for the API in Rust.
+//! release had. The test `tidy` does the same for the API in Rust, and `tools/client-api.sh` for
+//! Java and Go.
 
 use std::path::Path;
 
@@ -47,7 +48,8 @@ fn the_interface_has_all_that_each_release_had() {
     let checkout = Path::new(env!("CARGO_MANIFEST_DIR")).join("../..");
     let today = listing::of(LEASEHOLD.as_ref(), &checkout);
     for release in releases() {
-        let released = lines(&text(&release.join("interface.txt")));
+        let mut released = lines(&text(&release.join("interface.txt")));
+        released.retain(|line| !line.starts_with("java ") && !line.starts_with("go "));
         assert!(released.len() > 100, "{release:?} has no listing");
         let known = std::fs::read_to_string(release.join("contradicted.txt")).unwrap_or_default();
         let mut breaks = breaks(&released, &today);

@@ -1,0 +1,37 @@
+#!/usr/bin/env bash
+# Lists the public API of the client for Java or Go. It needs a JDK, or Go.
+#     tools/client-api.sh java|go             fails if the API lacks a line that a release had
+#     tools/client-api.sh java|go CHECKOUT    prints the lines of that checkout
+set -euo pipefail
+if [[ ! ${1-} =~ ^(java|go)$ ]] || (($# > 2)); then
+    sed -n '2,4s/^# //p' "$0" >&2
+    exit 64
+fi
+language=$1
+checkout=$(realpath "${2:-$(dirname "$0")/..}")
+cd "$(dirname "$0")/.."
+source tools/install.sh
+source tools/test/provide.sh
+
+if [[ $language == java ]]; then
+    today=$(java -XX:TieredStopAtLevel=1 -XX:+UseSerialGC clients/java/src/test/java/leasehold/Exports.java \
+        "$checkout/clients/java/src/main/java")
+else
+    has_go || use_go >&2
+    today=$(go -C clients/go run ./internal/exports "$checkout/clients/go")
+fi
+today=$(awk -v language="$language" '{ print language, $0 }' <<<"$today")
+if (($# == 2)); then
+    echo "$today"
+    exit
+fi
+
+# grep fails if no release has such lines.
+released=$(grep -H "^$language " tests/formats/*/interface.txt)
+gone=$(awk 'NR == FNR { has[$0]; next } !(substr($0, index($0, ":") + 1) in has)' <(echo "$today") - <<<"$released")
+if [[ -n $gone ]]; then
+    echo "$gone"
+    echo "Released programs rely on this. Add and deprecate; do not rename or remove."
+    exit 1
+fi
+echo "The client has all $(wc -l <<<"$released") lines of the API of the releases."
