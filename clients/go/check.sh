@@ -19,16 +19,17 @@ PATH=$(conda_prefix "$STATICCHECK")/bin:$PATH
 work=$(mktemp -d)
 instances=()
 trap '((${#instances[@]} == 0)) || kill "${instances[@]}"; wait; rm -rf "$work"' EXIT
+tools/client-api.sh go
 cd clients/go
 module=$PWD
 
 gofmt -d . ../mixed | (! grep '')
 [[ $(go list -f '{{len .CgoFiles}}' .) == 0 ]]
-go vet .
+go vet . ./internal/...
 go vet ../mixed/contender.go
 # vet compiles the dependencies only for their types, and go-redis is large.
 go -C bench vet -gcflags='github.com/...=-N -l -dwarf=false' .
-staticcheck .
+staticcheck . ./internal/...
 # Most tests wait for leases, so many run at once.
 go test -vet=off -count=1 -parallel=24 -timeout=15m "$@" .
 

@@ -11,6 +11,8 @@ export LEASEHOLD
 # These JVMs end before an optimising compiler would pay off.
 jvm=(-XX:TieredStopAtLevel=1 -XX:+UseSerialGC)
 
+tools/client-api.sh java
+
 work=$(mktemp -d)
 instances=()
 trap 'kill "${instances[@]}" 2>/dev/null || true; wait; rm -rf "$work"' EXIT
