@@ -18,6 +18,7 @@ mod deprecated;
 pub mod duration;
 #[doc(hidden)]
 pub mod fence;
+pub mod job;
 #[doc(hidden)]
 pub mod key;
 pub mod lease;
