@@ -5,6 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures::future::{BoxFuture, ready};
+use leasehold::OuterHold;
 use leasehold_operations::{LockRequest, OnDeadlock};
 use serde::Deserialize;
 use serde::de::{DeserializeOwned, IgnoredAny};
@@ -181,8 +182,10 @@ impl Call {
                 Work::granting(async move { engine.adopt(&key, &token).await })
             }
             Operation::Begin => {
-                let request = self.request()?;
-                Work::replying(async move { engine.begin(&key, &request, &options, wait).await })
+                let (request, outer) = (self.request()?, self.outer(handles));
+                Work::replying(leasehold::inside(outer, async move {
+                    Box::pin(engine.begin(&key, &request, &options, wait)).await
+                }))
             }
             Operation::Take => {
                 let (request, is_open) = (self.request()?, self.away == Some(Away::Open));
@@ -230,8 +233,9 @@ impl Call {
         let hold = handles.hold(number)?;
         Ok(match op {
             Operation::End => {
+                let ending = hold.end(ok, code)?;
                 handles.take_hold(number);
-                Work::lasting(async move { Ok(json!(hold.end(ok == Some(true), code).await?)) })
+                Work::lasting(async move { Ok(json!(ending.await?)) })
             }
             Operation::Lost => {
                 let lost = hold.lost();
@@ -265,6 +269,12 @@ impl Call {
         }
     }
 
+    /// The holds of `within` that have not ended.
+    fn outer(&self, handles: &Handles) -> Vec<OuterHold> {
+        let outer = |number: &i64| handles.hold(*number).ok()?.as_outer();
+        self.within.iter().flatten().filter_map(outer).collect()
+    }
+
     fn lock(
         mut self,
         handles: &Handles,
@@ -277,8 +287,7 @@ impl Call {
             let detail = "only a gateway knows `place`, and `tell` for `on_deadlock`; leave it out";
             return Err(Problem::invalid(detail));
         }
-        let outer = |number: &i64| handles.hold(*number).ok()?.as_outer();
-        let outer = self.within.iter().flatten().filter_map(outer).collect();
+        let outer = self.outer(handles);
         let (keys, wait) = (self.keys, millis(self.wait_ms));
         Ok(match self.op {
             Operation::AcquireAll => Work::replying(async move {

@@ -69,8 +69,8 @@ impl Dispatcher {
         let (lasting, waits): (Vec<_>, Vec<_>) = calls.partition(|(_, lasts)| *lasts);
         let end = async |(number, hold): (i64, Arc<Hold>)| {
             let code = ended.iter().find_map(|(run, code)| (*run == number).then_some(*code));
-            match code {
-                Some(code) => hold.end(code == 0, Some(code)).await.is_ok(),
+            match code.and_then(|code| hold.end(Some(code == 0), Some(code)).ok()) {
+                Some(ending) => ending.await.is_ok(),
                 None => hold.release().await,
             }
         };

@@ -69,7 +69,7 @@ pub struct Engine {
     store: Arc<dyn Store>,
     demand: Properties,
     linger: Duration,
-    for_parent: bool,
+    pub(crate) for_parent: bool,
     /// For calls that hold nothing. All clients write their history through it.
     pub(crate) reader: Client,
     clients: Mutex<Clients>,

@@ -150,19 +150,40 @@ impl Hold {
         if let Some(HoldKind::Turn(turn)) = turn { Some(turn) } else { None }
     }
 
-    /// Records the end of a job's run, with the exit code of a program. After an error, another
-    /// client may do the work, too.
-    pub async fn end(&self, ok: bool, code: Option<i32>) -> Result<()> {
-        let turn = self.take_turn().ok_or_else(|| Problem::lost(&self.key))?;
-        Ok(turn.end(ok, code).await?)
+    /// Reports the end of a job's work, with the exit code of a program. Without `ok`, the work was
+    /// stopped. After an error of the future, another client may do the work, too. A hold of
+    /// another kind is refused at once, and goes on.
+    pub fn end(
+        &self,
+        ok: Option<bool>,
+        code: Option<i32>,
+    ) -> Result<impl Future<Output = Result<()>> + Send + use<>> {
+        let turn = self.take_turn().ok_or_else(|| self.is_no("run of a job"))?;
+        let key = self.key.clone();
+        Ok(async move {
+            match ok {
+                Some(ok) => Ok(turn.end(ok, code).await?),
+                None if within(RELEASE, give_up(*turn)).await? == Released::Held => Ok(()),
+                None => Err(Problem::lost(&key)),
+            }
+        })
+    }
+
+    /// The problem of a request for another kind of hold.
+    fn is_no(&self, kind: &str) -> Problem {
+        if self.kind.lock().is_none() {
+            return Problem::lost(&self.key);
+        }
+        Problem::invalid(format!("the hold on {:?} is no {kind}; it is still held", self.key))
     }
 
     /// Changes the note of a leader.
     pub async fn proclaim(&self, note: &str) -> Result<()> {
         let leader = match &*self.kind.lock() {
-            Some(HoldKind::Leader(leader)) => Arc::clone(leader),
-            _ => return Err(Problem::lost(&self.key)),
+            Some(HoldKind::Leader(leader)) => Some(Arc::clone(leader)),
+            _ => None,
         };
+        let leader = leader.ok_or_else(|| self.is_no("leadership"))?;
         Ok(leader.proclaim(note).await?)
     }
 

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use leasehold::{Begin, Error, ErrorKind, Job, clock};
+use leasehold::{Begin, Error, ErrorKind, Job, Purpose, clock};
 use leasehold_json::{self as shape, Party};
 use leasehold_operations::{JobAnswer, JobRequest};
 use serde_json::{Value, json};
@@ -30,6 +30,8 @@ impl Engine {
         loop {
             let waited = clock::now().since(asked);
             let job = request.job(&client, key, waited)?;
+            let is_trigger = self.for_parent && is_of_shedlock(request, wait);
+            let job = if is_trigger { job.purpose(Purpose::Periodic) } else { job };
             let left = wait.map(|wait| wait.saturating_sub(waited));
             let begun = match left {
                 None => job.begin_or_wait().await,
@@ -45,7 +47,7 @@ impl Engine {
                     tracing::debug!(%error, "the job did not begin; asking again");
                     tokio::time::sleep(left.map_or(PAUSE, |left| left.min(PAUSE))).await;
                 }
-                begun => return Ok(answer(&job, begun?, request.version.is_some()).await),
+                begun => return Ok(answer(&job, begun?).await),
             }
         }
     }
@@ -55,6 +57,14 @@ impl Engine {
         let jobs = within(ANSWER, self.reader.job_statuses(prefix)).await?.into_iter();
         Ok(jobs.map(|job| json!(shape::Job::from(job))).collect())
     }
+}
+
+/// ShedLock tells no schedule. So its provider gives each trigger a random UUID as its version, and
+/// skips the task within `lockAtLeastFor`.
+fn is_of_shedlock(request: &JobRequest, wait: Option<Duration>) -> bool {
+    let is_uuid = |name: &str| name.split('-').map(str::len).eq([8, 4, 4, 4, 12]);
+    let is_try = wait == Some(Duration::ZERO) && !request.migration;
+    is_try && request.at_least_ms > 0 && request.version.as_deref().is_some_and(is_uuid)
 }
 
 /// A job that is due soon takes long to begin. So other requests tell whether the store answers.
@@ -74,7 +84,7 @@ async fn try_to_begin(job: &Job) -> leasehold::Result<Begin> {
     }
 }
 
-async fn answer(job: &Job, begun: Begin, is_version: bool) -> Reply {
+async fn answer(job: &Job, begun: Begin) -> Reply {
     let key = job.lock().key();
     let holder = match begun {
         Begin::Turn(turn) => {
@@ -85,13 +95,12 @@ async fn answer(job: &Job, begun: Begin, is_version: bool) -> Reply {
         Begin::Running(ref ahead) => ahead.holder.as_ref().map(Party::shown),
         _ => None,
     };
-    let answer = JobAnswer::not_now(key, begun, is_version);
     // Only the errors of a client show the times.
-    let times = match answer.outcome {
-        "missed" | "failed" => within(PROMPT, job.times()).await.ok().flatten(),
+    let times = match begun {
+        Begin::Missed | Begin::Failed(_) => within(PROMPT, job.times()).await.ok().flatten(),
         _ => None,
     };
-    let mut answer = json!(JobAnswer { holder, times: times.map(shape::Times::from), ..answer });
+    let mut answer = json!(JobAnswer { holder, ..JobAnswer::not_now(job, begun, times) });
     // Unlike the gateway, the engine leaves out a turn that is `null`.
     answer.as_object_mut().map(|fields| fields.remove("turn"));
     Reply::Value(answer)

@@ -28,8 +28,7 @@ pub struct Problem {
 
 impl Problem {
     fn new(kind: Kind, detail: String) -> Self {
-        let (status, page, _) = kind.parts();
-        Self { name: page.trim_start_matches("/problems#"), status, detail, holder: None }
+        Self { name: kind.name(), status: kind.parts().0, detail, holder: None }
     }
 
     /// A mistake of the caller.

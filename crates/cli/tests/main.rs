@@ -21,6 +21,7 @@ mod lab;
 mod launcher;
 mod limit;
 mod loss;
+mod lost_records;
 #[cfg(all(feature = "serve", feature = "sqlite", feature = "redis"))]
 mod metrics;
 #[cfg(all(feature = "serve", feature = "sqlite", feature = "redis"))]

@@ -166,6 +166,11 @@ fn a_command_that_was_interrupted_is_tried_by_the_next() {
     for (version, script, ended) in [
         ("killed", "touch began; sleep 60", (None, Some(15))),
         (
+            "cut off",
+            "trap 'exit 0' TERM; touch began; while :; do sleep 0.02; done",
+            (None, Some(15)),
+        ),
+        (
             "gave up",
             "trap 'exit 3' TERM; touch began; while :; do sleep 0.02; done",
             (Some(3), None),
@@ -178,14 +183,7 @@ fn a_command_that_was_interrupted_is_tried_by_the_next() {
         let next = lab.run(&once(&["--version", version], "echo ran >> log"));
         assert_eq!(next.code, Some(0), "{version}: {next:?}");
     }
-    assert_eq!(lines(&lab, "log"), 2);
-    // A command that exits with 0 after the signal has succeeded.
-    let script = "trap 'exit 0' TERM; touch began; while :; do sleep 0.02; done";
-    let first = begin(&lab, &once(&["--version", "done"], script));
-    first.signal("TERM");
-    assert_eq!(first.finish().code, Some(0));
-    assert_eq!(lab.run(&once(&["--version", "done"], "echo ran >> log")).code, Some(0));
-    assert_eq!(lines(&lab, "log"), 2);
+    assert_eq!(lines(&lab, "log"), 3);
 }
 
 /// systemd signals all processes of a service at once. The command often ended first, and no other

@@ -373,3 +373,31 @@ fn files_may_stand_for_the_pipes() {
     let answer: Value = serde_json::from_str(&lab.wait_for("out")).unwrap();
     assert_eq!(answer["value"]["store"], lab.store());
 }
+
+#[test]
+fn a_request_for_another_kind_of_hold_leaves_the_lock() {
+    let lab = Lab::new();
+    let mut pipe = Pipe::open(&lab);
+    let hold = pipe.acquire("k", HOUR);
+    for op in ["end", "proclaim", "detach"] {
+        assert_eq!(kind(&pipe.ask(json!({ "op": op, "hold": hold }))), "/problems#invalid");
+        assert!(pipe.remaining(&hold) > 0 && !is_free(&lab, "k"), "{op}");
+    }
+    assert_eq!(pipe.release(&hold), true);
+}
+
+/// Released clients read only `outcome`. Their provider of `ShedLock` relies on `too_soon`.
+#[test]
+fn a_version_that_is_too_soon_is_no_skip_but_a_trigger_is() {
+    let lab = Lab::new();
+    let mut pipe = Pipe::open(&lab);
+    let begin = |version: &str| json!({ "op": "begin", "key": "k", "version": version, "at_least_ms": HOUR, "wait_ms": 0 });
+    let hold = pipe.hold(begin("v1"));
+    pipe.ask(json!({ "op": "end", "hold": hold, "ok": true }));
+    for (version, outcome, health) in
+        [("1b4e28ba-2fa1-41d2-883f-0016d3cca427", "too_soon", "fine"), ("v2", "missed", "retrying")]
+    {
+        assert_eq!(pipe.ask(begin(version))["value"]["outcome"], outcome);
+        assert_eq!(pipe.ask(json!({ "op": "jobs" }))["value"][0]["health"], health);
+    }
+}

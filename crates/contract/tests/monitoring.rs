@@ -411,3 +411,63 @@ async fn a_job_is_listed_after_trouble_with_the_list() {
     running.fail().await.unwrap();
     assert_eq!(health_after(&client, MINUTE).await, Failed);
 }
+
+#[tokio::test(start_paused = true)]
+async fn with_alarm_after_only_the_time_without_success_counts() {
+    let (client, _) = start().await;
+    let job = every(&client, HOUR).alarm_after(3 * HOUR);
+    // The time counts from the first run, and then from the last success.
+    for _ in 0..2 {
+        for _ in 0..3 {
+            turn(&job).await.fail().await.unwrap();
+            assert_eq!(health_after(&client, HOUR - MINUTE).await, Retrying);
+            pass(MINUTE).await;
+        }
+        assert_eq!(health_after(&client, MINUTE).await, Failed);
+        succeed(&job).await;
+        pass(HOUR).await;
+        succeed(&every(&client, MINUTE).alarm_after(4 * HOUR)).await;
+        assert_eq!(health_after(&client, 3 * HOUR).await, Fine, "missed periods are no alarm");
+        let hanging = turn(&job).await;
+        assert_eq!(health_after(&client, MINUTE).await, Overdue, "also while a run hangs");
+        hanging.succeed().await.unwrap();
+        client.pause_job("k", "carol", "it moves", PauseEnd::After(DAY)).await.unwrap();
+        assert_eq!(health_after(&client, DAY + MINUTE).await, Fine, "a pause does not count");
+        client.forget("k").await.unwrap();
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_version_that_came_too_soon_is_not_fine() {
+    let (client, _) = start().await;
+    succeed(&version(&client, "k", "v1")).await;
+    let next = version(&client, "k", "v2").at_least(HOUR);
+    let refused = next.migrate(async |_| Ok::<_, leasehold::Error>(())).await.unwrap_err();
+    assert_eq!(refused.kind(), ErrorKind::JobMissed);
+    assert_eq!(health_after(&client, HOUR).await, Retrying);
+    assert_eq!(health_after(&client, 6 * MINUTE).await, Overdue);
+    succeed(&next).await;
+    assert_eq!(health_after(&client, DAY).await, Fine);
+}
+
+#[tokio::test(start_paused = true)]
+async fn one_sentence_says_why_a_job_has_its_health() {
+    let (client, _) = start().await;
+    let job = every(&client, DAY).retry_failed(1);
+    let says = async |time, part: &str| {
+        pass(time).await;
+        let said = status(&client).await.health_reason();
+        assert!(said.contains(part), "{said}");
+    };
+    let running = turn(&job).await;
+    says(HOUR / 2, "A run began 30m ago; the alarm comes in 23h.").await;
+    running.fail().await.unwrap();
+    says(2 * MINUTE, "failed 2m ago; the alarm comes unless a retry begins").await;
+    says(4 * MINUTE, "failed 6m ago, and no retry began within five minutes").await;
+    turn(&job).await.fail().await.unwrap();
+    says(2 * MINUTE, "and no retry is left.").await;
+    pass(DAY).await;
+    succeed(&job).await;
+    says(2 * HOUR, "succeeded 2h ago; the alarm comes in 23h unless the next run begins.").await;
+    says(DAY, "No run has begun since the job was due 5h ago").await;
+}

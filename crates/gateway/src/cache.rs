@@ -196,10 +196,21 @@ impl Cache {
         self.jobs.gather(JOBS_COUNT, async move { AllJobs::read(&client, "").await }).await
     }
 
-    /// How many jobs had this prefix a short time ago. 0 if the gateway does not know it.
-    pub(crate) fn count_of_jobs(&self, prefix: &str) -> usize {
-        let Some(jobs) = self.jobs.before() else { return 0 };
-        jobs.list.found.iter().filter(|job| job.key.as_str().starts_with(prefix)).count()
+    /// At least the jobs with this prefix. They are read anew, unless they are many or `is_shared`.
+    pub(crate) async fn jobs_of(
+        &self,
+        prefix: &str,
+        is_shared: bool,
+    ) -> leasehold::Result<Arc<AllJobs>> {
+        /// More jobs than this are not read anew for each request.
+        const FEW: usize = 2_000;
+        let count = |jobs: Arc<AllJobs>| {
+            jobs.list.found.iter().filter(|job| job.key.as_str().starts_with(prefix)).count()
+        };
+        if is_shared || self.jobs.before().map_or(0, count) > FEW {
+            return self.jobs().await;
+        }
+        AllJobs::read(&self.sessions.client, prefix).await.map(Arc::new)
     }
 
     /// The result of an examination, and when it began.

@@ -40,6 +40,9 @@ pub struct Job {
     /// `retrying`, `paused` or `fine`. Only a list of jobs has this field and the next ones.
     #[serde(skip_serializing_if = "Option::is_none")]
     health: Option<&'static str>,
+    /// One sentence that says why the job has this health.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    health_reason: Option<String>,
     /// When the last run ended that succeeded.
     #[serde(skip_serializing_if = "Option::is_none")]
     last_success_unix_ms: Option<u64>,
@@ -61,6 +64,7 @@ impl From<JobStatus> for Job {
     fn from(job: JobStatus) -> Self {
         Self {
             health: Some(job.health().as_str()),
+            health_reason: Some(job.health_reason()),
             last_success_unix_ms: job.last_success.map(millis),
             pause: job.pause.map(Pause::from),
             due_unix_ms: job.due_at.map(millis),
@@ -89,6 +93,7 @@ impl Job {
             failures: run.failures,
             next_unix_ms: run.next.map(millis),
             health: None,
+            health_reason: None,
             last_success_unix_ms: None,
             pause: None,
             due_unix_ms: None,

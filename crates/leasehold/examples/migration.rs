@@ -3,7 +3,7 @@
 //!
 //! `cargo run --example migration -- [URL]`
 
-use leasehold::{Begin, Client, Schedule};
+use leasehold::{Client, Turn};
 
 /// An error of the store, or the failure of the migration.
 type Failure = Box<dyn std::error::Error + Send + Sync>;
@@ -19,21 +19,12 @@ pub(crate) async fn ready(
     version: &str,
     migrate: impl AsyncFnOnce(u64) -> bool,
 ) -> Result<&'static str, Failure> {
-    let job = client.job("schema", Schedule::version(version)?)?;
-    match job.begin_or_wait().await? {
-        Begin::Turn(turn) => {
-            // The transaction of the migration should begin with a check of the fence: see
-            // docs/fences.md.
-            if migrate(turn.fence().get()).await {
-                turn.succeed().await?;
-                return Ok("migrated");
-            }
-            turn.fail().await?;
-            Err("the migration failed here".into())
-        }
-        Begin::Ran(_) => Ok("was migrated"),
-        other => Err(format!("the database was not migrated: {other:?}").into()),
-    }
+    // The transaction of the migration should begin with a check of the fence: see docs/fences.md.
+    let work = async |turn: &Turn| {
+        let is_done = migrate(turn.fence().get()).await;
+        if is_done { Ok(()) } else { Err(Failure::from("the migration failed here")) }
+    };
+    Ok(if client.migrate("schema", version, work).await? { "migrated" } else { "was migrated" })
 }
 
 #[tokio::main]

@@ -195,6 +195,16 @@ impl Client {
         Ok(Job::new(self.client.job(key, schedule)?, &self.runtime))
     }
 
+    /// As [`crate::Client::migrate`].
+    pub fn migrate<E: From<crate::Error>>(
+        &self,
+        key: impl TryInto<Key, Error: fmt::Display>,
+        version: &str,
+        work: impl FnOnce(&Turn) -> Result<(), E>,
+    ) -> Result<bool, E> {
+        self.job(key, Schedule::version(version)?)?.migrate(work)
+    }
+
     /// As [`crate::Client::jobs`].
     pub fn jobs(&self, prefix: &str) -> Result<Vec<(Key, Run)>> {
         self.runtime.wait(self.client.jobs(prefix))

@@ -128,6 +128,33 @@ impl Client {
         Job::new(lock, schedule)
     }
 
+    /// Returns only when `version` of the job `key` is done: by `work`, or by another client. The
+    /// result says whether `work` ran. [`Job::migrate`] has the details and the errors.
+    ///
+    /// ```
+    /// # leasehold::doc_test(async {
+    /// # let client = leasehold::Client::open("memory:")?;
+    /// let alter = async |turn: &leasehold::Turn| {
+    ///     println!("ALTER TABLE …, under the fencing token {}", turn.fence());
+    ///     Ok::<_, leasehold::Error>(())
+    /// };
+    /// assert!(client.migrate("schema", "v42", alter).await?);
+    /// assert!(!client.migrate("schema", "v42", alter).await?, "it is done already");
+    /// # Ok(()) });
+    /// ```
+    ///
+    /// # Cancel safety
+    ///
+    /// If the future is dropped, the future of `work` is dropped too, and the next client migrates.
+    pub async fn migrate<E: From<Error>>(
+        &self,
+        key: impl TryInto<Key, Error: fmt::Display>,
+        version: &str,
+        work: impl AsyncFnOnce(&crate::Turn) -> Result<(), E>,
+    ) -> Result<bool, E> {
+        self.job(key, Schedule::version(version)?)?.migrate(work).await
+    }
+
     /// A semaphore: `limit` units of `key`, which the holders share. All users of the key must give
     /// the same limit. No IO happens yet.
     ///
@@ -316,7 +343,8 @@ impl Client {
 
     /// Releases everything and ends the background task. The remaining guards are lost at this
     /// moment. Work that waits for its loss, as in [`Lock::run`], has a grace to drop its guard,
-    /// and a second at most. Then others may hold. So end the work under all guards first.
+    /// and a second at most. A [`Turn`](crate::Turn) has three seconds to record its end. Then
+    /// others may hold. So end the work under all guards first.
     ///
     /// Dropping the last handle does the same in the background. At the end of a program the
     /// runtime may stop before that, so call `close` there.

@@ -5,6 +5,7 @@ use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use futures::future::BoxFuture;
+use leasehold_core::job::Tenure;
 use leasehold_core::line::Share;
 use leasehold_core::{Backoff, Fence, Key, Left, Moment, Note, Record};
 #[cfg(any(feature = "etcd", feature = "zookeeper"))]
@@ -161,7 +162,21 @@ impl Guard {
         if self.hold.is_good() { Ok(()) } else { Err(self.loss_error()) }
     }
 
-    fn loss_error(&self) -> Error {
+    /// Like [`Guard::check`], for the end of the work. The end of the client leaves time for this.
+    fn may_end(&self) -> bool {
+        self.hold.is_good() || self.entry().is_recalled_run(clock::now())
+    }
+
+    /// The state of the hold, for the end of a job's run.
+    pub(crate) fn tenure(&self) -> Tenure {
+        match self.may_end() {
+            true => Tenure::Held,
+            false if self.is_used_up() => Tenure::MaxHold,
+            false => Tenure::Lost,
+        }
+    }
+
+    pub(crate) fn loss_error(&self) -> Error {
         let why = if self.is_used_up() {
             "the longest time of a hold is over"
         } else {
@@ -229,7 +244,7 @@ impl Guard {
         self.hold.keep();
         let mut backoff = random::retries();
         // The work ended with the call. If the lease has lapsed since, nothing was lost.
-        let was_good = reserves || self.hold.is_good();
+        let was_good = reserves || self.may_end();
         let mut doubtful = false;
         let mut traced = self.entry().trace_release();
         loop {
@@ -333,19 +348,9 @@ impl Guard {
         Ok(self)
     }
 
-    /// Like [`Guard::write`], for a record that says that work begins. If the work does not begin,
-    /// because this fails or the future is dropped, `unbegun` is written before the release.
-    pub(crate) async fn write_beginning(
-        self,
-        record: &Record,
-        unbegun: Record,
-    ) -> Result<(Self, Certainty)> {
-        self.hold.if_dropped(ClaimEnd::AfterRecord(Box::new(unbegun)));
-        let certainty = self.write(record).await?;
-        // The store may have taken a long time to answer.
-        self.check()?;
-        self.hold.if_dropped(ClaimEnd::Now);
-        Ok((self, certainty))
+    /// Decides how the hold ends if the guard is dropped.
+    pub(crate) fn if_dropped(&self, end: ClaimEnd) {
+        self.hold.if_dropped(end);
     }
 
     /// Writes the record of the key, in the same step in which the store checks that the claim
@@ -360,21 +365,9 @@ impl Guard {
         self.insist("write the record of", || store.write(self.key(), provided, record)).await
     }
 
-    /// Like [`Guard::write`], for a record that says that the work failed. It is also written if
-    /// the work took up the longest time of the hold.
-    pub(crate) async fn write_failure(&self, record: &Record) -> Result<()> {
-        if !self.is_used_up() {
-            return self.write(record).await.map(drop);
-        }
-        if self.write_once(record).await? { Ok(()) } else { Err(self.loss_error()) }
-    }
-
     /// Like [`Guard::write`], for a record that may be missing. It asks only once and gives up
     /// soon. Returns whether the claim still holds in the store.
     pub(crate) async fn write_once(&self, record: &Record) -> Result<bool> {
-        if !self.is_used_up() {
-            self.check()?;
-        }
         self.hold.keep();
         let provided = self.entry().provided_held();
         let writing = self.handle().store().write(self.key(), provided, record);
@@ -384,7 +377,7 @@ impl Guard {
 
     /// Whether the hold was kept for as long as a hold may last. Its loss is signalled then, but
     /// the store has it until the deadline, so that the last records can be written.
-    pub(crate) fn is_used_up(&self) -> bool {
+    fn is_used_up(&self) -> bool {
         self.entry().capped_at() <= clock::now()
     }
 
@@ -400,7 +393,9 @@ impl Guard {
         let mut backoff = random::retries();
         let mut certainty = Certainty::Done;
         loop {
-            self.check()?;
+            if !self.may_end() {
+                return Err(self.loss_error());
+            }
             let error = match self.handle().shared.answered_soon(attempt, request()).await {
                 Ok(true) => return Ok(certainty),
                 Ok(false) => {

@@ -38,11 +38,12 @@ pub use election::{Election, Leader, Leadership, Observed, OfficeObserver};
 pub use grant::Grant;
 pub use guard::{Guard, Released};
 pub use job::{
-    Begin, Job, JobHealth, JobStatus, JobVerdict, PastRun, Pause, PauseEnd, Run, RunState,
+    Begin, Job, JobHealth, JobStatus, JobVerdict, NoTurn, PastRun, Pause, PauseEnd, Run, RunState,
     Schedule, Times, Turn,
 };
 pub use key_list::{Gap, Listing};
 pub use leasehold_core::advice::{Choice, Durations, Experience, Risk};
+pub use leasehold_core::job::{Purpose, Reason, WorkEnd};
 pub use leasehold_core::{
     Ahead, Fence, FenceError, Key, KeyError, Line, LineHead, Moment, Note, Party, Timing,
     TimingError, change, duration,

@@ -26,8 +26,8 @@ pub(crate) fn name_inside(own: String, outer: &str) -> String {
 }
 
 /// The names of all `leasehold run`s around the process of a claim.
-fn outer_names(party: &Party) -> impl Iterator<Item = &str> {
-    let name = party.owner.as_str();
+pub(crate) fn outer_names(owner: &Note) -> impl Iterator<Item = &str> {
+    let name = owner.as_str();
     name.match_indices(INSIDE).map(|(at, _)| &name[at + INSIDE.len()..])
 }
 

@@ -3,12 +3,13 @@
 use std::fmt::Display;
 use std::time::Duration;
 
-use leasehold::{Begin, Client, Error, ErrorKind, Key, Result, Schedule};
+use leasehold::{Begin, Client, Error, ErrorKind, Key, Purpose, Reason, Result, Schedule};
 use leasehold_json::{Job, Party, Pause, Times};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use crate::locks::Granted;
+use crate::problem::ErrorCodes;
 
 /// The job that a caller wants to run. All callers give the same schedule.
 #[derive(Debug, Default, Deserialize, ToSchema)]
@@ -40,6 +41,13 @@ pub struct JobRequest {
     /// The job counts as `too_long` when a run takes longer than this. The run is not ended.
     /// Default: a guess from its period and its earlier runs.
     pub too_long_after_ms: Option<u64>,
+    /// The job raises an alarm only if no run has succeeded for this time, or after
+    /// `too_long_after_ms`. Default: each failure and each missed period is an alarm.
+    pub alarm_after_ms: Option<u64>,
+    /// Whether the caller needs its `version` to be done. The `action` is then `skip` only if it is.
+    /// Default: `false`.
+    #[serde(default)]
+    pub migration: bool,
     /// How long the lock of the run lasts after its beginning and after each renewal. Default: the
     /// TTL of the gateway.
     pub ttl_ms: Option<u64>,
@@ -53,6 +61,9 @@ impl JobRequest {
     pub fn schedule(&self) -> Result<Schedule> {
         let invalid = |detail| Err(Error::new(ErrorKind::Invalid, "make a schedule", detail));
         match (self.every_ms, &self.cron, &self.version) {
+            (Some(_), ..) | (_, Some(_), _) | (.., None) if self.migration => {
+                invalid("a migration has a `version`, and no other schedule")
+            }
             (Some(every), None, None) => Schedule::every(Duration::from_millis(every)),
             (None, None, Some(version)) => Schedule::version(version),
             #[cfg(feature = "cron")]
@@ -81,6 +92,9 @@ impl JobRequest {
         let late =
             self.no_later_than_ms.map(|late| Duration::from_millis(late).saturating_add(waited));
         let job = too_long.into_iter().fold(job, leasehold::Job::too_long_after);
+        let alarm_after = self.alarm_after_ms.map(Duration::from_millis);
+        let job = alarm_after.into_iter().fold(job, leasehold::Job::alarm_after);
+        let job = if self.migration { job.purpose(Purpose::Migration) } else { job };
         Ok(late.into_iter().fold(job, leasehold::Job::no_later_than))
     }
 }
@@ -93,9 +107,20 @@ pub struct JobAnswer {
     pub key: String,
     /// `turn`: the caller runs the job now. `ran`: the job has had its run. `failed`: it failed and
     /// is not repeated in this period. `too_soon` and `missed`: as the request said. `running`:
-    /// another client runs it. `paused`: an operator has paused it. A paused `version` is `missed`,
-    /// because its caller must not go on as if it were done.
+    /// another client runs it. `paused`: an operator has paused it. A `version` that is paused or
+    /// too soon is `missed`, because its caller must not go on as if it were done.
     pub outcome: &'static str,
+    /// The caller's next step: `run` the work, `skip` it and go on, or fail with an `error`.
+    pub action: &'static str,
+    /// Why there is no turn: `done`, `running`, `too_soon`, `paused`, `failed` or `missed`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub reason: Option<&'static str>,
+    /// The reason and the way out, for the caller's error or log.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub message: Option<String>,
+    /// The name of the problem for an `error`: `job-failed`, `job-missed`, or `held`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub error: Option<&'static str>,
     /// The hold of the run. Renew it like every other hold.
     pub turn: Option<Granted>,
     /// The last run, if it decided the outcome.
@@ -110,29 +135,73 @@ pub struct JobAnswer {
 }
 
 impl JobAnswer {
-    /// The answer for `begin`, which is no turn.
-    ///
-    /// A paused version is `missed`. Clients take each other outcome without an error to mean that
-    /// the version is done, and would go on without their migration.
+    /// The answer of `job` for `begin`, which is no turn.
     #[must_use]
-    pub fn not_now(key: &Key, begin: Begin, is_version: bool) -> Self {
-        let (outcome, run, pause) = match begin {
-            Begin::Ran(run) => ("ran", Some(run), None),
-            Begin::Failed(run) => ("failed", Some(run), None),
-            Begin::TooSoon(run) => ("too_soon", Some(run), None),
-            Begin::Missed => ("missed", None, None),
-            Begin::Paused(pause) if is_version => ("missed", None, Some(pause)),
-            Begin::Paused(pause) => ("paused", None, Some(pause)),
-            _ => ("running", None, None),
+    pub fn not_now(job: &leasehold::Job, begin: Begin, times: Option<leasehold::Times>) -> Self {
+        let key = job.lock().key();
+        let Some(no_turn) = job.no_turn(&begin) else { return Self::run(key.to_string(), None) };
+        // Released clients read only `outcome`, and skip the work unless it is `failed` or `missed`.
+        let outcome = match (no_turn.reason, no_turn.error) {
+            (Reason::Done, _) => "ran",
+            (_, Some(ErrorKind::JobMissed)) => "missed",
+            (reason, _) => reason.as_str(),
         };
-        let (run, pause) = (run.map(|run| Job::new(key, run)), pause.map(Pause::from));
-        Self { key: key.to_string(), outcome, turn: None, run, pause, holder: None, times: None }
+        let shown = times.as_ref().filter(|_| no_turn.reason == Reason::Missed).map(show);
+        let (run, pause) = match begin {
+            Begin::Ran(run) | Begin::Failed(run) | Begin::TooSoon(run) => (Some(run), None),
+            Begin::Paused(pause) => (None, Some(pause)),
+            _ => (None, None),
+        };
+        Self {
+            outcome,
+            action: if no_turn.error.is_some() { "error" } else { "skip" },
+            reason: Some(no_turn.reason.as_str()),
+            message: Some(format!(
+                "the job {key:?} {}{}",
+                no_turn.detail,
+                shown.unwrap_or_default()
+            )),
+            error: no_turn.error.map(|kind| ErrorCodes::of_kind(kind).engine.name()),
+            run: run.map(|run| Job::new(key, run)),
+            pause: pause.map(Pause::from),
+            times: times.map(Times::from),
+            ..Self::run(key.to_string(), None)
+        }
     }
 
     /// The answer for a caller that runs the job now.
     #[must_use]
     pub fn turn(turn: Granted) -> Self {
-        let (key, turn) = (turn.key.clone(), Some(turn));
-        Self { key, outcome: "turn", turn, run: None, pause: None, holder: None, times: None }
+        Self::run(turn.key.clone(), Some(turn))
     }
+
+    const fn run(key: String, turn: Option<Granted>) -> Self {
+        Self {
+            key,
+            outcome: "turn",
+            action: "run",
+            reason: None,
+            message: None,
+            error: None,
+            turn,
+            run: None,
+            pause: None,
+            holder: None,
+            times: None,
+        }
+    }
+}
+
+/// The end of the message about a missed job.
+fn show(times: &leasehold::Times) -> String {
+    let [previous, next] = [times.previous, times.next].map(|time| {
+        let second = time.and_then(|time| i64::try_from(time.as_secs()).ok());
+        let time = second.and_then(|second| jiff::Timestamp::from_second(second).ok());
+        time.map_or_else(|| "none".to_owned(), |time| time.to_string())
+    });
+    let note = times.note.as_ref().map(|note| format!(". Note: {note}")).unwrap_or_default();
+    format!(
+        ". Previous time: {previous}; next time: {next} (its time zone is {}){note}",
+        times.zone
+    )
 }

@@ -31,6 +31,9 @@ pub enum Kind {
     Held,
     Disagrees,
     Deadlock,
+    Nested,
+    JobFailed,
+    JobMissed,
     Lost,
     Stale,
     Exceeded,
@@ -43,6 +46,12 @@ pub enum Kind {
 }
 
 impl Kind {
+    /// The name, such as `held`.
+    #[must_use]
+    pub fn name(self) -> &'static str {
+        self.parts().1.trim_start_matches(page!(""))
+    }
+
     /// The status, the address of the explanation, and the title.
     #[must_use]
     pub const fn parts(self) -> (u16, &'static str, &'static str) {
@@ -58,6 +67,9 @@ impl Kind {
             Self::Held => (409, page!("held"), "The lock is not free"),
             Self::Disagrees => (409, page!("disagrees"), "Others use another limit"),
             Self::Deadlock => (409, page!("deadlock"), "The wait would never end"),
+            Self::Nested => (409, page!("nested"), "The caller holds the key of the job"),
+            Self::JobFailed => (409, page!("job-failed"), "The job has failed"),
+            Self::JobMissed => (409, page!("job-missed"), "The job may not begin"),
             Self::Lost => (410, page!("lost"), "The hold has ended"),
             Self::Stale => (410, page!("stale"), "A later holder has written"),
             Self::Exceeded => (429, page!("exceeded"), "The rate is used up"),
@@ -90,13 +102,22 @@ impl ErrorCodes {
     /// The answers to an error of the library.
     #[must_use]
     pub fn of(error: &Error) -> Self {
-        let (gateway, engine, program) = match error.kind() {
+        Self::of_kind(error.kind())
+    }
+
+    /// The answers to an error of this kind.
+    #[must_use]
+    pub const fn of_kind(kind: ErrorKind) -> Self {
+        let (gateway, engine, program) = match kind {
             ErrorKind::TimedOut => (Kind::StoreAway, Kind::Held, exit_code::TIMEOUT),
             ErrorKind::Stale => (Kind::Lost, Kind::Stale, exit_code::STALE),
             ErrorKind::Invalid => (Kind::Invalid, Kind::Invalid, exit_code::USAGE),
             ErrorKind::Unsupported => (Kind::Unsupported, Kind::Unsupported, exit_code::USAGE),
             ErrorKind::Disagrees => (Kind::Disagrees, Kind::Disagrees, exit_code::USAGE),
             ErrorKind::Deadlock => (Kind::Deadlock, Kind::Deadlock, exit_code::DEADLOCK),
+            ErrorKind::Nested => (Kind::Nested, Kind::Nested, exit_code::DEADLOCK),
+            ErrorKind::JobFailed => (Kind::JobFailed, Kind::JobFailed, exit_code::FAILED),
+            ErrorKind::JobMissed => (Kind::JobMissed, Kind::JobMissed, exit_code::FAILED),
             ErrorKind::Lost => (Kind::Lost, Kind::Lost, exit_code::LOST),
             ErrorKind::Denied => (Kind::StoreFailed, Kind::StoreFailed, exit_code::DENIED),
             ErrorKind::Corrupt => (Kind::StoreFailed, Kind::StoreFailed, exit_code::DATA),

@@ -74,7 +74,7 @@ impl Hold {
 
     fn end(&self, ok: bool, code: Option<i32>) -> Call {
         let hold = self.ending();
-        Call::of(async move { hold.end(ok, code).await.map(|()| json(Value::Null)) })
+        Call::of(async move { hold.end(Some(ok), code)?.await.map(|()| json(Value::Null)) })
     }
 
     fn proclaim(&self, note: String) -> Call {

@@ -64,6 +64,13 @@ pub enum ErrorKind {
     /// The wait was part of a deadlock, and gave way. Release the holds around it, and begin again.
     /// Only a lock that asked for it fails in this way.
     Deadlock,
+    /// The caller holds the key of the job that it asks for, so the job would never run. Give the
+    /// job another key.
+    Nested,
+    /// A job failed, and has no retry left.
+    JobFailed,
+    /// A job is not done and may not begin: it was missed or is paused, or it ran a moment ago.
+    JobMissed,
 }
 
 impl ErrorKind {

@@ -19,7 +19,8 @@ use crate::exit;
 /// A systemd timer treats 75 as a failure: give --wait or --exit-code-busy 0 there.
 ///
 /// The next host tries if a host dies, loses the lock, cannot start CMD, or is told to end (TERM,
-/// INT, HUP, QUIT) before CMD has succeeded. A CMD that failed, or that --max-hold ended, is not
+/// INT, HUP, QUIT) while CMD runs. CMD may have stopped early then, so even its exit code 0 is no
+/// success. A CMD that failed, or that --max-hold ended, is not
 /// tried again in its period: the others exit with 99. With --retry-failed, this host runs CMD
 /// again after a pause, or another host that waits does it. If CMD succeeded while the store was
 /// unavailable, the success could not be recorded. The exit code is then 69, and CMD may be run
@@ -59,7 +60,8 @@ pub(crate) struct OnceArgs {
     #[arg(long, value_name = "NAME", group = "schedule")]
     pub(crate) version: Option<String>,
     /// The shortest time from the beginning of a run that succeeded to the next run. It should be
-    /// longer than the difference between the hosts' clocks, or between the times of their cron
+    /// longer than the difference between the hosts' clocks, or between the times of their cron. A
+    /// period that comes sooner is skipped, and a version is an error (exit code 99)
     #[arg(long, value_name = "DURATION", value_parser = duration::parse)]
     pub(crate) at_least: Option<Duration>,
     /// How often a CMD that failed is tried again in its period, by this host or another one. The
@@ -79,6 +81,10 @@ pub(crate) struct OnceArgs {
     /// it [default: a guess from the period and the earlier runs]
     #[arg(long, value_name = "DURATION", value_parser = duration::parse)]
     pub(crate) too_long_after: Option<Duration>,
+    /// `leasehold jobs` raises an alarm only if no run has succeeded for this time, or after
+    /// --too-long-after [default: each failure and each missed period is an alarm]
+    #[arg(long, value_name = "DURATION", value_parser = duration::parse)]
+    pub(crate) alarm_after: Option<Duration>,
     /// Wait for the host that runs it; with DURATION, at most this long
     #[arg(
         long,
@@ -101,17 +107,14 @@ pub(crate) struct OnceArgs {
 /// x failed, ! died, ~ interrupted, > running, and . for a period that nobody ran. `leasehold
 /// history` has the details.
 ///
-/// A job has failed if its runner died, or if a run failed or was interrupted and no next try began
-/// within five minutes and within its period. It is overdue if its next run has not begun within
-/// --no-later-than, or else five minutes later than usual (65 for periods above an hour). It runs
-/// too long after --too-long-after, or else after its period or much longer than usual. A
-/// paused job raises no alarm.
+/// A last sentence says why the job has its health, and when it will raise an alarm. A paused job
+/// raises none. `once --alarm-after` and `--too-long-after` set the limits of a job.
 ///
 /// If jobs may be missing in the list, a warning says why, and the exit code is 1. A job that has
 /// had only one version leaves the list a week after its success.
 ///
 /// With --json, each line is an object: {"key", "period", "state", "owner", "fence", "started",
-/// "ended", "ok", "code", "failures", "next", "health", "overdue", "last_success", "runs": […],
+/// "ended", "ok", "code", "failures", "next", "health", "health_reason", "overdue", "last_success", "runs": […],
 /// "pause": {"by", "reason", "since", "until"}, "list_is_complete"}. An unknown value is null. The
 /// states of the last run are `running`, `succeeded`, `failed`, `interrupted` and `died`. After
 /// `interrupted` and `died`, the next host tries, but not after four deaths in a row. `health` is

@@ -16,8 +16,6 @@ use crate::{duration, exit};
 /// `once` exits with 0 for a paused job, but with 99 for a --version that is not done, because its
 /// caller must not go on. The job keeps its history, and no period of the pause counts as missed.
 /// A second call replaces the reason and the end.
-///
-/// Releases up to 0.1.0 do not know pauses: they run the job, and their checks raise alarms for it.
 #[derive(Debug, Group)]
 #[command(after_long_help = exit::ELSEWHERE)]
 pub(crate) struct PauseArgs {

@@ -39,6 +39,7 @@ struct JobOutput<'a> {
     failures: u32,
     next: Option<String>,
     health: &'static str,
+    health_reason: String,
     overdue: Option<String>,
     last_success: Option<String>,
     runs: Vec<PastRun>,
@@ -103,6 +104,7 @@ pub(crate) async fn jobs(args: &JobsArgs, common: &Common, output: Output) -> ex
                 failures: run.failures,
                 next: run.next.map(show_time),
                 health: job.health().as_str(),
+                health_reason: job.health_reason(),
                 overdue: job.overdue_at.map(show_time),
                 last_success: job.last_success.map(show_time),
                 runs: job.runs.iter().map(|run| PastRun::new(run, job.now)).collect(),
@@ -143,6 +145,7 @@ fn human(job: &JobStatus) -> String {
         (RunState::Failed, None) => format!("failed after {took}{}", killed(run.signal)),
         (RunState::Interrupted, Some(code)) => not_started(code),
         (RunState::Interrupted, None) => format!("interrupted after {took}"),
+        (RunState::Missed, _) if job.pause.is_some() => "no run is recorded".to_owned(),
         (RunState::Missed, _) => "has never run: its start came too late".to_owned(),
         (RunState::Died, _) => "died before its end".to_owned(),
         _ if job.is_too_long() => format!("is running too long: for {took}"),
@@ -153,13 +156,16 @@ fn human(job: &JobStatus) -> String {
             let since = job.last_success.map(|time| format!("since {}", show_time(time)));
             format!("failed: no success {}; {how}", since.as_deref().unwrap_or("is known"))
         }
-        (JobHealth::Retrying, RunState::Missed) => how,
+        (JobHealth::Retrying, RunState::Missed | RunState::Succeeded) => how,
         (JobHealth::Retrying, _) => format!("{how}, and waits for its next try"),
         _ => how,
     };
     let state = match (&job.pause, job.due_at.map(show_time)) {
         (Some(pause), _) => format!("{}; {how}", paused(pause)),
-        (_, Some(due)) if job.is_overdue() => format!("overdue: it was due {due}; {how}"),
+        (_, Some(due)) if job.is_overdue() && job.due_at < Some(job.now) => {
+            format!("overdue: it was due {due}; {how}")
+        }
+        _ if job.is_overdue() => format!("overdue; {how}"),
         (_, Some(next)) => format!("{how}, next {next}"),
         (_, None) => how,
     };
@@ -167,12 +173,14 @@ fn human(job: &JobStatus) -> String {
     let style = if job.health().is_alarm() { TROUBLE } else { Style::new() };
     format!(
         "{STRONG}{}{STRONG:#}  {style}{state}{style:#}\n  {FAINT}{began} {} on {}, for {}{FAINT:#}\n  \
-         {}\n",
+         {}\n  {}: {}\n",
         printable(job.key.as_str()),
         show_time(run.started),
         printable(&run.owner),
         printable(&period(run)),
         strip(job),
+        job.health().as_str(),
+        job.health_reason(),
     )
 }
 

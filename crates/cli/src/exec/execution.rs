@@ -55,20 +55,19 @@ pub(crate) fn check(command: &[OsString], locks: &[Lock], store: &str) -> Result
 
 /// How the work of a hold ended.
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum WorkEnd {
+enum CommandEnd {
     Finished(Ended),
-    /// It was interrupted or lost its lock. The next host then tries, unless the work took up the
-    /// longest time of the hold.
+    /// It was asked to stop, by a signal or by the loss of its lock. It may have stopped early,
+    /// whatever its exit code is.
     BrokenOff,
     /// The command could not start, with this exit code. The next host tries.
     NotStarted(u8),
 }
 
-fn finished(result: &SupervisionResult) -> WorkEnd {
-    let done = result.ended == Ended::Exited(0);
+fn finished(result: &SupervisionResult) -> CommandEnd {
     let interrupted = result.interrupted || was_told_to_end(result.ended);
-    let broken_off = result.lost || result.unguarded || (interrupted && !done);
-    if broken_off { WorkEnd::BrokenOff } else { WorkEnd::Finished(result.ended) }
+    let broken_off = result.lost || result.unguarded || interrupted;
+    if broken_off { CommandEnd::BrokenOff } else { CommandEnd::Finished(result.ended) }
 }
 
 /// Whether a signal told the command to end. systemd and a terminal that closes signal all
@@ -97,7 +96,7 @@ impl CommandHold {
         }
     }
 
-    async fn end(self, work: WorkEnd) -> leasehold::Result<Released> {
+    async fn end(self, work: CommandEnd) -> leasehold::Result<Released> {
         match self {
             Self::Locks(guard, others) => {
                 let all = std::iter::once(guard).chain(others).map(Guard::release);
@@ -115,10 +114,16 @@ impl CommandHold {
             Self::Office(leader) => leader.resign().await,
             Self::Turn(turn) => {
                 let recorded = match work {
-                    WorkEnd::Finished(Ended::Exited(code)) => turn.end(code == 0, Some(code)).await,
-                    WorkEnd::Finished(Ended::Killed(signal)) => turn.fail_by_signal(signal).await,
-                    WorkEnd::BrokenOff => return turn.give_up().await,
-                    WorkEnd::NotStarted(code) => return turn.give_up_with_code(code.into()).await,
+                    CommandEnd::Finished(Ended::Exited(code)) => {
+                        turn.end(code == 0, Some(code)).await
+                    }
+                    CommandEnd::Finished(Ended::Killed(signal)) => {
+                        turn.fail_by_signal(signal).await
+                    }
+                    CommandEnd::BrokenOff => return turn.give_up().await,
+                    CommandEnd::NotStarted(code) => {
+                        return turn.give_up_with_code(code.into()).await;
+                    }
                 };
                 match recorded {
                     Ok(()) => Ok(Released::Held),
@@ -186,18 +191,32 @@ impl Execution<'_> {
                 Err(error) => cannot_start(&command[0], &error),
                 Ok(_) => not_begun(&self.hold.all()).await,
             };
-            self.release(WorkEnd::NotStarted(failure.code)).await?;
+            self.release(CommandEnd::NotStarted(failure.code)).await?;
             return Err(failure);
         };
-        let result = supervisor.watch().await?;
+        let mut result = supervisor.watch().await?;
         // The guardian ends while the store answers.
         self.guardian.dismiss();
+        // systemd signals all processes at once, and the command may be the first to react.
+        let is_job = matches!(self.hold, CommandHold::Turn(_));
+        let signal = is_job.then(|| self.signals.asked_to_end()).flatten();
+        result.interrupted |= signal.is_some();
         let held = self.release(finished(&result)).await?;
         if result.lost || !held {
             on_lost.start();
         }
         on_lost.ended().await;
-        Ok(judge(result, held, args.exit_code_lost, output))
+        Ok(match (judge(result, held, args.exit_code_lost, output), signal) {
+            // A script would go on as if the job were done.
+            (Outcome::Code(0), Some(signal)) if !result.lost => {
+                output.warn_anyway(
+                    "the command exited with 0 after a signal, so it may have stopped early: the \
+                     job is not done, and the next host runs it",
+                );
+                Outcome::Interrupted(signal)
+            }
+            (outcome, _) => outcome,
+        })
     }
 
     /// The variables that the command gets.
@@ -219,10 +238,10 @@ impl Execution<'_> {
 
     /// Releases the hold after its work. Returns whether the hold was ours to the end, as far as
     /// the store could be asked.
-    async fn release(self, work: WorkEnd) -> Result<bool, Failure> {
+    async fn release(self, work: CommandEnd) -> Result<bool, Failure> {
         let good = self.hold.all().are_good();
         let done = matches!(self.hold, CommandHold::Turn(_))
-            && work == WorkEnd::Finished(Ended::Exited(0));
+            && work == CommandEnd::Finished(Ended::Exited(0));
         // If the success of a job is not written down, the job runs again. So the release waits for
         // as long as the success can be written.
         let patience =

@@ -5,11 +5,11 @@ use std::time::Duration;
 use leasehold::input::quoted;
 use leasehold::{Begin, Client, Job, Moment, Pause, Run, RunState, Schedule, Times, clock};
 use leasehold_json::millis;
-use leasehold_operations::JobRequest;
+use leasehold_operations::{ErrorCodes, JobRequest};
 
 use crate::args::OnceArgs;
 use crate::duration::{Patience, show, show_time};
-use crate::exit::{self, Outcome};
+use crate::exit::Outcome;
 use crate::output::{Output, printable};
 
 /// The default of `--no-later-than` for the times of `--cron`.
@@ -38,6 +38,7 @@ fn request(args: &OnceArgs) -> JobRequest {
         at_least_ms: args.at_least.map_or(0, millis),
         retries: args.retry_failed,
         too_long_after_ms: args.too_long_after.map(millis),
+        alarm_after_ms: args.alarm_after.map(millis),
         ..JobRequest::default()
     }
 }
@@ -91,20 +92,25 @@ pub(crate) async fn skipped(args: &OnceArgs, job: &Job, begin: &Begin, output: O
     let key = args.key.as_str();
     // The outcome is certain, also if the store does not answer again.
     let times = tokio::time::timeout(TIMES, job.times()).await.ok().and_then(Result::ok).flatten();
-    let (mut said, code) = match begin {
-        Begin::Ran(run) => {
-            (format!("{key:?} has been done: its latest run began {}", began(run)), 0)
+    let error = job.no_turn(begin).and_then(|no_turn| no_turn.error);
+    let code = error.map_or(0, |kind| ErrorCodes::of_kind(kind).program);
+    // These messages name the flags of the program.
+    let mut said = match begin {
+        Begin::Ran(run) => format!("{key:?} has been done: its latest run began {}", began(run)),
+        Begin::Failed(run) => not_again(args, run),
+        Begin::TooSoon(run) if code == 0 => {
+            format!("{key:?} is skipped, because it ran a moment ago: it began {}", began(run))
         }
-        Begin::Failed(run) => (not_again(args, run), exit::FAILED),
         Begin::TooSoon(run) => {
-            (format!("{key:?} is skipped, because it ran a moment ago: it began {}", began(run)), 0)
+            let from = show_time(run.started.saturating_add(args.at_least.unwrap_or_default()));
+            format!(
+                "{key:?} is not done for this version, because it ran a moment ago: it began {}. \
+                 Ask again at {from}, or give a shorter --at-least",
+                began(run)
+            )
         }
-        // The caller of a version would go on as if the version were done.
-        Begin::Paused(pause) => {
-            let code = if args.version.is_some() { exit::FAILED } else { 0 };
-            (format!("{key:?} is not run, because it is {}", paused(pause)), code)
-        }
-        _ => (missed(args, times.as_ref()), exit::FAILED),
+        Begin::Paused(pause) => format!("{key:?} is not run, because it is {}", paused(pause)),
+        _ => missed(args, times.as_ref()),
     };
     if let Some(times) = &times {
         said = format!("{said}. {}", around(times));
@@ -192,6 +198,7 @@ fn not_again(args: &OnceArgs, run: &Run) -> String {
     }
     let how = match (run.state, run.code) {
         (RunState::Died, _) => " because its last runners died or lost the lock".to_owned(),
+        _ if run.reached_max_hold => " because it reached --max-hold".to_owned(),
         (_, Some(code)) => format!(" with exit code {code}"),
         _ => killed(run.signal),
     };

@@ -155,7 +155,9 @@ fn check_jobs(lab: &Lab, jobs: &Value) {
     assert_eq!(list(&listed).count(), list(jobs).count(), "{listed}");
     for (then, now) in jobs.as_array().unwrap().iter().zip(listed.as_array().unwrap()) {
         // These fields depend on the time of the question.
-        let is_stored = |(field, _): &(&String, _)| !["health", "runs"].contains(&field.as_str());
+        let is_stored = |(field, _): &(&String, _)| {
+            !["health", "health_reason", "runs"].contains(&field.as_str())
+        };
         for (field, value) in then.as_object().unwrap().iter().filter(is_stored) {
             assert_eq!(now.get(field), Some(value), "{field} of {now}");
         }

@@ -123,7 +123,7 @@ function cellsOf(job) {
   return [
     [keyLink(job.key), version],
     [
-      badge(state),
+      make("span", { title: visible(job.health_reason) }, badge(state)),
       make("span", { class: job.pause ? "note pause" : "note" }, detail.filter(Boolean).join(", ")),
     ],
     strip(job.runs),

@@ -6,6 +6,7 @@ use std::time::Duration;
 use axum::Json;
 use axum::extract::State;
 use leasehold_json::{History, Incidents};
+use leasehold_operations::ANSWER;
 use leasehold_operations::HistoryRequest;
 use serde::Deserialize;
 use utoipa::IntoParams;
@@ -59,7 +60,8 @@ impl Parameters for Recent {
 /// List what ended badly, across the store
 ///
 /// These are dead holders, lost and broken holds, failed and interrupted runs, and deadlocks, of
-/// the keys that the caller may read. Only clients that keep a history report them. `is_complete`
+/// the keys that the caller may read. Only clients that keep a history report them, and the jobs
+/// add their bad runs. `is_complete`
 /// says whether the record reaches back far enough.
 #[utoipa::path(
     get, path = "/v1/incidents", tag = "operators", operation_id = "incidents",
@@ -72,7 +74,13 @@ pub(crate) async fn incidents(
     Params(Recent { since_unix_ms: since, last_ms: last }): Params<Recent>,
 ) -> Result<Json<Incidents>, Problem> {
     caller.must_somewhere(Verb::Read)?;
-    let all = gateway.ask(gateway.client.incidents()).await?;
+    let (reported, jobs) = tokio::join!(
+        gateway.ask(gateway.client.reported_incidents()),
+        tokio::time::timeout(ANSWER, gateway.cache.jobs_of("", false)),
+    );
+    // The reported incidents are of use without the jobs, and a gap tells of this.
+    let jobs = jobs.ok().and_then(Result::ok);
+    let all = reported?.with_jobs(jobs.as_ref().map(|jobs| &jobs.list));
     let usual = since.is_none().then_some(leasehold::Incidents::USUAL);
     let recent = last.map(Duration::from_millis).or(usual).map(|last| all.now.saturating_sub(last));
     let since = since.map(Duration::from_millis).max(recent).unwrap_or_default();

@@ -5,13 +5,12 @@ use std::time::Duration;
 
 use axum::Json;
 use axum::extract::State;
-use leasehold::{Begin, Claimed, Fence, JobStatus, clock};
-use leasehold_json::{Job, Times, millis};
+use leasehold::{Begin, Claimed, Fence, JobStatus, RunState, WorkEnd, clock};
+use leasehold_json::{Job, millis};
 use leasehold_operations::{JobAnswer, JobRequest};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-use crate::cache::AllJobs;
 use crate::gateway::Gateway;
 use crate::holds::log::HoldKind;
 use crate::holds::sessions::Unanswered;
@@ -19,9 +18,6 @@ use crate::problem::{Kind, Problem};
 use crate::request::access::{Caller, Verb};
 use crate::request::input::{Input, JobOrder, Name, Params, Wanted};
 use crate::routes::locks;
-
-/// More jobs than this are not read anew for each request.
-const FEW: usize = 2_000;
 
 /// Some jobs.
 #[derive(Debug, Serialize, ToSchema)]
@@ -53,11 +49,7 @@ pub(crate) async fn list(
     Params(Wanted { prefix, text, sort, skip, most }): Params<Wanted>,
 ) -> Result<Json<Jobs>, Problem> {
     // Dashboards ask for this order again and again, and share the answer.
-    let all = if sort == JobOrder::Health || gateway.cache.count_of_jobs(&prefix) > FEW {
-        gateway.ask(gateway.cache.jobs()).await?
-    } else {
-        Arc::new(gateway.ask(AllJobs::read(&gateway.client, &prefix)).await?)
-    };
+    let all = gateway.ask(gateway.cache.jobs_of(&prefix, sort == JobOrder::Health)).await?;
     let text = text.to_lowercase();
     let is_wanted = |job: &&JobStatus| {
         let version = if job.last.period_begins.is_some() { "" } else { job.last.period.as_str() };
@@ -81,7 +73,7 @@ pub(crate) async fn list(
 ///
 /// At most one run succeeds in each period or for each version, while the store keeps the record of
 /// the job. If the job is due within 30 seconds, also after a failure, the answer waits for this.
-/// After `turn` do the work, renew the hold, and send `end`. Without `end`, the next client runs
+/// `action` says what to do. After `run` do the work, renew the hold, and send `end`. Without `end`, the next client runs
 /// the job once the hold has lapsed.
 #[utoipa::path(
     post, path = "/v1/jobs/{key}/begin", tag = "jobs",
@@ -99,10 +91,9 @@ pub(crate) async fn begin(
     caller.must(Verb::Acquire, &key)?;
     let client = gateway.client_for(&caller, body.ttl_ms, body.owner.as_deref())?;
     let job = body.job(&client, key.clone(), Duration::ZERO)?;
-    let is_version = body.version.is_some();
     let not_due = async |begin| {
-        let times = gateway.ask(job.times()).await.ok().flatten().map(Times::from);
-        Json(JobAnswer { times, ..JobAnswer::not_now(&key, begin, is_version) })
+        let times = gateway.ask(job.times()).await.ok().flatten();
+        Json(JobAnswer::not_now(&job, begin, times))
     };
     // The job may be due in a moment.
     let _seat = gateway.admission.join(&caller.name)?;
@@ -117,7 +108,7 @@ pub(crate) async fn begin(
             Claimed::Held(grant, deadline) => (grant, deadline),
             Claimed::Waiting(.., ahead) | Claimed::Refused(ahead) => {
                 let holder = locks::holder_ahead(&caller, &key, &ahead);
-                let answer = JobAnswer::not_now(&key, Begin::Running(ahead), is_version);
+                let answer = JobAnswer::not_now(&job, Begin::Running(ahead), None);
                 return Ok(Json(JobAnswer { holder, ..answer }));
             }
         };
@@ -174,6 +165,9 @@ pub(crate) struct End {
     ok: Option<bool>,
     /// The exit code, if a program was run.
     code: Option<i32>,
+    /// Whether the work still ran at a time limit of the caller. The run has then failed, whatever
+    /// `ok` says.
+    reached_max_hold: Option<bool>,
 }
 
 /// The recorded end of a run.
@@ -206,14 +200,15 @@ pub(crate) async fn end(
     let grant = locks::hold(&caller, key.clone(), &body.token)?;
     let lock = gateway.client.mutex(key.clone())?;
     let fence = Fence::new(body.fence);
-    let ending = leasehold::Job::end_detached(&lock, &grant, fence, body.ok, body.code);
-    if !gateway.ask(ending).await? {
+    let work = if body.reached_max_hold == Some(true) { WorkEnd::MaxHold } else { body.ok.into() };
+    let ending = leasehold::Job::report_detached(&lock, &grant, fence, work, body.code);
+    let Some(state) = gateway.ask(ending).await? else {
         let detail = format!(
             "the run of {key:?} has ended, or `fence` is not that of its `turn`; stop the work, \
              because another client may do it"
         );
         return Err(Problem::new(Kind::Lost, detail));
-    }
+    };
     match gateway.ask(gateway.client.release(&grant)).await {
         Ok(leasehold::Released::Held) => {
             gateway.sessions.log.released(HoldKind::Job, &caller.name, &key, grant.claim_id());
@@ -223,7 +218,8 @@ pub(crate) async fn end(
         Err(error) => tracing::debug!(%error, "the lock of a job was not released"),
     }
     gateway.sessions.end(grant.claim_id());
-    Ok(Json(Recorded { key: key.to_string(), ok: body.ok }))
+    let ok = (state != RunState::Interrupted).then_some(state == RunState::Succeeded);
+    Ok(Json(Recorded { key: key.to_string(), ok }))
 }
 
 #[cfg(test)]

@@ -1,13 +1,15 @@
 //! The blocking twins of a job and its turn.
 
+use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
 
 use leasehold_core::Fence;
-use leasehold_store::error::Result;
+use leasehold_store::error::{Error, Result};
 
 use super::runtime::{Releasing, Runtime};
 use crate::guard::Released;
-use crate::job::Run;
+use crate::job::{NoTurn, Run};
+use crate::lock::within::{self, Polled};
 
 /// The blocking twin of [`crate::Job`].
 #[derive(Debug, Clone)]
@@ -46,6 +48,27 @@ impl Job {
     /// As [`crate::Job::begin_or_wait`].
     pub fn begin_or_wait(&self) -> Result<Begin> {
         self.runtime.wait(self.job.begin_or_wait()).map(|begin| self.begun(begin))
+    }
+
+    /// As [`crate::Job::migrate`]. This method cannot interrupt `work`, so `work` should call
+    /// [`Turn::check`].
+    pub fn migrate<E: From<Error>>(
+        &self,
+        work: impl FnOnce(&Turn) -> Result<(), E>,
+    ) -> Result<bool, E> {
+        let Some(turn) = self.runtime.wait(self.job.begin_migration())? else { return Ok(false) };
+        let held = within::running(turn.guard(), Polled::by_this_thread());
+        let turn = Turn { turn, runtime: Releasing::on(&self.runtime) };
+        let working = || within::HELD.sync_scope(held, || work(&turn));
+        let ended = catch_unwind(AssertUnwindSafe(working));
+        let recorded = turn.runtime.wait(turn.turn.end_work(matches!(ended, Ok(Ok(())))));
+        crate::job::result_of_migration(ended, recorded)
+    }
+
+    /// As [`crate::Job::no_turn`].
+    #[must_use]
+    pub fn no_turn(&self, begin: &Begin) -> Option<NoTurn> {
+        self.job.no_turn(begin)
     }
 
     /// As [`crate::Job::last`].

@@ -48,7 +48,9 @@ impl Client {
     /// [health](JobStatus::health), and the reasons why jobs may be missing.
     ///
     /// The list has room for 100,000 jobs with keys of 100 bytes. A job that has had only one
-    /// version leaves the list a week after its success. It stays done.
+    /// version leaves the list a week after its success. It stays done. If the store has lost the
+    /// entry of a job, each client that asks for the job repairs it. Until then, the job is found
+    /// if `prefix` is its key, or if it has an [incident](Client::incidents).
     ///
     /// Cancel safe: it only reads.
     ///

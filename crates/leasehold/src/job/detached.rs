@@ -1,10 +1,11 @@
 //! The run of a process that has a [`Grant`] and no [`Turn`](super::Turn).
 
+use leasehold_core::job::{Outcome, Tenure, WorkEnd};
 use leasehold_core::{Fence, Provided};
 use leasehold_store::error::{ErrorKind, Result};
 
 use super::state::{self, JobState};
-use super::{Begin, Job, index};
+use super::{Begin, Job, RunState, index};
 use crate::clock;
 use crate::grant::Grant;
 use crate::lock::Lock;
@@ -85,7 +86,23 @@ impl Job {
         ok: Option<bool>,
         code: Option<i32>,
     ) -> Result<bool> {
-        let (handle, key) = (lock.handle(), lock.key());
+        Ok(Self::report_detached(lock, grant, fence, ok.into(), code).await?.is_some())
+    }
+
+    /// Like [`Job::end_detached`], for a runner that has a `max_hold` of its own. Returns the
+    /// recorded state of the run, or `None` if the hold was lost.
+    ///
+    /// Its cancel safety and its errors are those of [`Job::end_detached`].
+    pub async fn report_detached(
+        lock: &Lock,
+        grant: &Grant,
+        fence: Fence,
+        work: WorkEnd,
+        code: Option<i32>,
+    ) -> Result<Option<RunState>> {
+        // The store refuses the record if the hold is lost.
+        let Some(outcome) = Outcome::of(work, Tenure::Held) else { return Ok(None) };
+        let (handle, key, ok) = (lock.handle(), lock.key(), outcome.ok());
         let (mut state, mut reading) = records::read::<JobState>(handle, key, state::KIND).await?;
         // Another client began the run, and this read may be stale. A read after a renewal is not.
         if state.as_ref().and_then(|state| state.run().fence) < Some(fence)
@@ -97,16 +114,13 @@ impl Job {
             }
         }
         let run = state.as_ref().map(JobState::run).filter(|run| run.fence == Some(fence));
-        let Some((state, run)) = state.zip(run) else { return Ok(false) };
+        let Some((state, run)) = state.zip(run) else { return Ok(None) };
         if run.ended.is_some() {
             // The answer to an earlier request was lost.
-            return Ok(run.ok == ok);
+            return Ok((run.ok == ok).then_some(run.state));
         }
         let now = reading.at.unwrap_or_else(clock::wall);
-        let ended = match ok {
-            Some(ok) => state.ended(now, ok, code),
-            None => state.given_up(now),
-        };
+        let ended = state.ended(now, outcome, code.filter(|_| ok.is_some()));
         // The process that began the run may have stopped before it listed the job. This does not
         // wait for the list, because the caller still has to release the hold.
         drop(index::enter(handle, key, &ended, false));
@@ -117,6 +131,6 @@ impl Job {
             }
             metrics::ran(&handle.settings().groups, key, ok);
         }
-        Ok(written)
+        Ok(written.then(|| ended.run().state))
     }
 }

@@ -2,7 +2,11 @@
 
 use std::time::Duration;
 
-use super::state::RunState;
+use leasehold_core::duration::exact;
+use leasehold_core::text::{printable, quoted};
+
+use super::run::RunState;
+use super::state::Failure;
 use super::status::JobStatus;
 use crate::key_list::Listing;
 
@@ -17,7 +21,8 @@ pub enum JobHealth {
     /// See [`JobStatus::is_too_long`].
     TooLong,
     /// The last run was interrupted, or failed with tries left, and the next try is not late yet.
-    /// Also a job that has never run, until it is overdue.
+    /// Also a job that has never run, and a version that was asked for too soon, until they are
+    /// overdue.
     Retrying,
     /// An operator has [paused](crate::Client::pause_job) the job.
     Paused,
@@ -55,10 +60,11 @@ impl JobStatus {
     /// left, and if no next try began within five minutes and within its period, also after an
     /// interruption. It is also so after three more tries than the job may repeat.
     ///
-    /// Only a success ends this. After a death, a next try in the same period ends it too.
+    /// Only a success ends this. After a death, a next try in the same period ends it too. With
+    /// [`Job::alarm_after`](super::Job::alarm_after), none of this counts before that time.
     #[must_use]
     pub const fn has_failed(&self) -> bool {
-        self.lacks_success && self.pause.is_none()
+        self.failure.is_some() && self.pause.is_none()
     }
 
     /// Whether the next run should have begun. A job has time for as long as
@@ -69,9 +75,13 @@ impl JobStatus {
     /// the period than the last run began. A period of more than an hour gets an hour more, for the end of
     /// summer time. No run is expected in a period that [`Job::at_least`](super::Job::at_least) or
     /// a pause may keep from running.
+    ///
+    /// A version that was asked for too soon has five minutes from the end of this limit. With
+    /// [`Job::alarm_after`](super::Job::alarm_after), only the time without a success counts.
     #[must_use]
     pub fn is_overdue(&self) -> bool {
-        self.last.state != RunState::Running && self.has_passed(self.overdue_at)
+        let has_begun = self.last.state == RunState::Running && self.alarm_after.is_none();
+        !has_begun && self.has_passed(self.overdue_at)
     }
 
     /// Whether the job has been running for longer than
@@ -95,10 +105,101 @@ impl JobStatus {
             _ if self.has_failed() => JobHealth::Failed,
             _ if self.is_overdue() => JobHealth::Overdue,
             _ if self.is_too_long() => JobHealth::TooLong,
-            RunState::Failed | RunState::Interrupted | RunState::Missed => JobHealth::Retrying,
-            _ => JobHealth::Fine,
+            RunState::Running | RunState::Succeeded if self.postponed.is_none() => JobHealth::Fine,
+            _ => JobHealth::Retrying,
         }
     }
+
+    /// One sentence that says why the job has its [health](Self::health).
+    #[must_use]
+    pub fn health_reason(&self) -> String {
+        let last = self.last_run();
+        let span = |time: Option<Duration>| rounded(time.unwrap_or(self.now).abs_diff(self.now));
+        let (due, limit) = (span(self.due_at), span(self.overdue_at));
+        let alarm = self.overdue_at.map(|_| format!("; the alarm comes in {limit}"));
+        let postponed = self.postponed.as_ref().map(quoted);
+        let reason = match (self.health(), self.alarm_after.map(exact), postponed) {
+            (JobHealth::Paused, ..) => {
+                let by = self.pause.as_ref().map(|pause| printable(&pause.by)).unwrap_or_default();
+                format!("It raises no alarm, because {by} has paused it")
+            }
+            (JobHealth::TooLong, ..) => {
+                let limit = self.too_long_at.unwrap_or_default().saturating_sub(self.last.started);
+                format!("{last}, and is too long after {}", rounded(limit))
+            }
+            (JobHealth::Failed | JobHealth::Overdue, Some(after), _) => {
+                format!("{last}, and no run has succeeded for more than {after}")
+            }
+            (_, Some(after), _) => {
+                format!(
+                    "{last}, and only {after} without a success is an alarm; it comes in {limit}"
+                )
+            }
+            (JobHealth::Failed, ..) => format!("{last}{}", self.failure.map_or("", consequence)),
+            (JobHealth::Overdue, _, Some(version)) => {
+                format!(
+                    "The version {version} was asked for too soon, and could have run {due} ago"
+                )
+            }
+            (JobHealth::Overdue, ..) => {
+                format!(
+                    "No run has begun since the job was due {due} ago, and its limit has passed"
+                )
+            }
+            (_, _, Some(version)) => {
+                let alarm = alarm.unwrap_or_default();
+                format!("The version {version} was asked for too soon, and has not run{alarm}")
+            }
+            _ => match self.last.state {
+                RunState::Failed | RunState::Interrupted => format!(
+                    "{last}; the alarm comes unless a retry begins within five minutes of its end \
+                     and within its period"
+                ),
+                RunState::Running => match self.too_long_at {
+                    Some(_) => format!("{last}; the alarm comes in {}", span(self.too_long_at)),
+                    None => format!("{last}, and has no limit yet"),
+                },
+                _ => match alarm {
+                    Some(alarm) => format!("{last}{alarm} unless the next run begins"),
+                    None => format!("{last}, and no further run is expected"),
+                },
+            },
+        };
+        reason + "."
+    }
+
+    /// The beginning of a sentence about the last run.
+    fn last_run(&self) -> String {
+        let ago = rounded(self.now.saturating_sub(self.last.ended.unwrap_or(self.last.started)));
+        match self.last.state {
+            RunState::Running => format!("A run began {ago} ago"),
+            RunState::Succeeded => format!("The last run succeeded {ago} ago"),
+            RunState::Failed if self.last.reached_max_hold => {
+                format!("The last run reached its max_hold {ago} ago")
+            }
+            RunState::Failed => format!("The last run failed {ago} ago"),
+            RunState::Interrupted => format!("The last run was interrupted {ago} ago"),
+            RunState::Died => format!("The run that began {ago} ago died or lost its lock"),
+            RunState::Missed => "The job has never run".to_owned(),
+        }
+    }
+}
+
+/// The end of a sentence about the last run of a job that has failed.
+const fn consequence(failure: Failure) -> &'static str {
+    match failure {
+        Failure::Died => ", and no client has begun it again",
+        Failure::NoRetryLeft => ", and no retry is left",
+        Failure::RetryIsLate => ", and no retry began within five minutes and within its period",
+        Failure::TooManyTries => ", after more than three unsuccessful tries beyond its retries",
+        Failure::Earlier => ", and no run has succeeded since an earlier failure",
+    }
+}
+
+/// A time in the greatest unit of which it has at least two.
+fn rounded(time: Duration) -> String {
+    let unit = [86_400, 3600, 60].into_iter().find(|unit| time.as_secs() >= 2 * unit).unwrap_or(1);
+    exact(Duration::from_secs(time.as_secs() / unit * unit))
 }
 
 /// The result of a check of jobs, in the terms of Nagios and Icinga.

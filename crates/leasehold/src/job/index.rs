@@ -1,6 +1,8 @@
 //! The list of jobs.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
+use std::time::Duration;
 
 use futures::future::BoxFuture;
 use futures::stream::{self, StreamExt};
@@ -12,6 +14,7 @@ use super::state::{self, JobState};
 use super::status::{self, JobStatus};
 use super::{pause, seen};
 use crate::key_list::{Arrival, Gap, KeyList, Listing, or_nothing};
+use crate::recorder::incident_log;
 use crate::records::{self, AT_ONCE};
 use crate::session::Handle;
 
@@ -19,6 +22,26 @@ const JOBS: KeyList = KeyList { key: records::JOBS, kind: "jobs/1", has_left: So
 
 /// The list of the release 2145e984. No job is added to this list, and its key is not reserved.
 const FORMER: KeyList = KeyList { key: "leasehold.jobs", ..JOBS };
+
+/// How long a caller waits for the list of jobs.
+const LISTING: Duration = Duration::from_secs(1);
+/// The same for a job without success. No monitor learns of it unless the job is listed.
+const LISTING_OF_TROUBLE: Duration = Duration::from_secs(3);
+
+/// The task that adds a job to the list. It goes on if this is dropped.
+#[derive(Debug)]
+pub(super) struct Entering(JoinHandle<()>, Key);
+
+impl Entering {
+    /// Waits for a while until the job is listed, because the process may end now.
+    pub(super) async fn finish(self, is_in_trouble: bool) {
+        let Self(task, job) = self;
+        let patience = if is_in_trouble { LISTING_OF_TROUBLE } else { LISTING };
+        if tokio::time::timeout(patience, task).await.is_err() && is_in_trouble {
+            tracing::warn!(?job, "the list of jobs does not answer, so monitors may miss this run");
+        }
+    }
+}
 
 fn arrival(state: &JobState, may_have_left: bool) -> Arrival {
     let run = state.run();
@@ -32,8 +55,8 @@ pub(super) fn enter(
     job: &Key,
     state: &JobState,
     was_one_off: bool,
-) -> JoinHandle<()> {
-    JOBS.enter(handle, job, arrival(state, was_one_off))
+) -> Entering {
+    Entering(JOBS.enter(handle, job, arrival(state, was_one_off)), job.clone())
 }
 
 /// Adds a job to the list.
@@ -64,11 +87,21 @@ fn has_left(handle: &Handle, job: Key) -> BoxFuture<'_, bool> {
     })
 }
 
+/// Keys that may be those of jobs, although the list has lost them or never got them: the prefix
+/// itself, and the keys with incidents.
+async fn unlisted(handle: &Handle, prefix: &str) -> BTreeSet<String> {
+    let log = incident_log::read(handle).await.ok().and_then(|found| found.body);
+    let incidents = log.into_iter().flat_map(|log| log.incidents);
+    incidents.map(|incident| incident.key).chain([prefix.to_owned()]).collect()
+}
+
 /// The jobs whose keys begin with `prefix`.
 pub(crate) async fn list(handle: &Handle, prefix: &str) -> Result<Listing<JobStatus>> {
     let (present, gaps) = JOBS.keys(handle).await?;
     let former = or_nothing(FORMER.first_keys(handle).await)?;
-    let names = present.union(&former).filter(|name| name.starts_with(prefix));
+    let mut names = Box::pin(unlisted(handle, prefix)).await;
+    names.extend(present.union(&former).cloned());
+    let names = names.iter().filter(|name| name.starts_with(prefix));
     let keys: Vec<Key> = names.filter_map(|name| Key::new(name).ok()).collect();
     let reading = stream::iter(keys).map(|key| async move {
         // An embedded store answers without a wait, and renewals need this thread too.
@@ -77,7 +110,8 @@ pub(crate) async fn list(handle: &Handle, prefix: &str) -> Result<Listing<JobSta
     });
     let (mut reading, mut all) = (reading.buffered(AT_ONCE), Listing { found: Vec::new(), gaps });
     while let Some((found, key)) = reading.next().await {
-        let is_former = !present.contains(key.as_str());
+        let is_present = present.contains(key.as_str());
+        let is_former = !is_present && former.contains(key.as_str());
         let reason = match found {
             Ok(ListedJob::Status(mut job)) => {
                 job.last.is_former = is_former;
@@ -93,7 +127,9 @@ pub(crate) async fn list(handle: &Handle, prefix: &str) -> Result<Listing<JobSta
             }
             Ok(ListedJob::Left) => continue,
             // The list of the release 2145e984 may have jobs that a later release has forgotten.
-            Ok(ListedJob::Missing) if is_former => continue,
+            Ok(ListedJob::Missing) if !is_present => continue,
+            // Such a key may belong to a lock, an election or another user.
+            Err(error) if !is_present && !is_former && !error.is_transient() => continue,
             Ok(ListedJob::Missing) => format!(
                 "the job {key:?} has no record: the store has lost it, or an earlier release has \
                  forgotten it; its next run or `leasehold forget` ends this"
@@ -132,8 +168,6 @@ async fn read(handle: &Handle, key: &Key) -> Result<ListedJob> {
 
 #[cfg(test)]
 mod tests {
-    use std::time::Duration;
-
     use super::*;
     use crate::stores::Memory;
     use crate::{Away, Client, ErrorKind, Schedule};
@@ -148,7 +182,7 @@ mod tests {
         let job = client.job("k", Schedule::version("1").unwrap()).unwrap();
         for _ in 0..2 {
             let crate::Begin::Turn(turn) = job.begin().await.unwrap() else { panic!("not due") };
-            turn.listing.abort();
+            turn.listing.0.abort();
             turn.into_guard().release().await.unwrap();
         }
         assert_eq!(client.job_statuses("").await.unwrap().len(), 1);

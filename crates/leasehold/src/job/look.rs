@@ -2,10 +2,10 @@
 
 use std::time::Duration;
 
+use leasehold_core::job::{Purpose, Reason};
 use leasehold_core::schedule::{self as rule, Due, Period};
 use leasehold_core::{Fence, Provided, Version};
 use leasehold_store::error::Result;
-use tokio::task::JoinHandle;
 
 use super::pause::{self, Pause};
 use super::schedule::StoredPlan;
@@ -55,7 +55,7 @@ impl Job {
     }
 
     fn plan(&self) -> StoredPlan {
-        StoredPlan::new(&self.schedule, self.policy, self.too_long)
+        StoredPlan::new(&self.schedule, self.policy, self.alarms)
     }
 }
 
@@ -63,64 +63,71 @@ impl JobLook {
     /// The result if there is certainly nothing to do.
     pub(super) fn settled(&self) -> Option<Begin> {
         let run = || self.state.as_ref().map(JobState::run).unwrap_or_default();
-        match (self.due, self.pause.as_ref().filter(|pause| pause.lasts_at(self.now))) {
-            (Due::Ran, _) => Some(Begin::Ran(run())),
-            (Due::TooSoon | Due::Soon(_), _) => Some(Begin::TooSoon(run())),
-            (_, Some(pause)) => Some(Begin::Paused(pause.clone())),
-            (Due::Now, None) => None,
-            (Due::Failed, None) => Some(Begin::Failed(run())),
-            (Due::Missed, None) => Some(Begin::Missed),
-        }
+        let pause = self.lasting_pause();
+        Some(match (Reason::of(self.due, pause.is_some())?, pause) {
+            (Reason::Done, _) => Begin::Ran(run()),
+            (Reason::Paused, Some(pause)) => Begin::Paused(pause.clone()),
+            (Reason::TooSoon, _) => Begin::TooSoon(run()),
+            (Reason::Failed, _) => Begin::Failed(run()),
+            _ => Begin::Missed,
+        })
+    }
+
+    fn lasting_pause(&self) -> Option<&Pause> {
+        self.pause.as_ref().filter(|pause| pause.lasts_at(self.now))
     }
 
     pub(super) fn is_one_off(&self) -> bool {
         self.state.as_ref().is_some_and(JobState::is_one_off)
     }
 
-    /// Records the schedule of `job` if it has changed. This needs no lock: the write changes
-    /// nothing that decides about a run, and fails if a runner has written since the look.
-    pub(super) async fn replan(&self, job: &Job) {
-        let Some(state) = &self.state else { return };
-        // Hosts with different schedules that all come too late would put off the alarm for ever.
-        if self.due == Due::Missed && state.plan().has_had_no_run {
-            return;
-        }
-        let Some(state) = state.replanned(&job.schedule, job.plan(), &self.period) else { return };
-        let (provided, record) = (Provided::Unchanged(self.version), state.record());
-        if let Err(error) =
-            records::write(job.lock.handle(), job.lock.key(), provided, &record).await
-        {
-            tracing::debug!(%error, "the new schedule was not recorded");
-        }
-    }
-
-    /// Records and lists a job that has never run and is missed. With a wrong time zone, it would
-    /// be missed each time, and no monitor would know it. This needs no lock, like `replan`.
-    pub(super) async fn list_unbegun(self, job: &Job) -> Option<JoinHandle<()>> {
+    /// Records what monitors must know of a caller that may get no turn, and repairs the entry of
+    /// the job in the list. The list may have missed the job, or the store may have lost the list.
+    pub(super) async fn tell_monitors(&mut self, job: &Job, is_settled: bool) {
         let (handle, key) = (job.lock.handle(), job.lock.key());
-        if self.due != Due::Missed || self.period.begins.is_none() {
-            return None;
+        let was_one_off = self.is_one_off();
+        // This needs no lock: the write changes nothing that decides about a run, and fails if a
+        // runner has written since the look.
+        if let Some(state) = self.news(job).filter(|_| is_settled) {
+            let (provided, record) = (Provided::Unchanged(self.version), state.record());
+            match records::write(handle, key, provided, &record).await {
+                Ok(true) => self.state = Some(state),
+                Ok(false) => {}
+                Err(error) => {
+                    tracing::warn!(%error, "monitors do not learn why the job is not run")
+                }
+            }
         }
-        if let Some(state) = self.state {
-            // The client that wrote the record may have ended before it listed the job.
-            return (!state.has_run()).then(|| index::enter(handle, key, &state, false));
+        let paused = self.lasting_pause().map(JobState::only_paused);
+        let is_paused = paused.is_some();
+        let Some(state) = self.state.clone().or(paused) else { return };
+        // A turn lists its job. But a process may have died before this, and the next process may
+        // die as quickly.
+        let gets_turn = !is_settled && state.run().ended.is_some();
+        if !gets_turn && (is_paused || !state.is_over(self.now)) {
+            let is_in_trouble = is_settled && !is_paused && state.run().ok != Some(true);
+            let may_have_left = was_one_off && !state.is_one_off();
+            index::enter(handle, key, &state, may_have_left).finish(is_in_trouble).await;
         }
-        let (mut plan, owner) = (job.plan(), handle.settings().terms.owner.as_str());
-        plan.has_had_no_run = true;
-        let state = JobState::unbegun(&self.period, self.now, owner, plan);
-        let (provided, record) = (Provided::Unchanged(self.version), state.record());
-        let written = records::write(handle, key, provided, &record).await;
-        if let Err(error) = &written {
-            tracing::warn!(%error, "the missed job was not recorded, so no monitor knows it");
-        }
-        written.ok()?.then(|| index::enter(handle, key, &state, false))
     }
 
-    /// Lists a job whose last run has no end. Its process may have died before it listed the job,
-    /// and the next process may die as quickly.
-    pub(super) fn list_after_death(&self, job: &Job) -> Option<JoinHandle<()>> {
-        let state = self.state.as_ref().filter(|state| state.run().ended.is_none())?;
-        Some(index::enter(job.lock.handle(), job.lock.key(), state, state.is_one_off()))
+    /// The record with the news of a caller that has nothing to do. `None` if there is none.
+    fn news(&self, job: &Job) -> Option<JobState> {
+        let Some(state) = &self.state else {
+            // With a wrong time zone, the job would be missed each time, and no monitor would know.
+            self.period.begins.filter(|_| self.due == Due::Missed)?;
+            let (mut plan, owner) = (job.plan(), job.lock.handle().settings().terms.owner.as_str());
+            plan.has_had_no_run = true;
+            return Some(JobState::unbegun(&self.period, self.now, owner, plan));
+        };
+        match (self.due, job.schedule.version_name()) {
+            (Due::TooSoon, Some(version)) if job.purpose != Purpose::Periodic => {
+                state.postponing(version, state.run().started.saturating_add(job.policy.at_least))
+            }
+            // Hosts with different schedules that all come too late would put off the alarm for ever.
+            (Due::Missed, _) if state.plan().has_had_no_run => None,
+            _ => state.replanned(&job.schedule, job.plan(), &self.period),
+        }
     }
 
     /// The periods without a run before this one: when the first began, and their number. Nobody

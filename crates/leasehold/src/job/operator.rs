@@ -8,13 +8,19 @@ use leasehold_store::error::{ErrorKind, Result};
 use super::index;
 use super::pause::{self, Pause, PauseEnd};
 use super::state::{self, JobState};
-use crate::records;
 use crate::session::Handle;
+use crate::{clock, records};
 
 /// The record of a job. Without it the key may have a typing error, and the real job would go on.
 async fn known(handle: &Handle, job: &Key, attempt: &'static str) -> Result<JobState> {
     records::ensure_records(handle.store(), attempt, job)?;
-    let (state, _) = records::read::<JobState>(handle, job, state::KIND).await?;
+    let (state, reading) = records::read::<JobState>(handle, job, state::KIND).await?;
+    let state = if state.is_some() {
+        state
+    } else {
+        let (last, now) = (pause::last(handle, job).await?, reading.at.unwrap_or_else(clock::wall));
+        last.filter(|last| last.lasts_at(now)).as_ref().map(JobState::only_paused)
+    };
     let detail = "no job has run under this key; `leasehold jobs` lists the jobs of this store";
     state.ok_or_else(|| handle.error(ErrorKind::Invalid, attempt, detail).about(job))
 }
@@ -53,9 +59,14 @@ pub(crate) async fn pause(
 }
 
 pub(crate) async fn resume(handle: &Handle, job: &Key) -> Result<Option<Pause>> {
-    known(handle, job, "resume the job").await?;
+    let state = known(handle, job, "resume the job").await?;
     let ended = |last: Option<Pause>, now: Duration| {
         last.filter(|last| last.lasts_at(now)).map(|last| Pause { until: Some(now), ..last })
     };
-    pause::change(handle, job, ended).await
+    let ended = pause::change(handle, job, ended).await?;
+    if ended.is_some() && !state.has_run() {
+        // A job that had only its pause would be a gap in the list.
+        index::unlist(handle, job).await?;
+    }
+    Ok(ended)
 }

@@ -144,6 +144,11 @@ impl Schedule {
         }
     }
 
+    /// The name of the version; `None` for a period.
+    pub(super) fn version_name(&self) -> Option<&str> {
+        if let When::Version(name) = &self.0 { Some(name) } else { None }
+    }
+
     /// See [`Times::note`].
     pub(super) fn note(&self) -> Option<&str> {
         match &self.0 {
@@ -206,13 +211,22 @@ pub(super) struct StoredPlan {
     pub(super) retries: u32,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     too_long: Option<u64>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    alarm_after: Option<u64>,
     /// The last run had another schedule.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub(super) has_had_no_run: bool,
 }
 
+/// The limits of a job that only its health depends on.
+#[derive(Debug, Clone, Copy, Default)]
+pub(super) struct Alarms {
+    pub(super) too_long: Option<Duration>,
+    pub(super) without_success: Option<Duration>,
+}
+
 impl StoredPlan {
-    pub(super) fn new(schedule: &Schedule, policy: Policy, too_long: Option<Duration>) -> Self {
+    pub(super) fn new(schedule: &Schedule, policy: Policy, alarms: Alarms) -> Self {
         let (every, cron) = match &schedule.0 {
             When::Version(_) => (None, None),
             When::Every(every) => (Some(millis(*every)), None),
@@ -227,13 +241,14 @@ impl StoredPlan {
             late: late.map(millis),
             at_least: Some(millis(policy.at_least)).filter(|at_least| *at_least > 0),
             retries: policy.retries,
-            too_long: too_long.map(millis),
+            too_long: alarms.too_long.map(millis),
+            alarm_after: alarms.without_success.map(millis),
             has_had_no_run: false,
         }
     }
 
     pub(super) fn is_of(&self, schedule: &Schedule) -> bool {
-        let other = Self::new(schedule, Policy::default(), None);
+        let other = Self::new(schedule, Policy::default(), Alarms::default());
         (self.every, &self.cron) == (other.every, &other.cron)
     }
 
@@ -243,6 +258,10 @@ impl StoredPlan {
 
     pub(super) fn too_long(&self) -> Option<Duration> {
         self.too_long.map(Duration::from_millis)
+    }
+
+    pub(super) fn alarm_after(&self) -> Option<Duration> {
+        self.alarm_after.map(Duration::from_millis)
     }
 
     /// `None` if this build or this machine cannot read it.

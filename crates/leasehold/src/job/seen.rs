@@ -6,7 +6,8 @@ use leasehold_core::{Fence, Key};
 use leasehold_store::error::Result;
 
 use super::pause::{self, Pause};
-use super::state::{JobState, KIND, Run, RunState};
+use super::run::{Run, RunState};
+use super::state::{JobState, KIND};
 use crate::session::Handle;
 use crate::{clock, records};
 
@@ -29,21 +30,28 @@ impl SeenJob {
 
 /// The last run in the record of a job; `None` if there is none.
 pub(super) async fn last_of(handle: &Handle, key: &Key) -> Result<Option<Run>> {
-    let seen = without_pause(handle, key).await?;
+    let (seen, _) = without_pause(handle, key).await?;
     Ok(seen.filter(|seen| seen.state.has_run()).map(|seen| seen.last))
 }
 
-/// Reads a job; `None` if it has no record.
+/// Reads a job; `None` if it has no record and is not paused.
 pub(super) async fn look_at(handle: &Handle, key: &Key) -> Result<Option<SeenJob>> {
-    let (seen, pause) = futures::try_join!(without_pause(handle, key), pause::last(handle, key))?;
+    let ((seen, now), pause) =
+        futures::try_join!(without_pause(handle, key), pause::last(handle, key))?;
+    let seen = seen.or_else(|| {
+        let state = JobState::only_paused(pause.as_ref().filter(|pause| pause.lasts_at(now))?);
+        Some(SeenJob { last: state.run(), state, is_in_doubt: false, pause: None, now })
+    });
     Ok(seen.map(|seen| SeenJob { pause, ..seen }))
 }
 
-async fn without_pause(handle: &Handle, key: &Key) -> Result<Option<SeenJob>> {
+/// The job, and the time of the store.
+async fn without_pause(handle: &Handle, key: &Key) -> Result<(Option<SeenJob>, Duration)> {
     let mut without_lock = None;
     loop {
         let (state, reading) = records::read::<JobState>(handle, key, KIND).await?;
-        let Some(state) = state else { return Ok(None) };
+        let now = reading.at.unwrap_or_else(clock::wall);
+        let Some(state) = state else { return Ok((None, now)) };
         let (mut last, mut is_in_doubt) = (state.run(), false);
         if last.state == RunState::Running && without_lock == Some(last.fence) {
             last.state = RunState::Died;
@@ -59,8 +67,7 @@ async fn without_pause(handle: &Handle, key: &Key) -> Result<Option<SeenJob>> {
                 Err(error) => return Err(error),
             }
         }
-        let now = reading.at.unwrap_or_else(clock::wall);
-        return Ok(Some(SeenJob { state, last, is_in_doubt, pause: None, now }));
+        return Ok((Some(SeenJob { state, last, is_in_doubt, pause: None, now }), now));
     }
 }
 

@@ -2,10 +2,13 @@
 
 use std::time::Duration;
 
+use leasehold_core::job::Outcome;
 use leasehold_core::schedule::{LastRun, Period};
 use leasehold_core::{Fence, Record};
 use serde::{Deserialize, Serialize};
 
+use super::pause::Pause;
+use super::run::{Run, RunState};
 use super::schedule::{Schedule, StoredPlan};
 use crate::recorder::stored::StoredRun;
 use crate::records::{self, millis};
@@ -28,73 +31,15 @@ pub(super) const GRACE: Duration = Duration::from_mins(5);
 /// How long a one-off job is listed after its success.
 const LISTED: Duration = Duration::from_hours(24 * 7);
 
-/// A run of a job. Times are durations since 1970, by the store's clock if it has one.
-#[derive(Debug, Clone, PartialEq, Eq, Default)]
-#[non_exhaustive]
-pub struct Run {
-    /// The period: a version, or the milliseconds since 1970 at which the period began.
-    pub period: String,
-    /// When the period began; `None` for a version.
-    pub period_begins: Option<Duration>,
-    /// The state of the run.
-    pub state: RunState,
-    /// The client that ran the job.
-    pub owner: String,
-    /// The fence of the run.
-    pub fence: Option<Fence>,
-    /// When the run began.
-    pub started: Duration,
-    /// When the run ended; `None` while it runs, and if its runner died.
-    pub ended: Option<Duration>,
-    /// Whether the run succeeded; `None` as for `ended`, and if the run was interrupted.
-    pub ok: Option<bool>,
-    /// The exit code, if a program exited or could not start.
-    pub code: Option<i32>,
-    /// The number of the signal, if the run failed because a signal killed its program.
-    pub signal: Option<i32>,
-    /// How many runs of this period failed.
-    pub failures: u32,
-    /// When the next period begins, if there is one.
-    pub next: Option<Duration>,
-    /// Whether only the release 2145e984 has run the job, as far as the lists of jobs say.
-    #[doc(hidden)]
-    pub is_former: bool,
-}
-
-/// The state of a run.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
-#[non_exhaustive]
-pub enum RunState {
-    /// The run is under way.
-    #[default]
-    Running,
-    /// The work is done.
-    Succeeded,
-    /// The run ended, and the work is not done.
-    Failed,
-    /// The run was given up. The next client runs the job.
-    Interrupted,
-    /// The runner died or lost the lock. The next client runs the job, unless too many runners
-    /// died in a row.
+/// Why a job counts as failed.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Failure {
     Died,
-    /// Nobody ran the period. A [`Run`] has this state only if its job has never run. It then tells
-    /// of the first client that came too late.
-    Missed,
-}
-
-impl RunState {
-    /// The name in lower case: `running`, `succeeded`, `failed`, `interrupted`, `died` or `missed`.
-    #[must_use]
-    pub const fn as_str(self) -> &'static str {
-        match self {
-            Self::Running => "running",
-            Self::Succeeded => "succeeded",
-            Self::Failed => "failed",
-            Self::Interrupted => "interrupted",
-            Self::Died => "died",
-            Self::Missed => "missed",
-        }
-    }
+    NoRetryLeft,
+    RetryIsLate,
+    TooManyTries,
+    /// The job had failed before its last run, and has not succeeded since.
+    Earlier,
 }
 
 /// The record, as JSON. Times are milliseconds since 1970.
@@ -146,6 +91,14 @@ pub(super) struct JobState {
     /// The job had failed when this run began.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     failing: bool,
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    reached_max_hold: bool,
+    /// When the first run began, until one has succeeded.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    first: Option<u64>,
+    /// A version that was refused as too soon after this run, and when it may run.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    postponed: Option<(String, u64)>,
 }
 
 impl JobState {
@@ -160,8 +113,15 @@ impl JobState {
             started: millis(now),
             next: period.next.map(millis),
             plan: Some(plan),
-            ..Self::default().given_up(now)
+            ..Self::default().ended(now, Outcome::Interruption, None)
         }
+    }
+
+    /// Stands for the record of a paused job that has none. The store may have lost it, or the
+    /// release 0.1.0 has forgotten the job and left its pause.
+    pub(super) fn only_paused(pause: &Pause) -> Self {
+        let period = Period::from(pause.since, None);
+        Self::unbegun(&period, pause.since, &pause.by, StoredPlan::default())
     }
 
     /// Whether a run has begun: see [`JobState::unbegun`].
@@ -189,8 +149,9 @@ impl JobState {
         let failing = !self.period.is_empty()
             && match self.run().state {
                 RunState::Running if !is_repeated => true,
-                state => self.has_failed(state, now),
+                state => self.failure(state, now).is_some(),
             };
+        let first = self.first.or((self.started > 0).then_some(self.started));
         let mut tried = self.tried;
         tried.retain(|(version, _)| *version != period.name);
         let is_version = self.period_begins.is_none() && !self.period.is_empty();
@@ -220,6 +181,9 @@ impl JobState {
             plan: None,
             signal: None,
             failing,
+            reached_max_hold: false,
+            first: first.filter(|_| succeeded.is_none()),
+            postponed: None,
         }
     }
 
@@ -264,27 +228,48 @@ impl JobState {
         Some(Self { plan: Some(plan), ..state })
     }
 
+    /// The state with a version that may run from `from` on. `None` if nothing has changed, and
+    /// while a runner may write the record.
+    pub(super) fn postponing(&self, version: &str, from: Duration) -> Option<Self> {
+        let postponed = Some((version.to_owned(), millis(from)));
+        let is_new = self.ended.is_some() && self.postponed != postponed;
+        is_new.then(|| Self { postponed, ..self.clone() })
+    }
+
+    /// The version that was asked for too soon and has not run since, and when it may run.
+    pub(super) fn postponed(&self) -> Option<(String, Duration)> {
+        self.postponed.clone().map(|(version, from)| (version, Duration::from_millis(from)))
+    }
+
     /// See [`JobStatus::has_failed`](super::JobStatus::has_failed). `state` is that of the run.
-    pub(super) fn has_failed(&self, state: RunState, now: Duration) -> bool {
+    pub(super) fn failure(&self, state: RunState, now: Duration) -> Option<Failure> {
         let retries = self.plan().retries;
         match state {
-            RunState::Succeeded | RunState::Missed => false,
-            RunState::Died => true,
-            _ if self.failing || self.tries() > retries.saturating_add(1 + DEATHS) => true,
-            RunState::Running => false,
-            RunState::Failed if self.failures > retries => true,
+            RunState::Succeeded | RunState::Missed => None,
+            RunState::Died => Some(Failure::Died),
+            RunState::Failed if self.failures > retries => Some(Failure::NoRetryLeft),
+            _ if self.failing => Some(Failure::Earlier),
+            _ if self.tries() > retries.saturating_add(1 + DEATHS) => Some(Failure::TooManyTries),
+            RunState::Running => None,
             _ => {
                 let expected = self.ended.unwrap_or(self.started).saturating_add(millis(GRACE));
-                expected.min(self.next.unwrap_or(u64::MAX)) <= millis(now)
+                let is_late = expected.min(self.next.unwrap_or(u64::MAX)) <= millis(now);
+                is_late.then_some(Failure::RetryIsLate)
             }
         }
+    }
+
+    /// When the last success ended, or else when the first run began.
+    pub(super) fn without_success_since(&self) -> Duration {
+        self.last_success().unwrap_or(Duration::from_millis(self.first.unwrap_or(self.started)))
     }
 
     /// Whether the job has had a single version, which succeeded. The jobs of a release do not
     /// count, because their users expect them in the list.
     pub(super) const fn is_one_off(&self) -> bool {
         let is_done = self.period_begins.is_none() && matches!(self.ok, Some(true));
-        is_done && self.plan.is_some() && self.done.len() == 1 && self.tried.is_empty()
+        let is_alone = self.done.len() == 1 && self.tried.is_empty() && self.postponed.is_none();
+        is_done && is_alone && self.plan.is_some()
     }
 
     /// Whether this is a one-off job that need not be listed any more.
@@ -323,11 +308,13 @@ impl JobState {
     }
 
     /// The state when the run ended.
-    pub(super) fn ended(mut self, now: Duration, ok: bool, code: Option<i32>) -> Self {
-        (self.ended, self.ok, self.code, self.deaths) = (Some(millis(now)), Some(ok), code, 0);
-        if !ok {
+    pub(super) fn ended(mut self, now: Duration, outcome: Outcome, code: Option<i32>) -> Self {
+        (self.ended, self.ok, self.code, self.deaths) = (Some(millis(now)), outcome.ok(), code, 0);
+        self.interrupted = outcome == Outcome::Interruption;
+        self.reached_max_hold = outcome == Outcome::Overrun;
+        if self.ok == Some(false) {
             self.failures = self.failures.saturating_add(1);
-        } else if self.period_begins.is_none() {
+        } else if outcome == Outcome::Success && self.period_begins.is_none() {
             self.done.retain(|name| *name != self.period);
             self.done.push(self.period.clone());
             let forgotten = self.done.len().saturating_sub(REMEMBERED);
@@ -338,12 +325,6 @@ impl JobState {
                 *failures = (*failures).max(1);
             }
         }
-        self
-    }
-
-    /// The state when the run was given up.
-    pub(super) fn given_up(mut self, now: Duration) -> Self {
-        (self.ended, self.interrupted, self.deaths) = (Some(millis(now)), true, 0);
         self
     }
 
@@ -408,6 +389,7 @@ impl JobState {
             ok: self.ok,
             code: self.code,
             signal: self.signal,
+            reached_max_hold: self.reached_max_hold,
             failures: self.failures,
             next: self.next.map(Duration::from_millis),
             is_former: false,
@@ -424,7 +406,7 @@ impl JobState {
                 return record;
             }
             let (done, tried) = (state.done.len().div_ceil(2), state.tried.len().div_ceil(2));
-            if state.plan.take().is_some() {
+            if state.postponed.take().is_some() || state.plan.take().is_some() {
                 continue;
             }
             if done + tried == 0 {
@@ -451,7 +433,7 @@ mod tests {
             let period = Period::version(&format!("v{n}"));
             state = state.begun(&period, MINUTE, "o", Fence::new(n + 1));
             assert_eq!((state.last().ok, state.run().ended), (None, None));
-            state = state.ended(2 * MINUTE, true, Some(0));
+            state = state.ended(2 * MINUTE, Outcome::Success, Some(0));
         }
         assert!(state.is_done("v99") && state.is_done("v36") && !state.is_done("v35"));
         assert!(state.is_done("v50"));
@@ -461,7 +443,7 @@ mod tests {
     fn failures_count_within_a_period() {
         let (one, two) = (Period::from(MINUTE, None), Period::from(2 * MINUTE, None));
         let fail = |state: JobState, period| {
-            state.begun(period, MINUTE, "o", Fence::new(1)).ended(MINUTE, false, Some(3))
+            state.begun(period, MINUTE, "o", Fence::new(1)).ended(MINUTE, Outcome::Failure, Some(3))
         };
         let twice = fail(fail(JobState::default(), &one), &one);
         assert_eq!((twice.failures, twice.run().code), (2, Some(3)));
@@ -490,7 +472,7 @@ mod tests {
         // Another version does not begin anew, because two versions may die in turns.
         let other = begin(state, "v2");
         assert_eq!((other.failures, other.clone().without_runner().failures), (0, 1));
-        let ended = other.given_up(MINUTE);
+        let ended = other.ended(MINUTE, Outcome::Interruption, None);
         assert_eq!(begin(ended, "v2").without_runner().last().ok, None, "the row has ended");
     }
 
@@ -499,19 +481,20 @@ mod tests {
         let begin = |state: JobState, name: &str| {
             state.begun(&Period::version(name), MINUTE, "o", Fence::new(1))
         };
-        let failed = begin(JobState::default(), "v1").ended(MINUTE, false, None);
+        let failed = begin(JobState::default(), "v1").ended(MINUTE, Outcome::Failure, None);
         let died = begin(failed, "v2");
         let later = begin(died, "v3");
         assert_eq!((later.failures_before("v1"), later.failures_before("v2")), (1, 0));
-        let later = later.ended(MINUTE, true, None);
+        let later = later.ended(MINUTE, Outcome::Success, None);
         assert_eq!((later.failures_before("v2"), later.failures_before("v3")), (1, 0));
         let again = begin(later, "v1");
         assert_eq!((again.failures, again.failures_before("v1")), (1, 0));
-        let done = begin(again.ended(MINUTE, true, None), "v4");
+        let done = begin(again.ended(MINUTE, Outcome::Success, None), "v4");
         assert_eq!((done.failures_before("v1"), done.failures_before("v2")), (0, 1));
         // The period of a time is not a version.
         let hour = Period::from(MINUTE, None);
-        let failed = done.begun(&hour, MINUTE, "o", Fence::new(1)).ended(MINUTE, false, None);
+        let failed =
+            done.begun(&hour, MINUTE, "o", Fence::new(1)).ended(MINUTE, Outcome::Failure, None);
         assert_eq!(begin(failed, "v5").failures_before(&hour.name), 0);
     }
 
@@ -523,7 +506,8 @@ mod tests {
                 let name = format!("{}{n}", letter.repeat(125));
                 let owner = state.owner.clone();
                 state = state.begun(&Period::version(&name), MINUTE, &owner, Fence::new(1));
-                state = state.ended(MINUTE, n.is_multiple_of(2), None);
+                let outcome = [Outcome::Success, Outcome::Failure][n as usize % 2];
+                state = state.ended(MINUTE, outcome, None);
             }
             let record = state.record();
             assert!(record.value().len() <= Record::MAX_BYTES);
@@ -538,6 +522,6 @@ mod tests {
     fn a_period_as_long_as_a_record_is_forgotten() {
         let period = "v".repeat(Record::MAX_BYTES);
         let state = JobState { period, ..JobState::default() };
-        assert!(state.ended(MINUTE, true, None).record().value().len() < 1000);
+        assert!(state.ended(MINUTE, Outcome::Success, None).record().value().len() < 1000);
     }
 }

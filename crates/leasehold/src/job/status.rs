@@ -7,9 +7,10 @@ use leasehold_store::error::Result;
 
 use super::next::{self, NextPeriod};
 use super::pause::Pause;
+use super::run::{Run, RunState};
 use super::schedule::Schedule;
 use super::seen::{self, SeenJob};
-use super::state::{GRACE, Run, RunState};
+use super::state::{Failure, GRACE};
 use crate::recorder::stored::{self, StoredRun, add_run};
 use crate::session::Handle;
 
@@ -33,16 +34,21 @@ pub struct JobStatus {
     pub now: Duration,
     /// When the last run ended that succeeded.
     pub last_success: Option<Duration>,
-    /// When the period begins in which the next run is expected; `None` for a version, and during a
-    /// pause without an end.
+    /// When the period begins in which the next run is expected. `None` during a pause without an
+    /// end, and for a version, unless one was asked for [too soon](super::Begin::TooSoon).
     pub due_at: Option<Duration>,
-    /// When the job is overdue unless its next run begins; `None` as for `due_at`.
+    /// When the job is overdue unless its next run begins; `None` as for `due_at`. With
+    /// [`Job::alarm_after`](super::Job::alarm_after): unless a run succeeds.
     pub overdue_at: Option<Duration>,
     /// When the last run is too long if it still runs; `None` if nothing says how long it takes.
     pub too_long_at: Option<Duration>,
     /// The pause, while it lasts.
     pub pause: Option<Pause>,
-    pub(super) lacks_success: bool,
+    pub(super) failure: Option<Failure>,
+    /// The time of [`Job::alarm_after`](super::Job::alarm_after).
+    pub(super) alarm_after: Option<Duration>,
+    /// The version that was asked for too soon, and has not run since.
+    pub(super) postponed: Option<String>,
     /// See [`SeenJob::is_in_doubt`].
     pub(super) is_in_doubt: bool,
 }
@@ -142,15 +148,29 @@ pub(super) fn of(key: &Key, seen: SeenJob, mut stored: Vec<StoredRun>) -> JobSta
         runs.extend((count > 0).then(|| missed(from, end.min(now), count)));
     }
     let succeeded = runs.iter().filter(|run| run.state == RunState::Succeeded);
-    let longest = plan.too_long().or_else(|| longest(&last, &runs));
+    let alarm_after = plan.alarm_after();
+    let longest =
+        plan.too_long().or_else(|| longest(&last, &runs).filter(|_| alarm_after.is_none()));
+    let (postponed, from) = state.postponed().unzip();
+    // Neither a version nor a success is expected during a pause.
+    let resumed = pause.as_ref().map_or(Some(Duration::ZERO), |pause| pause.until);
+    let after = |since: Duration, limit| Some(since.max(resumed?).saturating_add(limit));
+    let overdue_at = match (alarm_after, from) {
+        (Some(limit), _) => after(state.without_success_since(), limit),
+        (None, Some(from)) => after(from, GRACE),
+        (None, None) => next.as_ref().map(|next| next.overdue_at),
+    };
+    let is_tolerated = alarm_after.is_some() && overdue_at.is_none_or(|limit| now <= limit);
     JobStatus {
         key: key.clone(),
         last_success: succeeded.filter_map(|run| run.ended).max().max(state.last_success()),
-        due_at: next.as_ref().map(|next| next.begins),
-        overdue_at: next.map(|next| next.overdue_at),
+        due_at: from.or(next.map(|next| next.begins)),
+        overdue_at,
         too_long_at: longest.map(|longest| last.started.saturating_add(longest)),
         pause: lasting,
-        lacks_success: state.has_failed(last.state, now),
+        failure: state.failure(last.state, now).filter(|_| !is_tolerated),
+        alarm_after,
+        postponed,
         is_in_doubt,
         last,
         runs,

@@ -138,6 +138,18 @@ pub(super) fn is_inside() -> bool {
     HELD.try_with(|held| held.iter().any(Held::is_around)).unwrap_or_default()
 }
 
+/// Whether the present code is inside a hold on the key of `lock`.
+pub(crate) fn holds_key_of(lock: &Lock) -> bool {
+    let has_key = |held: &Held| {
+        let key = match &held.hold.origin {
+            HoldOrigin::Guard { entry, .. } => &entry.claim.key,
+            HoldOrigin::Detached(key) => key,
+        };
+        key == lock.key() && held.is_around() && held.hold.named(lock).is_some()
+    };
+    HELD.try_with(|held| held.iter().any(has_key)).unwrap_or_default()
+}
+
 /// At most `most` of the holds around a wait for `lock`, the innermost first.
 pub(super) fn named(lock: &Lock, taken: &[Guard], most: usize) -> Vec<NamedHold> {
     let scopes = HELD.try_with(Clone::clone).unwrap_or_default();

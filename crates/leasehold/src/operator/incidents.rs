@@ -9,6 +9,8 @@ use leasehold_core::Key;
 use leasehold_store::error::{ErrorKind, Result};
 
 use crate::client::Client;
+use crate::job::{JobStatus, PastRun, RunState};
+use crate::key_list::Listing;
 use crate::operator::history::{HistoryLook, ensure_history};
 use crate::recorder::incident_log::{self, IncidentKind, LogChange, StoredIncident};
 use crate::recorder::stored::{self, HOLD_AGE, StoredHold};
@@ -98,6 +100,51 @@ impl From<StoredIncident> for Incident {
     }
 }
 
+impl Incident {
+    /// The incident of a run that ended badly. `later` has the runs after it.
+    fn of_run(job: &JobStatus, run: &PastRun, later: &[PastRun]) -> Option<Self> {
+        let kind = match run.state {
+            RunState::Failed => IncidentKind::Failed,
+            RunState::Interrupted => IncidentKind::Interrupted,
+            RunState::Died => IncidentKind::Died,
+            _ => return None,
+        };
+        let next = later.iter().find(|run| run.state != RunState::Missed).map(|run| run.started);
+        let at = run.ended.or(next).unwrap_or(job.now);
+        Some(Self {
+            kind,
+            key: job.key.to_string(),
+            owner: run.owner.clone(),
+            at,
+            after: run.ended.unwrap_or(run.started),
+            code: run.code,
+            signal: run.signal,
+            broken_by: None,
+            reason: None,
+            circle: Vec::new(),
+            earlier: 0,
+            first: at,
+        })
+    }
+
+    /// Whether this incident is that of `run`, or counts it.
+    fn tells_of(&self, run: &Self) -> bool {
+        use IncidentKind::{Broken, Died, Lost};
+        let is_alike = if run.kind == Died {
+            [Died, Lost, Broken].contains(&self.kind)
+        } else {
+            self.kind == run.kind
+        };
+        // The history times the end of a hold by another reading of the store's clock.
+        let slack = if run.kind == Died { Duration::from_secs(1) } else { Duration::ZERO };
+        let (from, until) = (self.first.min(self.after), self.at.saturating_add(slack));
+        is_alike
+            && self.key == run.key
+            && from <= run.at.saturating_add(slack)
+            && run.after <= until
+    }
+}
+
 impl Incidents {
     /// The time that an operator wants to know about, unless the operator names another one.
     pub const USUAL: Duration = Duration::from_hours(24);
@@ -137,6 +184,27 @@ impl Incidents {
         self
     }
 
+    /// Adds the bad runs of all jobs that no incident tells of. `None` if the jobs cannot be read.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_jobs(mut self, jobs: Option<&Listing<JobStatus>>) -> Self {
+        if jobs.is_none_or(|jobs| !jobs.is_complete()) {
+            self.gaps.push((Duration::MAX, "the list of jobs is incomplete, or may not be read"));
+        }
+        let oldest = self.now.saturating_sub(Duration::from_millis(HOLD_AGE));
+        let mut unreported = Vec::new();
+        for job in jobs.iter().flat_map(|jobs| &jobs.found) {
+            let runs = job.runs.iter().enumerate();
+            let bad = runs.filter_map(|(at, run)| Incident::of_run(job, run, &job.runs[at + 1..]));
+            let is_new = |run: &Incident| !self.list.iter().any(|known| known.tells_of(run));
+            unreported.extend(bad.filter(|run| oldest <= run.after && is_new(run)));
+        }
+        self.now = unreported.iter().map(|run| run.at).fold(self.now, Duration::max);
+        self.list.extend(unreported);
+        self.list.sort_by_key(|incident| incident.at);
+        self
+    }
+
     /// How far back the record reaches without a gap. It only knows of clients that keep a history.
     #[must_use]
     pub fn complete_since(&self) -> Duration {
@@ -159,9 +227,10 @@ impl Incidents {
 /// The incidents of a store: see [`ClientBuilder::history`](crate::ClientBuilder::history).
 impl Client {
     /// The dead holders, the lost and broken holds, the failed runs and the deadlocks of the last
-    /// 30 days, of all keys. Only clients that keep a history report them.
+    /// 30 days, of all keys. Only clients that keep a history report them. The bad runs that the
+    /// [jobs](Client::job_list) still know are added, in case a report was lost.
     ///
-    /// This reads six records, and looks at no more keys than four of them can list: those whose
+    /// Beside the jobs, this reads six records. It looks at no more keys than four of them can list: those whose
     /// holds lasted a second or more. So a holder that dies within its first second may be missing,
     /// and no gap says so. This waits about a second if a holder may have died just now.
     ///
@@ -187,6 +256,16 @@ impl Client {
     /// [`ErrorKind::Unsupported`] for a store that keeps no records; and if the store, or one of
     /// its shards, cannot be reached or refuses.
     pub async fn incidents(&self) -> Result<Incidents> {
+        let reported = self.reported_incidents().await?;
+        match Box::pin(self.job_list("")).await {
+            Err(error) if error.is_transient() => Err(error),
+            jobs => Ok(reported.with_jobs(jobs.as_ref().ok())),
+        }
+    }
+
+    /// [`Client::incidents`] without the jobs, for a caller that has their list already.
+    #[doc(hidden)]
+    pub async fn reported_incidents(&self) -> Result<Incidents> {
         let shards = try_join_all(self.handles().iter().map(|handle| of_a_shard(handle))).await?;
         let (now, since, budget) = (Duration::ZERO, Duration::ZERO, HistoryBudget::default());
         let mut all =

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU8, AtomicU32, AtomicU64, Ordering};
 
-use leasehold_core::{Claim, Fence, Lease, Moment, Provided, SessionId, Timing};
+use leasehold_core::{Claim, Fence, Lease, Moment, Provided, Record, SessionId, Timing};
 use parking_lot::Mutex;
 use tokio_util::sync::CancellationToken;
 use tracing::Span;
@@ -69,6 +69,16 @@ struct Owner {
     signal: Option<CancellationToken>,
     /// The span of its hold.
     traced: Option<Box<traces::HoldSpan>>,
+    run: Option<Box<JobRun>>,
+}
+
+/// The run of a job under a hold.
+#[derive(Debug)]
+struct JobRun {
+    /// The record for the signal of `max_hold`, until the session or the runner takes it.
+    overrun: Option<Record>,
+    /// Whether the loss was signalled only because the client closes.
+    is_recalled: bool,
 }
 
 impl Entry {
@@ -228,6 +238,33 @@ impl Entry {
     /// Whether the holder may still act at `now`.
     pub(crate) fn is_good(&self, now: Moment) -> bool {
         !self.is_lost() && now < self.lost_at()
+    }
+
+    /// Notes that the hold has the run of a job. The session writes `overrun` at the signal of
+    /// `max_hold`, because work that hangs reports nothing.
+    pub(crate) fn begin_run(&self, overrun: Option<Record>) {
+        self.owner.lock().run = Some(Box::new(JobRun { overrun, is_recalled: false }));
+    }
+
+    /// Only one of the session and the runner gets the record, so that it replaces no success.
+    pub(crate) fn take_overrun(&self) -> Option<Record> {
+        self.owner.lock().run.as_mut()?.overrun.take()
+    }
+
+    /// Signals the loss because the client closes. The run of a job may still record its end.
+    pub(super) fn recall(&self) {
+        let mut owner = self.owner.lock();
+        let was_held = !owner.is_lost;
+        if let Some(run) = &mut owner.run {
+            run.is_recalled = was_held;
+        }
+        drop(owner);
+        self.lose();
+    }
+
+    /// Whether this is the run of a job whose client closes, and whose lease is good at `now`.
+    pub(crate) fn is_recalled_run(&self, now: Moment) -> bool {
+        self.owner.lock().run.as_ref().is_some_and(|run| run.is_recalled) && now < self.lost_at()
     }
 
     /// Whether another task may get the hold at `now`. It needs time to work.

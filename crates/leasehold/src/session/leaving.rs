@@ -116,18 +116,27 @@ impl Shared {
 /// Releases a claim that is not renewed any more. The store may still have it, and a renewal of the
 /// session may extend it. The holder may work until its deadline.
 pub(super) async fn leave_at_deadline(shared: Arc<Shared>, entry: Arc<Entry>) {
+    if entry.capped_at() <= clock::now()
+        && let Some(record) = entry.take_overrun()
+    {
+        write_last(&shared, &entry, &record).await;
+    }
     clock::sleep_until(entry.deadline()).await;
     leave(shared, entry).await;
 }
 
 /// Writes a record if the store still has the hold, and releases the hold.
 pub(super) async fn write_and_leave(shared: Arc<Shared>, entry: Arc<Entry>, record: Record) {
-    let writing = shared.store.write(&entry.claim.key, entry.provided_held(), &record);
+    write_last(&shared, &entry, &record).await;
+    leave(shared, entry).await;
+}
+
+async fn write_last(shared: &Shared, entry: &Entry, record: &Record) {
+    let writing = shared.store.write(&entry.claim.key, entry.provided_held(), record);
     if let Err(error) = shared.answered_soon("write the record of", writing).await {
         let key = entry.claim.key.clone();
         report(move || tracing::debug!(%error, ?key, "the last record was not written"));
     }
-    leave(shared, entry).await;
 }
 
 /// Closes a session. Its claims end with it.

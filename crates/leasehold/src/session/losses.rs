@@ -5,13 +5,15 @@ use std::time::Duration;
 
 use super::reporter::report;
 use super::{Entry, Shared};
-use crate::metrics;
+use crate::{clock, metrics};
 
 /// The cause of a loss that the store tells.
 pub(super) const UNKNOWN: &str = "somebody broke the lock, or the store forgot it";
 
 /// The longest time that the end of a client leaves to the work under its guards.
 const STOPPING: Duration = Duration::from_secs(1);
+/// The same for the run of a job, which would otherwise be repeated.
+pub(super) const FINISHING: Duration = Duration::from_secs(3);
 
 /// Signals the losses, and then logs and counts the losses of holds. The loss of a place in line
 /// concerns only the waiter, who asks again. The loss of an idle hold concerns nobody.
@@ -45,8 +47,16 @@ pub(super) fn lose(shared: &Shared, entries: &[Arc<Entry>], cause: &'static str)
 }
 
 /// Waits until the work that has heard of its loss has dropped its guard, for a grace at most.
-/// Otherwise the next holder could begin before this work was even woken.
+/// Otherwise the next holder could begin before this work was even woken. Also waits for the runs
+/// of jobs to record their end.
 pub(super) async fn let_work_stop(shared: &Shared, lost: &[Arc<Entry>]) {
+    let finished = async {
+        for entry in lost {
+            while entry.is_recalled_run(clock::now()) && Arc::strong_count(entry) > 1 {
+                tokio::time::sleep(Duration::from_millis(1)).await;
+            }
+        }
+    };
     let stopped = async {
         for entry in lost.iter().filter(|entry| entry.is_held() && entry.has_signal()) {
             while Arc::strong_count(entry) > 1 {
@@ -54,5 +64,8 @@ pub(super) async fn let_work_stop(shared: &Shared, lost: &[Arc<Entry>]) {
             }
         }
     };
-    let _ = tokio::time::timeout(shared.settings.timing.grace().min(STOPPING), stopped).await;
+    let _ = tokio::join!(
+        tokio::time::timeout(FINISHING, finished),
+        tokio::time::timeout(shared.settings.timing.grace().min(STOPPING), stopped),
+    );
 }

@@ -513,11 +513,12 @@ impl SessionTask {
         let (open, entries, detached) = {
             let mut state = self.shared.state.lock();
             state.closed = true;
+            state.closes_by = clock::now() + FINISH + losses::FINISHING;
             (state.open.take(), state.entries.extract(|_| true), state.detached)
         };
         // From now on nobody watches the deadlines, so this does not wait for the last records.
         for entry in &entries {
-            entry.lose();
+            entry.recall();
         }
         // A request that is not polled any more keeps its turn at a connection, and blocks the
         // requests behind it. So each request either goes on or is dropped.

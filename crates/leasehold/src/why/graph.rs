@@ -104,10 +104,9 @@ impl WaitGraph {
         let (mut graph, mut has_listed) = (Self::default(), false);
         while !keys.is_empty() && graph.lines.len() < MOST_LINES {
             graph.load(store, keys.clone(), Duration::MAX).await?;
-            let has_inner = keys
-                .iter()
-                .filter_map(|key| graph.lines.get(key))
-                .any(|line| line.waiters.iter().any(|waiter| outer_names(waiter).next().is_some()));
+            let has_inner = keys.iter().filter_map(|key| graph.lines.get(key)).any(|line| {
+                line.waiters.iter().any(|waiter| outer_names(&waiter.owner).next().is_some())
+            });
             keys = graph.named_in(&keys);
             if has_inner && may_list && !has_listed {
                 has_listed = true;

@@ -47,7 +47,8 @@ fn inner_waits<'a>(key: &'a Key, line: &Line, board: &[Party]) -> Vec<InnerWait<
     let mut waits: Vec<_> = noticed.collect();
     let known: BTreeSet<_> = waits.iter().filter_map(|wait| wait.waiter.claim).collect();
     let others = line.waiters.iter().filter(|waiter| {
-        outer_names(waiter).next().is_some() && waiter.claim.is_none_or(|id| !known.contains(&id))
+        outer_names(&waiter.owner).next().is_some()
+            && waiter.claim.is_none_or(|id| !known.contains(&id))
     });
     let unnoticed =
         |waiter: &Party| InnerWait { key, waiter: waiter.clone(), id: waiter.claim, notice: None };
@@ -83,7 +84,7 @@ impl<'a> Waits<'a> {
         }
         let mut inside = vec![Vec::new(); all.holds.len()];
         for (at, wait) in all.inner.iter().enumerate() {
-            let runs = outer_names(&wait.waiter).filter_map(|name| of_owner.get(name));
+            let runs = outer_names(&wait.waiter.owner).filter_map(|name| of_owner.get(name));
             let named = wait.notice.iter().flat_map(|notice| &notice.within);
             let named = named.filter_map(|named| all.find(named, &wait.waiter));
             for hold in runs.flatten().copied().chain(named) {
@@ -178,7 +179,9 @@ impl<'a> Waits<'a> {
         // and if the names alone show the circle.
         let all = || members.iter().map(|(_, wait)| *wait);
         let last = all().min_by_key(|wait| (wait.waiter.age, Reverse(wait.waiter.claim)))?;
-        if last.notice.is_none() && all().all(|wait| outer_names(&wait.waiter).next().is_some()) {
+        if last.notice.is_none()
+            && all().all(|wait| outer_names(&wait.waiter.owner).next().is_some())
+        {
             return Some(last);
         }
         let willing = members.iter().filter_map(|(at, wait)| {

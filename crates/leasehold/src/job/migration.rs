@@ -1,0 +1,90 @@
+//! A migration: a call that returns only when its version is done.
+
+use std::panic::{AssertUnwindSafe, resume_unwind};
+use std::thread;
+
+use futures::FutureExt as _;
+use leasehold_core::job::Purpose;
+use leasehold_store::error::{Error, ErrorKind, Result};
+
+use super::{Begin, Job, Turn};
+use crate::lock::within::{self, Polled};
+
+/// Gives its turn back if the caller drops the migration.
+struct Unfinished(Option<Turn>);
+
+impl Drop for Unfinished {
+    fn drop(&mut self) {
+        if let (Some(turn), Ok(runtime)) = (self.0.take(), tokio::runtime::Handle::try_current()) {
+            runtime.spawn(turn.give_up());
+        }
+    }
+}
+
+impl Job {
+    /// Returns when the version of this job is done: by `work`, or by another client that this call
+    /// has waited for. The result says whether `work` ran.
+    ///
+    /// An error or a panic of `work` is recorded as a failure. If the hold is lost, the future of
+    /// `work` is dropped, as in [`Lock::run`](crate::Lock::run). For a
+    /// [retry](Job::retry_failed), call this again.
+    ///
+    /// # Cancel safety
+    ///
+    /// If the future is dropped, the future of `work` is dropped too, and the next client migrates.
+    /// So `tokio::time::timeout` limits both the wait and the work.
+    ///
+    /// # Errors
+    ///
+    /// The error of `work`. [`ErrorKind::JobFailed`] if the version has failed before.
+    /// [`ErrorKind::JobMissed`] if the job is paused, or [ran a moment ago](Job::at_least).
+    /// [`ErrorKind::Invalid`] if the job has no version. Otherwise as for [`Job::begin`] and
+    /// [`Turn::succeed`].
+    #[expect(clippy::missing_panics_doc, reason = "only a panic of `work` comes out")]
+    pub async fn migrate<E: From<Error>>(
+        &self,
+        work: impl AsyncFnOnce(&Turn) -> Result<(), E>,
+    ) -> Result<bool, E> {
+        let Some(turn) = self.begin_migration().await? else { return Ok(false) };
+        let mut unfinished = Unfinished(None);
+        let turn = &*unfinished.0.insert(turn);
+        let held = within::running(turn.guard(), Polled::ByFuture);
+        let work = AssertUnwindSafe(within::HELD.scope(held, async { work(turn).await }));
+        let ended = tokio::select! {
+            biased;
+            () = turn.guard().lost() => Ok(Err(turn.guard().loss_error().into())),
+            ended = work.catch_unwind() => ended,
+        };
+        // The work may have seen the loss through the guard.
+        let _ = turn.check();
+        let turn = unfinished.0.take().expect("only this call and the drop take the turn");
+        let recorded = turn.end_work(matches!(ended, Ok(Ok(())))).await;
+        result_of_migration(ended, recorded)
+    }
+
+    /// Waits for the turn. `None` if the version is done.
+    pub(crate) async fn begin_migration(&self) -> Result<Option<Turn>> {
+        let job = self.clone().purpose(Purpose::Migration);
+        let error = |kind, detail| job.lock.error(kind, "migrate", detail);
+        if job.schedule.version_name().is_none() {
+            let detail = "its schedule is a period; give `Schedule::version`";
+            return Err(error(ErrorKind::Invalid, detail.to_owned()));
+        }
+        match job.begin_or_wait().await? {
+            Begin::Turn(turn) => Ok(Some(turn)),
+            begin => match job.no_turn(&begin).and_then(|it| Some((it.error?, it.detail))) {
+                Some((kind, detail)) => Err(error(kind, format!("the job {detail}"))),
+                None => Ok(None),
+            },
+        }
+    }
+}
+
+/// The error or the panic of the work comes before an error of its record.
+pub(crate) fn result_of_migration<E: From<Error>>(
+    ended: thread::Result<Result<(), E>>,
+    recorded: Result<()>,
+) -> Result<bool, E> {
+    ended.unwrap_or_else(|panic| resume_unwind(panic))?;
+    Ok(recorded.map(|()| true)?)
+}

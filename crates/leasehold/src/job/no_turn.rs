@@ -1,0 +1,70 @@
+//! Why a caller gets no turn, and whether this is an error. All front ends ask here.
+
+use leasehold_core::duration::exact;
+use leasehold_core::job::Reason;
+use leasehold_store::error::ErrorKind;
+
+use super::{Begin, Job, Run, RunState};
+
+/// The meaning of a [`Begin`] without a turn.
+#[derive(Debug, Clone, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct NoTurn {
+    /// Why there is no turn.
+    pub reason: Reason,
+    /// The kind of the caller's error. `None` if it may skip the work and go on.
+    pub error: Option<ErrorKind>,
+    /// The reason and the way out, as a clause about the job: "is paused, …".
+    pub detail: String,
+}
+
+impl Job {
+    /// Decides whether the caller skips the work or fails, by its [purpose](Job::purpose). `None`
+    /// for a turn.
+    #[must_use]
+    pub fn no_turn<T>(&self, begin: &Begin<T>) -> Option<NoTurn> {
+        let (reason, detail) = match begin {
+            Begin::Turn(_) => return None,
+            Begin::Ran(_) => (Reason::Done, "has been done".to_owned()),
+            Begin::Running(_) => {
+                let detail = "is not done yet, because another client runs it or holds its key";
+                (Reason::Running, detail.to_owned())
+            }
+            Begin::TooSoon(_) => {
+                let at_least = exact(self.policy.at_least);
+                let detail = format!(
+                    "is not done, because its last success began less than {at_least} ago: ask \
+                     again later, or give a shorter `at_least`"
+                );
+                (Reason::TooSoon, detail)
+            }
+            Begin::Paused(pause) => {
+                (Reason::Paused, format!("is paused, and is not done: {:?}", pause.reason))
+            }
+            Begin::Failed(run) => (Reason::Failed, self.failed(run)),
+            Begin::Missed => {
+                let detail = "was missed: this is not its time";
+                (Reason::Missed, detail.to_owned())
+            }
+        };
+        let kind = match reason {
+            Reason::Running => ErrorKind::TimedOut,
+            Reason::Failed => ErrorKind::JobFailed,
+            _ => ErrorKind::JobMissed,
+        };
+        Some(NoTurn { reason, error: reason.is_error(self.purpose).then_some(kind), detail })
+    }
+
+    fn failed(&self, run: &Run) -> String {
+        let how = match run.state {
+            _ if self.schedule.version_name().is_some_and(|asked| asked != run.period) => "",
+            RunState::Died => " because its last runners died",
+            _ if run.reached_max_hold => " because it reached `max_hold`",
+            _ => "",
+        };
+        format!(
+            "failed{how}, and is not repeated: to run it again, use more `retries` or a new \
+             version; `leasehold forget KEY` deletes all its runs"
+        )
+    }
+}
