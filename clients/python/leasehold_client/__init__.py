@@ -13,9 +13,7 @@
     with client.job("report", cron="0 3 * * *", no_later_than=300) as turn:    # JobMissed at noon
         if turn:    # None if another machine does it
             write_report(fence=turn.fence)
-    with client.job("schema", version="v42", wait=None) as turn:    # raises JobFailed if it failed
-        if turn:
-            migrate(fence=turn.fence)
+    client.migrate("schema", "v42", alter_tables)    # returns only when v42 is done
 
 The lock is a lease. A thread renews it. If no renewal succeeds in time, the lock is lost, and
 `held.lost` (a threading.Event) is set before the lease ends.
@@ -46,12 +44,13 @@ from .errors import (
     Unsupported,
     logger,
 )
-from .holds import Held, HeldAll, Leader, Turn
+from .holds import Held, HeldAll, Leader
 from .mutex import Mutex
 from .shapes import History, JobStatus, KeyEvent, Line, Party, PastHold, PastRun
 from .steps import now as now
+from .turns import Turn
 from .version import __version__ as __version__
-from .wishes import Decision, HoldOptions, JobOptions, LockOptions, RateOptions
+from .wishes import Decision, HoldOptions, JobOptions, LockOptions, MigrationOptions, RateOptions, Skip
 
 __all__ = [
     "Block",
@@ -76,6 +75,7 @@ __all__ = [
     "Line",
     "LockOptions",
     "Lost",
+    "MigrationOptions",
     "Mutex",
     "Nested",
     "NotAcquired",
@@ -83,6 +83,7 @@ __all__ = [
     "PastHold",
     "PastRun",
     "RateOptions",
+    "Skip",
     "Stale",
     "Stream",
     "Turn",

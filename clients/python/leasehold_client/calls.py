@@ -2,16 +2,16 @@
 
 from __future__ import annotations
 
-import time
-from collections.abc import Iterable
+from collections.abc import Callable, Iterable
 from typing import TYPE_CHECKING, Any
 
-from .errors import Invalid, JobFailed, JobMissed, NotAcquired, Unavailable, Unsupported
+from .errors import Invalid, NotAcquired, Unavailable, Unsupported
 from .forks import process_id
-from .holds import Held, HeldAll, Leader, Turn
-from .outer import can_wait_for, holds_around, open_blocks, refuse_nesting
+from .holds import Held, HeldAll, Leader
+from .outer import can_wait_for, holds_around, open_blocks, refuse_nested_job, refuse_nesting
 from .process import this_process
 from .steps import Cancel, Pending, Steps, Wait, now, raise_if
+from .turns import Turn, without_turn
 from .way import Grip, Way
 from .wishes import (
     DEFAULT_TTL,
@@ -19,6 +19,7 @@ from .wishes import (
     JobWish,
     LockWish,
     RateWish,
+    Skip,
     StoreOptions,
     Terms,
     check_call,
@@ -29,10 +30,6 @@ if TYPE_CHECKING:
     import ssl
 
 STOPPING = 3.0  # seconds: how long `close` waits for the end of the blocks
-AGAIN = (
-    "to run it again, use more `retries` or a new version; "
-    "`leasehold forget KEY` deletes all its runs"
-)
 
 
 class Calls:
@@ -212,27 +209,24 @@ class Calls:
         owner: str | None = None,
         cancel: Cancel | None = None,
         max_hold: float | None = None,
+        alarm_after: float | None = None,
+        on_skip: Callable[[Skip], object] | None = None,
+        migration: bool = False,
     ) -> Steps[Turn | None]:
+        if on_skip is not None and not callable(on_skip):
+            raise TypeError(f"`on_skip` is a function, and not {type(on_skip).__name__}")
         way, _ = self._ready(key, LockWish(), wait, cancel)
+        refuse_nested_job(way, key)
         count = int(retries) if isinstance(retries, (bool, float)) and retries % 1 == 0 else retries
-        limits = (at_least or 0.0, count or 0, no_later_than, too_long_after)
-        wish = JobWish(every, cron, zone, version, *limits)
+        limits = (at_least or 0.0, count or 0, no_later_than, too_long_after, alarm_after)
+        wish = JobWish(every, cron, zone, version, *limits, migration or None)
         terms = Terms(float(ttl), owner or None, max_hold, False)
         begun = yield from way.begin(key, wish, terms, wait)
-        if not isinstance(begun, dict):
-            yield from unless_cancelled(begun, cancel)
-            turn = Turn(way, key, begun)
-            turn._cancel = cancel
-            return turn
-        if begun["outcome"] == "failed":
-            raise JobFailed(f"the job {key!r} failed, and is not repeated: {AGAIN}", answer=begun)
-        if begun["outcome"] == "missed" and isinstance(begun.get("pause"), dict):
-            said = f"the job {key!r} is paused, and is not done: {begun['pause'].get('reason')!r}"
-            raise JobMissed(said, answer=begun)
-        if begun["outcome"] == "missed":
-            said = f"the job {key!r} was missed: {why_missed(begun.get('times'))}"
-            raise JobMissed(said, answer=begun)
-        return None
+        if isinstance(begun, dict):
+            without_turn(key, begun, on_skip)
+            return None
+        yield from unless_cancelled(begun, cancel)
+        return Turn(way, key, begun, cancel, migration)
 
     def adopt(self, key: str, token: str) -> Steps[Held]:
         way, _ = self._ready(key, LockWish(), 0, None)
@@ -288,21 +282,3 @@ def unless_cancelled(grip: Grip, cancel: Cancel | None) -> Steps[None]:
     if cancel is not None and cancel.is_set():
         yield from grip.release()
         raise_if(cancel)
-
-
-def why_missed(times: object) -> str:
-    """Names the previous and the next time of a job. An older gateway does not send them."""
-    if not isinstance(times, dict):
-        return "its period began too long ago"
-
-    def shown(name: str) -> str:
-        at = times.get(name)
-        if not isinstance(at, int) or not 0 <= at < 10**14:
-            return "none"
-        return time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(at // 1000))
-
-    note = f". Note: {times['note']}" if times.get("note") else ""
-    return (
-        f"this is not its time. Previous time: {shown('previous_unix_ms')}; "
-        f"next time: {shown('next_unix_ms')} (its time zone is {times.get('zone')}){note}"
-    )

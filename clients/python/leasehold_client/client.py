@@ -10,11 +10,21 @@ from .blocks import Block, Stream, refuse_cancel, run_for_caller
 from .calls import Calls
 from .drivers import run, run_async
 from .engine import default_store
-from .holds import Held, HeldAll, Leader, Turn
+from .holds import Held, HeldAll, Leader
 from .mutex import Mutex
 from .shapes import History, JobStatus, Line, Party
-from .wishes import DEFAULT_TTL, Decision, HoldOptions, JobOptions, LockOptions, RateOptions
-from .work import decorator, finished, run_work, run_work_async
+from .turns import Turn
+from .wishes import (
+    DEFAULT_TTL,
+    Decision,
+    HoldOptions,
+    JobOptions,
+    LockOptions,
+    MigrationOptions,
+    RateOptions,
+    Skip,
+)
+from .work import decorator, finished, for_migration, run_work, run_work_async
 
 if TYPE_CHECKING:
     import ssl
@@ -91,7 +101,8 @@ class Client:
         """Ends the holds of this client. A later call connects again.
 
         The holds are lost first, so their blocks are cancelled or get Lost. Blocks of other threads
-        and tasks have three seconds to end. Then all holds are released."""
+        and tasks have three seconds to end, and a job that finishes in this time is recorded. Then
+        all holds are released."""
         run(self._calls.close(), None, True)
 
     async def close_async(self) -> None:
@@ -320,8 +331,8 @@ class Client:
         return Stream(lambda: self._calls.about(key).follow(key, True), cancel)
 
     def job(self, key: str, **options: Unpack[JobOptions]) -> Block[Turn | None]:
-        """Runs a `with` block as a job, with a `Turn`, or with None if the work is done or another
-        client does it. The options are those of `begin`, and so are the errors. An exception in the
+        """Runs a `with` block as a job, with a `Turn`, or with None if the caller skips the work.
+        The options are those of `begin`, and so are the errors. An exception in the
         block is a failure. A block cannot run twice: for `retries`, use `run_job`."""
         return Block(self._calls.begin, (key,), options)
 
@@ -339,9 +350,34 @@ class Client:
         """`run_job` for asyncio."""
         return bool(await run_work_async(self._calls, key, work, options))
 
+    def migrate(
+        self,
+        key: str,
+        version: str,
+        work: Callable[[Turn], object],
+        **options: Unpack[MigrationOptions],
+    ) -> bool:
+        """Returns only when the version is done: by `work(turn)`, or by another client that this
+        call has waited for. The result says whether the work was done here.
+
+        The options are those of `begin`, but `wait` is None by default. If another client still
+        runs the job at its end, this raises NotAcquired. The other errors are those of `run_job`.
+        """
+        return bool(run_work(self._calls, key, work, for_migration(version, options)))
+
+    async def migrate_async(
+        self,
+        key: str,
+        version: str,
+        work: Callable[[Turn], Awaitable[object]],
+        **options: Unpack[MigrationOptions],
+    ) -> bool:
+        """`migrate` for asyncio."""
+        return bool(await run_work_async(self._calls, key, work, for_migration(version, options)))
+
     def once(self, key: str | Callable[..., str], **options: Unpack[JobOptions]) -> JobDecorator:
-        """A decorator: a call runs the function as in `run_job`, and returns None if the work is
-        done or another client does it. `key` may be a function of the same arguments."""
+        """A decorator: a call runs the function as in `run_job`, and returns None if it skips the
+        work, also while another client runs it. `key` may be a function of the same arguments."""
 
         def call(key: str, work: Callable[[], Any]) -> Any:
             return next(iter(run_work(self._calls, key, lambda _: work(), options)), None)
@@ -369,12 +405,14 @@ class Client:
         owner: str | None = None,
         cancel: threading.Event | None = None,
         max_hold: float | None = None,
+        alarm_after: float | None = None,
+        on_skip: Callable[[Skip], object] | None = None,
     ) -> Turn | None:
-        """Begins a job. Returns a `Turn`, or None if the work is done or another client does it.
-        With `version` and `wait=None`, None means that the version is done.
+        """Begins a job. Returns a `Turn`, or None if the caller skips the work: it is done, another
+        client runs it, or its period is paused or too soon. To rely on a version, use `migrate`.
 
-        Raises JobFailed if the job failed and is not repeated, and JobMissed if it was missed.
-        A job that an operator has paused returns None, but a paused `version` raises JobMissed.
+        Raises JobFailed if the job failed and is not repeated. Raises JobMissed if it was missed,
+        or if its `version` is paused or too soon. Raises Nested inside a block that holds the key.
 
         every    seconds of a period, `cron` (with `zone`) the times, or `version` a name: at most
                  one run succeeds in each period or for each version, while the store keeps the
@@ -386,10 +424,14 @@ class Client:
                  first call at noon runs the job of the night. `leasehold once --cron` has 300
         too_long_after
                  seconds after which monitors report a run as too long. The run goes on
+        alarm_after
+                 seconds without a success after which monitors raise an alarm, and not before
+        on_skip  is called with a `Skip`, which says why, before the call returns None
         wait     seconds to wait while another client runs the job; None waits for ever, also
                  through trouble
         cancel   an event that ends the wait with Cancelled. If it is set while the work runs, an
-                 exception of the work is not a failure, and the next client runs the job
+                 exception of the work is not a failure, and the next client runs the job. So work
+                 that stops early must raise an exception
         The others are as in `leasehold once --help`.
         """
         steps = self._calls.begin(
@@ -407,6 +449,8 @@ class Client:
             owner=owner,
             cancel=cancel,
             max_hold=max_hold,
+            alarm_after=alarm_after,
+            on_skip=on_skip,
         )
         return run_for_caller(steps, cancel)
 

@@ -38,7 +38,8 @@ class NotAcquired(Error):
 
 
 class Nested(NotAcquired):
-    """An outer block of the same thread or task holds the key, so the wait would never end."""
+    """An outer block of the same thread or task holds the key, so the wait would never end, or the
+    job would never run."""
 
 
 class Deadlock(NotAcquired):
@@ -63,8 +64,8 @@ class JobFailed(Error):
 
 
 class JobMissed(Error):
-    """The period began too long ago, and the job has had no run in it. `answer["times"]` has the
-    previous and the next time of the job."""
+    """The job is not done, and may not begin. `answer["reason"]` says whether it was "missed", or
+    its version is "paused" or "too_soon". `answer["times"]` has the times of a missed job."""
 
 
 class Invalid(Error):
@@ -90,6 +91,9 @@ class Disagrees(Error):
 KINDS: dict[str, type[Error]] = {
     "held": NotAcquired,
     "deadlock": Deadlock,
+    "nested": Nested,
+    "job-failed": JobFailed,
+    "job-missed": JobMissed,
     "lost": Lost,
     "stale": Stale,
     "invalid": Invalid,

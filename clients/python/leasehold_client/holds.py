@@ -1,8 +1,7 @@
-"""Holds: a lock, several locks, an office, and the run of a job."""
+"""Holds: a lock, several locks, and an office."""
 
 from __future__ import annotations
 
-import signal
 import threading
 import weakref
 from collections.abc import Callable
@@ -10,12 +9,12 @@ from types import TracebackType
 from typing import Any, TypeVar
 
 from .drivers import abandon, need_asyncio, run, run_async
-from .errors import Error, Invalid, Lost
+from .errors import Cancelled, Error, Invalid, Lost
 from .forks import process_id
 from .outer import caller, note_block
 from .process import this_process
 from .statements import statement_of, watched
-from .steps import Cancel, Pending, Steps, call_soon, running_task
+from .steps import Pending, Steps, call_soon, running_task
 from .way import Grip, Way
 
 Hold = TypeVar("Hold", bound="Held")
@@ -28,6 +27,8 @@ class Held:
     _is_released = False
     #: Whether the end of its client, or of the program, has taken the hold away.
     _is_recalled = False
+    #: Whether the work may know of a loss, and so may have returned early.
+    _may_have_heard = False
     #: The thread or task whose block has the hold.
     _runner: weakref.ref[Any] | None = None
     #: Calls back if the `with` statement ends before the hold.
@@ -81,6 +82,7 @@ class Held:
         traceback: TracebackType | None,
     ) -> None:
         interruption, self._interruption = self._interruption, None
+        self._may_have_heard |= interruption is not None and interruption.has_cancelled
         is_lost = interruption is not None and interruption.end(error)
         await run_async(self._leave(error), True)
         if is_lost:
@@ -91,6 +93,7 @@ class Held:
     def lost(self) -> threading.Event:
         """Set when the lock is lost, before the lease runs out. If an operator broke the lock, or
         the store forgot it, others may have it up to a renewal (a third of the TTL) earlier."""
+        self._may_have_heard = True
         lost: threading.Event = self._lost or vars(self).setdefault("_lost", LossEvent(self))
         if not self._is_over():
             self._grip.watch(self._lose)
@@ -102,7 +105,10 @@ class Held:
     def remaining(self) -> float:
         """The seconds until the loss, if no renewal succeeds; 0 if the lock is lost or released,
         and in a forked child."""
-        return 0.0 if self._is_recalled or self._is_over() else self._grip.remaining()
+        if self._is_recalled:
+            self._may_have_heard = True
+            return 0.0
+        return 0.0 if self._is_over() else self._grip.remaining()
 
     def check(self) -> None:
         """Raises Lost unless the lock is still held. Cheap: it asks nobody but the clock.
@@ -112,6 +118,7 @@ class Held:
         if process_id() != self._process:
             raise Lost(f"the lock on {self.key!r} belongs to the parent of this process")
         if self._is_recalled:
+            self._may_have_heard = True
             raise self._recall_error()
         if self._is_released:
             raise Lost(f"the lock on {self.key!r} was released: do nothing more under it")
@@ -210,14 +217,8 @@ class Held:
         """Ends the hold after its block."""
         was_released = self._is_released
         try:
-            if not self._is_recalled:
-                yield from self._finish(error)
-            elif process_id() == self._process:
-                yield from self._release()
-                self._keeper.stop_if_ending()
-                if error is None:
-                    raise self._recall_error()
-        except Error:
+            yield from self._finish(error)
+        except (Error, Cancelled):
             # The end of the program may overtake the release of a daemon thread.
             self._keeper.stop_if_ending()
             raise
@@ -229,7 +230,12 @@ class Held:
             self._runner = None
 
     def _finish(self, error: BaseException | None) -> Steps[None]:
-        if not self._is_over():
+        if self._is_recalled and process_id() == self._process:
+            yield from self._release()
+            self._keeper.stop_if_ending()
+            if error is None:
+                raise self._recall_error()
+        elif not self._is_over():
             self._forget()
             if not (yield from self._grip.release()) and error is None:
                 raise Lost(f"the lock on {self.key!r} was lost before the end of its block")
@@ -258,6 +264,10 @@ class Interruption:
         self._users: weakref.WeakSet[Any] | None = None
         self._cancelled: dict[Any, int] | None = None
         self.add(maker)
+
+    @property
+    def has_cancelled(self) -> bool:
+        return bool(self._cancelled)
 
     def add(self, task: Any) -> None:
         if task is not None and task is not self._task and task.get_loop() is self.loop:
@@ -341,78 +351,3 @@ class Leader(Held):
         """`proclaim` for asyncio."""
         self.check()
         await run_async(self._grip.proclaim(note))
-
-
-class Turn(Held):
-    """The run of a job. Say how it ended: `succeed`, `fail`, or `release` to give it back."""
-
-    _cancel: Cancel | None = None
-    _recorded: bool | None = None
-
-    def succeed(self) -> None:
-        """Records that the work is done. Raises Lost if another client may also do it."""
-        run(self._end(True, None), None, True)
-
-    async def succeed_async(self) -> None:
-        """`succeed` for asyncio."""
-        await run_async(self._end(True, None), True)
-
-    def fail(self, code: int | None = None) -> None:
-        """Records that the work failed, with the exit code of a program."""
-        run(self._end(False, code), None, True)
-
-    async def fail_async(self, code: int | None = None) -> None:
-        """`fail` for asyncio."""
-        await run_async(self._end(False, code), True)
-
-    def _finish(self, error: BaseException | None) -> Steps[None]:
-        if self._is_over():
-            return
-        if error is None:
-            yield from self._end(True, None)
-            return
-        # A program that is asked to end has not failed, and neither has work that lost its lock:
-        # the next client runs the job.
-        is_stopped = self.remaining() <= 0.0 or (self._cancel is not None and self._cancel.is_set())
-        code = exit_code_of(error)
-        if is_stopped or (code is None and not isinstance(error, Exception)):
-            yield from self._release()
-            return
-        try:
-            yield from self._end(code == 0, code)
-        except Error:
-            if code == 0:  # the program must not report a success that nobody knows of
-                raise
-
-    def _end(self, ok: bool, code: int | None) -> Steps[None]:
-        if process_id() != self._process:
-            raise Error("the run belongs to the parent of this process, which has to end it")
-        if self._recorded is ok:
-            return
-        if self._is_recalled:
-            yield from self._release()
-            raise self._recall_error()
-        if self._is_released:
-            raise Lost(f"the run of {self.key!r} has ended already")
-        self._forget()
-        yield from self._grip.end(ok, code)
-        self._recorded = ok
-
-
-def exit_code_of(error: BaseException) -> int | None:
-    """The code of `sys.exit`. None if a signal handler called it: the work was interrupted then,
-    and gunicorn, for one, exits with 0."""
-    if not isinstance(error, SystemExit):
-        return None
-    handlers = set()
-    for number in signal.valid_signals():
-        handler: Any = signal.getsignal(number)
-        handlers.add(getattr(getattr(handler, "func", handler), "__code__", None))
-    place = error.__traceback__
-    while place is not None:
-        if place.tb_frame.f_code in handlers:
-            return None
-        place = place.tb_next
-    if error.code is None:
-        return 0
-    return error.code & 0xFF if isinstance(error.code, int) else 1

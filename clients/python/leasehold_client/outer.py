@@ -55,6 +55,17 @@ def refuse_nesting(way: Way, key: str, wish: LockWish) -> None:
                 )
 
 
+def refuse_nested_job(way: Way, key: str) -> None:
+    """Raises Nested if an outer block holds the key. The job would count as running elsewhere."""
+    for _, held, _ in open_blocks():
+        is_held = not held._is_over() and key in getattr(held, "fences", (held.key,))
+        if is_held and held._way.name == way.name:
+            raise Nested(
+                f"the job {key!r} is nested in a block that holds its key, so it would never run: "
+                "give the job another key"
+            )
+
+
 def waits_for(outer: Any, inner: Any) -> bool:
     """Whether a thread or task is `inner`, or awaits it: directly, by `gather`, or through other
     tasks. asyncio has no public way to tell, and without its fields the answer is no."""

@@ -83,6 +83,8 @@ class JobStatus(JobHead, total=False):
     """A job with its last run. A gateway of an earlier release lacks these further fields."""
 
     health: str
+    #: One sentence that says why the job has this health.
+    health_reason: str
     last_success_unix_ms: int
     pause: JobPause
     due_unix_ms: int

@@ -41,17 +41,32 @@ class LockOptions(HoldOptions, total=False):
     detached: bool
 
 
-class JobOptions(TermOptions, total=False):
+class Skip(NamedTuple):
+    """Why a call got no turn and no error."""
+
+    #: Only "done" says that the work is done.
+    reason: Literal["done", "running", "too_soon", "paused"]
+    message: str
+
+
+class MigrationOptions(TermOptions, total=False):
+    """The options of `migrate`."""
+
+    at_least: float
+    retries: int
+    too_long_after: float | None
+    alarm_after: float | None
+
+
+class JobOptions(MigrationOptions, total=False):
     """The options of `begin`."""
 
     every: float | None
     cron: str | None
     zone: str | None
     version: str | None
-    at_least: float
-    retries: int
     no_later_than: float | None
-    too_long_after: float | None
+    on_skip: Callable[[Skip], object] | None
 
 
 class RateOptions(TypedDict, total=False):
@@ -97,11 +112,14 @@ class JobWish(NamedTuple):
     retries: int
     no_later_than: float | None
     too_long_after: float | None
+    alarm_after: float | None
+    migration: bool | None
 
     def request(self, millis: Callable[[float], int | None]) -> dict[str, Any]:
         """The fields that are given. An older gateway refuses a field that it does not know."""
         fields = {name: value for name, value in self._asdict().items() if value is not None}
-        for name in fields.keys() & {"every", "at_least", "no_later_than", "too_long_after"}:
+        times = {"every", "at_least", "no_later_than", "too_long_after", "alarm_after"}
+        for name in fields.keys() & times:
             fields[f"{name}_ms"] = millis(fields.pop(name))
         return fields
 

@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING, Any, Protocol, TypeVar, overload
 from .blocks import Block, refuse_cancel
 from .calls import Calls
 from .errors import JobFailed, JobMissed
-from .holds import Turn
+from .turns import Turn
 
 if TYPE_CHECKING:
     from typing_extensions import ParamSpec
@@ -94,6 +94,11 @@ async def run_work_async(
                 return [done]
         except Exception as error:
             failure, left = after_failure(error, turn, failure, left)
+
+
+def for_migration(version: str, options: Any) -> dict[str, Any]:
+    """The options of `begin` for `migrate`."""
+    return {"wait": None, **options, "version": version, "migration": True}
 
 
 def after_failure(

@@ -7,7 +7,7 @@ import threading
 from collections.abc import Callable
 
 from ..background import background
-from ..errors import Answer, Error, Lost, error_of
+from ..errors import Answer, Error, Invalid, Lost, error_of
 from ..steps import LOOK, Pause, Signal, Steps, Wait, now
 from ..wishes import Terms
 from .answers import has_fields
@@ -62,8 +62,7 @@ class Lease:
         ours = self.left() > 0.0
         try:
             if self._ends_by.startswith("jobs"):
-                # Work that hangs has failed. Otherwise it would hang on each machine in turn.
-                yield from self._record(False if self.is_used_up() else None, None, 5.0)
+                yield from self._record(None, None, 5.0)
                 return ours
             answer = yield from self._insist({}, 2.0, min(self.deadline, now() + 5.0))
         except Error as error:
@@ -74,13 +73,24 @@ class Lease:
         return self._record(ok, code, self.ttl)
 
     def _record(self, ok: bool | None, code: int | None, longest: float) -> Steps[None]:
-        body = {"fence": self.fence, "ok": ok, "code": code}
+        body: Answer = {"fence": self.fence, "ok": ok, "code": code}
+        if is_used_up := self.is_used_up():
+            body.update(ok=False, code=None, reached_max_hold=True)
+        left = min(self.deadline - now(), 5.0) if is_used_up else self.left()
+        patience, until = min(ANSWER, longest), now() + min(left, longest)
         try:
-            yield from self._insist(body, min(ANSWER, longest), now() + min(self.left(), longest))
+            try:
+                yield from self._insist(body, patience, until)
+            except Invalid:
+                if not body.pop("reached_max_hold", False):
+                    raise
+                yield from self._insist(body, patience, until)  # a gateway of 0.2.0
         except Error as error:
             if error.status in SETTLED and error.status != 410:
                 raise
             raise Lost(str(error), error.status, error.answer) from None
+        if is_used_up and ok:
+            raise Lost(f"the job {self.key!r} has reached its `max_hold`, so it has failed")
 
     def _insist(self, body: Answer, patience: float, until: float) -> Steps[Answer]:
         """Ends the hold. It is renewed meanwhile, because thousands may end at the same time."""

@@ -1,0 +1,55 @@
+"""Whether a signal may have caused an exit.
+
+A handler of TERM often calls `sys.exit(0)`, or sets a flag that leads there. Only the wakeup
+descriptor tells that a handler has run, whatever the handler is and does.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import os
+import signal
+
+from .forks import process_id
+from .steps import poll_sockets
+
+#: The pipe of each process. It is never closed, because a library may restore its descriptor.
+WAKEUPS: dict[int, tuple[int, int]] = {}
+
+
+def has_handlers() -> bool:
+    handlers = (signal.getsignal(number) for number in signal.valid_signals())
+    return any(callable(it) and it is not signal.default_int_handler for it in handlers)
+
+
+class SignalWatch:
+    """Watches the main thread of a program that has no handlers yet. Otherwise a signal may have
+    come before, or the descriptor may be in use."""
+
+    def __init__(self) -> None:
+        self._pipe: tuple[int, int] | None = None
+        self._previous = -1
+        if os.name != "posix" or has_handlers():
+            return
+        with contextlib.suppress(OSError, ValueError):  # another thread or interpreter
+            reader, writer = WAKEUPS.get(process_id()) or WAKEUPS.setdefault(process_id(), os.pipe())
+            os.set_blocking(writer, False)
+            self._previous = signal.set_wakeup_fd(writer, warn_on_full_buffer=False)
+            if self._previous not in (-1, writer):
+                signal.set_wakeup_fd(self._previous)
+                return
+            self._pipe = (reader, writer)
+
+    def end(self) -> bool:
+        """Returns whether it is certain that the program has handled no signal."""
+        pipe, self._pipe = self._pipe, None
+        if pipe is None:
+            return False
+        try:
+            present = signal.set_wakeup_fd(self._previous, warn_on_full_buffer=False)
+            if present != pipe[1]:
+                signal.set_wakeup_fd(present)
+                return False
+        except (OSError, ValueError):  # the block ends in another thread
+            return False
+        return not poll_sockets([(pipe[0], False)], 0.0)

@@ -1,0 +1,128 @@
+"""The run of a job. It reports how its work ended, and the engine or the gateway decides."""
+
+from __future__ import annotations
+
+import weakref
+from collections.abc import Callable
+from typing import Any
+
+from .drivers import run, run_async
+from .errors import KINDS, Answer, Cancelled, Error, Lost
+from .forks import process_id
+from .holds import Held
+from .outer import caller
+from .signals import SignalWatch
+from .steps import Cancel, Steps
+from .way import Grip, Way
+from .wishes import Skip
+
+
+class Turn(Held):
+    """The run of a job. Say how it ended: `succeed`, `fail`, or `release` to give it back."""
+
+    _recorded: bool | None = None
+    _signals: SignalWatch | None = None
+
+    def __init__(
+        self, way: Way, key: str, grip: Grip, cancel: Cancel | None, is_migration: bool
+    ) -> None:
+        self._cancel, self._is_migration = cancel, is_migration
+        # `close` waits for the end of a run, also without a block.
+        self._runner = weakref.ref(caller())
+        super().__init__(way, key, grip)
+
+    def succeed(self) -> None:
+        """Records that the work is done. Raises Lost if another client may also do it."""
+        run(self._end(True, None), None, True)
+
+    async def succeed_async(self) -> None:
+        """`succeed` for asyncio."""
+        await run_async(self._end(True, None), True)
+
+    def fail(self, code: int | None = None) -> None:
+        """Records that the work failed, with the exit code of a program."""
+        run(self._end(False, code), None, True)
+
+    async def fail_async(self, code: int | None = None) -> None:
+        """`fail` for asyncio."""
+        await run_async(self._end(False, code), True)
+
+    def _enter(self, runner: Any, options: dict[str, Any] | None) -> None:
+        super()._enter(runner, options)
+        self._signals = SignalWatch()
+
+    def _release(self) -> Steps[bool]:
+        try:
+            return (yield from super()._release())
+        finally:
+            self._runner = None
+
+    def _finish(self, error: BaseException | None) -> Steps[None]:
+        is_unsignalled = self._signals is not None and self._signals.end()
+        if process_id() != self._process or self._recorded:
+            return
+        is_cancelled = self._cancel is not None and self._cancel.is_set()
+        if self._is_released:
+            if error is None and self._is_recalled:
+                yield from super()._finish(error)
+            if error is None and self._is_migration:
+                raise Lost(f"the run of {self.key!r} has ended without a success")
+        elif error is None:
+            yield from self._returned(is_cancelled)
+        else:
+            code = exit_code_of(error) if is_unsignalled else None
+            is_own = code is not None or isinstance(error, Exception)
+            if is_cancelled or self._is_lost() or not is_own:
+                yield from super()._finish(error)
+                return
+            try:
+                yield from self._end(code == 0, code)
+            except Error:
+                if code == 0:  # the program must not report a success that nobody knows of
+                    raise
+
+    def _returned(self, is_cancelled: bool) -> Steps[None]:
+        """Work that has heard a request to stop may have returned early."""
+        if self._grip.remaining() <= 0.0 or (self._is_recalled and self._may_have_heard):
+            yield from super()._finish(None)
+        elif is_cancelled and self._is_migration:
+            yield from self._release()
+            raise Cancelled(f"the migration {self.key!r} was cancelled, and is not done")
+        else:
+            yield from self._end(True, None)
+
+    def _end(self, ok: bool, code: int | None) -> Steps[None]:
+        if process_id() != self._process:
+            raise Error("the run belongs to the parent of this process, which has to end it")
+        if self._recorded is ok:
+            return
+        if self._is_released:
+            ended = Lost(f"the run of {self.key!r} has ended already")
+            raise self._recall_error() if self._is_recalled else ended
+        self._forget()
+        try:
+            yield from self._grip.end(ok, code)
+        finally:
+            self._runner = None
+        self._recorded = ok
+
+
+def exit_code_of(error: BaseException) -> int | None:
+    """The code of `sys.exit`; None for another exception."""
+    if not isinstance(error, SystemExit):
+        return None
+    if error.code is None:
+        return 0
+    return error.code & 0xFF if isinstance(error.code, int) else 1
+
+
+def without_turn(key: str, answer: Answer, on_skip: Callable[[Skip], object] | None) -> None:
+    """Does what the answer to `begin` says: raises its error, or skips."""
+    # A gateway of 0.2.0 sends only the outcome.
+    outcome = answer["outcome"]
+    message = str(answer.get("message") or f"the job {key!r} is not run: {outcome}")
+    usual = "skip" if outcome in ("ran", "running", "too_soon", "paused") else "error"
+    if answer.get("action", usual) != "skip":
+        raise KINDS.get(str(answer.get("error", f"job-{outcome}")), Error)(message, answer=answer)
+    if on_skip is not None:
+        on_skip(Skip(answer.get("reason", "done" if outcome == "ran" else outcome), message))
