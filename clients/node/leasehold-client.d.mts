@@ -46,7 +46,10 @@ export class Disagrees extends LeaseholdError {}
 /** The job failed, and is not repeated in this period or for this version. */
 export class JobFailed extends LeaseholdError {}
 
-/** The period began too long ago, and the job has had no run in it. */
+/**
+ * The job is not done, and may not begin. `answer.reason` says whether it was "missed", or its
+ * version is "paused" or "too_soon".
+ */
 export class JobMissed extends LeaseholdError {}
 
 /** A clock that nobody sets and that also counts the time that the machine sleeps. */
@@ -160,8 +163,25 @@ export interface JobOptions extends Omit<HoldOptions, "failOnDeadlock"> {
   noLaterThan?: number;
   /** Monitors report a run that takes longer than this. The run goes on. */
   tooLongAfter?: number;
+  /** Monitors raise an alarm only if no run has succeeded for this time. */
+  alarmAfter?: number;
   /** How long to wait while another client runs the job, also through trouble. Default: 0. */
   wait?: number;
+  /** Is told why a call skips the work, before the call returns. */
+  onSkip?: (skip: Skip) => void;
+}
+
+/** The options of `migrate`. Its `wait` has no end by default. */
+export type MigrationOptions = Omit<
+  JobOptions,
+  "every" | "cron" | "version" | "zone" | "noLaterThan" | "onSkip"
+>;
+
+/** Why a call got no turn and no error. */
+export interface Skip {
+  /** Only "done" says that the work is done. */
+  reason: "done" | "running" | "too_soon" | "paused";
+  message: string;
 }
 
 /**
@@ -284,12 +304,14 @@ export interface Job {
   // A gateway of an earlier release lacks the next fields.
   /** The worst that applies. */
   health?: "failed" | "overdue" | "too_long" | "retrying" | "paused" | "fine";
+  /** One sentence that says why the job has its health. */
+  health_reason?: string;
   /** While an operator has paused the job. */
   pause?: { by: string; reason: string; since_unix_ms: number; until_unix_ms: number | null };
   /** When the next run is expected. */
   due_unix_ms?: number;
   last_success_unix_ms?: number;
-  /** From when the job counts as overdue. A version never does. */
+  /** From when the job counts as overdue. */
   overdue_unix_ms?: number;
   /** The oldest comes first. */
   runs?: PastRun[];
@@ -471,9 +493,11 @@ export class Client {
   /** Yields the present holders and waiters and then every change. Begins anew after a break. */
   events(key: string, options?: { signal?: AbortSignal }): AsyncGenerator<LockEvent, never>;
   /**
-   * Begins a job. Returns null if the work is done or another client does it. Throws JobFailed if
-   * the job failed and is not repeated, and JobMissed if it was missed. A job that an operator has
-   * paused is skipped, but a paused `version` throws JobMissed.
+   * Begins a job. Returns null if the caller skips the work: it is done, another client runs it, or
+   * its period is paused or too soon. To rely on a version, use `migrate`.
+   *
+   * Throws JobFailed if the job failed and is not repeated. Throws JobMissed if it was missed, or
+   * if its `version` is paused or too soon. Throws Nested inside a block that holds the key.
    */
   begin(key: string, options: JobOptions): Promise<Turn | null>;
   /**
@@ -485,6 +509,17 @@ export class Client {
     key: string,
     work: (turn: Turn) => Promise<unknown> | unknown,
     options: JobOptions,
+  ): Promise<boolean>;
+  /**
+   * Returns only when the version is done: by `work`, or by another client that this call has
+   * waited for. The result says whether the work was done here. Throws NotAcquired if another
+   * client still runs the job at the end of `wait`, and otherwise as `withJob` does.
+   */
+  migrate(
+    key: string,
+    version: string,
+    work: (turn: Turn) => Promise<unknown> | unknown,
+    options?: MigrationOptions,
   ): Promise<boolean>;
   /** The jobs whose keys begin with `prefix`, each with its health and its last runs. */
   jobs(prefix?: string): Promise<Job[]>;

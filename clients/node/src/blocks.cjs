@@ -11,7 +11,7 @@ const { AsyncLocalStorage } = builtin("async_hooks");
  * @property {string} store The name of the way.
  * @property {import("./way.js").Lease[]} leases
  * @property {import("./way.js").LockOptions} options
- * @property {unknown} held The value that the work got.
+ * @property {{ _isRecalled: boolean }} held The value that the work got.
  * @property {boolean} isJob
  * @property {boolean} [hasEnded]
  */
@@ -72,6 +72,13 @@ function holdsAround(store) {
 /** Calls code that is no part of the block whose timer happens to run. @param {() => void} code */
 const outside = (code) => (around.getStore() ? around.run([], code) : code());
 
+/** Whether a block around this code holds a key. @param {string} store @param {string} key */
+const holdsKey = (store, key) => blocks().some((block) => holds(block, store, key));
+
+/** @param {Block} block @param {string} store @param {string} key */
+const holds = (block, store, key) =>
+  block.store === store && block.leases.some((lease) => lease.key === key && lease.remaining() > 0);
+
 /** Whether this code runs in the block of a hold. @param {unknown} held */
 const isInside = (held) => blocks().some((block) => block.held === held);
 
@@ -84,9 +91,7 @@ const current = () => blocks().at(-1)?.held;
  */
 function isBlocked(store, key, options) {
   if (!around.getStore()) return false;
-  const holds = (/** @type {Block} */ block) => block.store === store &&
-    block.leases.some((lease) => lease.key === key && lease.remaining() > 0);
-  const shares = blocks().filter(holds).map((block) => block.options);
+  const shares = blocks().filter((it) => holds(it, store, key)).map((block) => block.options);
   if (shares.push(options) === 1 || shares.every(({ shared }) => shared)) return false;
   // With another number of slots, the store gives a better error.
   if (shares.some(({ slots }) => slots !== options.slots)) return false;
@@ -96,11 +101,23 @@ function isBlocked(store, key, options) {
 /** @type {Set<(code: number, ended: import("./way.js").Lease[]) => void>} */
 const farewells = new Set();
 
+/** @type {boolean | undefined} Whether the program has ever listened for a signal. */
+let handlesSignals;
+
+/** Listens for listeners, because one may be gone again when it has caused the exit. */
+function watchSignals() {
+  if (handlesSignals !== undefined) return;
+  const isSignal = (/** @type {string | symbol} */ name) => String(name).startsWith("SIG");
+  handlesSignals = process.eventNames().some(isSignal);
+  process.on("newListener", (name) => (handlesSignals ||= isSignal(name)));
+}
+
 /** @param {number} code */
 function exit(code) {
-  // Only an exit inside of a job says how its work went. Any other exit interrupts the work.
+  // Only an exit inside of a job says how its work went, and only if no signal can have caused it.
   const jobs = blocks().filter(({ isJob, options }) => isJob && !options.signal?.aborted);
-  const ended = jobs.flatMap(({ leases }) => leases).filter((lease) => lease.remaining() > 0);
+  const runs = handlesSignals ? [] : jobs.filter(({ held }) => !held._isRecalled);
+  const ended = runs.flatMap(({ leases }) => leases).filter((lease) => lease.remaining() > 0);
   for (const farewell of farewells) farewell(Number(process.exitCode ?? code), ended);
 }
 
@@ -120,4 +137,6 @@ function atExit(farewell) {
   farewells.add(farewell);
 }
 
-module.exports = { atExit, current, holdsAround, inside, isBlocked, isInside, outside };
+module.exports = {
+  atExit, current, holdsAround, holdsKey, inside, isBlocked, isInside, outside, watchSignals,
+};

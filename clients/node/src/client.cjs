@@ -1,8 +1,10 @@
 // The one API over both ways. `leasehold-client.d.mts` describes its methods.
 "use strict";
 
-const { holdsAround, inside, isBlocked, isInside } = require("./blocks.cjs");
-const { JobFailed, JobMissed, Nested, NotAcquired, Unavailable, Unsupported } = require("./errors.cjs");
+const { holdsAround, holdsKey, inside, isBlocked, isInside, watchSignals } = require("./blocks.cjs");
+const {
+  JobFailed, JobMissed, Nested, NotAcquired, Unavailable, Unsupported, skipOf,
+} = require("./errors.cjs");
 const { Gateways } = require("./http/gateways.cjs");
 const { Held, HeldAll, Leader, Turn } = require("./held.cjs");
 const { HttpWay } = require("./http.cjs");
@@ -13,6 +15,7 @@ const { NotRun, decorator, finished } = require("./work.cjs");
 
 /** @typedef {import("./way.js").LockOptions} LockOptions */
 /** @typedef {import("./way.js").JobOptions} JobOptions */
+/** @typedef {import("./way.js").Beginning} Beginning */
 /** @typedef {import("./way.js").Holding} Holding */
 /** @typedef {(held: any) => unknown} Work */
 /** @typedef {import("./work.cjs").KeyOf} KeyOf */
@@ -55,6 +58,7 @@ class Client {
     const { token = null, tls = {}, history, linger } = options;
     checkOptions(tls, ["ca", "cert", "key"]);
     const demand = [options.demand ?? []].flat().join(",") || undefined;
+    watchSignals();
     let addresses = [given].flat();
     if (addresses.length === 1 && isStore(addresses[0])) {
       if (token !== null || Object.values(tls).some(Boolean)) {
@@ -87,7 +91,7 @@ class Client {
     const [holds, until] = [[...this.#open], now() + STOPPING];
     for (const held of holds) held._recall();
     for (const held of holds) {
-      while (held._isInBlock && !isInside(held) && now() < until) await sleep(5);
+      while (held._isAtWork && !isInside(held) && now() < until) await sleep(5);
     }
     await Promise.all(holds.map((held) => held.release()));
     await this.#way.releaseIdle?.();
@@ -231,18 +235,47 @@ class Client {
   /** @param {string} key @param {JobOptions} options */
   async begin(key, options) {
     checkOptions(options, OPTIONS.job);
-    checkKey(key);
-    const lease = await this.#way.begin(key, options);
-    return lease && new Turn(lease, this.#open);
+    return this.#begin(key, options);
   }
 
   /** @param {string} key @param {Work} work @param {JobOptions} options */
   async withJob(key, work, options) {
+    checkOptions(options, OPTIONS.job);
+    return this.#runJob(key, work, options);
+  }
+
+  /** @param {string} key @param {string} version @param {Work} work @param {JobOptions} options */
+  async migrate(key, version, work, options = {}) {
+    checkOptions(options, OPTIONS.migration);
+    if (typeof version !== "string" || typeof work !== "function") {
+      throw new TypeError("give the key, the version as a string, and the work as a function");
+    }
+    const { wait = Infinity } = options;
+    return this.#runJob(key, work, { ...options, wait, version, migration: true });
+  }
+
+  /** @param {string} key @param {Beginning} options */
+  async #begin(key, { onSkip, ...options }) {
+    checkKey(key);
+    const isNested = () => holdsKey(this.#way.name, key);
+    if (isNested() && (await this.#lasts(isNested, options.signal))) {
+      throw new Nested(`the job ${key} is nested in a block that holds its key, so it would never ` +
+        "run: give the job another key");
+    }
+    const answer = await this.#way.begin(key, options);
+    if (answer.lease) return new Turn(answer.lease, this.#open);
+    const skip = skipOf(key, answer);
+    onSkip?.(skip);
+    return null;
+  }
+
+  /** @param {string} key @param {Work} work @param {Beginning} options */
+  async #runJob(key, work, options) {
     /** @type {unknown} */
     let failure;
     // Each period begins with no failures, and the work may fail in one period after the other.
-    for (let left = options?.retries ?? 0; ; left -= 1) {
-      const turn = await this.begin(key, options).catch((error) => {
+    for (let left = options.retries ?? 0; ; left -= 1) {
+      const turn = await this.#begin(key, options).catch((error) => {
         const isSettled = error instanceof JobFailed || error instanceof JobMissed;
         throw isSettled ? (failure ?? error) : error;
       });
@@ -260,7 +293,7 @@ class Client {
 
   /**
    * Runs the work of a job. Returns its error if that was recorded as a failure.
-   * @param {InstanceType<typeof Turn>} turn @param {Work} work @param {JobOptions} options
+   * @param {InstanceType<typeof Turn>} turn @param {Work} work @param {Beginning} options
    */
   async #run(turn, work, options) {
     try {
@@ -270,7 +303,7 @@ class Client {
       if (await turn._endAfterError(options.signal)) return { error };
       throw error;
     }
-    if (!turn._isOver || turn._isRecalled) await turn.succeed();
+    await turn._endAfterReturn(options);
     return null;
   }
 
@@ -331,12 +364,18 @@ class Client {
     return options.wait === undefined && isBlocked(this.#way.name, key, options);
   }
 
+  /** @param {() => boolean} isNested @param {AbortSignal} [signal] */
+  async #lasts(isNested, signal) {
+    for (let waited = 0; waited < NESTED; waited += NESTED / 50) {
+      await sleep(NESTED / 50, signal);
+      if (!isNested()) return false;
+    }
+    return true;
+  }
+
   /** @param {string} key @param {LockOptions} options */
   async #refuseNested(key, options) {
-    for (let waited = 0; waited < NESTED; waited += NESTED / 50) {
-      await sleep(NESTED / 50, options.signal);
-      if (!this.#isNested(key, options)) return;
-    }
+    if (!(await this.#lasts(() => this.#isNested(key, options), options.signal))) return;
     throw new Nested(`the lock on ${key} is nested in a block that holds it, and would wait for ` +
       "ever: pass the hold on. If the block does not wait for this call, give `wait: Infinity`");
   }

@@ -5,8 +5,6 @@
 
 /** The statuses of a gateway, a store or a proxy that is in trouble. `null` is no answer. */
 const AWAY = [null, 500, 502, 503, 504];
-const AGAIN = "to run it again, use more `retries` or a new version; "
-  + "`leasehold forget KEY` deletes all its runs";
 
 class LeaseholdError extends Error {
   /** The `name` of the errors of this class, if it is not that of the class. */
@@ -56,6 +54,7 @@ const KINDS = {
   unsupported: Unsupported,
   disagrees: Disagrees,
   deadlock: Deadlock,
+  nested: Nested,
   lost: Lost,
   stale: Stale,
 };
@@ -101,32 +100,24 @@ function notAcquired(key, wait, answer) {
 /** @param {any} value @returns {boolean} */
 const isCount = (value) => Number.isInteger(value) && value >= 0;
 
-/** Names the previous and the next time of a job. An older gateway does not send them. */
-function whyMissed(/** @type {Answer | undefined} */ times) {
-  if (typeof times?.zone !== "string") return "its period began too long ago";
-  const [previous, next] = [times.previous_unix_ms, times.next_unix_ms].map((ms) =>
-    isCount(ms) && ms < 1e14 ? `${new Date(ms).toISOString().slice(0, 19)}Z` : "none");
-  const note = typeof times.note === "string" ? `. Note: ${times.note}` : "";
-  return `this is not its time. Previous time: ${previous}; next time: ${next} ` +
-    `(its time zone is ${times.zone})${note}`;
-}
+/** @type {Record<string, typeof LeaseholdError>} */
+const JOB_ERRORS = { held: NotAcquired, "job-failed": JobFailed, "job-missed": JobMissed };
 
-/** Throws if a job failed or was missed. @param {string} key @param {Answer} answer */
-function checkOutcome(key, answer) {
-  if (answer.outcome === "failed") {
-    throw new JobFailed(`the job ${key} failed, and is not repeated: ${AGAIN}`, null, answer);
-  }
-  if (answer.outcome === "missed" && answer.pause) {
-    const reason = JSON.stringify(answer.pause.reason);
-    throw new JobMissed(`the job ${key} is paused, and is not done: ${reason}`, null, answer);
-  }
-  if (answer.outcome === "missed") {
-    throw new JobMissed(`the job ${key} was missed: ${whyMissed(answer.times)}`, null, answer);
-  }
+/**
+ * Throws the error that an answer to `begin` names, or returns why the caller skips the work.
+ * @param {string} key @param {Answer} answer
+ */
+function skipOf(key, answer) {
+  // A gateway of 0.2.0 sends only the outcome.
+  const { outcome, error = `job-${outcome}`, reason = outcome === "ran" ? "done" : outcome } = answer;
+  const usual = ["ran", "running", "too_soon", "paused"].includes(outcome) ? "skip" : "error";
+  const message = String(answer.message ?? `the job ${key} is not run: ${outcome}`);
+  if ((answer.action ?? usual) === "skip") return { reason, message };
+  throw new (Object.hasOwn(JOB_ERRORS, error) ? JOB_ERRORS[error] : LeaseholdError)(message, null, answer);
 }
 
 module.exports = {
   AWAY, Deadlock, Denied, Disagrees, Invalid, JobFailed, JobMissed, LeaseholdError, Lost, Nested,
   NotAcquired, Stale, Unavailable, Unsupported,
-  checkOutcome, errorOf, isCount, lost, notAcquired, ours, problemOf,
+  errorOf, isCount, lost, notAcquired, ours, problemOf, skipOf,
 };

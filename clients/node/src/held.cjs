@@ -26,6 +26,8 @@ class Holding {
   #isTold = false; // `check` told the caller of the loss
   /** Whether the end of its client has taken the hold away. */
   _isRecalled = false;
+  /** Whether the work may know of a loss, and so may have returned early. */
+  _mayHaveHeard = false;
   /** Whether a block has the hold, and has not ended it yet. */
   _isInBlock = false;
 
@@ -36,6 +38,7 @@ class Holding {
   }
 
   get signal() {
+    this._mayHaveHeard = true;
     if (this.#loss === undefined) {
       this.#loss = new AbortController();
       share(this.#loss.signal);
@@ -50,6 +53,7 @@ class Holding {
   }
 
   remaining() {
+    this._mayHaveHeard ||= this._isRecalled;
     if (this.#isOver || this.#reason) return 0;
     let least = Infinity;
     for (const lease of this.#leases) {
@@ -92,6 +96,11 @@ class Holding {
     this._isRecalled = true;
     this.#reason ??= new Lost(`the lock on ${this._keys} is lost, because its client was closed`);
     this.#tell();
+  }
+
+  /** Whether the end of its client waits for it. */
+  get _isAtWork() {
+    return this._isInBlock;
   }
 
   get _loss() {
@@ -174,9 +183,21 @@ class Leader extends Held {
   }
 }
 
+/** It reports how its work ended. The engine or the gateway decides what this means. */
 class Turn extends Held {
+  #hasSucceeded = false;
+
   async succeed() {
     await this.#end({ ok: true });
+    this.#hasSucceeded = true;
+  }
+
+  get _isAtWork() {
+    return this._isInBlock || !this._isOver;
+  }
+
+  _leave() {
+    return this.#hasSucceeded || super._leave();
   }
 
   /** @param {number | null} code */
@@ -187,12 +208,25 @@ class Turn extends Held {
 
   /** @param {import("./way.js").Outcome} outcome */
   async #end(outcome) {
-    if (this._isRecalled) {
-      await this.release();
-      throw this._loss;
-    }
+    if (this._isOver && this._isRecalled) throw this._loss;
     this._stop();
     return this._leases[0].end(outcome);
+  }
+
+  /**
+   * Ends the run after its work has returned. Work that has heard a request to stop may have
+   * returned early.
+   * @param {import("./way.js").Beginning} options
+   */
+  async _endAfterReturn({ signal, migration }) {
+    if (this.#hasSucceeded || (this._isOver && !this._isRecalled && !migration)) return;
+    if (this._isOver && !this._isRecalled) {
+      throw new Lost(`the run of ${this.key} has ended without a success`);
+    }
+    const isLost = this._leases[0].remaining() <= 0 || (this._isRecalled && this._mayHaveHeard);
+    if (!isLost && !(migration && signal?.aborted)) return this.succeed();
+    await this.release();
+    throw isLost ? this._loss : signal?.reason;
   }
 
   /**

@@ -1,7 +1,7 @@
 // The way to a store through its gateways.
 "use strict";
 
-const { Claims } = require("./http/claims.cjs");
+const { Claims, checkMaxHold } = require("./http/claims.cjs");
 const { Deadlock, Invalid, NotAcquired, lost, notAcquired } = require("./errors.cjs");
 const { ANSWER, pathOf } = require("./http/gateways.cjs");
 const { GatewayLease } = require("./http/leases.cjs");
@@ -40,6 +40,7 @@ class HttpWay {
    * @param {string[]} keys @param {Claiming} options
    */
   async acquireAll(keys, { wait = Infinity, maxHold, ...options }) {
+    checkMaxHold({ maxHold, ttl: options.ttl });
     const until = now() + wait;
     const ordered = [...keys].sort((one, other) => Buffer.from(one).compare(Buffer.from(other)));
     for (;;) {

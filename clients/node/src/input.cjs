@@ -8,23 +8,23 @@ const { inspect } = builtin("util");
 
 const TERMS = ["ttl", "wait", "owner", "signal", "maxHold"];
 const SHARE = ["note", "shared", "slots", "units"];
-const SCHEDULE = [
-  "every", "cron", "zone", "version", "atLeast", "retries", "noLaterThan", "tooLongAfter",
-];
+const RUNS = ["atLeast", "retries", "tooLongAfter", "alarmAfter"];
+const SCHEDULE = ["every", "cron", "zone", "version", "noLaterThan"];
 
 /** The names of the options of each kind of call. */
 const OPTIONS = {
   lock: [...TERMS, ...SHARE, "detached", "failOnDeadlock"],
   locks: [...TERMS, ...SHARE, "failOnDeadlock"],
   office: [...TERMS, "failOnDeadlock"],
-  job: [...TERMS, ...SCHEDULE],
+  job: [...TERMS, ...SCHEDULE, ...RUNS, "onSkip"],
+  migration: [...TERMS, ...RUNS],
   store: ["demand", "history", "linger"],
   rate: ["permits", "burst", "wait", "signal", "away"],
 };
 
 const NUMBERS = new Set([
   "ttl", "wait", "maxHold", "slots", "units", "every", "atLeast", "retries", "noLaterThan",
-  "tooLongAfter", "permits", "burst", "fence", "linger", "at", "since",
+  "tooLongAfter", "alarmAfter", "permits", "burst", "fence", "linger", "at", "since",
 ]);
 
 const SWITCHES = new Set(["failOnDeadlock", "history"]);
@@ -54,6 +54,9 @@ function checkOptions(options, names) {
     }
     if (NEVER_NEGATIVE.has(name) && value < 0) throw new TypeError(`\`${name}\` is at least 0`);
     if (name === "maxHold" && value <= 0) throw new TypeError("`maxHold` is more than 0");
+    if (name === "onSkip" && typeof value !== "function") {
+      throw new TypeError(`\`onSkip\` is a function, and not ${inspect(value)}`);
+    }
     if (name === "away" && value !== "open" && value !== "closed") {
       throw new TypeError(`\`away\` is "open" or "closed", and not ${inspect(value)}`);
     }

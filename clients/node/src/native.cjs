@@ -3,7 +3,7 @@
 
 const { Calls, load, valueOf } = require("./addon.cjs");
 const { atExit } = require("./blocks.cjs");
-const { checkOutcome, lost, notAcquired, ours, problemOf } = require("./errors.cjs");
+const { lost, notAcquired, ours, problemOf } = require("./errors.cjs");
 const { builtin } = require("./host.cjs");
 const { checkOptions, whole } = require("./input.cjs");
 const { now, setImmediate } = require("./time.cjs");
@@ -19,6 +19,7 @@ const path = builtin("path");
 const TIMES = new Map([
   ["ttl", "ttl_ms"], ["maxHold", "max_hold_ms"], ["every", "every_ms"], ["atLeast", "at_least_ms"],
   ["noLaterThan", "no_later_than_ms"], ["tooLongAfter", "too_long_after_ms"],
+  ["alarmAfter", "alarm_after_ms"],
 ]);
 
 /** @type {InstanceType<typeof Calls>} */
@@ -179,9 +180,7 @@ class NativeWay {
   /** @type {Way["begin"]} */
   async begin(key, options) {
     const answer = await this.#ask("begin", { key }, options, 0);
-    if (valueOf(answer).holds) return leases([key], answer, options)[0];
-    checkOutcome(key, answer.value);
-    return null;
+    return valueOf(answer).holds ? { lease: leases([key], answer, options)[0] } : answer.value;
   }
 
   /** @type {Way["take"]} */

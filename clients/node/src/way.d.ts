@@ -20,6 +20,11 @@ export interface Claiming extends LockOptions {
   within?: () => Lease[];
 }
 
+/** The options of `begin`, for its way. */
+export interface Beginning extends JobOptions {
+  migration?: true;
+}
+
 /** The JSON of a gateway, or of the native engine. */
 export type Answer = Record<string, any>;
 
@@ -30,6 +35,7 @@ type Soon<T> = T | Promise<T>;
 export interface Outcome {
   ok?: boolean;
   code?: number | null;
+  reached_max_hold?: true;
 }
 
 /** A hold. Its way renews it until one of `release`, `end` and `detach` is called. */
@@ -54,7 +60,8 @@ export interface Way {
   acquireAll(keys: string[], options: Claiming): Promise<Lease[]>;
   campaign(key: string, note: string, options: Claiming): Promise<Lease>;
   adopt(key: string, token: string): Promise<Lease>;
-  begin(key: string, options: JobOptions): Promise<Lease | null>;
+  /** Without a `lease`, the answer says why there is no turn. */
+  begin(key: string, options: Beginning): Promise<Answer & { lease?: Lease }>;
   take(key: string, rate: string, options: RateOptions): Promise<Answer>;
   leader(key: string): Promise<any>;
   jobs(prefix: string): Promise<any[]>;

@@ -14,7 +14,9 @@ const { warn } = require("../warnings.cjs");
 
 const os = builtin("os");
 
-const { AWAY, LeaseholdError, NotAcquired, Unavailable, notAcquired, ours, problemOf } = errors;
+const {
+  AWAY, Invalid, LeaseholdError, NotAcquired, Unavailable, notAcquired, ours, problemOf,
+} = errors;
 
 /** @typedef {import("../way.js").Answer} Answer */
 /** @typedef {import("../way.js").Claiming} Claiming */
@@ -30,6 +32,12 @@ const MOST_INNER = 64;
 function myself() {
   const [own, outer] = [`${os.hostname()}:${process.pid}`, process.env.LEASEHOLD_HOLDER];
   return outer && outer.length < 200 ? `${own} in ${outer}` : own;
+}
+
+/** The signal of the loss would come before the work began. @param {Claiming} options */
+function checkMaxHold({ maxHold = Infinity, ttl = TTL }) {
+  if (maxHold > ttl / 20) return;
+  throw new Invalid("`maxHold` must be longer than the grace, a twentieth of the TTL", 422);
 }
 
 class Claims {
@@ -50,6 +58,7 @@ class Claims {
    * @param {Claiming} options
    */
   async claim(kind, key, fields, options) {
+    checkMaxHold(options);
     const { wait = Infinity, signal } = options;
     const until = now() + wait;
     const ask = () => this.#ask(kind, key, fields, until, options);
@@ -145,15 +154,17 @@ class Claims {
     }
   }
 
-  /** @param {string} key @param {import("../way.js").JobOptions} options */
+  /** @param {string} key @param {import("../way.js").Beginning} options */
   async begin(key, options) {
     const { every, cron, zone, version, atLeast, retries, noLaterThan, maxHold } = options;
     const { ttl = TTL, wait = 0, owner = myself(), signal } = options;
     const times = { every_ms: whole(every), at_least_ms: whole(atLeast), ttl_ms: whole(ttl) };
     /** @type {Answer} */
-    const body = { ...times, cron, zone, version, retries, owner };
-    // An older gateway refuses this field.
+    const body = { ...times, cron, zone, version, retries, owner, migration: options.migration };
+    // An older gateway refuses these fields.
     if (options.tooLongAfter !== undefined) body.too_long_after_ms = whole(options.tooLongAfter);
+    if (options.alarmAfter !== undefined) body.alarm_after_ms = whole(options.alarmAfter);
+    checkMaxHold(options);
     const late = (/** @type {Answer} */ { turn }) => turn && this.#giveBack("jobs", key, turn);
     const [asked, path, pause] = [now(), pathOf("jobs", key, "begin"), new Pause(2_000)];
     let until = asked + wait;
@@ -172,12 +183,11 @@ class Claims {
         isDoubtful ||= answer.isDoubtful;
       } else if (answer.outcome === "turn") {
         const lease = new GatewayLease(this.#link, "jobs", answer.turn, reply.sent, ttl);
-        if (await this.#isUsable(lease, until, signal)) return lease.limit(maxHold);
+        if (await this.#isUsable(lease, until, signal)) return { lease: lease.limit(maxHold) };
       } else {
-        errors.checkOutcome(key, answer);
         if (isDoubtful || answer.isDoubtful) until = this.#untilLapsed(key, until, answer, body);
         isDoubtful = false;
-        if (answer.outcome !== "running" || now() >= until) return null;
+        if (answer.outcome !== "running" || now() >= until) return { ...answer, lease: undefined };
       }
     }
   }
@@ -222,4 +232,4 @@ function lapsed(/** @type {import("../way.js").LeaseholdError} */ error) {
   return error.status === 410 ? new Unavailable(error.message, 410, error.answer) : error;
 }
 
-module.exports = { Claims };
+module.exports = { Claims, checkMaxHold };

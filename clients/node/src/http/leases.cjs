@@ -5,7 +5,7 @@ const { Lost, lost, ours } = require("../errors.cjs");
 const { endAtExit } = require("../farewell.cjs");
 const { ANSWER, PROMPT, SETTLED, pathOf } = require("./gateways.cjs");
 const { Term } = require("./renewals.cjs");
-const { Pause, now, sleep } = require("../time.cjs");
+const { Pause, now, setTimeout, sleep } = require("../time.cjs");
 
 /** @typedef {import("../way.js").Answer} Answer */
 /** @typedef {import("../way.js").Lease} Lease */
@@ -37,6 +37,7 @@ class GatewayLease {
   #kind;
   #term;
   #forget;
+  #isEnding = false;
   /** @type {import("../way.js").Outcome | undefined} */
   #outcome;
 
@@ -60,10 +61,14 @@ class GatewayLease {
     link.renewals.add(this.#term);
   }
 
-  /** Signals the loss after this time, and ends the renewals then. */
+  /** Signals the loss a grace before this time, and ends the hold then, even if its work hangs. */
   limit(maxHold = Infinity) {
     if (maxHold === Infinity) return this;
     this.#term.longest = now() + maxHold;
+    this.#term.onUsedUp = () => {
+      const end = () => this.#isEnding || this.release().catch(() => {});
+      setTimeout(end, this.#term.longest - now()).unref();
+    };
     this.#link.renewals.add(this.#term);
     return this;
   }
@@ -84,12 +89,12 @@ class GatewayLease {
   async release() {
     const isOurs = this.remaining() > 0;
     if (this.#kind === "jobs") {
-      // Work that hangs has failed. Otherwise it would hang on each machine in turn.
-      return this.end(this.#term.isUsedUp ? { ok: false } : {}).then(() => isOurs, (error) => {
+      return this.end({}).then(() => isOurs, (error) => {
         if (error instanceof Lost) return false;
         throw error;
       });
     }
+    this.#isEnding = true;
     this.#stop();
     const until = Math.min(this.#term.deadline, now() + PROMPT);
     const pause = new Pause(500);
@@ -113,16 +118,26 @@ class GatewayLease {
 
   /** The renewals go on until the end is recorded. @param {import("../way.js").Outcome} outcome */
   async end(outcome) {
-    this.#outcome = outcome;
+    const { isUsedUp } = this.#term;
+    this.#isEnding = true;
+    this.#outcome = isUsedUp ? { ok: false, reached_max_hold: true } : outcome;
     const pause = new Pause(500);
     // A program that gives its work back wants to end, and the lease may be long.
-    const until = now() + Math.min(this.remaining(), "ok" in outcome ? Infinity : PROMPT);
+    const left = Math.min(this.remaining(), "ok" in outcome ? Infinity : PROMPT);
+    const until = isUsedUp ? Math.min(this.#term.deadline, now() + PROMPT) : now() + left;
     try {
       for (; ; await sleep(pause.next())) {
         const asking = this.#link.ask(...this.#ending(), ANSWER, undefined, { until });
         const error = await asking.then(() => null, ours);
+        if (error === null && isUsedUp && outcome.ok) {
+          throw new Lost(`the job ${this.key} has reached its \`maxHold\`, so it has failed`);
+        }
         if (error === null) return;
         const { message, status, answer } = error;
+        if (status === 422 && this.#outcome.reached_max_hold) {
+          this.#outcome = { ok: false }; // a gateway of 0.2.0
+          continue;
+        }
         if (status === 410 || now() >= until) throw new Lost(message, status, answer);
         if (SETTLED.includes(status)) throw error;
       }
@@ -152,6 +167,7 @@ class GatewayLease {
 
   /** @param {number | null} code */
   lastWords(code) {
+    if (this.#kind === "jobs" && this.#term.isUsedUp) this.#outcome ??= { ok: false };
     if (code !== null) this.#outcome ??= { ok: code === 0, code };
     this.#stop();
     return now() < this.#term.deadline ? this.#ending() : null;

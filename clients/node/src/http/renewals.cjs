@@ -18,6 +18,8 @@ class Term {
   onLoss = () => {};
   /** The end of `maxHold`. */
   longest = Infinity;
+  /** Is called at the signal of `maxHold`. */
+  onUsedUp = () => {};
 
   /**
    * @param {{ key: string, token: string }} grant
@@ -34,12 +36,12 @@ class Term {
 
   /** The signal comes a little before the deadline, so that there is time to stop. */
   get lostAt() {
-    return Math.min(this.deadline - this.ttl / 20, this.longest);
+    return Math.min(this.deadline, this.longest) - this.ttl / 20;
   }
 
   /** Whether `maxHold` has ended it before its lease did. */
   get isUsedUp() {
-    return this.lostAt === this.longest && this.longest <= now();
+    return this.longest <= this.deadline && this.lostAt <= now();
   }
 
   remaining() {
@@ -97,7 +99,9 @@ class Renewals {
   /** @param {Term} term */
   lose(term) {
     term.isLost = true;
-    if (this.#terms.delete(term)) term.onLoss();
+    if (!this.#terms.delete(term)) return;
+    term.onLoss();
+    if (term.isUsedUp) term.onUsedUp();
   }
 
   /** @param {string} key */
