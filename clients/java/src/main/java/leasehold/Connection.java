@@ -1,12 +1,12 @@
 package leasehold;
 
 import java.time.Duration;
-import java.time.Instant;
-import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import leasehold.internal.Fields;
 import leasehold.internal.Json;
@@ -78,19 +78,28 @@ final class Connection {
         return claim(request.with(options.fields()), keys, options.waitOr(Fields.FOREVER), kind, waiter);
     }
 
-    /** Returns a hold for each key, or none if a job is to be skipped. {@code wait} is null for an {@code adopt}. */
+    /** Returns a hold for each key. {@code wait} is null for an {@code adopt}. */
     <H, E extends Exception> List<H> claim(Fields request, List<String> keys, Duration wait, Kind<H> kind,
             Waiter<E> waiter) throws E {
-        boolean isJob = request.get("op").equals("begin");
+        return claim(request, keys, wait, kind, waiter, null);
+    }
+
+    Optional<Run> begin(Fields request, String key, Duration wait, Consumer<Skip> onSkip) throws InterruptedException {
+        return claim(request, List.of(key), wait, Run::new, Call::get, onSkip).stream().findAny();
+    }
+
+    /** {@code onSkip} is null unless this is a job. The result is empty if the job is skipped. */
+    private <H, E extends Exception> List<H> claim(Fields request, List<String> keys, Duration wait, Kind<H> kind,
+            Waiter<E> waiter, Consumer<Skip> onSkip) throws E {
         long start = System.nanoTime();
         Duration left = wait;
         for (int tries = 1;; tries++) {
             Session asked = session();
             Fields timed = left == null ? request : request.withWait(left).with(scopes.within(asked));
             Duration limit = Session.ANSWER.plus(left == null ? Duration.ZERO : left);
-            Object answer = waiter.await(asked.claim(timed), isJob ? limit.plus(DUE_SOON) : limit);
+            Object answer = waiter.await(asked.claim(timed), onSkip == null ? limit : limit.plus(DUE_SOON));
             if (!(answer instanceof Session.Grant grant)) {
-                checkSkipped(keys.get(0), Json.object(answer));
+                onSkip.accept(skipOf(keys.get(0), Json.object(answer)));
                 return List.of();
             }
             List<H> holds = new ArrayList<>();
@@ -121,33 +130,16 @@ final class Connection {
         session.close();
     }
 
-    /** Throws unless the outcome of a {@code begin} is known to mean "skip it". */
-    private static void checkSkipped(String key, Map<String, Object> answer) {
-        String job = "the job \"" + key + "\" ";
+    /** Throws the error that an answer to {@code begin} names, or returns why the caller skips the work. */
+    private static Skip skipOf(String key, Map<String, Object> answer) {
+        // The program of 0.2.0 sends only the outcome.
         String outcome = String.valueOf(answer.get("outcome"));
-        switch (outcome) {
-            case "ran", "running", "too_soon", "paused" -> { }
-            case "failed" -> throw new LeaseholdException("job-failed", job + "failed, and is not repeated: to run it"
-                    + " again, use more `retries` or a new version; `leasehold forget KEY` deletes all its runs");
-            case "missed" -> throw new LeaseholdException("job-missed", job + whyMissed(answer));
-            default -> throw new LeaseholdException("program", job + "has the unknown outcome `" + outcome
-                    + "`; use the client of the same release as the program");
+        String message = (String) answer.getOrDefault("message", "the job \"" + key + "\" is not run: " + outcome);
+        String usual = List.of("ran", "running", "too_soon", "paused").contains(outcome) ? "skip" : "error";
+        if (answer.getOrDefault("action", usual).equals("skip")) {
+            return new Skip((String) answer.getOrDefault("reason", outcome.equals("ran") ? "done" : outcome), message);
         }
-    }
-
-    private static String whyMissed(Map<String, Object> answer) {
-        if (answer.get("pause") instanceof Map<?, ?> pause) {
-            return "is paused, and is not done: " + pause.get("reason");
-        }
-        if (!(answer.get("times") instanceof Map<?, ?> times)) {
-            return "was missed: its period began too long ago";
-        }
-        return "was missed: this is not its time. Previous time: " + time(times.get("previous_unix_ms"))
-                + "; next time: " + time(times.get("next_unix_ms")) + " (its time zone is " + times.get("zone") + ")"
-                + (times.get("note") == null ? "" : ". Note: " + times.get("note"));
-    }
-
-    private static Object time(Object unixMillis) {
-        return unixMillis instanceof Long ms ? Instant.ofEpochMilli(ms).truncatedTo(ChronoUnit.SECONDS) : "none";
+        String error = List.of("failed", "missed").contains(outcome) ? "job-" + outcome : "program";
+        throw new Problem((String) answer.getOrDefault("error", error), message).exception();
     }
 }

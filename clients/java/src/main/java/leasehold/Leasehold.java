@@ -148,19 +148,43 @@ public final class Leasehold implements AutoCloseable {
     }
 
     /**
-     * Begins a run of a job. The result is empty if the job is done or paused, or if another process runs it. A job
-     * that is due within 30 seconds may be waited for.
+     * Begins a run of a job. The result is empty if the caller skips the work: it is done, another process runs it, or
+     * its period is paused or too soon. {@link Schedule#onSkip} tells which. A job that is due within 30 seconds may be
+     * waited for.
      *
-     * @throws LeaseholdException with the problem {@code job-failed} or {@code job-missed} if nobody will run the job
+     * @throws LeaseholdException with the problem {@code job-failed} or {@code job-missed} if nobody will run the job,
+     *     and {@code nested} if this thread holds the key
      */
     public Optional<Run> begin(String key, Schedule schedule, LockOptions options) throws InterruptedException {
         Threads.checkInterrupt();
+        connection.scopes().refuseNestedJob(key);
         Fields request = Fields.op("begin", key).with(schedule.fields()).with(options.fields());
-        Duration wait = options.waitOr(Duration.ZERO);
-        if (!wait.isZero()) {
-            connection.scopes().refuseNested(List.of(key), true);
-        }
-        return connection.claim(request, List.of(key), wait, Run::new, Call::get).stream().findAny();
+        return connection.begin(request, key, options.waitOr(Duration.ZERO), schedule.onSkip());
+    }
+
+    /** Returns only when the version is done, and waits for as long as another process runs it. */
+    public <E extends Exception> boolean migrate(String key, String version, Task<E> work)
+            throws E, InterruptedException {
+        return migrate(key, Schedule.version(version), LockOptions.defaults(), work);
+    }
+
+    /**
+     * Returns only when a {@linkplain Schedule#version version} is done: by this work, or by another process that this
+     * call has waited for. The result says whether this call has done the work. The rest is as for {@link #runJob}.
+     *
+     * @throws NotAcquiredException if another process still runs the job at the end of the wait in the options
+     */
+    public <E extends Exception> boolean migrate(String key, Schedule version, LockOptions options, Task<E> work)
+            throws E, InterruptedException {
+        return runJob(key, version.ofMigration(), options.waitAtMost(options.waitOr(Fields.FOREVER)), work);
+    }
+
+    /**
+     * Lets a hold belong to this thread until the hold ends, as in {@link #withLock}. A call of this thread that needs
+     * the same key then gets the problem {@code nested}. This is for adapters that take a hold before a task.
+     */
+    public void bindToThread(Hold hold) {
+        connection.scopes().bind(hold);
     }
 
     /** Runs a job if it is due, and does not wait for another process that runs it. */
@@ -172,7 +196,7 @@ public final class Leasehold implements AutoCloseable {
     /**
      * Runs a job if {@link #begin} allows it, and records the result. Returns whether this call has done the work. An
      * exception of the work is thrown when no retry is possible, and an {@link Error} at once. Another process may take
-     * a retry. After an interrupt, the job is given back.
+     * a retry. After an interrupt, the job is given back, also if the work returns.
      */
     public <E extends Exception> boolean runJob(String key, Schedule schedule, LockOptions options, Task<E> work)
             throws E, InterruptedException {
@@ -182,7 +206,7 @@ public final class Leasehold implements AutoCloseable {
                 try {
                     runInScope(run, work);
                 } catch (Exception e) {
-                    if (!recordFailure(run, e) || failures >= schedule.retries()) {
+                    if (!run.afterFailure(e) || failures >= schedule.retries()) {
                         throw e;
                     }
                     try {
@@ -193,10 +217,10 @@ public final class Leasehold implements AutoCloseable {
                     }
                     continue;
                 } catch (Error e) {
-                    recordFailure(run, e);
+                    run.afterFailure(e);
                     throw e;
                 }
-                run.succeed();
+                run.afterReturn();
                 return true;
             }
         }
@@ -246,8 +270,8 @@ public final class Leasehold implements AutoCloseable {
     }
 
     /**
-     * Ends all waits, and signals the loss of all holds. Their work has three seconds to stop and release them. Then
-     * the child process releases the rest, and exits.
+     * Ends all waits, and signals the loss of all holds. Their work has three seconds to stop and release them, and
+     * a job that finishes in this time is recorded. Then the child process releases the rest, and exits.
      */
     @Override
     public void close() {
@@ -267,19 +291,6 @@ public final class Leasehold implements AutoCloseable {
             work.run(run);
         } finally {
             connection.scopes().leave(scope);
-        }
-    }
-
-    private static boolean recordFailure(Run run, Throwable failure) {
-        if (failure instanceof InterruptedException || Thread.currentThread().isInterrupted()) {
-            return false;
-        }
-        try {
-            run.fail();
-            return true;
-        } catch (LeaseholdException e) {
-            failure.addSuppressed(e);
-            return false;
         }
     }
 

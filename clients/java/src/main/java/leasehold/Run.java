@@ -1,5 +1,7 @@
 package leasehold;
 
+import java.util.Objects;
+import java.util.stream.Stream;
 import leasehold.internal.Fields;
 import leasehold.internal.Lease;
 
@@ -8,13 +10,21 @@ import leasehold.internal.Lease;
  * the job back, and the next process that asks runs it.
  */
 public final class Run extends Hold {
+    private static final int LONGEST_CHAIN = 32;
+
+    private volatile boolean hasSucceeded;
+
     Run(Session session, Lease lease, String key) {
         super(session, lease, key);
     }
 
-    /** Records a success, and releases the hold. After a {@link LostException}, the job may run again elsewhere. */
+    /**
+     * Records a success, and releases the hold. This is also possible while the client closes. After a
+     * {@link LostException}, the job may run again elsewhere.
+     */
     public void succeed() {
         end(Fields.op("end").with("ok", true));
+        hasSucceeded = true;
     }
 
     /** Records a failure, and releases the hold. */
@@ -27,11 +37,47 @@ public final class Run extends Hold {
         end(Fields.op("end").with("ok", false).with("code", code));
     }
 
+    /** Reports work that has returned. If it has heard a request to stop, it may have returned early. */
+    void afterReturn() throws InterruptedException {
+        if (hasSucceeded) {
+            return;
+        }
+        if (Thread.interrupted()) {
+            release();
+            throw new InterruptedException("the job \"" + key() + "\" was interrupted, and is not done");
+        }
+        if (lease().isRecalled() && lease().mayKnowOfLoss()) {
+            release();
+            throw lostException();
+        }
+        succeed();
+    }
+
+    /** Reports work that has thrown. Returns whether this was recorded as a failure. */
+    boolean afterFailure(Throwable failure) {
+        if (isInterrupt(failure) || Thread.currentThread().isInterrupted() || lease().isRecalled()) {
+            return false;
+        }
+        try {
+            fail();
+            return true;
+        } catch (LeaseholdException e) {
+            failure.addSuppressed(e);
+            return false;
+        }
+    }
+
+    /** A chain of causes may be a circle. */
+    private static boolean isInterrupt(Throwable failure) {
+        return Stream.iterate(failure, Objects::nonNull, Throwable::getCause).limit(LONGEST_CHAIN)
+                .anyMatch(InterruptedException.class::isInstance);
+    }
+
     private void end(Fields result) {
         if (!lease().end()) {
             throw lostException();
         }
-        if (lease().whyLost() != null) {
+        if (lease().whyLost() != null && !lease().isRecalled()) {
             sendRelease();
             throw lostException();
         }

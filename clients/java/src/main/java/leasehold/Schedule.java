@@ -3,14 +3,22 @@ package leasehold;
 import java.time.Duration;
 import java.time.ZoneId;
 import java.time.ZoneOffset;
+import java.util.Objects;
+import java.util.function.Consumer;
 import leasehold.internal.Fields;
 
 /** When a job is due, by the clock of the store. It is immutable: each method returns a copy. */
 public final class Schedule {
     private final Fields fields;
+    private final Consumer<Skip> onSkip;
 
     private Schedule(Fields fields) {
+        this(fields, skip -> { });
+    }
+
+    private Schedule(Fields fields, Consumer<Skip> onSkip) {
         this.fields = fields;
+        this.onSkip = onSkip;
     }
 
     /** Once in each period. Periods begin at multiples of their length since 1970. */
@@ -29,29 +37,47 @@ public final class Schedule {
         return new Schedule(Fields.NONE.with("cron", expression));
     }
 
-    /** Once for each version, as for the migration of a database. */
+    /** Once for each version. To rely on a version, use {@link Leasehold#migrate}. */
     public static Schedule version(String version) {
         return new Schedule(Fields.NONE.with("version", version));
     }
 
     /** The shortest time between the beginning of a run that succeeded and the beginning of the next run. */
     public Schedule atLeast(Duration time) {
-        return new Schedule(fields.withTime("at_least", time));
+        return new Schedule(fields.withTime("at_least", time), onSkip);
     }
 
     /** How often a run that failed is repeated in its period. The default is 0. */
     public Schedule retries(int retries) {
-        return new Schedule(fields.with("retries", retries));
+        return new Schedule(fields.with("retries", retries), onSkip);
     }
 
     /** A period that began longer ago and has had no run is missed. By default there is no limit. */
     public Schedule noLaterThan(Duration time) {
-        return new Schedule(fields.withTime("no_later_than", time));
+        return new Schedule(fields.withTime("no_later_than", time), onSkip);
     }
 
     /** Monitors report a run that takes longer. */
     public Schedule tooLongAfter(Duration time) {
-        return new Schedule(fields.withTime("too_long_after", time));
+        return new Schedule(fields.withTime("too_long_after", time), onSkip);
+    }
+
+    /** Monitors raise an alarm only if no run has succeeded for this time. */
+    public Schedule alarmAfter(Duration time) {
+        return new Schedule(fields.withTime("alarm_after", time), onSkip);
+    }
+
+    /** Tells the listener why a call skips the work, in the thread of that call. */
+    public Schedule onSkip(Consumer<Skip> listener) {
+        return new Schedule(fields, Objects.requireNonNull(listener, "listener"));
+    }
+
+    Schedule ofMigration() {
+        return new Schedule(fields.with("migration", true), onSkip);
+    }
+
+    Consumer<Skip> onSkip() {
+        return onSkip;
     }
 
     Fields fields() {

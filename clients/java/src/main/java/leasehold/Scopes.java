@@ -5,7 +5,7 @@ import java.util.List;
 import leasehold.internal.Fields;
 
 /**
- * The holds that belong to each thread: those of a {@link FencedLock}, and those of a block. A hold from
+ * The holds that belong to each thread: those of a {@link FencedLock}, of a block and of a task. A hold from
  * {@code acquire} belongs to no thread, because any thread may release it.
  */
 final class Scopes {
@@ -17,6 +17,8 @@ final class Scopes {
         private final LockOptions options;
         private int exclusiveEntries;
         private int otherEntries;
+        /** Whether it ends with its hold, which any thread may end. */
+        private boolean isBound;
 
         private Scope(Hold hold, LockOptions options) {
             this.hold = hold;
@@ -46,6 +48,9 @@ final class Scopes {
     /** The scopes of this thread, the innermost last. */
     List<Scope> all() {
         List<Scope> own = scopes.get();
+        if (own != null && own.removeIf(scope -> scope.isBound && scope.hold.lease().hasEnded()) && own.isEmpty()) {
+            scopes.remove();
+        }
         return own == null ? List.of() : own;
     }
 
@@ -56,6 +61,10 @@ final class Scopes {
         Scope scope = new Scope(hold, options);
         scopes.get().add(scope);
         return scope;
+    }
+
+    void bind(Hold hold) {
+        enter(hold, LockOptions.defaults()).isBound = true;
     }
 
     void leave(Scope scope) {
@@ -76,11 +85,19 @@ final class Scopes {
         }
     }
 
+    /** Throws if this thread holds the key of a job. The job would count as running elsewhere. */
+    void refuseNestedJob(String key) {
+        if (all().stream().anyMatch(scope -> scope.hold.key().equals(key))) {
+            throw new NotAcquiredException("nested", "the job \"" + key + "\" is nested in a hold of its own key, so it"
+                    + " would never run; give the job another key than the lock or the task around it");
+        }
+    }
+
     /** Names the holds that this thread keeps while it waits, so that the child can find a deadlock. */
     Fields within(Session session) {
         List<Long> numbers = new ArrayList<>();
         for (Scope scope : all()) {
-            if (scope.hold.session() == session && scope.hold.isHeld()) {
+            if (scope.hold.session() == session && scope.hold.lease().whyLost() == null) {
                 numbers.add(scope.hold.lease().number());
             }
         }

@@ -146,7 +146,7 @@ final class Session {
         isClosed = true;
         calls.forEach(call -> call.cancel(Problem.CLOSED));
         List<Lease> held = List.copyOf(leases.values());
-        held.forEach(lease -> lease.lose("its client was closed"));
+        held.forEach(Lease::recall);
         long end = System.nanoTime() + (pipe.hasEnded() ? 0 : TIME_TO_STOP.toNanos());
         for (Lease lease : held) {
             Threads.uninterruptibly(Duration.ofNanos(end - System.nanoTime()), lease::awaitRelease);

@@ -22,6 +22,8 @@ public final class Lease {
     private Moment question;
     private String whyLost;
     private boolean hasEnded;
+    private boolean isRecalled;
+    private boolean mayBeKnown;
     private Thread owner;
 
     public Lease(long number, long fence, Supplier<Moment> clock, Consumer<CompletableFuture<Void>> signal) {
@@ -56,7 +58,9 @@ public final class Lease {
 
     /** The nanoseconds until the loss. This reads the clocks, so it is right directly after a pause. */
     public synchronized long left() {
-        return left(clock.get());
+        long left = left(clock.get());
+        mayBeKnown |= left == 0;
+        return left;
     }
 
     private long left(Moment now) {
@@ -90,6 +94,25 @@ public final class Lease {
         }
     }
 
+    /** Signals the loss because the client closes. The child still has the hold. */
+    public synchronized void recall() {
+        isRecalled |= left(clock.get()) > 0;
+        lose("its client was closed");
+    }
+
+    public synchronized boolean isRecalled() {
+        return isRecalled;
+    }
+
+    /** Whether the work has asked for the signal of the loss, or has seen the loss. */
+    public synchronized boolean mayKnowOfLoss() {
+        return mayBeKnown;
+    }
+
+    public synchronized boolean hasEnded() {
+        return hasEnded;
+    }
+
     /** Null unless the hold was lost before its end. */
     public synchronized String whyLost() {
         return whyLost;
@@ -97,6 +120,7 @@ public final class Lease {
 
     public synchronized CompletableFuture<Void> lost() {
         left();
+        mayBeKnown = true;
         CompletableFuture<Void> future = whyLost == null ? new CompletableFuture<>()
                 : CompletableFuture.completedFuture(null);
         if (whyLost == null && !hasEnded) {

@@ -57,16 +57,28 @@ public final class LeaseholdLockProvider implements LockProvider {
 
     @Override
     public Optional<SimpleLock> lock(LockConfiguration task) {
-        // ShedLock does not tell the schedule. With a period of our own, monitors would report the job as overdue.
+        // This is ShedLock's own second try, and no mistake of a task.
+        if (openLocks().stream().anyMatch(lock -> lock.client == client && lock.run.key().equals(task.getName()))) {
+            return Optional.empty();
+        }
+        // ShedLock does not tell the schedule. With a period of our own, monitors would report the job as overdue. The
+        // child takes a UUID for a trigger, which is skipped if it comes too soon.
         Schedule schedule = Schedule.version(UUID.randomUUID().toString()).atLeast(task.getLockAtLeastFor());
         LockOptions options = LockOptions.defaults();
         try {
             return client.begin(task.getName(), schedule, keepsAlive ? options
-                    : options.maxHold(task.getLockAtMostFor().plus(MARGIN))).map(TaskLock::open);
+                    : options.maxHold(task.getLockAtMostFor().plus(MARGIN))).map(this::open);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             return Optional.empty();
         }
+    }
+
+    private SimpleLock open(Run run) {
+        client.bindToThread(run);
+        TaskLock lock = new TaskLock(client, run);
+        openLocks().add(lock);
+        return lock;
     }
 
     /** Another thread may unlock, so each thread removes its own closed locks. */
@@ -77,17 +89,13 @@ public final class LeaseholdLockProvider implements LockProvider {
     }
 
     private static final class TaskLock implements SimpleLock {
+        private final Leasehold client;
         private final Run run;
         private volatile boolean isUnlocked;
 
-        private TaskLock(Run run) {
+        private TaskLock(Leasehold client, Run run) {
+            this.client = client;
             this.run = run;
-        }
-
-        static SimpleLock open(Run run) {
-            TaskLock lock = new TaskLock(run);
-            openLocks().add(lock);
-            return lock;
         }
 
         @Override
