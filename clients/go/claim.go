@@ -82,6 +82,9 @@ func (c *Client) claim(ctx, parent context.Context, r request, options []Option)
 			return nil, err
 		}
 		h := &Hold{pipe: p, keys: keys, exclusive: r["shared"] == nil && r["slots"] == nil, outer: holdOf(parent)}
+		if h.isRun = r["op"] == "begin"; h.isRun {
+			h.ended = make(chan struct{})
+		}
 		if err := h.nameOuterHolds(ctx, r); err != nil {
 			return nil, err
 		}
@@ -108,15 +111,22 @@ func (h *Hold) nameOuterHolds(ctx context.Context, r request) error {
 			continue
 		}
 		own := slices.IndexFunc(h.keys, func(key string) bool { return slices.Contains(outer.keys, key) })
+		if own >= 0 && h.isRun {
+			return nestedJob(h.keys[own])
+		}
 		if own >= 0 && (h.exclusive || outer.exclusive) && r["wait_ms"] == nil {
 			return fmt.Errorf("%w: the context of this call holds %q", ErrNested, h.keys[own])
 		}
 		within = append(within, outer.numbers...)
 	}
-	if within != nil && r["op"] != "begin" {
+	if within != nil {
 		r["within"] = within
 	}
 	return nil
+}
+
+func nestedJob(key string) error {
+	return fmt.Errorf("%w: the job %q is nested in a hold of its own key, so it would never run; give the job another key", ErrNested, key)
 }
 
 // await sends the request, and returns when the hold is granted and watched.

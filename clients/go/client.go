@@ -50,6 +50,7 @@ type Client struct {
 	env []string
 
 	blocks  sync.WaitGroup // the calls that run a function under a hold
+	tasks   sync.Map       // the keys that a Locker holds
 	closing chan struct{}
 
 	mu   sync.Mutex
@@ -94,7 +95,8 @@ func (c *Client) Format(state fmt.State, _ rune) { fmt.Fprint(state, "leasehold.
 //
 // It waits three seconds for the functions of [Client.WithLock] and its relatives, and for the tasks
 // under a [Locker]. If one still runs then, Close returns an error, and the holds last until it
-// returns or their TTL has passed. It does not wait for the work under a [Client.Acquire].
+// returns or their TTL has passed. A job that finishes meanwhile is recorded. A [Run] also has
+// three seconds to end. Close does not wait for the work under a [Client.Acquire].
 func (c *Client) Close() error {
 	c.mu.Lock()
 	if !c.isClosed() {
@@ -106,13 +108,27 @@ func (c *Client) Close() error {
 		return nil
 	}
 	p.mu.Lock()
+	var runs []*Hold
+	for _, h := range p.holds {
+		if h.isRun {
+			runs = append(runs, h)
+		}
+	}
 	numbers := p.loseAll(ErrClosed)
 	p.mu.Unlock()
 
+	grace, stop := context.WithTimeout(context.Background(), closeGrace)
 	idle := make(chan struct{})
 	go func() {
+		defer stop()
 		c.blocks.Wait()
 		close(idle)
+		for _, h := range runs {
+			select {
+			case <-h.ended:
+			case <-grace.Done():
+			}
+		}
 		// The child would take a run that is left for a death.
 		p.mu.Lock()
 		p.giveBack(numbers)

@@ -11,7 +11,8 @@ import (
 var (
 	// ErrNotAcquired means that the lock was not free within the time of [Wait].
 	ErrNotAcquired = errors.New("leasehold: not acquired")
-	// ErrNested means that the context of a hold was used to wait for the key of that hold.
+	// ErrNested means that the context of a hold was used to wait for the key of that hold, or to
+	// ask for a job with this key.
 	ErrNested = errors.New("leasehold: locks are not reentrant")
 	// ErrDeadlock ends a wait with [FailOnDeadlock].
 	ErrDeadlock = errors.New("leasehold: deadlock")
@@ -25,7 +26,8 @@ var (
 	ErrDenied = errors.New("leasehold: denied by the store")
 	// ErrDisagrees means that other users of the key gave another number of [Slots].
 	ErrDisagrees = errors.New("leasehold: settings disagree")
-	// ErrSkipped means that a job is done, is paused, or runs elsewhere.
+	// ErrSkipped means that a job is done, or runs elsewhere, or that its period is paused or too
+	// soon. The error is a [*Skip], which says why.
 	ErrSkipped = errors.New("leasehold: job skipped")
 	// ErrJobFailed means that a job has failed and has no retry left.
 	ErrJobFailed = errors.New("leasehold: job failed")
@@ -40,6 +42,9 @@ var (
 var problemKinds = map[string]error{
 	"held":         ErrNotAcquired,
 	"deadlock":     ErrDeadlock,
+	"nested":       ErrNested,
+	"job-failed":   ErrJobFailed,
+	"job-missed":   ErrJobMissed,
 	"lost":         ErrLost,
 	"stale":        ErrLost,
 	"invalid":      ErrInvalid,

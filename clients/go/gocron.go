@@ -21,7 +21,7 @@ type JobLocker[L Unlocker] struct {
 // runs from overlapping, and an instance that is a moment late repeats a short job.
 //
 // gocron tells a locker no result, so each run counts as a success. It tells a job of no loss, and
-// gives it no fencing token. [Client.RunJob] inside the task has none of these limits.
+// gives it no fencing token. [Client.RunJob] in place of the locker has none of these limits.
 func Locker[L Unlocker](client *Client, options ...Option) *JobLocker[L] {
 	_ = any(unlockFunc(nil)).(L) // a wrong L panics here, and not with a lock held
 	return &JobLocker[L]{client, slices.Clone(options)}
@@ -37,19 +37,30 @@ func (l *JobLocker[L]) Lock(ctx context.Context, key string) (lock L, err error)
 		l.client.blocks.Done()
 		return lock, err
 	}
+	task := new(int)
+	l.client.tasks.Store(key, task)
 	return any(unlockFunc(sync.OnceValue(func() error {
 		defer l.client.blocks.Done()
+		l.client.tasks.CompareAndDelete(key, task)
 		return end()
 	}))).(L), nil
 }
 
 func (l *JobLocker[L]) begin(ctx context.Context, key string) (end func() error, err error) {
 	if slices.ContainsFunc(l.options, func(option Option) bool { return option.ops == "begin" }) {
-		run, err := l.client.BeginJob(ctx, key, l.options[0], l.options[1:]...)
+		run, err := l.client.beginJob(ctx, key, l.options)
 		return run.Succeed, err
 	}
 	hold, err := l.client.TryAcquire(ctx, key, l.options...)
 	return hold.Release, err
+}
+
+// refuseOwnTask refuses a job whose key a locker holds. gocron gives its task no context of the hold.
+func (c *Client) refuseOwnTask(key string) error {
+	if _, isHeld := c.tasks.Load(key); isHeld {
+		return nestedJob(key)
+	}
+	return nil
 }
 
 type unlockFunc func() error

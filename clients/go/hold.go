@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 )
 
@@ -27,7 +28,11 @@ type Hold struct {
 	cancel    context.CancelCauseFunc
 	askBelow  time.Duration // with less time left, the child is asked again; guarded by pipe.mu
 
+	isRun     bool        // of a job
+	isWatched atomic.Bool // its work has used the context, and may notice a loss
+
 	ending   sync.Once
+	ended    chan struct{} // of a run: closed after its end
 	result   error
 	recorded any // whether the run of a job has succeeded; nil without a result
 
@@ -107,7 +112,7 @@ func (e *lostError) Unwrap() []error { return []error{ErrLost, e.cause} }
 // If the store does not answer, the lock ends after its TTL. This is no error, because the work was
 // protected until the call.
 func (h *Hold) Release() error {
-	return h.end(func(ctx context.Context) (err error) {
+	return h.end(false, func(ctx context.Context) (err error) {
 		for _, number := range h.numbers {
 			held := true
 			_ = h.pipe.call(ctx, request{"op": "release", "hold": number}, into(&held))
@@ -119,10 +124,15 @@ func (h *Hold) Release() error {
 	})
 }
 
-// end stops the work, and then tells the child. A hold that is lost is only given back.
-func (h *Hold) end(tell func(context.Context) error) error {
+// end stops the work, and then tells the child. A hold that is lost is only given back. But the
+// child keeps the holds of a client that closes, and so it can still record the result of a run.
+func (h *Hold) end(isResult bool, tell func(context.Context) error) error {
 	h.ending.Do(func() {
+		if h.isRun {
+			defer close(h.ended)
+		}
 		held := h.Err() == nil && h.lose(errReleased)
+		held = held || isResult && errors.Is(h.Err(), ErrClosed)
 		h.pipe.mu.Lock()
 		for _, number := range h.numbers {
 			delete(h.pipe.holds, number)
@@ -147,7 +157,7 @@ func (h *Hold) Detach(ctx context.Context) (token string, err error) {
 		err = h.pipe.call(ctx, request{"op": "detach", "hold": h.numbers[0]}, into(&token))
 	}
 	if err == nil {
-		_ = h.end(func(context.Context) error { return nil })
+		_ = h.end(false, func(context.Context) error { return nil })
 	}
 	return token, err
 }
@@ -163,6 +173,7 @@ type holdKey struct{}
 
 func (c holdContext) check() {
 	for h := c.hold; h != nil; h = h.outer {
+		h.isWatched.Store(true)
 		h.Remaining()
 	}
 }
@@ -181,7 +192,11 @@ func (c holdContext) Value(key any) any {
 	if key == (holdKey{}) {
 		return c.hold
 	}
-	return c.Context.Value(key)
+	value := c.Context.Value(key)
+	if _, isCause := value.(context.Context); isCause { // context.Cause asks in this way
+		c.check()
+	}
+	return value
 }
 
 // holdOf returns the innermost hold from whose context ctx is derived, or nil. Work with a context

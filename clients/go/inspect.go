@@ -68,6 +68,8 @@ type Job struct {
 	PastRun
 	Health string    `json:"health"` // such as "fine", "failed" or "overdue"
 	Runs   []PastRun `json:"runs"`
+	// HealthReason is one sentence that says why the job has its health.
+	HealthReason string `json:"health_reason"`
 }
 
 // History has the last holds of a lock, or the last runs of a job.

@@ -5,42 +5,89 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"time"
 )
 
 // A Run is the hold of the client that runs a job. Release gives the job back without a result.
 type Run struct{ *Hold }
 
-// RunJob calls work unless the job is done or runs elsewhere, and reports whether it called it.
-// The schedule is [Every], [Cron] or [Version].
+// A Skip says why a call got no run of a job. As an error, it matches [ErrSkipped].
+type Skip struct {
+	// Reason is "done", "running", "too_soon" or "paused". Only "done" says that the work is done.
+	Reason  string
+	Message string
+}
+
+func (s *Skip) Error() string { return fmt.Sprintf("%v: %s", ErrSkipped, s.Message) }
+
+func (s *Skip) Unwrap() error { return ErrSkipped }
+
+// RunJob calls work unless it skips the job, and reports whether it called it. [OnSkip] tells why
+// it did not. The schedule is [Every], [Cron] or [Version]. To rely on a version, use
+// [Client.Migrate].
 //
-// An error or a panic of work is recorded as a failure. But if the context of work has ended, an
-// error gives the job back, so that another client runs it. The rest is as for [Client.WithLock].
+// An error or a panic of work is recorded as a failure. But if the context of work has ended, the
+// job is given back, so that another client runs it. This is also so if work returns nil, unless it
+// has never used the context. The rest is as for [Client.WithLock].
 func (c *Client) RunJob(ctx context.Context, key string, schedule Option, work func(ctx context.Context, fence uint64) error, options ...Option) (ran bool, err error) {
-	err = c.block(ctx, begin(key), append([]Option{schedule}, options...), func(h *Hold) error {
-		ran = true
-		defer (&Run{h}).Fail(1) // it has an effect after a panic
-		// Release repeats the result of these calls, and block returns it.
-		switch err := work(h.Context(), h.Fence()); {
-		case err == nil:
-			return (&Run{h}).Succeed()
-		case h.Context().Err() != nil:
-			_ = h.Release()
-			return err
-		default:
-			return err
-		}
-	})
+	ran, err = c.runJob(ctx, begin(key), append([]Option{schedule}, options...), work)
 	if !ran && errors.Is(err, ErrSkipped) {
 		return false, nil
 	}
 	return ran, err
 }
 
-// BeginJob begins a run of the job, or returns [ErrSkipped]. The context limits only the wait.
+// Migrate returns nil only when the version is done: by work, or by another client that this call
+// has waited for. It waits until ctx ends. With [Wait], it returns [ErrNotAcquired] if another
+// client still runs the job then. The rest is as for [Client.RunJob].
+func (c *Client) Migrate(ctx context.Context, key, version string, work func(ctx context.Context, fence uint64) error, options ...Option) error {
+	ran, err := c.runJob(ctx, request{"op": "begin", "key": key, "version": version, "migration": true}, options, work)
+	if !ran && errors.Is(err, ErrSkipped) {
+		return nil
+	}
+	return err
+}
+
+func (c *Client) runJob(ctx context.Context, r request, options []Option, work func(context.Context, uint64) error) (ran bool, err error) {
+	if err := c.refuseOwnTask(r["key"].(string)); err != nil {
+		return false, err
+	}
+	err = c.block(ctx, r, options, func(h *Hold) error {
+		ran = true
+		defer (&Run{h}).Fail(1) // it has an effect after an error or a panic
+		// Release repeats the result of these calls, and block returns it.
+		err := work(h.Context(), h.Fence())
+		mayHaveHeard := h.isWatched.Load() || r["migration"] != nil && ctx.Err() != nil
+		switch isStopped := h.Context().Err() != nil; {
+		case isStopped && (err != nil || mayHaveHeard):
+			if err == nil {
+				err = context.Cause(h.ctx)
+			}
+			_ = h.Release()
+			return err
+		case err == nil:
+			return (&Run{h}).Succeed()
+		default:
+			return err
+		}
+	})
+	if !ran {
+		tellSkip(err, options)
+	}
+	return ran, err
+}
+
+// BeginJob begins a run of the job, or returns a [*Skip]. The context limits only the wait.
 func (c *Client) BeginJob(ctx context.Context, key string, schedule Option, options ...Option) (*Run, error) {
-	h, err := c.acquire(ctx, begin(key), append([]Option{schedule}, options...))
+	if err := c.refuseOwnTask(key); err != nil {
+		return nil, err
+	}
+	return c.beginJob(ctx, key, append([]Option{schedule}, options...))
+}
+
+func (c *Client) beginJob(ctx context.Context, key string, options []Option) (*Run, error) {
+	h, err := c.acquire(ctx, begin(key), options)
 	if err != nil {
+		tellSkip(err, options)
 		return nil, err
 	}
 	return &Run{h}, nil
@@ -48,8 +95,17 @@ func (c *Client) BeginJob(ctx context.Context, key string, schedule Option, opti
 
 func begin(key string) request { return request{"op": "begin", "key": key, "wait_ms": millis(0)} }
 
-// Succeed records the success and releases the hold. It returns [ErrLost] if the result may not be
-// recorded, so that another client may run the job too.
+func tellSkip(err error, options []Option) {
+	var skip *Skip
+	for _, option := range options {
+		if listener, ok := option.value.(*func(Skip)); ok && errors.As(err, &skip) {
+			(*listener)(*skip)
+		}
+	}
+}
+
+// Succeed records the success and releases the hold, also while the client closes. It returns
+// [ErrLost] if the result may not be recorded, so that another client may run the job too.
 func (r *Run) Succeed() error { return r.record(request{"ok": true}) }
 
 // Fail is [Run.Succeed] for a failure with this exit code.
@@ -57,7 +113,7 @@ func (r *Run) Fail(code int) error { return r.record(request{"ok": false, "code"
 
 func (r *Run) record(result request) error {
 	result["op"], result["hold"] = "end", r.numbers[0]
-	err := r.end(func(ctx context.Context) error {
+	err := r.end(true, func(ctx context.Context) error {
 		r.recorded = result["ok"]
 		if err := r.pipe.call(ctx, result, into(new(any))); err != nil {
 			return &lostError{r.keys, fmt.Errorf("its result was not recorded: %w", err)}
@@ -71,33 +127,21 @@ func (r *Run) record(result request) error {
 }
 
 // notBegun says why a job did not begin.
-type notBegun struct {
-	Outcome string
-	Pause   *struct{ Reason string }
-	Times   *struct {
-		Previous   Time `json:"previous_unix_ms"`
-		Next       Time `json:"next_unix_ms"`
-		Zone, Note string
-	}
-}
+type notBegun struct{ Outcome, Action, Reason, Message, Error string }
 
 func (n notBegun) err(key string) error {
-	switch {
-	case slices.Contains([]string{"ran", "running", "too_soon", "paused"}, n.Outcome):
-		return fmt.Errorf("%w: %q: %s", ErrSkipped, key, n.Outcome)
-	case n.Outcome == "failed":
-		return fmt.Errorf("%w: %q: to run it again, use more retries or a new version; `leasehold forget KEY` deletes all its runs", ErrJobFailed, key)
-	case n.Pause != nil:
-		return fmt.Errorf("%w: %q is paused: %q", ErrJobMissed, key, n.Pause.Reason)
-	case n.Times == nil:
-		return fmt.Errorf("%w: %q: its period began too long ago", ErrJobMissed, key)
-	}
-	show := func(t Time) string {
-		if t.IsZero() {
-			return "none"
+	if n.Action == "" { // the program of 0.2.0 sends only the outcome
+		n.Reason, n.Error = n.Outcome, "job-"+n.Outcome
+		n.Message = fmt.Sprintf("the job %q is not run: %s", key, n.Outcome)
+		if slices.Contains([]string{"ran", "running", "too_soon", "paused"}, n.Outcome) {
+			n.Action = "skip"
 		}
-		return t.UTC().Format(time.RFC3339)
+		if n.Outcome == "ran" {
+			n.Reason = "done"
+		}
 	}
-	return fmt.Errorf("%w: %q: this is not its time. Previous time: %s; next time: %s (its time zone is %s). %s",
-		ErrJobMissed, key, show(n.Times.Previous), show(n.Times.Next), n.Times.Zone, n.Times.Note)
+	if n.Action == "skip" {
+		return &Skip{n.Reason, n.Message}
+	}
+	return (&problem{Type: "#" + n.Error, Detail: n.Message}).err()
 }

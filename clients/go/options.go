@@ -70,7 +70,7 @@ func Every(d time.Duration) Option { return Option{"begin", "every_ms", millis(d
 // Cron is the schedule of a job that runs once for each time of this expression.
 func Cron(expression string) Option { return Option{"begin", "cron", expression} }
 
-// Version is the schedule of a job that runs once for this version, such as a migration.
+// Version is the schedule of a job that runs once for this version. See also [Client.Migrate].
 func Version(version string) Option { return Option{"begin", "version", version} }
 
 // Zone is the time zone of [Cron], as in "Europe/Berlin". The default is UTC.
@@ -87,6 +87,14 @@ func NoLaterThan(d time.Duration) Option { return Option{"begin", "no_later_than
 
 // TooLongAfter marks a longer run as unhealthy. The run goes on.
 func TooLongAfter(d time.Duration) Option { return Option{"begin", "too_long_after_ms", millis(d)} }
+
+// AlarmAfter lets monitors raise an alarm only if no run has succeeded for this time.
+func AlarmAfter(d time.Duration) Option { return Option{"begin", "alarm_after_ms", millis(d)} }
+
+// OnSkip calls listener before a call returns without a run of the job.
+func OnSkip(listener func(Skip)) Option {
+	return Option{"begin", "on_skip", &listener} // with a pointer, options stay comparable
+}
 
 // Permits takes n permits of a rate instead of one, all or none.
 func Permits(n int) Option { return Option{"take", "permits", n} }
@@ -121,7 +129,7 @@ func (r request) apply(options []Option) error {
 			return fmt.Errorf("%w: %s has no option %q", ErrInvalid, r["op"], option.name)
 		}
 		r[option.name] = option.value
-		if option.value == nil {
+		if option.value == nil || option.name == "on_skip" {
 			delete(r, option.name)
 		}
 	}
