@@ -27,6 +27,7 @@ gofmt -d . ../mixed | (! grep '')
 [[ $(go list -f '{{len .CgoFiles}}' .) == 0 ]]
 go vet . ./internal/...
 go vet ../mixed/contender.go
+go vet ../mixed/runs/runner.go
 # vet compiles the dependencies only for their types, and go-redis is large.
 go -C bench vet -gcflags='github.com/...=-N -l -dwarf=false' .
 staticcheck . ./internal/...

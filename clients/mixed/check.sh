@@ -1,6 +1,8 @@
 #!/usr/bin/env bash
 # Java, Go, Python, Node and `leasehold run` compete for one key in SQLite, Redis and PostgreSQL.
-# judge.py kills and pauses them. It uses the files of `cargo build --workspace --all-features`.
+# judge.py kills and pauses them. Before this, each front end plays the rows of ../cases/runs.table.
+# With arguments, only those rows are played whose text or front end has each of them.
+# It uses the files of `cargo build --workspace --all-features`.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 source tools/install.sh
@@ -34,7 +36,8 @@ until_ready() { # until_ready COMMAND…: waits for the last server
 
 build_contenders() {
     local sources
-    cp clients/mixed/contender.{py,mjs} "$work"
+    cp clients/mixed/contender.{py,mjs} clients/mixed/runs/{runner.py,runner.mjs,protocols.py} "$work"
+    ln -s "$built/job-runner" "$work"
     cp -R clients/python/leasehold_client crates/python/leasehold_native "$work"
     ln -sf "$built/libleasehold_python.so" "$work/leasehold_native/_native.so"
 
@@ -45,8 +48,9 @@ build_contenders() {
 
     # With the flags of clients/go/check.sh, the standard library is compiled already.
     (cd clients/go && CGO_ENABLED=1 go build -race -o "$work/contender" "$root/clients/mixed/contender.go")
+    (cd clients/go && CGO_ENABLED=1 go build -race -o "$work/runner" "$root/clients/mixed/runs/runner.go")
     sources=clients/java/src/main/java
-    javac -d "$work/java" -sourcepath "$sources" clients/mixed/Contender.java
+    javac -d "$work/java" -sourcepath "$sources" clients/mixed/Contender.java clients/mixed/runs/Runner.java
 }
 
 start_redis() {
@@ -79,7 +83,9 @@ start_postgres() {
 build_contenders
 cd "$work"
 start_redis
-start_postgres
 export XDG_CONFIG_HOME=$work
+python3 "$root/clients/mixed/runs/play.py" "$root/clients/cases/runs.table" "$redis" "$@"
+(($# == 0)) || exit 0
+start_postgres
 python3 "$root/clients/mixed/judge.py" "$work" --apart "$redis"
 python3 "$root/clients/mixed/judge.py" "$work" "sqlite:$work/locks.db" "$redis" "$postgres"
