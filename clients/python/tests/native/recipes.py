@@ -1,8 +1,16 @@
-"""The recipes of docs/recipes, as the pages have them, with the real packages."""
+"""The recipes of docs/recipes, as the pages have them, with the real packages.
 
+A short TTL would not outlast a stall. So the tests keep the TTL, and break the lease of a dead
+process in place of waiting for its end.
+"""
+
+from __future__ import annotations
+
+import contextlib
 import os
 import pathlib
 import re
+import signal
 import socket
 import subprocess
 import sys
@@ -10,84 +18,275 @@ import tempfile
 import unittest
 import urllib.request
 from concurrent.futures import ThreadPoolExecutor
+from typing import Any
+
+from leasehold_client import Client
 
 from tests.site import PATIENCE, program, until
 
-# The functions that the pages leave to the reader. Two at a time would fail to make the folder.
-WORK = """
-import os, time
-def work(*words):
-    os.mkdir("inside")
+# The functions that the pages leave to the reader. The file NAME.plan has a word for each try.
+WORK = f"""
+import asyncio, concurrent.futures, os, pathlib, signal, time
+
+def note(file, *words):
+    with open(file, "a") as lines:
+        lines.write(" ".join(map(str, words)) + "\\n")
+
+def work(name, fence):
+    plan, begun = pathlib.Path(f"{{name}}.plan"), pathlib.Path(f"{{name}}.begun")
+    steps = plan.read_text().split() if plan.exists() else []
+    note(begun, fence, os.getpid())
+    step = steps[begun.read_text().count("\\n") - 1 :][:1]
+    if step == ["die"]:
+        os.kill(os.getpid(), signal.SIGKILL)
+    if step == ["fail"]:
+        raise ConnectionError
+    if step == ["exceed"]:  # the signal of Celery's soft time limit
+        signal.raise_signal(signal.SIGUSR1)
+    end = time.monotonic() + {2 * PATIENCE}
+    while step == ["stay"] and plan.exists() and time.monotonic() < end:
+        time.sleep(0.01)
+    os.mkdir(f"{{name}}.inside")  # two at a time would fail here
     time.sleep(0.05)
-    os.rmdir("inside")
-    with open("done", "a") as done:
-        print(os.getpid(), *words, file=done)
-send_invoice = write_report = work
+    os.rmdir(f"{{name}}.inside")
+    note(f"{{name}}.done", fence)
+
+send_invoice = mail_receipt = work
+
+def write_report(fence):
+    work("report", fence)
+    with concurrent.futures.ThreadPoolExecutor() as pool:  # it fails while Python shuts down
+        pool.submit(int)
+
 async def charge(*words):
-    import asyncio
     await asyncio.to_thread(work, *words)
 """
 
+# Each test has its own queue, and sees how each task ended and how often the work was done by then.
+CELERY = """
+from celery.signals import task_postrun
 
-class RecipesTest(unittest.TestCase):
-    def prepare(self, page, module, store=None):
+app.conf.task_default_queue = os.getcwd()
+
+@task_postrun.connect
+def ended(args, state, retval, **_):
+    done = pathlib.Path(f"{args[0]}.done")
+    count = done.read_text().count("\\n") if done.exists() else 0
+    note(f"{args[0]}.ended", type(retval).__name__ if state == "FAILURE" else state, count)
+"""
+
+YEAR = 365 * 86400  # a period that does not end during a test
+
+
+class RecipeTest(unittest.TestCase):
+    def setUp(self) -> None:
         folder = tempfile.TemporaryDirectory()
         self.addCleanup(folder.cleanup)
         self.folder = pathlib.Path(folder.name)
+        self.addCleanup(lambda: print(*self.lines("log"), sep="\n", file=sys.stderr))
+        self.store = f"{os.environ['STORE']}{self.folder.name}/"  # the URL ends with its prefix
+        self.locks = Client(self.store)
+        self.addCleanup(self.locks.close)
+
+    def prepare(self, page: str, module: str, changes: dict[str, str], more: str = "") -> list[str]:
+        """Writes the code of a page into the folder, and returns its command."""
         text = pathlib.Path(os.environ["CHECKOUT"], "docs/recipes", page).read_text()
-        store = store or f"sqlite:{self.folder}/locks.db"
-        broker = os.environ["STORE"].partition("?")[0]
-        text = text.replace('Client("redis://localhost")', f"Client({store!r})")
-        text = text.replace("redis://localhost", broker).replace("3600", "2")
+        text = text.replace('Client("redis://localhost")', f"Client({self.store!r})")
+        text = text.replace("redis://localhost", os.environ["STORE"].partition("?")[0])
+        for old, new in changes.items():
+            self.assertIn(old, text)
+            text = text.replace(old, new)
         # The parent uses its client before it forks.
         used = "\nlocks.acquire('parent').release()\n"
         first, *others = re.findall(r"^```python\n(.*?)^```", text, re.S | re.M)
-        (self.folder / f"{module}.py").write_text(WORK + first + used)
+        (self.folder / f"{module}.py").write_text(WORK + first + used + more)
         for other in others:
             (self.folder / "gunicorn.conf.py").write_text(other)
         return re.search(r"^```sh\n(.*)\n", text, re.M)[1].split()
 
-    def start(self, command, **options):
+    def start(self, command: list[str], **options: Any) -> subprocess.Popen[bytes]:
         command = ["setpriv", "--pdeathsig", "KILL", sys.executable, "-m", *command]
-        process = subprocess.Popen(command, cwd=self.folder, stdout=sys.stderr, **options)
+        with open(self.folder / "log", "a") as log:
+            process = subprocess.Popen(command, cwd=self.folder, stdout=log, stderr=log, **options)
         self.addCleanup(process.wait, PATIENCE)
         self.addCleanup(process.terminate)
+        self.addCleanup(self.go_on)
+        return process
 
-    def listen(self):
-        server = socket.create_server(("127.0.0.1", 0))
-        self.addCleanup(server.close)
-        return server.fileno(), f"http://127.0.0.1:{server.getsockname()[1]}"
+    def serve(self, command: list[str]) -> subprocess.Popen[bytes]:
+        """Starts a server. `{fd}` in its command stands for its socket."""
+        with socket.create_server(("127.0.0.1", 0)) as server:
+            self.address, fd = server.getsockname(), server.fileno()
+            return self.start([word.format(fd=fd) for word in command], pass_fds=[fd])
 
-    def done(self, count):
-        file = self.folder / "done"
-        until(lambda: file.exists() and file.read_text().count("\n") >= count)
-        return [line.split() for line in file.read_text().splitlines()]
+    def get(self, path: str, data: bytes | None = None) -> bytes:
+        direct = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+        with direct.open(f"http://127.0.0.1:{self.address[1]}{path}", data, PATIENCE) as answer:
+            return answer.read()
 
-    def test_celery_works_on_one_invoice_at_a_time(self):
-        self.start([*self.prepare("celery.md", "tasks"), "--without-mingle", "--without-gossip"])
-        sent = program("import tasks\nfor _ in range(8): tasks.send.delay(42)", cwd=self.folder)
+    def plan(self, name: str, steps: str) -> None:
+        (self.folder / f"{name}.plan").write_text(steps)
+
+    def go_on(self) -> None:
+        """Ends each step `stay`."""
+        for plan in self.folder.glob("*.plan"):
+            plan.unlink()
+
+    def lines(self, name: str, at_least: int = 0) -> list[str]:
+        file = self.folder / name
+        file.touch()
+        until(lambda: file.read_text().count("\n") >= at_least)
+        return file.read_text().splitlines()
+
+    def logged(self, text: str) -> None:
+        until(lambda: any(text in line for line in self.lines("log")))
+
+    def end_first_lease(self, key: str, name: str) -> None:
+        self.locks.break_lock(key, fence=int(self.lines(f"{name}.begun", 1)[0].split()[0]))
+
+
+class CeleryTest(RecipeTest):
+    def worker(self, changes: dict[str, str] | None = None) -> subprocess.Popen[bytes]:
+        changes = {"retry_backoff=True": "default_retry_delay=0.05", **(changes or {})}
+        command = self.prepare("celery.md", "tasks", changes, CELERY)
+        return self.start([*command, "--without-mingle", "--without-gossip"])
+
+    def call(self, task: str, *names: str) -> None:
+        code = f"import tasks\nfor name in {names}: tasks.{task}.delay(name)"
+        sent = program(code, cwd=self.folder)
         self.assertEqual(sent.returncode, 0, sent.stderr)
-        fences = [int(line[2]) for line in self.done(8)]
-        self.assertEqual(fences, sorted(set(fences)))
 
-    def test_the_workers_of_gunicorn_run_a_job_once(self):
-        fd, address = self.listen()
-        command = self.prepare("gunicorn.md", "web", os.environ["STORE"])
-        self.start([*command, "--bind", f"fd://{fd}", "--no-control-socket"], pass_fds=[fd])
-        self.assertEqual(self.get(address), b"ok")
-        self.done(3)
-        times = (self.folder / "done").read_text().splitlines()
-        periods = [int(line.split()[1]) // 2_000_000 for line in times]  # a fence is the clock
+    def ends(self, name: str, count: int = 1) -> list[str]:
+        """Waits for the last try of so many tasks. An interrupted try has the state None."""
+
+        def ends() -> list[str]:
+            lines = self.lines(f"{name}.ended")
+            return [line for line in lines if line.split()[0] not in ("RETRY", "None")]
+
+        until(lambda: len(ends()) >= count)
+        return ends()
+
+    def awaited(self, name: str) -> None:
+        """Waits until a task waits for the job, or has wrongly ended."""
+        key = f"receipts/{name}"
+        until(lambda: self.locks.inspect(key)["waiters"] or self.lines(f"{name}.ended"))
+
+    def test_tasks_wait_for_the_lock_through_many_retries(self) -> None:
+        self.store = f"sqlite:{self.folder}/locks.db"
+        with contextlib.closing(Client(self.store)) as locks, locks.lock("invoices/42"):
+            self.worker({"wait=30": "wait=0.05"})
+            self.call("send", *["42"] * 4)
+            self.assertEqual(set(self.lines("42.ended", 4 * 4)), {"RETRY 0"})
+        self.ends("42", 4)
+        fences = [int(line) for line in self.lines("42.done")]
+        self.assertEqual((len(fences), fences), (4, sorted(set(fences))))
+
+    def test_a_task_succeeds_only_with_its_work_done_once(self) -> None:
+        plans = {"killed": "die", "failed": "fail", "slow": "exceed", "twice": "stay"}
+        for name, steps in {**plans, "hopeless": "fail fail fail"}.items():
+            self.plan(name, steps)
+        self.worker({"retries=5": "retries=1"})
+        self.call("mail", "killed", "failed", "slow", "hopeless")
+        self.awaited("killed")
+        self.end_first_lease("receipts/killed", "killed")
+        for name in ("killed", "failed", "slow"):
+            with self.subTest(name):
+                self.assertEqual(self.ends(name), ["SUCCESS 1"])
+                self.assertEqual(len(self.lines(f"{name}.begun")), 2)
+        with self.subTest("hopeless"):
+            self.assertEqual(self.ends("hopeless"), ["JobFailed 0"])
+        self.call("mail", "twice", "twice")
+        self.lines("twice.begun", 1)
+        self.awaited("twice")
+        self.go_on()
+        self.assertEqual(self.ends("twice", 2), ["SUCCESS 1"] * 2)
+
+    def test_a_cold_and_a_warm_shutdown_lose_no_task(self) -> None:
+        self.plan("42", "stay stay")
+        worker = self.worker()
+        self.call("mail", "42")
+        self.lines("42.begun", 1)
+        worker.send_signal(signal.SIGQUIT)
+        worker.wait(PATIENCE)
+        self.end_first_lease("receipts/42", "42")  # Celery may kill a process that ends slowly
+        worker = self.worker()
+        self.lines("42.begun", 2)
+        worker.terminate()
+        self.logged("Warm shutdown")
+        self.go_on()
+        self.assertEqual(worker.wait(PATIENCE), 0)
+        self.assertEqual(self.ends("42"), ["SUCCESS 1"])
+
+
+class GunicornTest(RecipeTest):
+    def server(self, every: int, interval: float) -> subprocess.Popen[bytes]:
+        changes = {"every=3600": f"every={every}", "seconds=300": f"seconds={interval}"}
+        command = self.prepare("gunicorn.md", "web", changes)
+        return self.serve([*command, "--bind", "fd://{fd}", "--no-control-socket"])
+
+    def assert_done(self, tries: int) -> None:
+        self.lines("report.done", 1)
+        self.assertIsNone(self.locks.begin("report", every=YEAR, wait=PATIENCE))
+        self.assertEqual(len(self.lines("report.begun")), tries)
+        self.assertEqual(len(self.lines("report.done")), 1)
+
+    def test_the_workers_run_a_job_once_in_each_period(self) -> None:
+        self.server(2, 0.5)
+        self.assertEqual(self.get("/"), b"ok")
+        fences = self.lines("report.done", 3)
+        periods = [int(fence) // 2_000_000 for fence in fences]  # a fence is the clock
         self.assertEqual(len(set(periods)), len(periods))
 
-    def test_fastapi_charges_one_account_at_a_time(self):
-        fd, address = self.listen()
-        self.start([*self.prepare("fastapi.md", "api"), "--fd", str(fd)], pass_fds=[fd])
-        with ThreadPoolExecutor(6) as pool:
-            list(pool.map(self.get, [f"{address}/accounts/7/charges"] * 6, [b""] * 6))
-        self.assertEqual(len(self.done(6)), 6)
+    def test_a_later_call_works_after_a_kill_and_a_failure(self) -> None:
+        self.plan("report", "die fail")
+        self.server(YEAR, 0.2)
+        self.logged("SIGKILL")
+        self.end_first_lease("report", "report")
+        self.assert_done(3)
 
-    def get(self, address, data=None):
-        direct = urllib.request.build_opener(urllib.request.ProxyHandler({}))
-        with direct.open(address, data, PATIENCE) as answer:
-            return answer.read()
+    def stop_in_the_job(self, number: int) -> None:
+        self.plan("report", "stay")
+        server = self.server(YEAR, 300)  # only the call at the start comes in time
+        worker = self.lines("report.begun", 1)[0].split()[1]
+        self.get("/")
+        server.send_signal(number)
+        self.logged(f"Worker exiting (pid: {worker})")
+        self.go_on()
+        self.assert_done(1)
+
+    def test_a_job_ends_well_after_term(self) -> None:
+        self.stop_in_the_job(signal.SIGTERM)
+
+    def test_a_job_ends_well_after_hup(self) -> None:
+        self.stop_in_the_job(signal.SIGHUP)
+
+
+class FastApiTest(RecipeTest):
+    def server(self) -> subprocess.Popen[bytes]:
+        command = self.prepare("fastapi.md", "api", {"wait=10": f"wait={PATIENCE}"})
+        return self.serve([*command, "--fd", "{fd}"])
+
+    def test_one_account_has_one_charge_at_a_time(self) -> None:
+        self.store = f"sqlite:{self.folder}/locks.db"
+        self.server()
+        with ThreadPoolExecutor(6) as pool:
+            list(pool.map(self.get, ["/accounts/7/charges"] * 6, [b""] * 6))
+        self.assertEqual(len(self.lines("7.done")), 6)
+
+    def test_charges_outlast_a_disconnect_and_a_shutdown(self) -> None:
+        self.plan("7", "stay")
+        server = self.server()
+        with socket.create_connection(self.address) as client:
+            client.sendall(b"POST /accounts/7/charges HTTP/1.1\r\nHost: api\r\n\r\n")
+            self.lines("7.begun", 1)
+        with ThreadPoolExecutor() as pool:
+            second = pool.submit(self.get, "/accounts/7/charges", b"")
+            until(lambda: self.locks.inspect("accounts/7")["waiters"])
+            server.terminate()
+            self.logged("Waiting for connections to close")
+            self.assertEqual(len(self.lines("7.begun")), 1)
+            self.go_on()
+            second.result()
+        server.wait(PATIENCE)
+        self.assertEqual(len(self.lines("7.done")), 2)
+        self.assertFalse(self.locks.is_locked("accounts/7"))
