@@ -199,7 +199,7 @@ def rows(table):
         if len(cells) == 1:
             section = line
         elif section == "beginning":
-            for call, expected in zip(("period", "version", "migration"), cells[1:]):
+            for call, expected in zip(("period", "version", "migration"), cells[1:], strict=True):
                 if expected:
                     yield f"{cells[0]}, {call}", call, [], (beginning, cells[0], expected)
         else:

@@ -1,4 +1,4 @@
-"""The runners of play.py that use no client. The first argument is "program", "pipe" or "gateway"."""
+"""The runners of play.py that use no client. The first argument is program, pipe or gateway."""
 
 import itertools
 import json

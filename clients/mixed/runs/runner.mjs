@@ -1,5 +1,6 @@
 // The runner of play.py for the Node client.
 
+import assert from "node:assert";
 import { EventEmitter, once } from "node:events";
 
 import { Client } from "leasehold-client";
@@ -31,6 +32,10 @@ async function run(turn) {
     console.log("heard");
   }
   if (work === "returns when cancelled") await aborted(stop.signal);
+  if (work === "crashes into exit 0") {
+    process.on("uncaughtException", () => process.exit());
+    await new Promise(() => setTimeout(assert.fail));
+  }
   if (work === "hangs") await new Promise(() => {});
   if (await told) process.exit(0);
   if (work.startsWith("exits")) process.exit(Number(work.at(-1)));

@@ -101,24 +101,28 @@ function isBlocked(store, key, options) {
 /** @type {Set<(code: number, ended: import("./way.js").Lease[]) => void>} */
 const farewells = new Set();
 
-/** @type {boolean | undefined} Whether the program has ever listened for a signal. */
-let handlesSignals;
+/** @type {Set<string> | undefined} The events of the process that have ever had a listener. */
+let handled;
 
 /** Listens for listeners, because one may be gone again when it has caused the exit. */
-function watchSignals() {
-  if (handlesSignals !== undefined) return;
-  const isSignal = (/** @type {string | symbol} */ name) => String(name).startsWith("SIG");
-  handlesSignals = process.eventNames().some(isSignal);
-  process.on("newListener", (name) => (handlesSignals ||= isSignal(name)));
+function watchHandlers() {
+  if (handled) return;
+  const all = (handled = new Set(process.eventNames().map(String)));
+  process.on("newListener", (name) => all.add(String(name)));
 }
 
-/** @param {number} code */
-function exit(code) {
-  // Only an exit inside of a job says how its work went, and only if no signal can have caused it.
+/** Whether a handler may have chosen this exit code, and not the work. @param {number} code */
+const mayBeOfHandler = (code) => [...(handled ?? [])].some((name) =>
+  name.startsWith("SIG") || (code === 0 && ["uncaughtException", "unhandledRejection"].includes(name)));
+
+/** @param {number} given */
+function exit(given) {
+  const code = Number(process.exitCode ?? given);
+  // Only an exit inside of a job says how its work went. Any other exit interrupts the work.
   const jobs = blocks().filter(({ isJob, options }) => isJob && !options.signal?.aborted);
-  const runs = handlesSignals ? [] : jobs.filter(({ held }) => !held._isRecalled);
+  const runs = mayBeOfHandler(code) ? [] : jobs.filter(({ held }) => !held._isRecalled);
   const ended = runs.flatMap(({ leases }) => leases).filter((lease) => lease.remaining() > 0);
-  for (const farewell of farewells) farewell(Number(process.exitCode ?? code), ended);
+  for (const farewell of farewells) farewell(code, ended);
 }
 
 /**
@@ -138,5 +142,5 @@ function atExit(farewell) {
 }
 
 module.exports = {
-  atExit, current, holdsAround, holdsKey, inside, isBlocked, isInside, outside, watchSignals,
+  atExit, current, holdsAround, holdsKey, inside, isBlocked, isInside, outside, watchHandlers,
 };

@@ -1,7 +1,7 @@
 // The one API over both ways. `leasehold-client.d.mts` describes its methods.
 "use strict";
 
-const { holdsAround, holdsKey, inside, isBlocked, isInside, watchSignals } = require("./blocks.cjs");
+const { holdsAround, holdsKey, inside, isBlocked, isInside, watchHandlers } = require("./blocks.cjs");
 const {
   JobFailed, JobMissed, Nested, NotAcquired, Unavailable, Unsupported, skipOf,
 } = require("./errors.cjs");
@@ -58,7 +58,7 @@ class Client {
     const { token = null, tls = {}, history, linger } = options;
     checkOptions(tls, ["ca", "cert", "key"]);
     const demand = [options.demand ?? []].flat().join(",") || undefined;
-    watchSignals();
+    watchHandlers();
     let addresses = [given].flat();
     if (addresses.length === 1 && isStore(addresses[0])) {
       if (token !== null || Object.values(tls).some(Boolean)) {

@@ -224,7 +224,9 @@ class Turn extends Held {
       throw new Lost(`the run of ${this.key} has ended without a success`);
     }
     const isLost = this._leases[0].remaining() <= 0 || (this._isRecalled && this._mayHaveHeard);
-    if (!isLost && !(migration && signal?.aborted)) return this.succeed();
+    // `AbortSignal.timeout` limits the wait. Work that takes longer would never be recorded.
+    const isStopped = signal?.aborted && signal.reason?.name !== "TimeoutError";
+    if (!isLost && !isStopped) return this.succeed();
     await this.release();
     throw isLost ? this._loss : signal?.reason;
   }

@@ -52,3 +52,14 @@ test("work that was asked to end has not failed", async () => {
   await assert.rejects(stopped, RangeError);
   assert.equal(await second.withJob("stopped", () => {}, { version: "1" }), true);
 });
+
+test("a signal that limits the wait does not stop a migration", async () => {
+  const limit = new AbortController();
+  const work = () => limit.abort(new DOMException("the wait is over", "TimeoutError"));
+  assert.equal(await first.migrate("slow", "1", work, { signal: limit.signal }), true);
+  assert.equal(await second.migrate("slow", "1", assert.fail), false);
+});
+
+test("a migration fails if its work gives the turn back", async () => {
+  await assert.rejects(first.migrate("given back", "1", (turn) => turn.release()), Lost);
+});

@@ -45,12 +45,20 @@ from .errors import (
     logger,
 )
 from .holds import Held, HeldAll, Leader
+from .jobs.turns import Turn
 from .mutex import Mutex
 from .shapes import History, JobStatus, KeyEvent, Line, Party, PastHold, PastRun
 from .steps import now as now
-from .turns import Turn
 from .version import __version__ as __version__
-from .wishes import Decision, HoldOptions, JobOptions, LockOptions, MigrationOptions, RateOptions, Skip
+from .wishes import (
+    Decision,
+    HoldOptions,
+    JobOptions,
+    LockOptions,
+    MigrationOptions,
+    RateOptions,
+    Skip,
+)
 
 __all__ = [
     "Block",

@@ -8,10 +8,10 @@ from typing import TYPE_CHECKING, Any
 from .errors import Invalid, NotAcquired, Unavailable, Unsupported
 from .forks import process_id
 from .holds import Held, HeldAll, Leader
+from .jobs.turns import Turn, without_turn
 from .outer import can_wait_for, holds_around, open_blocks, refuse_nested_job, refuse_nesting
 from .process import this_process
 from .steps import Cancel, Pending, Steps, Wait, now, raise_if
-from .turns import Turn, without_turn
 from .way import Grip, Way
 from .wishes import (
     DEFAULT_TTL,

@@ -11,9 +11,9 @@ from .calls import Calls
 from .drivers import run, run_async
 from .engine import default_store
 from .holds import Held, HeldAll, Leader
+from .jobs.turns import Turn
 from .mutex import Mutex
 from .shapes import History, JobStatus, Line, Party
-from .turns import Turn
 from .wishes import (
     DEFAULT_TTL,
     Decision,
@@ -429,9 +429,9 @@ class Client:
         on_skip  is called with a `Skip`, which says why, before the call returns None
         wait     seconds to wait while another client runs the job; None waits for ever, also
                  through trouble
-        cancel   an event that ends the wait with Cancelled. If it is set while the work runs, an
-                 exception of the work is not a failure, and the next client runs the job. So work
-                 that stops early must raise an exception
+        cancel   an event that ends the wait with Cancelled. If it is set while the work runs, the
+                 run is neither a failure nor a success, and the next client runs the job. Work that
+                 has finished all the same calls `turn.succeed()`
         The others are as in `leasehold once --help`.
         """
         steps = self._calls.begin(

@@ -29,6 +29,8 @@ class Held:
     _is_recalled = False
     #: Whether the work may know of a loss, and so may have returned early.
     _may_have_heard = False
+    #: Whether somebody has cancelled the task of its block, which may have caught this.
+    _was_cancelled = False
     #: The thread or task whose block has the hold.
     _runner: weakref.ref[Any] | None = None
     #: Calls back if the `with` statement ends before the hold.
@@ -84,6 +86,7 @@ class Held:
         interruption, self._interruption = self._interruption, None
         self._may_have_heard |= interruption is not None and interruption.has_cancelled
         is_lost = interruption is not None and interruption.end(error)
+        self._was_cancelled = interruption is not None and interruption.is_cancelled_by_others()
         await run_async(self._leave(error), True)
         if is_lost:
             self._keeper.stop_if_ending()
@@ -268,6 +271,9 @@ class Interruption:
     @property
     def has_cancelled(self) -> bool:
         return bool(self._cancelled)
+
+    def is_cancelled_by_others(self) -> bool:
+        return running_task() is self._task and cancels_of(self._task) > self._before
 
     def add(self, task: Any) -> None:
         if task is not None and task is not self._task and task.get_loop() is self.loop:

@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING, Any, Protocol, TypeVar, overload
 from .blocks import Block, refuse_cancel
 from .calls import Calls
 from .errors import JobFailed, JobMissed
-from .turns import Turn
+from .jobs.turns import Turn
 
 if TYPE_CHECKING:
     from typing_extensions import ParamSpec

@@ -1,9 +1,12 @@
 """How the run of a job ends, and what the next client does then."""
 
+import asyncio
+import contextlib
+import sys
 import threading
 from concurrent.futures import ThreadPoolExecutor
 
-from leasehold_client import Lost
+from leasehold_client import Cancelled, Lost
 from tests.site import PATIENCE, SiteTest, program
 
 
@@ -47,12 +50,65 @@ class RunsTest(SiteTest):
         self.assertIsNotNone(turn, "nobody runs it again")
         turn.release()
 
-    def test_an_exit_in_a_signal_handler_gives_the_work_back(self):
+    def test_an_exit_after_any_kind_of_handler_gives_the_work_back(self):
         code = """if True:
-            import signal, sys, leasehold_client
-            signal.signal(signal.SIGTERM, lambda *_: sys.exit(0))
-            with leasehold_client.Client(*sys.argv[1:]).job("signalled", version="1"):
-                signal.raise_signal(signal.SIGTERM)
+            import asyncio, signal, sys, leasehold_client
+            TERM, told = signal.SIGTERM, []
+
+            class Stop:
+                def __call__(self, *_):
+                    sys.exit(0)
+
+            def ignoring(*_):
+                signal.signal(TERM, signal.SIG_IGN)
+                sys.exit(0)
+
+            async def in_a_loop():
+                asyncio.get_running_loop().add_signal_handler(TERM, sys.exit, 0)
+                signal.raise_signal(TERM)
+                await asyncio.Event().wait()
+
+            key, *addresses = sys.argv[1:]
+            flag = lambda *_: told.append(True)
+            handlers = {"object": Stop(), "ignoring": ignoring, "flag": flag, "earlier": flag}
+            if key == "earlier":
+                signal.signal(TERM, flag)
+                signal.raise_signal(TERM)
+            with leasehold_client.Client(*addresses).job(key, version="1"):
+                if key == "loop":
+                    asyncio.run(in_a_loop())
+                if not told:
+                    before = signal.signal(TERM, handlers[key])
+                    try:
+                        signal.raise_signal(TERM)
+                    finally:
+                        signal.signal(TERM, before)
+                sys.exit(0)
         """
-        self.assertEqual(program(code, *self.addresses).returncode, 0)
-        self.assertTrue(self.second.run_job("signalled", id, version="1"))
+        for key in ("object", "ignoring", "flag", "earlier", "loop"):
+            with self.subTest(key):
+                self.assertEqual(program(code, key, *self.addresses).returncode, 0)
+                self.assertTrue(self.second.run_job(key, id, version="1"))
+
+    def test_work_that_says_so_is_done_in_spite_of_its_cancel(self):
+        cancel = threading.Event()
+        with self.first.job("finished", version="1", cancel=cancel) as turn:
+            cancel.set()
+            turn.succeed()
+        self.assertFalse(self.second.migrate("finished", "1", self.fail))
+
+    def test_a_migration_fails_if_its_work_gives_the_turn_back(self):
+        with self.assertRaises(Lost):
+            self.first.migrate("given back", "1", lambda turn: turn.release())
+
+    if sys.version_info >= (3, 11):
+
+        def test_a_migration_that_catches_its_cancellation_is_not_done(self):
+            async def work(_):
+                asyncio.current_task().cancel()
+                with contextlib.suppress(asyncio.CancelledError):
+                    await asyncio.Event().wait()
+
+            with self.assertRaises(Cancelled):
+                asyncio.run(self.first.migrate_async("caught", "1", work))
+            self.assertTrue(self.second.migrate("caught", "1", id))

@@ -145,6 +145,7 @@ fn call_blocking(client: &blocking::Client, asked: &Asked) -> Result<String, Fai
             work => !work.ends_with("at the loss") || turn.check().is_err(),
         };
         while !is_over() {
+            // sleep: blocking work has no signal to wait for.
             std::thread::sleep(LOOK);
         }
         drop(Heard);

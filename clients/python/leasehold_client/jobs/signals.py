@@ -10,8 +10,8 @@ import contextlib
 import os
 import signal
 
-from .forks import process_id
-from .steps import poll_sockets
+from ..forks import process_id
+from ..steps import poll_sockets
 
 #: The pipe of each process. It is never closed, because a library may restore its descriptor.
 WAKEUPS: dict[int, tuple[int, int]] = {}
@@ -32,7 +32,9 @@ class SignalWatch:
         if os.name != "posix" or has_handlers():
             return
         with contextlib.suppress(OSError, ValueError):  # another thread or interpreter
-            reader, writer = WAKEUPS.get(process_id()) or WAKEUPS.setdefault(process_id(), os.pipe())
+            if process_id() not in WAKEUPS:
+                WAKEUPS[process_id()] = os.pipe()
+            reader, writer = WAKEUPS[process_id()]
             os.set_blocking(writer, False)
             self._previous = signal.set_wakeup_fd(writer, warn_on_full_buffer=False)
             if self._previous not in (-1, writer):

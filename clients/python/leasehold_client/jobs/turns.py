@@ -2,19 +2,20 @@
 
 from __future__ import annotations
 
+import sys
 import weakref
 from collections.abc import Callable
 from typing import Any
 
-from .drivers import run, run_async
-from .errors import KINDS, Answer, Cancelled, Error, Lost
-from .forks import process_id
-from .holds import Held
-from .outer import caller
+from ..drivers import run, run_async
+from ..errors import KINDS, Answer, Cancelled, Error, Lost
+from ..forks import process_id
+from ..holds import Held
+from ..outer import caller
+from ..steps import Cancel, Steps
+from ..way import Grip, Way
+from ..wishes import Skip
 from .signals import SignalWatch
-from .steps import Cancel, Steps
-from .way import Grip, Way
-from .wishes import Skip
 
 
 class Turn(Held):
@@ -62,6 +63,8 @@ class Turn(Held):
         if process_id() != self._process or self._recorded:
             return
         is_cancelled = self._cancel is not None and self._cancel.is_set()
+        # Before Python 3.13, a TaskGroup whose child has failed leaves its task as cancelled.
+        is_cancelled |= self._was_cancelled and (self._is_migration or sys.version_info >= (3, 13))
         if self._is_released:
             if error is None and self._is_recalled:
                 yield from super()._finish(error)
@@ -85,9 +88,12 @@ class Turn(Held):
         """Work that has heard a request to stop may have returned early."""
         if self._grip.remaining() <= 0.0 or (self._is_recalled and self._may_have_heard):
             yield from super()._finish(None)
-        elif is_cancelled and self._is_migration:
+        elif is_cancelled:
             yield from self._release()
-            raise Cancelled(f"the migration {self.key!r} was cancelled, and is not done")
+            raise Cancelled(
+                f"the job {self.key!r} was cancelled and may have stopped early, so it is not "
+                "done; work that has finished all the same calls `turn.succeed()`"
+            )
         else:
             yield from self._end(True, None)
 
@@ -125,4 +131,5 @@ def without_turn(key: str, answer: Answer, on_skip: Callable[[Skip], object] | N
     if answer.get("action", usual) != "skip":
         raise KINDS.get(str(answer.get("error", f"job-{outcome}")), Error)(message, answer=answer)
     if on_skip is not None:
-        on_skip(Skip(answer.get("reason", "done" if outcome == "ran" else outcome), message))
+        reason: Any = answer.get("reason", "done" if outcome == "ran" else outcome)
+        on_skip(Skip(reason, message))
