@@ -38,13 +38,24 @@ func (c *Client) RunJob(ctx context.Context, key string, schedule Option, work f
 
 // Migrate returns nil only when the version is done: by work, or by another client that this call
 // has waited for. It waits until ctx ends. With [Wait], it returns [ErrNotAcquired] if another
-// client still runs the job then. The rest is as for [Client.RunJob].
+// client still runs the job then. With [Retries], it repeats work that failed. The rest is as for
+// [Client.RunJob].
 func (c *Client) Migrate(ctx context.Context, key, version string, work func(ctx context.Context, fence uint64) error, options ...Option) error {
-	ran, err := c.runJob(ctx, request{"op": "begin", "key": key, "version": version, "migration": true}, options, work)
-	if !ran && errors.Is(err, ErrSkipped) {
-		return nil
+	r := request{"op": "begin", "key": key, "version": version, "migration": true}
+	var failure error
+	for failures := 0; ; failures++ {
+		ran, err := c.runJob(ctx, r, options, work)
+		retries, _ := r["retries"].(int)
+		switch {
+		case !ran && errors.Is(err, ErrSkipped):
+			return nil
+		case !ran:
+			return errors.Join(failure, err)
+		case err == nil || failures >= retries || ctx.Err() != nil || errors.Is(err, ErrLost):
+			return err
+		}
+		failure = err
 	}
-	return err
 }
 
 func (c *Client) runJob(ctx context.Context, r request, options []Option, work func(context.Context, uint64) error) (ran bool, err error) {

@@ -192,3 +192,29 @@ func TestBadInputIsRefusedAndEndsNoHold(t *testing.T) {
 	want(t, errOf(Open(background, "http://"+redisAddr)), errors.ErrUnsupported)
 	want(t, h.Release(), nil)
 }
+
+func TestAMigrationIsRepeatedAsOftenAsAllowed(t *testing.T) {
+	t.Parallel()
+	c, runs := open(t, "memory:"), 0
+	failsOnce := func(context.Context, uint64) error {
+		if runs++; runs == 1 {
+			return errWork
+		}
+		return nil
+	}
+	want(t, c.Migrate(background, "k", "1", failsOnce, Retries(1)), nil)
+	want(t, c.Migrate(background, "k", "2", func(context.Context, uint64) error { return errWork }, Retries(1)), errWork)
+	want(t, c.Migrate(background, "k", "2", nothing, Retries(1)), ErrJobFailed)
+}
+
+// The job took the hold of its own task for the run of another instance, and never ran.
+func TestAJobInsideATaskOfGocronIsNested(t *testing.T) {
+	t.Parallel()
+	c := open(t, "memory:")
+	locker := Locker[Unlocker](c)
+	task := check(locker.Lock(background, "k"))
+	want(t, errOf(c.RunJob(background, "k", Version("1"), nothing)), ErrNested)
+	want(t, errOf(locker.Lock(background, "k")), ErrNotAcquired)
+	want(t, task.Unlock(background), nil)
+	want(t, errOf(c.RunJob(background, "k", Version("1"), nothing)), nil)
+}
