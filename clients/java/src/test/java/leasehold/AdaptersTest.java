@@ -56,6 +56,17 @@ class AdaptersTest {
     }
 
     @Test
+    void aJobInsideATaskOfItsNameIsNested() throws Exception {
+        Schedule hourly = Schedule.every(ofHours(1));
+        SimpleLock lock = provider.lock(task(ofHours(1), ZERO)).orElseThrow();
+        assertEquals("nested",
+                assertThrows(NotAcquiredException.class, () -> client.runJob("task", hourly, turn -> { })).problem());
+        assertTrue(client.runJob("other", hourly, turn -> { }));
+        lock.unlock();
+        assertTrue(client.migrate("task", "v1", turn -> { }));
+    }
+
+    @Test
     void lockAtLeastForAlsoFollowsATaskThatThrew() {
         Runnable failing = () -> {
             throw new ArithmeticException();
