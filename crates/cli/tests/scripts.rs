@@ -129,9 +129,9 @@ fn shell(lab: &Lab, script: &str) -> Finished {
     Process::of(lab.prepare(&mut shell)).finish()
 }
 
-/// The script of the recipe.
-fn recipe() -> String {
-    let page = concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/recipes/script.md");
+/// The script of a recipe.
+fn recipe(name: &str) -> String {
+    let page = format!("{}/../../docs/recipes/{name}.md", env!("CARGO_MANIFEST_DIR"));
     let page = std::fs::read_to_string(page).unwrap();
     page.split("```sh\n").nth(1).unwrap().split("```").next().unwrap().to_owned()
 }
@@ -146,9 +146,31 @@ fn the_recipe_locks_the_steps_of_a_script() {
         echo 'leasehold check deploy && test "$1" -eq "$LEASEHOLD_FENCE" && touch done' > upload
         chmod +x build upload"#;
     assert_eq!(shell(&lab, steps).code, Some(0));
-    let done = shell(&lab, &format!("set -e\n{}", recipe()));
+    let done = shell(&lab, &format!("set -e\n{}", recipe("script")));
     assert!(done.code == Some(0) && lab.path("done").exists(), "{done:?}");
     assert_eq!(lab.run(&["run", "deploy", "--try", "--", "true"]).code, Some(0));
+}
+
+#[test]
+fn the_recipe_uploads_no_failed_build() {
+    let lab = Lab::new();
+    let steps = "echo 'exit 3' > build; echo 'touch done' > upload; chmod +x build upload";
+    assert_eq!(shell(&lab, steps).code, Some(0));
+    let done = shell(&lab, &recipe("script"));
+    assert!(done.code == Some(3) && !lab.path("done").exists(), "{done:?}");
+}
+
+#[test]
+fn a_worker_of_the_queue_succeeds_only_with_all_results() {
+    let lab = Lab::new();
+    let step = r#"echo 'test "$1" -ne 2 -o -e mended && echo "$1"' > work; chmod +x work"#;
+    assert_eq!(shell(&lab, step).code, Some(0));
+    let worker = recipe("queue").replace("seq 20", "seq 3");
+    assert_eq!(shell(&lab, &worker).code, Some(1));
+    assert!(lab.path("result/3").exists() && !lab.path("result/2").exists());
+    // The holder of the job dies.
+    let done = shell(&lab, &format!("touch mended; leasehold acquire queue/2 --ttl 3s\n{worker}"));
+    assert!(done.code == Some(0) && lab.path("result/2").exists(), "{done:?}");
 }
 
 /// Once, an operator saw only the id of `acquire`, which had ended.
@@ -169,7 +191,7 @@ fn the_recipe_releases_the_lock_after_a_signal() {
         printf '#!/bin/sh\ntouch done\n' > upload
         chmod +x build upload";
     assert_eq!(shell(&lab, steps).code, Some(0));
-    let done = shell(&lab, &recipe());
+    let done = shell(&lab, &recipe("script"));
     assert!(done.code == Some(1) && !lab.path("done").exists(), "{done:?}");
     assert_eq!(lab.run(&["run", "deploy", "--try", "--", "true"]).code, Some(0));
 }

@@ -8,17 +8,19 @@ use std::path::Path;
 use leasehold::fence::file;
 use leasehold::{Client, Result};
 
-/// Goes through the queue once and returns the number of jobs that it did.
+/// Returns when each job has its result, with the number of jobs that this worker did.
 ///
 /// # Errors
 ///
 /// If the store cannot be reached, and if a later worker has a job that this worker began.
 pub(crate) async fn work(client: &Client, results: &Path, jobs: u32) -> Result<u32> {
     let mut done = 0;
-    for job in 0..jobs {
+    // The first pass skips a job that is taken. The second waits, because its worker may die.
+    for (waits, job) in (0..2 * jobs).map(|step| (step >= jobs, step % jobs)) {
         let result = results.join(format!("{job}.txt"));
-        // Another worker does the job, or the job is done. The worker goes on to the next one.
-        let Some(guard) = client.mutex(format!("queue/{job}"))?.try_lock().await? else { continue };
+        let mutex = client.mutex(format!("queue/{job}"))?;
+        let guard = if waits { Some(mutex.lock().await?) } else { mutex.try_lock().await? };
+        let Some(guard) = guard else { continue };
         // The check of the fence comes first. From then on, no older worker can write the result.
         if file::guarded(&result, guard.fence(), Path::try_exists)? {
             continue; // dropping the guard releases it
@@ -26,10 +28,8 @@ pub(crate) async fn work(client: &Client, results: &Path, jobs: u32) -> Result<u
         let answer = format!("{}\n", u64::from(job) * u64::from(job)); // … the work …
         // This writes only if no later holder has written. A worker that was paused past its lease,
         // and wakes up now, is refused here.
-        match file::write(&result, guard.fence(), answer.as_bytes()) {
-            Ok(()) => done += 1,
-            Err(error) => eprintln!("job {job}: {error}"),
-        }
+        file::write(&result, guard.fence(), answer.as_bytes())?;
+        done += 1;
         guard.release().await?;
     }
     Ok(done)

@@ -61,6 +61,22 @@ async fn each_job_of_a_queue_is_done_by_one_worker() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn a_job_of_a_queue_is_done_if_its_worker_leaves() {
+    over_each(async |url, directory| {
+        let (leaving, staying) = (Client::open(url).unwrap(), Client::open(url).unwrap());
+        let taken = leaving.mutex("queue/0").unwrap().lock().await.unwrap();
+        let leave = async {
+            while !directory.join("1.txt").exists() {
+                tokio::time::sleep(Duration::from_millis(10)).await;
+            }
+            taken.release().await.unwrap();
+        };
+        assert_eq!(tokio::join!(queue::work(&staying, directory, 2), leave).0.unwrap(), 2);
+    })
+    .await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn one_of_ten_instances_migrates_and_all_go_on() {
     over_each(async |url, _| {
         let migrations = Arc::new(AtomicU32::new(0));
