@@ -89,6 +89,8 @@ pub(crate) type Result = std::result::Result<Outcome, Failure>;
 pub(crate) enum Outcome {
     /// The program exits with this code.
     Code(u8),
+    /// The lock was lost. The program exits with this code, which the user may have chosen.
+    Lost(u8),
     /// This process got the signal. It was handled only to leave nothing behind.
     Interrupted(rustix::process::Signal),
     /// The terminal would have sent the signal to this process and its group as well.
@@ -102,10 +104,15 @@ impl Outcome {
 /// The exit code of a verb that ended like this.
 pub(crate) fn code(ended: &Result) -> u8 {
     match ended {
-        Ok(Outcome::Code(code)) => *code,
+        Ok(Outcome::Code(code) | Outcome::Lost(code)) => *code,
         Ok(Outcome::Interrupted(signal) | Outcome::Typed(signal)) => of_signal(signal.as_raw()),
         Err(failure) => failure.code,
     }
+}
+
+/// The same for a monitor, which would take the code 0 for a success.
+pub(crate) fn for_a_monitor(ended: &Result) -> u8 {
+    if matches!(ended, Ok(Outcome::Lost(0))) { LOST } else { code(ended) }
 }
 
 /// The reason why the program ends without having done its work.

@@ -67,7 +67,7 @@ fn main() -> ExitCode {
     }
     stderr::finish(signals::end_at_once);
     match outcome {
-        Ok(Outcome::Code(_)) | Err(_) => ExitCode::from(code),
+        Ok(Outcome::Code(_) | Outcome::Lost(_)) | Err(_) => ExitCode::from(code),
         Ok(Outcome::Interrupted(signal)) => die_by(signal),
         Ok(Outcome::Typed(signal)) => {
             let _ = rustix::process::kill_current_process_group(signal);

@@ -126,7 +126,7 @@ impl MetricsFile {
                 writing = self.write();
             }
         };
-        gauge!(EXIT_CODE.0).set(f64::from(exit::code(&ended)));
+        gauge!(EXIT_CODE.0).set(f64::from(exit::for_a_monitor(&ended)));
         gauge!(END.0).set(unix_seconds());
         let last = async {
             // Neither write panics.

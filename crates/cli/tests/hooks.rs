@@ -59,6 +59,17 @@ fn a_monitor_learns_of_the_start_and_of_the_exit_code() {
 }
 
 #[test]
+fn a_monitor_learns_of_a_loss_whatever_its_exit_code_is() {
+    let (url, requests) = monitor(&[]);
+    let script = format!("{LEASEHOLD} break k --yes; sleep 60");
+    let flags = ["--ttl", "9s", "--exit-code-lost", "0", "--ping", &url];
+    let done = Lab::new().run(&[&["run", "k"], &flags[..], &["--", "sh", "-c", &script]].concat());
+    assert_eq!(done.code, Some(0), "{done:?}");
+    let end = requests.try_iter().last().unwrap();
+    assert!(end.starts_with("GET /secret/job/97?"), "{end}");
+}
+
+#[test]
 fn a_ping_is_repeated_after_trouble_that_may_pass() {
     let (events, _, warnings) = pinged(&[503, 200, 0, 429]);
     assert_eq!((events.join(" ").as_str(), warnings.as_str()), ("start start 3 3 3", ""));

@@ -208,7 +208,7 @@ impl Execution<'_> {
         on_lost.ended().await;
         Ok(match (judge(result, held, args.exit_code_lost, output), signal) {
             // A script would go on as if the job were done.
-            (Outcome::Code(0), Some(signal)) if !result.lost => {
+            (Outcome::Code(0), Some(signal)) => {
                 output.warn_anyway(
                     "the command exited with 0 after a signal, so it may have stopped early: the \
                      job is not done, and the next host runs it",
@@ -273,13 +273,13 @@ impl Execution<'_> {
 
 fn judge(result: SupervisionResult, held: bool, lost: u8, output: Output) -> Outcome {
     if result.lost {
-        return Outcome::Code(lost);
+        return Outcome::Lost(lost);
     }
     if !held {
         output.error(
             "the lock had been lost when the command ended: part of its work was done without it",
         );
-        return Outcome::Code(lost);
+        return Outcome::Lost(lost);
     }
     if result.unguarded {
         return Outcome::Code(exit::INTERNAL);

@@ -63,7 +63,7 @@ impl Monitor {
         let telling = async {
             // A start that came after the end would look like a run that hangs.
             self.answered(started, "start", TELLING.0).await;
-            self.answered(tell(&exit::code(&ended).to_string()), "end", TELLING.1).await;
+            self.answered(tell(&exit::for_a_monitor(&ended).to_string()), "end", TELLING.1).await;
         };
         unless_interrupted(telling).await;
         ended
