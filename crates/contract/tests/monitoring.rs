@@ -420,7 +420,7 @@ async fn with_alarm_after_only_the_time_without_success_counts() {
     for _ in 0..2 {
         for _ in 0..3 {
             turn(&job).await.fail().await.unwrap();
-            assert_eq!(health_after(&client, HOUR - MINUTE).await, Retrying);
+            assert_eq!(health_after(&client, MINUTE * 59).await, Retrying);
             pass(MINUTE).await;
         }
         assert_eq!(health_after(&client, MINUTE).await, Failed);

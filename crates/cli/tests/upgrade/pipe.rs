@@ -114,7 +114,11 @@ fn add_jobs(pipe: &mut Pipe<'_>, lab: &Lab) {
         pipe.ask("end", json!({ "hold": hold, "ok": ok, "code": code }));
         pipe.ask("begin", version(key, "v1"));
     }
-    pipe.ask("begin", json!({ "key": "j/good", "version": "v2", "at_least_ms": 3_600_000 }));
+    // This is how the provider of ShedLock asks.
+    let trigger = "1b4e28ba-2fa1-41d2-883f-0016d3cca427";
+    let too_soon =
+        json!({ "key": "j/good", "version": trigger, "at_least_ms": 3_600_000, "wait_ms": 0 });
+    pipe.ask("begin", too_soon);
     let cron =
         json!({ "key": "j/cron", "cron": "0 0 29 2 *", "zone": "UTC", "too_long_after_ms": 1000 });
     let hold = pipe.hold("begin", cron);

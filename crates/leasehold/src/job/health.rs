@@ -192,7 +192,7 @@ const fn consequence(failure: Failure) -> &'static str {
         Failure::NoRetryLeft => ", and no retry is left",
         Failure::RetryIsLate => ", and no retry began within five minutes and within its period",
         Failure::TooManyTries => ", after more than three unsuccessful tries beyond its retries",
-        Failure::Earlier => ", and no run has succeeded since an earlier failure",
+        Failure::Earlier => ", and no run has succeeded since its alarm began",
     }
 }
 

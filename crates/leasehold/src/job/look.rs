@@ -94,7 +94,7 @@ impl JobLook {
                 Ok(true) => self.state = Some(state),
                 Ok(false) => {}
                 Err(error) => {
-                    tracing::warn!(%error, "monitors do not learn why the job is not run")
+                    tracing::warn!(%error, "monitors do not learn why the job is not run");
                 }
             }
         }

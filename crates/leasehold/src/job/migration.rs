@@ -45,7 +45,7 @@ impl Job {
         &self,
         work: impl AsyncFnOnce(&Turn) -> Result<(), E>,
     ) -> Result<bool, E> {
-        let Some(turn) = self.begin_migration().await? else { return Ok(false) };
+        let Some(turn) = Box::pin(self.begin_migration()).await? else { return Ok(false) };
         let mut unfinished = Unfinished(None);
         let turn = &*unfinished.0.insert(turn);
         let held = within::running(turn.guard(), Polled::ByFuture);

@@ -128,7 +128,7 @@ impl Turn {
     /// Its cancel safety and its errors are those of [`Guard::release`].
     pub async fn give_up(self) -> Result<Released> {
         let (outcome, code) = (self.decide(WorkEnd::Stopped), self.state.code);
-        self.record_and_release(outcome, code).await.1
+        Box::pin(self.record_and_release(outcome, code)).await.1
     }
 
     /// Like [`Turn::give_up`], for a program that could not start here. Records the exit code that
@@ -147,7 +147,7 @@ impl Turn {
             None => return Err(self.guard.loss_error()),
             outcome => {
                 let lost = self.guard.loss_error();
-                let (is_recorded, _) = self.record_and_release(outcome, None).await;
+                let (is_recorded, _) = Box::pin(self.record_and_release(outcome, None)).await;
                 return if is_recorded && !ok { Ok(()) } else { Err(lost) };
             }
         };
@@ -177,7 +177,7 @@ impl Turn {
     /// have returned early.
     pub(crate) async fn end_work(self, has_returned: bool) -> Result<()> {
         if !self.has_told_loss.load(Ordering::Relaxed) {
-            return self.end(has_returned, None).await;
+            return Box::pin(self.end(has_returned, None)).await;
         }
         let lost = self.guard.loss_error();
         self.give_up().await.and(Err(lost))

@@ -390,8 +390,9 @@ pub(crate) async fn what_is_forgotten_begins_anew(bench: &dyn Bench) {
 
     assert_eq!(client.forget("job").await.expect("answers"), Forgotten::Done);
     let reads = chaos.count(Call::Read);
-    // Each shard has the present list, its directory, and the list of the release 2145e984.
-    let lists = 3 * client.store().shards().len().max(1);
+    // Each shard has the present list, its directory, the list of the release 2145e984, and the
+    // log of incidents.
+    let lists = 4 * client.store().shards().len().max(1);
     let then = (listed().await, chaos.count(Call::Read));
     assert_eq!(then, (0, reads + lists), "only the lists are read");
     assert_eq!(job.last().await.expect("answers"), None);

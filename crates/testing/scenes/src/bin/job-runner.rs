@@ -168,8 +168,9 @@ fn call_blocking(client: &blocking::Client, asked: &Asked) -> Result<String, Fai
 
 fn run(style: &str, store: &str, asked: &Asked) -> Result<String, Failure> {
     let builder = Client::builder().url(store);
-    let builder = asked.time("ttl_ms").into_iter().fold(builder, |it, ttl| it.ttl(ttl));
-    let builder = asked.time("max_hold_ms").into_iter().fold(builder, |it, most| it.max_hold(most));
+    let builder = asked.time("ttl_ms").into_iter().fold(builder, leasehold::ClientBuilder::ttl);
+    let builder =
+        asked.time("max_hold_ms").into_iter().fold(builder, leasehold::ClientBuilder::max_hold);
     if style == "async" {
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
         return runtime.block_on(async { Box::pin(with_async(builder.build()?, asked)).await });
