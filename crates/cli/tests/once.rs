@@ -30,7 +30,8 @@ fn of_many_hosts_one_runs_it_and_the_others_say_who_did() {
     assert!(late.code == Some(0) && late.stderr.contains("has been done"), "{late:?}");
     // Another version is another run. The first version is not run again after it.
     assert_eq!(lab.run(&once(&["--version", "v2"], "echo ran >> log")).code, Some(0));
-    assert_eq!(lab.run(&arguments).code, Some(0));
+    let old = lab.run(&arguments);
+    assert!(old.code == Some(0) && old.stderr.contains("another one has begun since"), "{old:?}");
     assert_eq!(lines(&lab, "log"), 2);
 }
 

@@ -160,12 +160,12 @@ fn human(job: &JobStatus) -> String {
         (JobHealth::Retrying, _) => format!("{how}, and waits for its next try"),
         _ => how,
     };
+    let (is_overdue, is_due) = (job.health() == JobHealth::Overdue, job.due_at < Some(job.now));
     let state = match (&job.pause, job.due_at.map(show_time)) {
         (Some(pause), _) => format!("{}; {how}", paused(pause)),
-        (_, Some(due)) if job.is_overdue() && job.due_at < Some(job.now) => {
-            format!("overdue: it was due {due}; {how}")
-        }
-        _ if job.is_overdue() => format!("overdue; {how}"),
+        (_, Some(due)) if is_overdue && is_due => format!("overdue: it was due {due}; {how}"),
+        _ if is_overdue => format!("overdue; {how}"),
+        (_, Some(due)) if is_due => format!("{how}, due since {due}"),
         (_, Some(next)) => format!("{how}, next {next}"),
         (_, None) => how,
     };

@@ -96,6 +96,9 @@ pub(crate) async fn skipped(args: &OnceArgs, job: &Job, begin: &Begin, output: O
     let code = error.map_or(0, |kind| ErrorCodes::of_kind(kind).program);
     // These messages name the flags of the program.
     let mut said = match begin {
+        Begin::Ran(run) if args.version.as_ref().is_some_and(|asked| *asked != run.period) => {
+            format!("{key:?} has been done for this version, and another one has begun since")
+        }
         Begin::Ran(run) => format!("{key:?} has been done: its latest run began {}", began(run)),
         Begin::Failed(run) => not_again(args, run),
         Begin::TooSoon(run) if code == 0 => {

@@ -235,7 +235,8 @@ impl ClientBuilder {
         if let Some(max_hold) = self.max_hold.filter(|max_hold| *max_hold <= timing.grace()) {
             let grace = timing.grace();
             return Err(invalid(format!(
-                "a longest hold of {} is not longer than the grace of {}",
+                "a longest hold of {} leaves no time for work, because its signal comes {} earlier: \
+                 give a longer one, a shorter grace, or (without a grace) a shorter TTL",
                 exact(max_hold),
                 exact(grace)
             )));

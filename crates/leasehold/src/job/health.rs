@@ -132,10 +132,10 @@ impl JobStatus {
             }
             (_, Some(after), _) => {
                 format!(
-                    "{last}, and only {after} without a success is an alarm; it comes in {limit}"
+                    "{last}; the alarm comes in {limit}, after {after} without a success or a pause"
                 )
             }
-            (JobHealth::Failed, ..) => format!("{last}{}", self.failure.map_or("", consequence)),
+            (JobHealth::Failed, ..) => format!("{last}{}", self.consequence()),
             (JobHealth::Overdue, _, Some(version)) => {
                 format!(
                     "The version {version} was asked for too soon, and could have run {due} ago"
@@ -151,10 +151,9 @@ impl JobStatus {
                 format!("The version {version} was asked for too soon, and has not run{alarm}")
             }
             _ => match self.last.state {
-                RunState::Failed | RunState::Interrupted => format!(
-                    "{last}; the alarm comes unless a retry begins within five minutes of its end \
-                     and within its period"
-                ),
+                RunState::Failed | RunState::Interrupted => {
+                    format!("{last}; the alarm comes unless a retry begins {}", self.retry_limit())
+                }
                 RunState::Running => match self.too_long_at {
                     Some(_) => format!("{last}; the alarm comes in {}", span(self.too_long_at)),
                     None => format!("{last}, and has no limit yet"),
@@ -183,16 +182,29 @@ impl JobStatus {
             RunState::Missed => "The job has never run".to_owned(),
         }
     }
-}
 
-/// The end of a sentence about the last run of a job that has failed.
-const fn consequence(failure: Failure) -> &'static str {
-    match failure {
-        Failure::Died => ", and no client has begun it again",
-        Failure::NoRetryLeft => ", and no retry is left",
-        Failure::RetryIsLate => ", and no retry began within five minutes and within its period",
-        Failure::TooManyTries => ", after more than three unsuccessful tries beyond its retries",
-        Failure::Earlier => ", and no run has succeeded since its alarm began",
+    /// The end of a sentence about the last run of a job that has failed.
+    fn consequence(&self) -> String {
+        let said = match self.failure {
+            Some(Failure::RetryIsLate) => {
+                return format!(", and no retry began {}", self.retry_limit());
+            }
+            Some(Failure::Died) => ", and no client has begun it again",
+            Some(Failure::NoRetryLeft) => ", and no retry is left",
+            Some(Failure::TooManyTries) => {
+                ", after more than three unsuccessful tries beyond its retries"
+            }
+            Some(Failure::Earlier) => ", and no run has succeeded since its alarm began",
+            None => "",
+        };
+        said.to_owned()
+    }
+
+    const fn retry_limit(&self) -> &'static str {
+        match self.last.period_begins {
+            Some(_) => "within five minutes of its end and within its period",
+            None => "within five minutes of its end",
+        }
     }
 }
 

@@ -56,15 +56,23 @@ impl Job {
     }
 
     fn failed(&self, run: &Run) -> String {
+        // The run may be that of a later version.
+        let version = self.schedule.version_name();
+        let is_its_run = version.is_none_or(|asked| asked == run.period);
         let how = match run.state {
-            _ if self.schedule.version_name().is_some_and(|asked| asked != run.period) => "",
-            RunState::Died => " because its last runners died",
-            _ if run.reached_max_hold => " because it reached `max_hold`",
+            RunState::Died if is_its_run => " because its last runners died",
+            _ if is_its_run && run.reached_max_hold => " because it reached `max_hold`",
             _ => "",
         };
+        let retries = match run.failures {
+            failures if is_its_run => format!("set `retries` to at least {failures}"),
+            _ => "give more `retries`".to_owned(),
+        };
+        let other =
+            if version.is_some() { "give a new version" } else { "wait for the next period" };
         format!(
-            "failed{how}, and is not repeated: to run it again, use more `retries` or a new \
-             version; `leasehold forget KEY` deletes all its runs"
+            "failed{how}, and is not repeated: to run it again, {retries}, or {other}; `leasehold \
+             forget` deletes all its runs"
         )
     }
 }
