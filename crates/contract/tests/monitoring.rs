@@ -413,6 +413,24 @@ async fn a_job_is_listed_after_trouble_with_the_list() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn a_program_can_wait_for_a_slow_list() {
+    let (client, way) = start().await;
+    let running = turn(&version(&client, "k", "v1")).await;
+    way.always(Call::Read, Fault::Fail);
+    let flushing = async {
+        running.succeed().await.unwrap();
+        client.flush_job_list().await;
+        client.jobs("").await.unwrap().len()
+    };
+    let healing = async {
+        // sleep: the clock is simulated, and the end of a run does not wait as long.
+        tokio::time::sleep(Duration::from_secs(4)).await;
+        way.heal();
+    };
+    assert_eq!(tokio::join!(flushing, healing).0, 1);
+}
+
+#[tokio::test(start_paused = true)]
 async fn with_alarm_after_only_the_time_without_success_counts() {
     let (client, _) = start().await;
     let job = every(&client, HOUR).alarm_after(3 * HOUR);

@@ -197,8 +197,8 @@ impl KeyList {
     /// Adds a key in a task of its own, so that a slow list takes no time from the lease of a hold.
     /// The holder of a key that cannot be listed goes on all the same.
     pub(crate) fn enter(self, handle: &Arc<Handle>, key: &Key, arrival: Arrival) -> JoinHandle<()> {
-        let (handle, key) = (Arc::clone(handle), key.clone());
-        tokio::spawn(async move {
+        let (tasks, handle, key) = (&handle.listing, Arc::clone(handle), key.clone());
+        tasks.spawn(async move {
             let (limit, list) = (handle.settings().timing.ttl(), self.key);
             let adding = async {
                 // The key may never come again.

@@ -155,6 +155,9 @@ async fn claim_and_run(
     let signals = &mut Signals::listen()?;
     let work = Work { client, claimed, locks, settings, command, metrics, monitor, output };
     let outcome = work.until_done(signals).await;
+    if matches!((claimed, &outcome), (CommandClaim::Job(..), Ok(Outcome::Code(_)))) {
+        signals.last(work.client.flush_job_list()).await;
+    }
     signals.last(waiting::close(work.client)).await;
     outcome
 }

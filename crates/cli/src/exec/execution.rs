@@ -240,12 +240,13 @@ impl Execution<'_> {
     /// the store could be asked.
     async fn release(self, work: CommandEnd) -> Result<bool, Failure> {
         let good = self.hold.all().are_good();
-        let done = matches!(self.hold, CommandHold::Turn(_))
-            && work == CommandEnd::Finished(Ended::Exited(0));
+        let is_job = matches!(self.hold, CommandHold::Turn(_));
+        let done = is_job && work == CommandEnd::Finished(Ended::Exited(0));
+        // A job also records its end, and waits for the list of jobs.
+        let usual = if is_job { RELEASE * 2 } else { RELEASE };
         // If the success of a job is not written down, the job runs again. So the release waits for
         // as long as the success can be written.
-        let patience =
-            if done { self.hold.all().first().remaining().max(RELEASE) } else { RELEASE };
+        let patience = if done { self.hold.all().first().remaining().max(usual) } else { usual };
         let release = tokio::time::timeout(patience, self.hold.end(work));
         let ended = self.signals.last(release).await;
         let ended = match ended {

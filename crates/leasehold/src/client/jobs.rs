@@ -62,6 +62,15 @@ impl Client {
         self.of_all_shards(|job: &JobStatus| &job.key, |handle| job::list(handle, prefix)).await
     }
 
+    /// Waits until the jobs that this client has asked for are in the [list](Client::job_list), for
+    /// at most ten seconds. A program that ends right after a job calls this before
+    /// [`Client::close`], because a busy list may take longer than the job.
+    ///
+    /// Cancel safe: the writes go on in the background.
+    pub async fn flush_job_list(&self) {
+        futures::future::join_all(self.handles.iter().map(|handle| job::flush(handle))).await;
+    }
+
     /// The jobs of [`Client::job_list`]. If some may be missing, only the log says so.
     pub async fn job_statuses(&self, prefix: &str) -> Result<Vec<JobStatus>> {
         self.job_list(prefix).await.map(Listing::without_gaps)

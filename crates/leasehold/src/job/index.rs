@@ -27,6 +27,8 @@ const FORMER: KeyList = KeyList { key: "leasehold.jobs", ..JOBS };
 const LISTING: Duration = Duration::from_secs(1);
 /// The same for a job without success. No monitor learns of it unless the job is listed.
 const LISTING_OF_TROUBLE: Duration = Duration::from_secs(3);
+/// The same at the end of a program. A bucket may take only one new job in a second.
+const FLUSHING: Duration = Duration::from_secs(10);
 
 /// The task that adds a job to the list. It goes on if this is dropped.
 #[derive(Debug)]
@@ -38,7 +40,7 @@ impl Entering {
         let Self(task, job) = self;
         let patience = if is_in_trouble { LISTING_OF_TROUBLE } else { LISTING };
         if tokio::time::timeout(patience, task).await.is_err() && is_in_trouble {
-            tracing::warn!(?job, "the list of jobs does not answer, so monitors may miss this run");
+            tracing::warn!(?job, "the list of jobs lacks this job so far, so monitors may miss it");
         }
     }
 }
@@ -62,6 +64,13 @@ pub(super) fn enter(
 /// Adds a job to the list.
 pub(super) async fn add(handle: &Handle, job: &Key, state: &JobState) -> Result<()> {
     JOBS.add(handle, job, arrival(state, state.is_one_off())).await
+}
+
+/// Waits for a while for the tasks of [`enter`].
+pub(crate) async fn flush(handle: &Handle) {
+    // A closed tracker still takes tasks.
+    handle.listing.close();
+    let _ = tokio::time::timeout(FLUSHING, handle.listing.wait()).await;
 }
 
 /// Removes a job from the list, after its record was deleted.

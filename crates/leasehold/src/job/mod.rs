@@ -34,7 +34,7 @@ use crate::lock::{Attempt, Lock, within};
 use crate::records;
 
 pub use self::health::{JobHealth, JobVerdict};
-pub(crate) use self::index::{list, unlist};
+pub(crate) use self::index::{flush, list, unlist};
 pub(crate) use self::migration::result_of_migration;
 pub use self::no_turn::NoTurn;
 pub(crate) use self::operator::{pause, resume};

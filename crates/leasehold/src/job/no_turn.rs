@@ -72,7 +72,7 @@ impl Job {
             if version.is_some() { "give a new version" } else { "wait for the next period" };
         format!(
             "failed{how}, and is not repeated: to run it again, {retries}, or {other}; `leasehold \
-             forget` deletes all its runs"
+             forget KEY` deletes all its runs"
         )
     }
 }

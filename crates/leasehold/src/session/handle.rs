@@ -16,6 +16,7 @@ use parking_lot::Mutex;
 use tokio::sync::mpsc::{UnboundedReceiver, UnboundedSender, unbounded_channel};
 use tokio::sync::oneshot;
 use tokio_util::sync::CancellationToken;
+use tokio_util::task::TaskTracker;
 
 use super::queues::{Queues, StoreNews};
 use super::request::Wanted;
@@ -38,6 +39,8 @@ pub(crate) struct Handle {
     unspawned: Mutex<Option<UnboundedReceiver<TaskOrder>>>,
     /// Opens a session for all callers that need one.
     opening: Flights<(), (), Error>,
+    /// The tasks that add keys to lists.
+    pub(crate) listing: TaskTracker,
 }
 
 impl Handle {
@@ -55,6 +58,7 @@ impl Handle {
             orders,
             unspawned: Mutex::new(Some(receiver)),
             opening: Flights::default(),
+            listing: TaskTracker::new(),
         })
     }
 

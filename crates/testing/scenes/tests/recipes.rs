@@ -67,6 +67,7 @@ async fn a_job_of_a_queue_is_done_if_its_worker_leaves() {
         let taken = leaving.mutex("queue/0").unwrap().lock().await.unwrap();
         let leave = async {
             while !directory.join("1.txt").exists() {
+                // sleep: between two looks at the file.
                 tokio::time::sleep(Duration::from_millis(10)).await;
             }
             taken.release().await.unwrap();
