@@ -41,8 +41,12 @@ def program():
     script = f"trap '{trap}' TERM; echo began; echo began >&2; {rest}"
     outer = [*leasehold, "run", key, "--"] if is_nested else []
     command = [*outer, *leasehold, "once", key, *flags, "--", "sh", "-c", script]
+    signal.signal(signal.SIGTERM, lambda *_: told.append(True))
     with subprocess.Popen(command, stderr=subprocess.PIPE, text=True) as once:
-        signal.signal(signal.SIGTERM, lambda *_: once.terminate())
+        # A blocking read can miss a signal that comes together with the command's first line.
+        while once.poll() is None and not told:
+            time.sleep(0.05)
+        once.terminate()
         said = once.stderr.read()
     reasons = {"has been done": "done", "is paused": "paused", "a moment ago": "too_soon"}
     if once.returncode == 0:
