@@ -58,6 +58,8 @@ pub struct EngineOptions {
     pub history: bool,
     /// As [`ClientBuilder::linger`].
     pub linger: Duration,
+    /// How long the store may be silent after the end of a limited wait. Default: one second.
+    pub response_timeout: Option<Duration>,
     /// Whether the work under the holds runs in the parent process. The holds then have its name,
     /// and the death of this process frees none of them before its TTL.
     pub for_parent: bool,

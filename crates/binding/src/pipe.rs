@@ -54,6 +54,7 @@ struct Open {
     demand: Option<String>,
     history: Option<bool>,
     linger_ms: Option<u64>,
+    response_timeout_ms: Option<u64>,
 }
 
 #[derive(Debug, Deserialize)]
@@ -164,11 +165,12 @@ impl Pipe {
                  {protocol}; install the program of the client's version"
             )));
         }
-        let Open { store, demand, history, linger_ms, .. } = read(line)?;
+        let Open { store, demand, history, linger_ms, response_timeout_ms, .. } = read(line)?;
         let options = EngineOptions {
             demand,
             history: history == Some(true),
             linger: Duration::from_millis(linger_ms.unwrap_or_default()),
+            response_timeout: response_timeout_ms.map(Duration::from_millis),
             for_parent: true,
         };
         let engine = Engine::open(&store.map_or_else(default_store, Ok)?, &options)?;

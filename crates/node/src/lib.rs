@@ -77,7 +77,7 @@ impl Bridge {
     #[must_use]
     pub fn open(&self, url: String, demand: Option<String>, history: bool, linger: u32) -> String {
         let linger = Duration::from_millis(linger.into());
-        let options = EngineOptions { demand, history, linger, for_parent: false };
+        let options = EngineOptions { demand, history, linger, ..EngineOptions::default() };
         let command = "CHECKOUT/tools/npm.sh packages --all-stores && npm install ./packages/*.tgz";
         let engine = check_built(&url, command).and_then(|()| Engine::open(&url, &options));
         let opened = engine.map(|engine| {

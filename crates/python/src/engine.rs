@@ -67,7 +67,8 @@ impl Engine {
         history: bool,
         linger: f64,
     ) -> PyResult<Self> {
-        let options = EngineOptions { demand, history, linger: seconds(linger), for_parent: false };
+        let options =
+            EngineOptions { demand, history, linger: seconds(linger), ..EngineOptions::default() };
         let command = "MATURIN_PEP517_ARGS='--features all-stores' pip install --force-reinstall \
                        CHECKOUT/crates/python";
         let handles = Arc::<Handles>::default();
