@@ -12,6 +12,8 @@
 //! [`Course`] decides about one claim, or about several that are tried in one step. A claim that
 //! failed is never used again, so [`Rounds`] decides whether a task begins with a new claim.
 
+pub mod many;
+
 use std::ops::ControlFlow::{self, Break, Continue};
 
 use crate::{Ahead, Enter, Fence, Place, Together, Waiting};

@@ -161,13 +161,16 @@ pub struct Claim {
     limit: NonZeroU32,
     /// A text for others to read.
     pub note: Note,
+    /// The name of the holder, if it is not that of the session. Clients set it only at a store
+    /// whose sessions each need a connection, so that one session serves all names.
+    pub owner: Option<Note>,
 }
 
 impl Claim {
     /// A claim of 1 unit out of 1, as a mutex makes it.
     #[must_use]
     pub const fn exclusive(id: ClaimId, key: Key, note: Note) -> Self {
-        Self { id, key, units: NonZeroU32::MIN, limit: NonZeroU32::MIN, note }
+        Self { id, key, units: NonZeroU32::MIN, limit: NonZeroU32::MIN, note, owner: None }
     }
 
     /// A claim of `units` out of `limit`.
@@ -185,7 +188,7 @@ impl Claim {
         if units > limit {
             return Err(ClaimError::NeverFits { units: units.get(), limit: limit.get() });
         }
-        Ok(Self { id, key, units, limit, note })
+        Ok(Self { id, key, units, limit, note, owner: None })
     }
 
     /// How many units it asks for: from 1 to [`Claim::limit`].

@@ -40,6 +40,7 @@ pub mod sole;
 pub mod table;
 #[doc(hidden)]
 pub mod text;
+pub mod waiter;
 
 pub use backoff::Backoff;
 pub use claim::{Claim, ClaimError, ClaimId, Enter, Note, SessionId, Terms};
