@@ -1,14 +1,11 @@
 //! Runs a case on a store, and makes tests of the cases.
 
-use std::fmt;
 use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 use std::sync::Mutex;
 use std::thread;
 use std::time::Duration;
 
-use futures::future::BoxFuture;
-
-use crate::cases::NAMES;
+use crate::cases::{Case, NAMES};
 use crate::{Bench, CASES, turmoil};
 
 /// A case that takes longer hangs. With the rounds of the turmoil, the case ends a minute before a
@@ -26,21 +23,6 @@ const STOP_THE_SERVER: [&str; 8] = [
     "rule_5_fences_grow_through_a_restart_of_the_server",
     "rule_9_no_token_and_no_password_is_ever_shown",
 ];
-
-/// One promise of the contract, and its test.
-#[derive(Clone, Copy)]
-pub struct Case {
-    /// The promise, as the name of a test.
-    pub name: &'static str,
-    /// Panics when the store breaks the promise.
-    pub run: for<'a> fn(&'a dyn Bench) -> BoxFuture<'a, ()>,
-}
-
-impl fmt::Debug for Case {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_tuple("Case").field(&self.name).finish()
-    }
-}
 
 /// Runs the case of this name on a fresh bench, on two threads.
 ///

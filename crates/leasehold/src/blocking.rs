@@ -33,6 +33,7 @@ use leasehold_store::findings::Examination;
 use leasehold_store::store::Store;
 use tokio_util::sync::CancellationToken;
 
+use crate::AttemptAll;
 use crate::client::ClientBuilder;
 use crate::guard::Released;
 use crate::job::{JobStatus, Run, Schedule};
@@ -278,6 +279,15 @@ impl Client {
         let locks = locks.into_iter().map(|lock| lock.lock);
         let guards = self.runtime.wait(self.client.try_lock_all(locks))?;
         Ok(guards.map(|guards| self.guards(guards)))
+    }
+
+    /// As [`crate::Client::attempt_all`].
+    pub fn attempt_all(&self, locks: impl IntoIterator<Item = Lock>) -> Result<AttemptAll<Guard>> {
+        let locks = locks.into_iter().map(|lock| lock.lock);
+        Ok(match self.runtime.wait(self.client.attempt_all(locks))? {
+            AttemptAll::Held(guards) => AttemptAll::Held(self.guards(guards)),
+            AttemptAll::Refused(key, ahead) => AttemptAll::Refused(key, ahead),
+        })
     }
 
     fn guards(&self, guards: Vec<crate::Guard>) -> Vec<Guard> {

@@ -2,6 +2,7 @@
 
 mod builder;
 mod jobs;
+mod response;
 
 use std::fmt;
 use std::sync::Arc;

@@ -12,6 +12,10 @@ use leasehold_store::error::{Error, ErrorKind, Result};
 /// for a hold.
 const PLACE: &str = "place.";
 
+/// Follows [`PLACE`] if the place has a short lease. A release that does not know this lease would
+/// use the grant without ending it. It takes this text for a part of the session, and finds none.
+const SHORT_LEASE: &str = "short.";
+
 /// The TTL by which requests are timed if the token does not have one. No deadline counts from it.
 const ASSUMED_TTL: Duration = Duration::from_secs(30);
 
@@ -25,6 +29,8 @@ pub struct Grant {
     /// `None` for a claim that waits, and for a grant that was read from a token.
     pub(crate) fence: Option<Fence>,
     pub(crate) is_place: bool,
+    /// Whether the store may have the record of a short lease for the place.
+    pub(crate) has_short_lease: bool,
     /// When a place began to wait, as far as this process knows. A token does not contain it.
     pub(crate) waits_since: Option<Moment>,
     /// The timing of the grant. Another client may have another timing.
@@ -44,6 +50,7 @@ impl Grant {
             claim,
             fence: None,
             is_place: false,
+            has_short_lease: false,
             waits_since: None,
             ttl,
             drift,
@@ -140,7 +147,8 @@ impl Grant {
         let drift = self.drift.as_nanos().div_ceil(1_000_000);
         let mark = mark(&self.claim.key);
         let place = if self.is_place { PLACE } else { "" };
-        format!("{place}{session}.{ttl}.{drift}.{mark}.{claim}{share}")
+        let short = if self.is_place && self.has_short_lease { SHORT_LEASE } else { "" };
+        format!("{place}{short}{session}.{ttl}.{drift}.{mark}.{claim}{share}")
     }
 }
 
@@ -156,6 +164,8 @@ fn read(key: Key, token: &str) -> Option<Grant> {
         Some(token) => (token, true),
         None => (token, false),
     };
+    let short = token.strip_prefix(SHORT_LEASE).filter(|_| is_place);
+    let (token, has_short_lease) = (short.unwrap_or(token), short.is_some());
     let (rest, claim) = token.rsplit_once('.')?;
     // The token of a mutex does not contain its share.
     let (id, share) = claim.split_once('-').unwrap_or((claim, "1of1"));
@@ -173,6 +183,7 @@ fn read(key: Key, token: &str) -> Option<Grant> {
         claim,
         fence: None,
         is_place,
+        has_short_lease,
         waits_since: None,
         ttl,
         drift,
@@ -227,6 +238,7 @@ mod tests {
             &format!("s.20.0.{hex}-2of3"),
             &format!("s.86400000.1.{hex}-1of4294967295"),
             &format!("place.s.20.0.{hex}"),
+            &format!("place.short.s.60000.0.{hex}"),
         ] {
             let grant = Grant::from_token(key.clone(), token).unwrap();
             assert_eq!(grant.token(), *token);

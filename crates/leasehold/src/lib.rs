@@ -60,6 +60,7 @@ pub use leasehold_store::store;
 pub use limiter::{Away, Decision, Limiter, Quota, Rate, RateError};
 pub use lock::within::{OuterHold, inside};
 pub use lock::{Attempt, Lock};
+pub use many::AttemptAll;
 pub use operator::forget::Forgotten;
 pub use operator::history::{KeyHistory, KeyKind, PastHold};
 pub use operator::incidents::{HistoryBudget, Incident, Incidents};

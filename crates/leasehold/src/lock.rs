@@ -9,6 +9,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures::future::OptionFuture;
+use leasehold_core::acquire::many::Rank;
 use leasehold_core::line::Share;
 use leasehold_core::{Ahead, Enter, Key, Moment, Note};
 use leasehold_store::error::{Error, ErrorKind, Result};
@@ -135,6 +136,12 @@ impl Lock {
 
     pub(crate) const fn share(&self) -> Share {
         self.share
+    }
+
+    /// The position of this lock among several.
+    pub(crate) const fn rank(&self) -> Rank<'_> {
+        let has_slots = self.share.limit > 1 && self.share.limit < u32::MAX;
+        Rank { is_semaphore: has_slots || self.slots.is_some(), key: &self.key }
     }
 
     pub(crate) const fn handle(&self) -> &Arc<Handle> {

@@ -1,18 +1,30 @@
 //! Many keys at once: all or nothing, without a deadlock.
 
+use std::cmp::Reverse;
+use std::collections::BTreeMap;
 use std::pin::pin;
 use std::sync::Arc;
 use std::time::Duration;
 
 use futures::future::{join_all, try_join_all};
-use futures::stream::{FuturesUnordered, StreamExt};
-use leasehold_core::{Enter, Moment};
+use leasehold_core::acquire::many::keep;
+use leasehold_core::{Ahead, Enter, Key, Moment};
 use leasehold_store::error::{Error, ErrorKind, Result};
 
 use crate::client::Client;
+use crate::clock;
 use crate::guard::Guard;
-use crate::lock::Lock;
+use crate::lock::{Attempt, Lock};
 use crate::session::{self, Acquired, Hold, Request};
+
+/// The result of an attempt at several locks.
+#[derive(Debug)]
+pub enum AttemptAll<G = Guard> {
+    /// All locks were free. The caller has them now, in the order in which it named them.
+    Held(Vec<G>),
+    /// Other claims are ahead on this key, and perhaps on others. The caller holds nothing.
+    Refused(Key, Ahead),
+}
 
 /// Several locks at once.
 impl Client {
@@ -24,10 +36,10 @@ impl Client {
     /// `memory:` always, over PostgreSQL and one Redis server for up to 256 keys, over etcd for up
     /// to 100, and over a Redis Cluster if all keys are in one slot (`{account}/1`, `{account}/2`).
     ///
-    /// If one key is not free, the call keeps nothing and waits for the locks one by one, in the
-    /// order of their keys. It does so from the beginning if the store has no such step (ZooKeeper,
-    /// Redlock, more keys, locks of several clients or shards). If a lock is lost during the wait,
-    /// it is taken again, with those that come after it.
+    /// If one key is not free, the call waits for this key and holds no other, so that others can
+    /// use them meanwhile. Then it tries the rest one by one. After it was passed over three times,
+    /// it [keeps some locks](crate::guide::many) while it waits, so it does not starve. If a lock
+    /// is lost during the wait, it is taken again.
     ///
     /// ```
     /// # leasehold::doc_test(async {
@@ -49,17 +61,17 @@ impl Client {
     /// key that failed. Nothing is held then; the claims are released in the background.
     pub async fn lock_all(&self, locks: impl IntoIterator<Item = Lock>) -> Result<Vec<Guard>> {
         let locks: Vec<Lock> = locks.into_iter().collect();
-        let order = in_order(&locks)?;
-        let asked = ask(&locks);
-        match try_together(&locks).await {
-            Ok(Acquired::Held(holds)) => Ok(guards(&locks, holds, asked)),
+        let mut order = in_order(&locks)?;
+        order.sort_by_key(|at| locks[*at].rank());
+        let ranked: Vec<&Lock> = order.iter().map(|at| &locks[*at]).collect();
+        let busy = match try_together(&ranked).await {
+            Ok(Together::Held(guards)) => return Ok(as_named(&order, guards)),
+            Ok(Together::Refused(at, _)) => Some(at),
             // The wait goes on through this trouble and reports it.
-            Err(error) if !error.is_transient() => Err(error),
-            // All clients wait in this order, so they cannot wait for each other in a circle.
-            Ok(Acquired::Refused(_) | Acquired::Apart) | Err(_) => {
-                wait_for_each(&locks, &order).await
-            }
-        }
+            Err(error) if !error.is_transient() => return Err(error),
+            Ok(Together::Apart) | Err(_) => None,
+        };
+        Ok(as_named(&order, Box::pin(wait_for_each(&ranked, busy)).await?))
     }
 
     /// Like [`Client::lock_all`], but waits at most for `wait`. It is cancel safe in the same way.
@@ -72,10 +84,13 @@ impl Client {
         let locks: Vec<Lock> = locks.into_iter().collect();
         let Some(first) = locks.first() else { return Ok(Vec::new()) };
         if wait.is_zero() {
-            let held = self.try_lock_all(locks.clone()).await?;
-            let error =
-                || first.handle().error(ErrorKind::TimedOut, "lock all keys", "not all are free");
-            return held.ok_or_else(error);
+            return match self.attempt_all(locks.clone()).await? {
+                AttemptAll::Held(guards) => Ok(guards),
+                AttemptAll::Refused(key, _) => {
+                    let detail = format!("not all are free: others hold or await {key:?}");
+                    Err(first.handle().error(ErrorKind::TimedOut, "lock all keys", detail))
+                }
+            };
         }
         let mut locking = pin!(self.lock_all(locks.clone()));
         if let Some(outcome) = first.handle().within(wait, &mut locking).await? {
@@ -108,92 +123,161 @@ impl Client {
         &self,
         locks: impl IntoIterator<Item = Lock>,
     ) -> Result<Option<Vec<Guard>>> {
+        Ok(match self.attempt_all(locks).await? {
+            AttemptAll::Held(guards) => Some(guards),
+            AttemptAll::Refused(..) => None,
+        })
+    }
+
+    /// Like [`Client::try_lock_all`], but also returns a key that is not free, and its holder.
+    pub async fn attempt_all(&self, locks: impl IntoIterator<Item = Lock>) -> Result<AttemptAll> {
         let locks: Vec<Lock> = locks.into_iter().collect();
         let order = in_order(&locks)?;
-        let asked = ask(&locks);
-        match try_together(&locks).await? {
-            Acquired::Held(holds) => Ok(Some(guards(&locks, holds, asked))),
-            Acquired::Refused(_) => Ok(None),
+        match try_together(&locks.iter().collect::<Vec<_>>()).await? {
+            Together::Held(guards) => Ok(AttemptAll::Held(guards)),
+            Together::Refused(at, ahead) => Ok(AttemptAll::Refused(locks[at].key().clone(), ahead)),
             // All clients try in this order, so the client that gets the first key gets all keys.
-            Acquired::Apart => try_each(&locks, &order).await,
+            Together::Apart => try_each(&locks, &order).await,
         }
     }
 }
 
-/// As [`Lock::asks`], for each lock.
-fn ask(locks: &[Lock]) -> Option<Moment> {
-    locks.iter().filter_map(Lock::asks).min()
+/// The result of one step for several locks.
+enum Together {
+    Held(Vec<Guard>),
+    /// The index of a lock that is not free.
+    Refused(usize, Ahead),
+    Apart,
 }
 
-fn guards(locks: &[Lock], holds: Vec<Hold>, asked: Option<Moment>) -> Vec<Guard> {
+fn guards(locks: &[&Lock], holds: Vec<Hold>, asked: Option<Moment>) -> Vec<Guard> {
     locks.iter().zip(holds).map(|(lock, hold)| lock.guard(hold, asked)).collect()
 }
 
 /// Takes all of `locks` in one step if they are free. Otherwise takes none of them.
-async fn try_together(locks: &[Lock]) -> Result<Acquired> {
-    let Some(handle) = locks.first().map(Lock::handle) else {
-        return Ok(Acquired::Held(Vec::new()));
+async fn try_together(locks: &[&Lock]) -> Result<Together> {
+    let Some(handle) = locks.first().map(|lock| lock.handle()) else {
+        return Ok(Together::Held(Vec::new()));
     };
     // One step belongs to one session.
     if !locks.iter().all(|lock| Arc::ptr_eq(lock.handle(), handle)) {
-        return Ok(Acquired::Apart);
+        return Ok(Together::Apart);
     }
-    let present = locks.iter().map(|lock| lock.with_present_share(Enter::Try));
-    let locks = try_join_all(present).await?;
-    let wanted: Vec<_> = locks.iter().map(Lock::wanted).collect();
+    let asked = locks.iter().filter_map(|lock| lock.asks()).min();
+    let present =
+        try_join_all(locks.iter().map(|lock| lock.with_present_share(Enter::Try))).await?;
+    let wanted: Vec<_> = present.iter().map(Lock::wanted).collect();
     let request = Request::new(&handle.settings().groups, &wanted, Enter::Try);
     let acquired = session::acquire(handle, &request).await;
-    Acquired::ends(request, acquired)
+    let at = request.refused();
+    Ok(match Acquired::ends(request, acquired)? {
+        Acquired::Held(holds) => Together::Held(guards(locks, holds, asked)),
+        Acquired::Refused(ahead) => Together::Refused(at, ahead),
+        Acquired::Apart => Together::Apart,
+    })
 }
 
-/// Locks one key after the other and watches the guards so far. If a hold is lost during a wait, it
-/// is taken again. The holds that come later in the order are released before that, because two
-/// clients could otherwise wait for each other.
-async fn wait_for_each(locks: &[Lock], order: &[usize]) -> Result<Vec<Guard>> {
-    let mut held: Vec<Guard> = Vec::with_capacity(locks.len());
-    let mut losses = FuturesUnordered::new();
-    loop {
-        let taken = match order.get(held.len()) {
-            Some(next) => tokio::select! {
-                biased;
-                Some(()) = losses.next() => None,
-                taken = locks[*next].lock_after(&held) => Some(taken),
-            },
-            None => None,
+/// The guards so far, by the index of their lock.
+type Taken = BTreeMap<usize, Guard>;
+
+/// Waits for a lock that is `busy`, and tries the others, until all are held at the same time.
+/// `locks` and the guards are in the order of their ranks.
+async fn wait_for_each(locks: &[&Lock], mut busy: Option<usize>) -> Result<Vec<Guard>> {
+    let (mut taken, mut waits, began) = (Taken::new(), 0, clock::now());
+    let error = loop {
+        if let Some(at) = busy {
+            if let Err(error) = wait_for(locks, at, &mut taken, waits, began).await {
+                break error;
+            }
+            waits += 1;
+        }
+        busy = match try_the_rest(locks, &mut taken).await {
+            Ok(busy) => busy,
+            Err(error) => break error,
         };
-        match taken {
-            Some(Ok(guard)) => {
-                guard.count_later();
-                losses.push(guard.loss());
-                held.push(guard);
-                continue;
-            }
-            Some(Err(error)) => {
-                give_back(held).await;
-                return Err(error);
-            }
-            // One of the holds may be lost, or all locks are taken.
-            None => {}
+        if busy.is_some() {
+            continue;
         }
-        if let Some(lost) = first_lost(&held) {
-            let key = held[lost].key().clone();
-            tracing::info!(?key, "a lock was lost during the wait for others; taking it again");
-            give_back(held.split_off(lost)).await;
-        } else if held.len() == order.len() {
+        let lost = take_lost(&mut taken);
+        let Some(key) = lost.first().map(Guard::key) else {
             // The work begins only now.
-            held.iter().for_each(Guard::count_from_now);
-            return Ok(as_named(order, held));
-        }
-        losses = held.iter().map(Guard::loss).collect();
-    }
+            taken.values().for_each(Guard::count_from_now);
+            return Ok(taken.into_values().collect());
+        };
+        tracing::info!(?key, "a lock was lost during the wait for others; taking it again");
+        give_back(lost).await;
+    };
+    give_back(taken.into_values().collect()).await;
+    Err(error)
 }
 
-/// The first of these holds that is lost. This looks at all of them, so it must not be done for
-/// each of thousands of locks.
-fn first_lost(held: &[Guard]) -> Option<usize> {
+/// Tries the missing locks in their order. Returns the first one that needs a wait.
+async fn try_the_rest(locks: &[&Lock], taken: &mut Taken) -> Result<Option<usize>> {
+    for (at, lock) in locks.iter().enumerate() {
+        if taken.contains_key(&at) {
+            continue;
+        }
+        match lock.try_lock().await {
+            Ok(Some(guard)) => {
+                guard.count_later();
+                taken.insert(at, guard);
+            }
+            Err(error) if !error.is_transient() => return Err(error),
+            // The wait goes on through this trouble and reports it.
+            Ok(None) | Err(_) => return Ok(Some(at)),
+        }
+    }
+    Ok(None)
+}
+
+/// Waits for one lock, and gives each of the others back when [`keep`] says so.
+async fn wait_for(
+    locks: &[&Lock],
+    wanted: usize,
+    taken: &mut Taken,
+    waits: u32,
+    began: Moment,
+) -> Result<()> {
+    let now = clock::now();
+    let (mut kept_at, mut kept, mut limited, mut returned) = (vec![], vec![], vec![], vec![]);
+    for (at, guard) in std::mem::take(taken) {
+        match keep(locks[at].rank(), locks[wanted].rank(), waits, now.since(began)) {
+            Some(Duration::ZERO) => returned.push(guard),
+            Some(time) => limited.push((now + time, at, guard)),
+            None => {
+                kept_at.push(at);
+                kept.push(guard);
+            }
+        }
+    }
+    give_back(returned).await;
+    limited.sort_by_key(|(until, ..)| Reverse(*until));
+    let granted = {
+        // A hold that goes back in any case is no part of a deadlock.
+        let mut waiting = pin!(locks[wanted].lock_after(&kept));
+        loop {
+            let Some(&(until, ..)) = limited.last() else { break waiting.await };
+            tokio::select! {
+                biased;
+                granted = &mut waiting => break granted,
+                () = clock::sleep_until(until) => drop(limited.pop()),
+            }
+        }
+    };
+    taken.extend(kept_at.into_iter().zip(kept));
+    taken.extend(limited.into_iter().map(|(_, at, guard)| (at, guard)));
+    let guard = granted?;
+    guard.count_later();
+    taken.insert(wanted, guard);
+    Ok(())
+}
+
+/// Removes the holds that are lost. This looks at all of them, so it must not be done for each of
+/// thousands of locks.
+fn take_lost(taken: &mut Taken) -> Vec<Guard> {
     #[cfg(test)]
     tests::LOOKS.set(tests::LOOKS.get() + 1);
-    held.iter().position(|guard| guard.check().is_err())
+    taken.extract_if(.., |_, guard| guard.check().is_err()).map(|(_, guard)| guard).collect()
 }
 
 /// Releases the guards before the caller goes on, so that they do not block others for longer. If a
@@ -202,20 +286,21 @@ async fn give_back(held: Vec<Guard>) {
     join_all(held.into_iter().map(Guard::release)).await;
 }
 
-/// Tries one key after the other. Returns `None`, and holds nothing, if one is not free.
-async fn try_each(locks: &[Lock], order: &[usize]) -> Result<Option<Vec<Guard>>> {
+/// Tries one key after the other, and holds nothing if one is not free.
+async fn try_each(locks: &[Lock], order: &[usize]) -> Result<AttemptAll> {
     let mut held = Vec::with_capacity(locks.len());
-    for at in order {
-        match locks[*at].try_lock().await {
-            Ok(Some(guard)) => {
+    for lock in order.iter().map(|at| &locks[*at]) {
+        let given_up = match lock.attempt().await {
+            Ok(Attempt::Held(guard)) => {
                 guard.count_later();
                 held.push(guard);
+                continue;
             }
-            given_up => {
-                give_back(held).await;
-                return given_up.map(|_| None);
-            }
-        }
+            Ok(Attempt::Refused(ahead)) => Ok(AttemptAll::Refused(lock.key().clone(), ahead)),
+            Err(error) => Err(error),
+        };
+        give_back(held).await;
+        return given_up;
     }
     // The store may have taken a long time to answer for the later keys.
     for guard in &held {
@@ -223,10 +308,10 @@ async fn try_each(locks: &[Lock], order: &[usize]) -> Result<Option<Vec<Guard>>>
     }
     // The work begins only now.
     held.iter().for_each(Guard::count_from_now);
-    Ok(Some(as_named(order, held)))
+    Ok(AttemptAll::Held(as_named(order, held)))
 }
 
-/// Brings the guards from the order of their keys into the order of the locks.
+/// Brings the guards from `order` into the order of the locks.
 fn as_named(order: &[usize], held: Vec<Guard>) -> Vec<Guard> {
     let mut named: Vec<_> = order.iter().zip(held).collect();
     named.sort_unstable_by_key(|(at, _)| **at);
@@ -258,12 +343,25 @@ mod tests {
         pub(super) static LOOKS: Cell<usize> = const { Cell::new(0) };
     }
 
+    #[tokio::test]
+    async fn a_lock_that_is_lost_meanwhile_is_not_counted() {
+        let client = Client::open("memory:").unwrap();
+        let mut taken = Taken::new();
+        for (at, key) in ["a", "b"].into_iter().enumerate() {
+            taken.insert(at, client.mutex(key).unwrap().lock().await.unwrap());
+        }
+        client.store().revoke(taken[&0].key(), &taken[&0].entry().claim.id).await.unwrap();
+        taken[&0].lost().await;
+        assert_eq!(take_lost(&mut taken).len(), 1);
+        assert!(taken.keys().eq([&1]));
+    }
+
     /// Once, each lock looked at all holds before it, and made a timer for each of them.
     #[tokio::test]
     async fn a_lock_costs_no_look_at_the_locks_before_it() {
         let client = Client::open("memory:").unwrap();
         let locks: Vec<_> = (0..100).map(|n| client.mutex(format!("k/{n}")).unwrap()).collect();
-        let guards = wait_for_each(&locks, &in_order(&locks).unwrap()).await.unwrap();
+        let guards = wait_for_each(&locks.iter().collect::<Vec<_>>(), None).await.unwrap();
         assert!(guards.iter().map(Guard::key).eq(locks.iter().map(Lock::key)));
         assert_eq!(LOOKS.get(), 1, "only before the work begins");
     }

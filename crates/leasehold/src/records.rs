@@ -11,7 +11,7 @@ use leasehold_store::store::Store;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
-use crate::session::Handle;
+use crate::session::{Handle, WAITER_OF};
 use crate::stores::Shards;
 
 const ATTEMPT: &str = "read the record of";
@@ -87,7 +87,8 @@ pub(crate) fn ensure_not_internal(
     key: &Key,
 ) -> Result<()> {
     let name = key.as_str();
-    let is_of_a_lock = [EXPERIENCE_OF, HISTORY_OF, PAUSE_OF].iter().any(|it| name.starts_with(it));
+    let is_of_a_lock =
+        [EXPERIENCE_OF, HISTORY_OF, PAUSE_OF, WAITER_OF].iter().any(|it| name.starts_with(it));
     let is_page_of = |list: &str| name.strip_prefix(list).is_some_and(|rest| rest.starts_with(':'));
     let is_a_page = is_page_of(JOBS) || is_page_of(OFFICES);
     let is_of_the_history = name.starts_with("leasehold:incidents") || name == "leasehold:budget";

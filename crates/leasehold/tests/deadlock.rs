@@ -219,13 +219,20 @@ async fn a_semaphore_counts_only_if_all_its_holders_are_stuck() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn lock_all_names_the_keys_that_it_has_taken() {
+async fn lock_all_names_the_keys_that_it_keeps() {
     let [one, other] = programs();
-    let crosses = nested(failing(&other, "y"), 5, other.mutex("x").unwrap());
-    pass(Duration::from_secs(1)).await;
+    let [x, y] = ["x", "y"].map(|key| other.mutex(key).unwrap());
+    let mut busy = y.lock().await.unwrap();
     let locks = ["y", "x"].map(|key| failing(&one, key));
-    assert_eq!(one.lock_all(locks).await.unwrap_err().kind(), ErrorKind::Deadlock);
-    assert_eq!(gave_way([crosses]).await, [false]);
+    let all = tokio::spawn(async move { one.lock_all(locks).await.map(drop) });
+    // The call is passed over until it keeps x while it waits for y.
+    for next in [&x, &y, &x, &y] {
+        pass(Duration::from_secs(5)).await;
+        drop(std::mem::replace(&mut busy, next.lock().await.unwrap()));
+    }
+    pass(Duration::from_secs(5)).await;
+    let crosses = tokio::spawn(async move { inside([&busy], x.lock()).await.map(drop) });
+    assert_eq!(gave_way([all, crosses]).await, [true, false]);
 }
 
 #[tokio::test(start_paused = true)]

@@ -10,7 +10,11 @@ mod garbage;
 mod limiter;
 mod losses;
 #[cfg(feature = "simulation")]
+mod many;
+#[cfg(feature = "simulation")]
 mod outage;
+#[cfg(feature = "simulation")]
+mod response;
 mod session;
 mod traces;
 #[cfg(all(
@@ -21,3 +25,5 @@ mod traces;
     feature = "sqlite"
 ))]
 mod urls;
+#[cfg(feature = "simulation")]
+mod waiters;

@@ -1,8 +1,26 @@
 //! The cases, and the one list of them.
 
 use self::primitives::{contention, detached, election, job, limiter, many, shares};
-use crate::needs;
-use crate::run::Case;
+use std::fmt;
+
+use futures::future::BoxFuture;
+
+use crate::{Bench, needs};
+
+/// One promise of the contract, and its test.
+#[derive(Clone, Copy)]
+pub struct Case {
+    /// The promise, as the name of a test.
+    pub name: &'static str,
+    /// Panics when the store breaks the promise.
+    pub run: for<'a> fn(&'a dyn Bench) -> BoxFuture<'a, ()>,
+}
+
+impl fmt::Debug for Case {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_tuple("Case").field(&self.name).finish()
+    }
+}
 
 mod amend;
 mod cancel;
@@ -119,7 +137,7 @@ macro_rules! each_case {
                 a_session_that_ended_enters_no_lines_in_one_step,
                 many_keys_are_locked_all_or_nothing,
                 a_wait_for_many_keys_outlasts_trouble,
-                a_key_that_is_lost_during_a_wait_is_taken_again,
+                a_wait_for_many_keys_keeps_no_free_one,
                 many_keys_in_any_order_do_not_deadlock,
                 many_locks_through_a_lost_reply_are_the_same_claims,
                 many_locks_that_land_after_their_caller_gave_up_are_left,
@@ -203,6 +221,8 @@ macro_rules! each_case {
                 a_place_that_was_given_up_does_not_come_back,
                 a_claim_that_ended_elsewhere_does_not_join_again,
                 a_detached_claim_that_nobody_knows_is_given_up;
+            detached needs records:
+                a_grant_that_nobody_collects_is_revoked;
             queue needs nothing:
                 tasks_of_one_client_hold_one_at_a_time,
                 a_thousand_tasks_that_wait_are_one_to_the_store,

@@ -39,6 +39,8 @@ pub struct ClientBuilder {
     history: bool,
     /// The recorder of another client.
     recorder: Option<Arc<Recorder>>,
+    /// The sessions of another client.
+    hosts: Option<Arc<[Arc<Handle>]>>,
 }
 
 impl ClientBuilder {
@@ -207,6 +209,17 @@ impl ClientBuilder {
         self
     }
 
+    /// Uses the session of `other` if the store needs a connection for each session, as ZooKeeper
+    /// does. Any number of [owners](Self::owner) and [longest holds](Self::max_hold) then cost one
+    /// connection. [Closing](Client::close) one of these clients closes all.
+    ///
+    /// This has no effect unless both clients have the same [store](Self::shared_store), timing
+    /// and demands, and neither is [detached](Self::detached).
+    pub fn session_of(mut self, other: &Client) -> Self {
+        self.hosts = Some(Arc::clone(&other.handles));
+        self
+    }
+
     /// Checks the settings and makes the client. No IO happens yet.
     ///
     /// # Errors
@@ -270,7 +283,12 @@ impl ClientBuilder {
             watch: Arc::new(WatchSettings::new(Arc::clone(&store), is_inner)),
         };
         let limiters = Arc::new(Limiters::new(self.groups));
-        let handles = handles_of(&store, &settings);
+        let handles = match self.hosts.as_deref() {
+            Some([host]) if can_share(host, &store, &settings) => {
+                [host.guest(settings.clone())].into()
+            }
+            _ => handles_of(&store, &settings),
+        };
         // The recorder has handles without sessions, so that its tasks keep no hold of this client.
         let records = self.history && store.guarantees().has(Property::Records);
         let writing = records.then(|| handles_of(&store, &settings));
@@ -279,6 +297,18 @@ impl ClientBuilder {
         let own = writing.map(|handles| Recorder::new(Arc::clone(&store), &handles));
         Ok(Client { store, handles, ended, limiters, recorder: own.or(self.recorder) })
     }
+}
+
+/// Whether a client with these settings uses the session of `host`.
+fn can_share(host: &Handle, store: &Arc<dyn Store>, ours: &Settings) -> bool {
+    let (theirs, guarantees) = (host.settings(), store.guarantees());
+    let terms = |it: &Settings| (*it.timing, it.linger, it.demand, it.terms.detached);
+    // A client with a linger wraps its store.
+    let is_same_store = host.store().to_string() == store.to_string();
+    guarantees.connects_sessions
+        && is_same_store
+        && terms(ours) == terms(theirs)
+        && !ours.terms.detached
 }
 
 /// A handle for each shard, or one for a store that is not divided.

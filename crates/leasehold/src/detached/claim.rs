@@ -3,6 +3,7 @@
 
 use std::pin::pin;
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use futures::FutureExt as _;
@@ -10,6 +11,7 @@ use futures::future::{OptionFuture, join_all, maybe_done};
 use leasehold_core::acquire::{Course, End, Event, Question, Round, Rounds, Setback};
 use leasehold_core::backoff::Backoff;
 use leasehold_core::line::Share;
+use leasehold_core::waiter::{HEARTBEAT, LEASE};
 use leasehold_core::{Ahead, Claim, Enter, Moment, Place, Renewed, Terms, Waiting};
 use leasehold_store::error::{Error, ErrorKind, Result};
 use leasehold_store::property::Property;
@@ -22,7 +24,7 @@ use crate::clock;
 use crate::grant::Grant;
 use crate::lock::{Lock, watch};
 use crate::metrics::{WaitMetrics, WaitOutcome};
-use crate::session::{Claimant, Handle, close_later, heard, pursue};
+use crate::session::{Claimant, Handle, KnownBy, Waiter, close_later, heard, pass_over, pursue};
 
 const ATTEMPT: &str = "claim";
 
@@ -64,7 +66,8 @@ impl Client {
     /// Claims `lock` for a detached hold, and waits for it until `patience` is ready.
     ///
     /// If the claim still waits then, it keeps its [place](Claimed::Waiting) for the rest of its
-    /// lease: by default more than half of the TTL, while the store works. To go on, call this with
+    /// lease: by default more than half of the TTL, while the store works. With a TTL above 30
+    /// seconds it is 15 seconds, so that a dead waiter blocks nobody for long. To go on, call this with
     /// the same lock and the grant of the answer as `place`, in this process or in another. A call
     /// with a `place` may be repeated after a lost answer: a claim that holds gets the same fence
     /// again. [`Client::release`] gives a place up.
@@ -205,6 +208,11 @@ impl Client {
             };
             let claimed = claim.settle(Course::detached(enter), &mut patience).await;
             claim.is_known = matches!(claimed, Ok(Claimed::Held(..) | Claimed::Waiting(..)));
+            if let Ok(Claimed::Refused(ahead)) = &claimed
+                && pass_over(&lock.handle().shared, lock.key(), ahead).await
+            {
+                continue;
+            }
             let is_lost = claimed.as_ref().is_err_and(|error| error.kind() == ErrorKind::Lost);
             if !is_lost || claim.is_answered {
                 return claimed;
@@ -328,6 +336,10 @@ impl Claimant for DetachedClaim<'_> {
     fn lapsed(&self, _: Error) -> Error {
         gone(self.lock)
     }
+
+    fn expired(&self) -> Error {
+        gone(self.lock)
+    }
 }
 
 impl<'a> DetachedClaim<'a> {
@@ -349,11 +361,15 @@ impl<'a> DetachedClaim<'a> {
         let measured = WaitMetrics::begin(&self.client.settings().groups, key).since(began);
         let (lock, id, mut backoff) = (self.lock, self.grant.claim.id, random::retries());
         let watching = watch::applies(lock, &[]).then(|| Box::pin(watch::of_detached(lock, id)));
+        let (claim, has_record) = (self.grant.claim.clone(), &self.grant.has_short_lease.into());
+        let known_by = if self.is_known { KnownBy::Token } else { KnownBy::Caller };
+        let waiter = Waiter { shared: &lock.handle().shared, claim: &claim, known_by, has_record };
         let end = tokio::select! {
             biased;
-            end = pursue(self, course, &mut backoff, patience) => end,
+            end = pursue(self, Some(waiter), course, &mut backoff, patience) => end,
             Some(deadlock) = OptionFuture::from(watching) => Err(deadlock),
         };
+        self.grant.has_short_lease = has_record.load(Ordering::SeqCst);
         let claimed = match end {
             Ok(end) => self.accept(end).await,
             Err(error) => Err(error.about(key)),
@@ -387,7 +403,9 @@ impl<'a> DetachedClaim<'a> {
             // keeps the place.
             End::InLine(ahead) if guarantees.has(Property::Line) && !is_outside(&ahead) => {
                 self.grant.is_place = true;
-                Ok(Claimed::Waiting(self.grant.clone(), self.deadline()?, ahead))
+                let short = self.grant.has_short_lease.then(|| clock::now() + LEASE - HEARTBEAT);
+                let until = short.into_iter().fold(self.deadline()?, Moment::min);
+                Ok(Claimed::Waiting(self.grant.clone(), until, ahead))
             }
             End::InLine(ahead) | End::Refused(ahead) => Ok(Claimed::Refused(ahead)),
             End::Apart => unreachable!("only several claims can be apart"),

@@ -16,7 +16,7 @@ use super::pending::{Pending, report};
 use super::pursuit::setback;
 use super::queues::{Seat, Served, WaitingTask};
 use super::request::{Observer, Request, Wait, Wanted};
-use super::{Acquired, Background, Handle, Hold};
+use super::{Acquired, Background, Handle, Hold, pass_over};
 
 /// How long the store may be silent before the waiter is told of trouble. A server that drops
 /// packets never answers.
@@ -219,6 +219,11 @@ async fn claim(
             if rounds.may_be_own() {
                 tokio::time::sleep(backoff.next_wait()).await;
             }
+            continue;
+        }
+        if let Ok(Acquired::Refused(ahead)) = &outcome
+            && pass_over(&handle.shared, request.wanted[request.refused()].key, ahead).await
+        {
             continue;
         }
         let error = match outcome {

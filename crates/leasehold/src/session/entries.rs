@@ -27,6 +27,10 @@ impl Entries {
         self.by_id.insert(entry.claim.id, entry);
     }
 
+    pub(super) fn len(&self) -> usize {
+        self.by_id.len()
+    }
+
     pub(super) fn get(&self, id: &ClaimId) -> Option<&Arc<Entry>> {
         self.by_id.get(id)
     }

@@ -24,6 +24,8 @@ pub(crate) struct Entry {
     /// Whether a request for the claim has no answer yet, or its answer was lost. The request may
     /// still arrive after the claim was left. This is possible in every stage.
     suspect: AtomicBool,
+    /// Whether the store may have the record of a short lease for the claim.
+    pub(super) has_record: AtomicBool,
     /// When the first request for the claim was sent, in nanoseconds. Only the first answer is
     /// compared with this.
     asked: AtomicU64,
@@ -96,6 +98,7 @@ impl Entry {
             units,
             stage: AtomicU8::new(ClaimStage::New as u8),
             suspect: AtomicBool::new(false),
+            has_record: AtomicBool::new(false),
             asked: AtomicU64::new(u64::MAX),
             sent: AtomicU64::new(sent.as_nanos()),
             cap: AtomicU64::new(u64::MAX),

@@ -3,6 +3,7 @@
 use std::fmt;
 use std::num::NonZeroU32;
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use leasehold_core::advice::Experience;
@@ -33,6 +34,8 @@ const RETURNING: Duration = Duration::from_secs(1);
 /// A client's access to one store.
 pub(crate) struct Handle {
     pub(crate) shared: Arc<Shared>,
+    /// The handle whose session this one uses, and the settings of this one.
+    guest: Option<Box<(Arc<Self>, Settings)>>,
     pub(super) queues: Arc<Queues>,
     pub(super) orders: UnboundedSender<TaskOrder>,
     /// The task's end of the channel, until the first use within a runtime spawns the task.
@@ -46,20 +49,54 @@ pub(crate) struct Handle {
 impl Handle {
     pub(crate) fn new(store: Arc<dyn Store>, settings: Settings) -> Arc<Self> {
         let (orders, receiver) = unbounded_channel();
+        let shared = Arc::new(Shared::new(store, settings));
+        Self::over(shared, orders, Some(receiver), None)
+    }
+
+    /// A handle that uses the same session with another owner or another longest hold.
+    pub(crate) fn guest(self: &Arc<Self>, settings: Settings) -> Arc<Self> {
+        let host = Arc::clone(self.guest.as_ref().map_or(self, |guest| &guest.0));
+        let guest = Some(Box::new((host, settings)));
+        Self::over(Arc::clone(&self.shared), self.orders.clone(), None, guest)
+    }
+
+    fn over(
+        shared: Arc<Shared>,
+        orders: UnboundedSender<TaskOrder>,
+        receiver: Option<UnboundedReceiver<TaskOrder>>,
+        guest: Option<Box<(Arc<Self>, Settings)>>,
+    ) -> Arc<Self> {
+        let settings = guest.as_ref().map_or(&shared.settings, |guest| &guest.1);
         // Each task needs a fence of its own. `max_hold` counts for each hold by itself, and a
         // detached hold may be known to other processes.
-        let passes =
-            store.guarantees().reserves && settings.max_hold.is_none() && !settings.terms.detached;
+        let reserves = shared.store.guarantees().reserves;
+        let passes = reserves && settings.max_hold.is_none() && !settings.terms.detached;
         let quantum = if passes { settings.quantum } else { Duration::ZERO };
-        let shared = Arc::new(Shared::new(store, settings));
+        let owner = settings.terms.owner.clone();
         Arc::new(Self {
-            queues: Queues::new(quantum, Arc::clone(&shared), orders.downgrade()),
+            queues: Queues::new(quantum, owner, Arc::clone(&shared), orders.downgrade()),
             shared,
+            guest,
             orders,
-            unspawned: Mutex::new(Some(receiver)),
+            unspawned: Mutex::new(receiver),
             opening: Flights::default(),
             listing: TaskTracker::new(),
         })
+    }
+
+    /// The handle that opens the session and starts its task.
+    fn host(&self) -> &Self {
+        self.guest.as_ref().map_or(self, |guest| &guest.0)
+    }
+
+    /// How many requests the store has answered.
+    pub(crate) fn answers(&self) -> u64 {
+        self.shared.answers.load(Ordering::Relaxed)
+    }
+
+    /// How many claims the session has.
+    pub(crate) fn claims(&self) -> usize {
+        self.shared.state.lock().entries.len()
     }
 
     pub(crate) fn store(&self) -> &Arc<dyn Store> {
@@ -67,13 +104,13 @@ impl Handle {
     }
 
     pub(crate) fn settings(&self) -> &Settings {
-        &self.shared.settings
+        self.guest.as_ref().map_or(&self.shared.settings, |guest| &guest.1)
     }
 
     /// Releases everything and ends the task. The remaining guards are lost.
     pub(crate) async fn close(&self) -> Result<()> {
         self.shared.state.lock().closed = true;
-        if self.unspawned.lock().take().is_some() {
+        if self.host().unspawned.lock().take().is_some() {
             self.shared.ended.cancel();
             return Ok(());
         }
@@ -151,7 +188,7 @@ impl Handle {
         };
         let runtime = self.settings().background.as_ref().map_or(&runtime, |own| &own.runtime);
         self.queues.run_on(runtime);
-        if let Some(orders) = self.unspawned.lock().take() {
+        if let Some(orders) = self.host().unspawned.lock().take() {
             let awake = awake::keep(runtime, self.settings().timing.ttl() / 10);
             let renewals = renewals::run(Arc::clone(&self.shared), orders);
             let shared = Arc::clone(&self.shared);
@@ -271,7 +308,7 @@ impl Handle {
                 return Ok(open);
             }
             let open = || opening::open(Arc::clone(&self.shared), self.orders.downgrade());
-            self.opening.join(&(), open).await?;
+            self.host().opening.join(&(), open).await?;
         }
     }
 
@@ -354,7 +391,10 @@ impl Handle {
         let (Some(units), Some(limit)) = counted else {
             return Err(invalid("the units and the limit of a request must be at least 1".into()));
         };
-        Claim::counting(id, key, note, units, limit).map_err(|error| invalid(error.to_string()))
+        let claim = Claim::counting(id, key, note, units, limit);
+        let mut claim = claim.map_err(|error| invalid(error.to_string()))?;
+        claim.owner = self.guest.as_ref().map(|guest| guest.1.terms.owner.clone());
+        Ok(claim)
     }
 
     /// Fails if a quarantine keeps a claim out, and no holder does. Call this before a caller
@@ -387,7 +427,9 @@ impl fmt::Debug for Handle {
 
 impl Drop for Handle {
     fn drop(&mut self) {
-        if self.unspawned.lock().is_some() {
+        if self.guest.is_some() {
+            // The session goes on, and the idle holds of these queues go back after their linger.
+        } else if self.unspawned.lock().is_some() {
             self.shared.ended.cancel();
         } else if let Some(background) = &self.settings().background
             && (self.queues.is_in_use() || !self.shared.given_up.is_empty())

@@ -33,6 +33,7 @@ mod renewals;
 mod reporter;
 mod request;
 mod trouble;
+mod waiter;
 mod watchdog;
 
 use std::sync::Arc;
@@ -68,6 +69,7 @@ pub use quarantine::inspect_after;
 pub use request::Wait;
 pub(crate) use request::{Observer, Request, Wanted};
 use trouble::Trouble;
+pub(crate) use waiter::{KnownBy, WAITER_OF, Waiter, pass_over};
 pub(crate) use watchdog::Alarm;
 
 /// A healthy store answers within this time.
@@ -114,6 +116,10 @@ pub(crate) struct Shared {
     renewals: Mutex<Experience>,
     /// When the store last told of a loss, in nanoseconds.
     disturbed: AtomicU64,
+    /// How many requests the store has answered.
+    answers: AtomicU64,
+    /// When a new wait may again send its first heartbeat at once, in nanoseconds.
+    next_heartbeat: AtomicU64,
 }
 
 #[derive(Debug, Default)]
@@ -189,6 +195,8 @@ impl Shared {
             given_up: GivenUpClaims::default(),
             renewals: Mutex::default(),
             disturbed: AtomicU64::new(0),
+            answers: AtomicU64::new(0),
+            next_heartbeat: AtomicU64::new(0),
         }
     }
 
@@ -265,8 +273,11 @@ impl Shared {
         attempt: &'static str,
         request: impl Future<Output = Result<T>>,
     ) -> Result<T> {
-        let answer = tokio::time::timeout(limit, request)
-            .map(|answered| answered.unwrap_or_else(|_| Err(self.unanswered(limit, attempt))));
+        let answer = tokio::time::timeout(limit, request).map(|answered| {
+            let answer = answered.unwrap_or_else(|_| Err(self.unanswered(limit, attempt)));
+            self.answers.fetch_add(answer.is_ok().into(), Ordering::Relaxed);
+            answer
+        });
         metrics::request(attempt, answer).await
     }
 

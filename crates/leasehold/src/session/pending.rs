@@ -7,7 +7,7 @@ use std::time::Duration;
 use futures::stream::{FuturesUnordered, StreamExt};
 use leasehold_core::acquire::{Course, End, Event, Question};
 use leasehold_core::backoff::Backoff;
-use leasehold_core::{Claim, Enter, Fence, Moment, SessionId, Waiting};
+use leasehold_core::{Claim, Enter, Fence, Moment, SessionId, Together, Waiting};
 use leasehold_store::error::{Effect, Error, ErrorKind, Result};
 use leasehold_store::property::Property;
 use leasehold_store::store::LeaseScope;
@@ -15,7 +15,7 @@ use leasehold_store::store::LeaseScope;
 use super::pursuit::{Claimant, heard, pursue};
 use super::queues::{Seat, Served};
 use super::request::{Request, Wait};
-use super::{Acquired, ClaimEnd, Entry, Handle, Hold, Open, TaskOrder};
+use super::{Acquired, ClaimEnd, Entry, Handle, Hold, KnownBy, Open, TaskOrder, Waiter};
 use crate::clock;
 
 /// Reports to the caller and, through its seat, to the tasks that wait behind it. Trouble is also
@@ -111,6 +111,11 @@ impl Claimant for TaskClaims<'_> {
         }
         error
     }
+
+    fn expired(&self) -> Error {
+        self.pending.entries.iter().for_each(|entry| entry.lose());
+        self.pending.place_lapsed()
+    }
 }
 
 impl Pending {
@@ -136,10 +141,17 @@ impl Pending {
         backoff: &mut Backoff,
     ) -> Result<Acquired> {
         self.seat = seat.take();
+        let waits = self.entries.first().filter(|_| request.enter != Enter::Try);
+        let waits = waits.map(|entry| (Arc::clone(&self.handle.shared), Arc::clone(entry)));
+        let waiter = waits.as_ref().map(|(shared, entry)| {
+            let Entry { claim, has_record, .. } = &**entry;
+            Waiter { shared, claim, known_by: KnownBy::Session, has_record }
+        });
         let mut claims = TaskClaims { pending: &mut self, request };
         // A task gives up by dropping this future.
         let mut patience = std::future::pending();
-        let end = pursue(&mut claims, Course::of_task(request.enter), backoff, &mut patience).await;
+        let course = Course::of_task(request.enter);
+        let end = pursue(&mut claims, waiter, course, backoff, &mut patience).await;
         let outcome = match end {
             Ok(End::Held(fences)) => self.accept(fences).await,
             Ok(End::Refused(ahead) | End::InLine(ahead)) => Ok(Acquired::Refused(ahead)),
@@ -168,7 +180,7 @@ impl Pending {
             [_] => "request the lock on",
             _ => "request several locks",
         };
-        let answer = self.handle.shared.answered(attempt, self.send(enter)).await;
+        let answer = self.handle.shared.answered(attempt, self.send(request, enter)).await;
         if let (Some(permit), Ok(_)) = (&permit, &answer) {
             self.handle.shared.entering.answered(permit);
         }
@@ -203,22 +215,27 @@ impl Pending {
         answer
     }
 
-    async fn send(&self, enter: Enter) -> Result<Event> {
+    async fn send(&self, request: &Request<'_>, enter: Enter) -> Result<Event> {
         let store = self.handle.store();
         if let [only] = &self.entries[..] {
             return Ok(store.enter(&self.session, &only.claim, enter).await?.into());
         }
         let claims: Vec<Claim> = self.entries.iter().map(|entry| entry.claim.clone()).collect();
-        Ok(store.enter_all(&self.session, &claims).await?.into())
+        let together = store.enter_all(&self.session, &claims).await?;
+        if let Together::Refused { at, .. } = together {
+            request.refused.store(u32::try_from(at).unwrap_or(0), Ordering::Relaxed);
+        }
+        Ok(together.into())
     }
 
     /// A claim that lapsed is never used again. The caller makes a new claim.
     fn still_known(&self) -> Result<()> {
-        if self.is_lost() {
-            let detail = "the place in the queue lapsed; ask again";
-            return Err(self.handle.error(ErrorKind::SessionEnded, "wait for", detail));
-        }
-        Ok(())
+        if self.is_lost() { Err(self.place_lapsed()) } else { Ok(()) }
+    }
+
+    fn place_lapsed(&self) -> Error {
+        let detail = "the place in the queue lapsed; ask again";
+        self.handle.error(ErrorKind::SessionEnded, "wait for", detail)
     }
 
     fn is_lost(&self) -> bool {

@@ -31,6 +31,7 @@ use crate::metrics::{self, HoldMetrics};
 pub(super) struct Queues {
     quantum: Duration,
     linger: Duration,
+    owner: Note,
     shared: Arc<Shared>,
     orders: WeakUnboundedSender<TaskOrder>,
     by_key: Mutex<HashMap<Key, Box<KeyTasks>>>,
@@ -151,16 +152,13 @@ pub(super) struct WaitingTask {
 impl Queues {
     pub(super) fn new(
         quantum: Duration,
+        owner: Note,
         shared: Arc<Shared>,
         orders: WeakUnboundedSender<TaskOrder>,
     ) -> Arc<Self> {
         let linger = if quantum.is_zero() { Duration::ZERO } else { shared.settings.linger };
         let (by_key, last_ticket, runtime) = (Mutex::default(), AtomicU64::new(0), OnceLock::new());
-        Arc::new(Self { quantum, linger, shared, orders, by_key, last_ticket, runtime })
-    }
-
-    fn owner(&self) -> &Note {
-        &self.shared.settings.terms.owner
+        Arc::new(Self { quantum, linger, owner, shared, orders, by_key, last_ticket, runtime })
     }
 
     /// Records the runtime of the client.
@@ -213,7 +211,7 @@ impl Queues {
     pub(super) fn ahead(&self, key: &Key) -> Option<Ahead> {
         let by_key = self.by_key.lock();
         let tasks = by_key.get(key)?;
-        tasks.ahead(self.owner(), tasks.queue.waiting().saturating_sub(1))
+        tasks.ahead(&self.owner, tasks.queue.waiting().saturating_sub(1))
     }
 
     /// The holder, if a task of this client holds and leaves no room for `share`.
@@ -229,7 +227,7 @@ impl Queues {
             && !entry.is_pinned()
             && entry.is_good(clock::now())
             && disagreement([held], share.limit).is_none();
-        if is_certain { tasks.ahead(self.owner(), tasks.queue.waiting()) } else { None }
+        if is_certain { tasks.ahead(&self.owner, tasks.queue.waiting()) } else { None }
     }
 
     /// The last news of the store for the tasks that want the key. `None` if no task does.

@@ -2,7 +2,7 @@
 
 use std::fmt;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU32, Ordering};
 
 use leasehold_core::line::Share;
 use leasehold_core::{Ahead, Claim, Enter, Fence, Key, Note};
@@ -58,6 +58,8 @@ pub(crate) struct Request<'a> {
     pub(super) told: AtomicBool,
     /// Whether the waiter was told that it waits for itself.
     pub(super) warned: AtomicBool,
+    /// The index of the key that the store refused last.
+    pub(super) refused: AtomicU32,
     pub(super) traced: traces::WaitSpan,
     /// The wait for each key.
     measured: Vec<WaitMetrics>,
@@ -68,7 +70,13 @@ impl<'a> Request<'a> {
         let (told, warned) = (AtomicBool::new(false), AtomicBool::new(false));
         let traced = traces::WaitSpan::begin(wanted.iter().map(|wanted| wanted.key));
         let measured = wanted.iter().map(|wanted| WaitMetrics::begin(groups, wanted.key)).collect();
-        Self { wanted, enter, observer: None, takes_over: true, told, warned, traced, measured }
+        let (observer, takes_over, refused) = (None, true, AtomicU32::new(0));
+        Self { wanted, enter, observer, takes_over, told, warned, refused, traced, measured }
+    }
+
+    /// The index of the key that is not free, after a refusal.
+    pub(crate) fn refused(&self) -> usize {
+        (self.refused.load(Ordering::Relaxed) as usize).min(self.wanted.len().saturating_sub(1))
     }
 
     /// Completes the metrics and the span of the request. `hold` is its first hold.

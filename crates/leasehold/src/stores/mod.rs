@@ -168,8 +168,11 @@ fn without_prefix(url: &str) -> Result<Arc<dyn Store>> {
              `all-stores`"
         )));
     }
-    if scheme == "https" {
-        let detail = "its scheme is no store of this build; for a bucket, write \
+    if matches!(scheme, "http" | "https") {
+        let detail = "it is the address of a gateway or a web server, and not of a store. Hosts \
+                      that must not have the store's password use a gateway (`leasehold serve`) \
+                      through the clients for Python and Node, or through plain HTTP such as curl; \
+                      all others need the URL of the store itself. For a bucket, write \
                       s3://BUCKET/PREFIX?endpoint=https://HOST, or gs:// or az://";
         return Err(unsupported(detail.to_owned()));
     }

@@ -5,15 +5,15 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use leasehold::store::Store;
-use leasehold::{Client, ErrorKind, Guard, Lock, Property, Released, clock};
+use leasehold::{AttemptAll, Client, ErrorKind, Guard, Lock, Property, Released, clock};
 use leasehold_core::line::Share;
-use leasehold_core::{ClaimId, Fence, Left, Together};
+use leasehold_core::{Fence, Left, Together};
 use tokio::task::JoinSet;
 
 use crate::Bench;
 use crate::actor::{
-    Actor, PATIENT, careful_client, claim, client, key, lease, poll_pause, share, sleep_until,
-    soon, spawn, troubled, until,
+    Actor, PATIENT, careful_client, claim, client, key, lease, share, sleep_until, soon, spawn,
+    troubled, until,
 };
 use crate::cases::trouble::latest_deadline;
 use crate::chaos::{Call, Chaos, Fault};
@@ -388,49 +388,25 @@ pub(crate) async fn a_wait_for_many_keys_outlasts_trouble(bench: &dyn Bench) {
     release(soon("both", alice.lock_all(mutexes(&alice, &keys))).await.expect("waits on")).await;
 }
 
-/// The claims that hold the keys, once all keys are held.
-async fn until_held<const N: usize>(actor: &Actor, keys: [&str; N]) -> [ClaimId; N] {
-    loop {
-        let mut held = Vec::new();
-        for key in keys {
-            held.extend(actor.line(key).await.0);
-        }
-        if let Ok(held) = held.try_into() {
-            return held;
-        }
-        poll_pause().await;
-    }
-}
-
-/// A client that waits for the other keys learns at once that it lost a hold, and does not wait in
-/// vain.
-pub(crate) async fn a_key_that_is_lost_during_a_wait_is_taken_again(bench: &dyn Bench) {
+pub(crate) async fn a_wait_for_many_keys_keeps_no_free_one(bench: &dyn Bench) {
     let [alice, bob] = [client(bench.handle(), PATIENT), client(bench.handle(), PATIENT)];
     let operator = Actor::patient(bench).await;
-    let keys = ["c", "a", "b"];
     let last = bob.mutex("c").expect("a mutex").lock().await.expect("is free");
-    let locking = spawn({
-        let locks = mutexes(&alice, &keys);
-        async move { alice.lock_all(locks).await }
+    let (waits, mut waiting) = tokio::sync::watch::channel(false);
+    let locks = mutexes(&alice, &["c", "a", "b"]).into_iter().map(move |lock| {
+        let waits = waits.clone();
+        lock.on_wait(move |_| _ = waits.send_replace(true))
     });
-    for lost in ["a", "b", "a"] {
-        let broken = loop {
-            let [a, b] = soon("both are held", until_held(&operator, ["a", "b"])).await;
-            let broken = if lost == "a" { a } else { b };
-            // The client may be giving the key back, to take it again after an earlier one.
-            if operator.store.revoke(&key(lost), &broken).await.expect("answers") {
-                break broken;
-            }
-        };
-        // The key is taken again now, and not after the wait for the last key.
-        until("another hold", || async { until_held(&operator, [lost]).await != [broken] }).await;
+    let locks: Vec<_> = locks.collect();
+    let locking = spawn(async move { alice.lock_all(locks).await });
+    soon("the wait", waiting.wait_for(|waits| *waits)).await.expect("it waits");
+    for free in ["a", "b"] {
+        until("a free key", || async { operator.line(free).await.0.is_empty() }).await;
     }
+    let refused = bob.attempt_all(mutexes(&bob, &["a", "c", "b"])).await.expect("answers");
+    assert!(matches!(&refused, AttemptAll::Refused(busy, _) if *busy == key("c")), "{refused:?}");
     last.release().await.expect("releases");
-    let guards = soon("the end", locking).await.expect("no panic").expect("all are ours");
-    for guard in &guards {
-        guard.check().expect("none of them lapsed");
-    }
-    release(guards).await;
+    release(soon("the end", locking).await.expect("no panic").expect("all are ours")).await;
 }
 
 pub(crate) async fn many_keys_in_any_order_do_not_deadlock(bench: &dyn Bench) {

@@ -1,0 +1,100 @@
+//! A wait for several keys starves neither others nor itself.
+
+use std::time::Duration;
+
+use futures::future::join_all;
+use leasehold::stores::Memory;
+use leasehold::{Client, Lock, clock};
+use tokio::task::JoinSet;
+use tokio::time::timeout;
+
+const WORK: Duration = Duration::from_mins(1);
+
+/// Makes clients of one store, under the clock of the test.
+fn programs() -> impl Fn() -> Client {
+    clock::simulate();
+    let store = Memory::new();
+    move || Client::builder().store(store.clone()).build().unwrap()
+}
+
+async fn pass(time: Duration) {
+    // sleep: the clock is paused, and the order of the waits is the subject.
+    tokio::time::sleep(time).await;
+}
+
+fn slot(client: &Client) -> Lock {
+    client.semaphore("all", 3).unwrap().units(1).unwrap()
+}
+
+/// Programs that take these locks in turn for ever, so that there is always a queue.
+fn keep_busy(tasks: &mut JoinSet<()>, locks: impl Iterator<Item = Lock>, work: Duration) {
+    for lock in locks {
+        tasks.spawn(async move {
+            loop {
+                lock.run(async |_| pass(work).await).await.unwrap();
+            }
+        });
+    }
+}
+
+async fn work_of_tenant(client: Client, tenant: &str) {
+    let _guards = client.lock_all([client.mutex(tenant).unwrap(), slot(&client)]).await.unwrap();
+    pass(WORK).await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn the_waiters_of_one_tenant_take_no_slots() {
+    let program = programs();
+    let big: JoinSet<_> = (0..20).map(|_| work_of_tenant(program(), "tenant/big")).collect();
+    for _ in 0..15 {
+        pass(Duration::from_secs(1)).await;
+        let others = ["tenant/a", "tenant/b"].map(|tenant| work_of_tenant(program(), tenant));
+        timeout(WORK + Duration::from_secs(2), join_all(others)).await.expect("they had to wait");
+    }
+    timeout(WORK * 6, big.join_all()).await.expect("the tenant was slowed down");
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_key_that_is_used_briefly_is_not_kept_from_its_users() {
+    let (program, mut tasks) = (programs(), JoinSet::new());
+    keep_busy(&mut tasks, (0..3).map(|_| program().mutex("z").unwrap()), WORK);
+    let client = program();
+    pass(Duration::from_secs(1)).await;
+    let locks = ["a", "z"].map(|key| client.mutex(key).unwrap());
+    let both = tokio::spawn(async move { client.lock_all(locks).await.map(drop) });
+    let brief = program().mutex("a").unwrap();
+    while !both.is_finished() {
+        let _guard = brief.lock_within(Duration::from_secs(2)).await.unwrap();
+        pass(Duration::from_millis(100)).await;
+    }
+    both.await.unwrap().unwrap();
+}
+
+#[tokio::test(start_paused = true)]
+async fn keys_that_are_never_free_are_all_granted_in_the_end() {
+    let (program, mut tasks) = (programs(), JoinSet::new());
+    let mutexes = |client: &Client| ["a", "z"].map(|key| client.mutex(key).unwrap());
+    keep_busy(&mut tasks, (0..3).flat_map(|_| mutexes(&program())), WORK);
+    keep_busy(&mut tasks, (0..6).map(|_| slot(&program())), WORK * 7 / 5);
+    pass(Duration::from_secs(20)).await;
+    let client = program();
+    let locks = mutexes(&client).into_iter().chain([slot(&client)]);
+    timeout(WORK * 60, client.lock_all(locks)).await.expect("it starves").unwrap();
+}
+
+/// Released programs keep each key while they wait for a greater one.
+#[tokio::test(start_paused = true)]
+async fn programs_that_wait_in_the_order_of_the_keys_make_no_deadlock() {
+    let (program, mut tasks) = (programs(), JoinSet::new());
+    for client in (0..5).map(|_| program()) {
+        tasks.spawn(async move {
+            loop {
+                let _slot = slot(&client).lock().await.unwrap();
+                let _tenant = client.mutex("tenant").unwrap().lock().await.unwrap();
+                pass(WORK).await;
+            }
+        });
+    }
+    pass(Duration::from_secs(1)).await;
+    timeout(WORK * 120, work_of_tenant(program(), "tenant")).await.expect("it never ends");
+}

@@ -1,0 +1,133 @@
+//! The response timeout blames a silent store, and not the queue of the client.
+
+use std::fmt;
+use std::time::Duration;
+
+use async_trait::async_trait;
+use futures::future::join_all;
+use leasehold::store::{
+    Claim, ClaimId, Enter, Examine, Guarantees, Left, Place, Reading, Renewed, SessionId, Store,
+    Terms,
+};
+use leasehold::stores::Memory;
+use leasehold::{Client, ErrorKind, Key, Line, Result, clock};
+use tokio::sync::Semaphore;
+use tokio::time::sleep;
+
+/// A store that answers one claim in a millisecond. The key `slow` takes four seconds, and the key
+/// `hangs` for ever.
+#[derive(Debug)]
+struct Busy {
+    memory: Memory,
+    server: Semaphore,
+    answers_slowly: bool,
+}
+
+#[async_trait]
+impl Store for Busy {
+    fn guarantees(&self) -> Guarantees {
+        let mut guarantees = self.memory.guarantees();
+        guarantees.answers_slowly = self.answers_slowly;
+        guarantees
+    }
+
+    async fn open(&self, terms: &Terms) -> Result<SessionId> {
+        self.memory.open(terms).await
+    }
+
+    async fn renew(&self, session: &SessionId, roll: &[Claim]) -> Result<Renewed> {
+        self.memory.renew(session, roll).await
+    }
+
+    async fn close(&self, session: &SessionId) -> Result<()> {
+        self.memory.close(session).await
+    }
+
+    async fn enter(&self, session: &SessionId, claim: &Claim, enter: Enter) -> Result<Place> {
+        let (_turn, takes) = match claim.key.as_str() {
+            "hangs" => std::future::pending().await,
+            "slow" => (None, 4000),
+            _ => (Some(self.server.acquire().await), 1),
+        };
+        // sleep: the clock is paused, and the store is slow.
+        sleep(Duration::from_millis(takes)).await;
+        self.memory.enter(session, claim, enter).await
+    }
+
+    async fn leave(&self, session: &SessionId, claim: &Claim) -> Result<Left> {
+        self.memory.leave(session, claim).await
+    }
+
+    async fn read(&self, key: &Key) -> Result<Reading> {
+        self.memory.read(key).await
+    }
+
+    async fn revoke(&self, key: &Key, claim: &ClaimId) -> Result<bool> {
+        self.memory.revoke(key, claim).await
+    }
+
+    async fn inspect(&self, key: &Key) -> Result<Line> {
+        self.memory.inspect(key).await
+    }
+
+    async fn keys(&self, prefix: &str) -> Result<Vec<Key>> {
+        self.memory.keys(prefix).await
+    }
+}
+
+impl Examine for Busy {}
+
+impl fmt::Display for Busy {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("busy:")
+    }
+}
+
+fn client(answers_slowly: bool) -> Client {
+    clock::simulate();
+    let store = Busy { memory: Memory::new(), server: Semaphore::new(1), answers_slowly };
+    Client::builder().store(store).build().unwrap()
+}
+
+async fn attempt(client: &Client, key: &str, timeout: Option<Duration>) -> Result<bool> {
+    let lock = client.mutex(key)?;
+    let keys = [lock.key().clone()];
+    Ok(client.with_response_timeout(&keys, timeout, lock.try_lock()).await?.is_some())
+}
+
+#[tokio::test(start_paused = true)]
+async fn time_in_the_queue_of_the_client_does_not_count() {
+    let client = client(false);
+    let keys: Vec<_> = (0..5000).map(|number| format!("k/{number}")).collect();
+    for granted in join_all(keys.iter().map(|key| attempt(&client, key, None))).await {
+        assert!(granted.unwrap());
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_try_ends_at_the_timeout_though_later_ones_are_answered() {
+    let client = client(false);
+    assert!(attempt(&client, "first", None).await.unwrap());
+    for (timeout, millis) in [(None, 1000), (Some(Duration::from_millis(200)), 200)] {
+        let began = clock::now();
+        let others = async {
+            loop {
+                assert!(attempt(&client, "other", None).await.unwrap());
+            }
+        };
+        let error = tokio::select! {
+            biased;
+            hung = attempt(&client, "hangs", timeout) => hung.unwrap_err(),
+            () = others => unreachable!(),
+        };
+        assert_eq!(error.kind(), ErrorKind::Unavailable);
+        let took = clock::now().since(began).as_millis();
+        assert!((millis..=millis * 13 / 10).contains(&took), "{took} ms");
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_register_that_answers_reads_may_keep_a_try() {
+    assert!(attempt(&client(true), "slow", None).await.unwrap());
+    assert!(attempt(&client(false), "slow", None).await.is_err());
+}
