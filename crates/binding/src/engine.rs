@@ -58,7 +58,7 @@ pub struct EngineOptions {
     pub history: bool,
     /// As [`ClientBuilder::linger`].
     pub linger: Duration,
-    /// How long the store may be silent after the end of a limited wait. Default: one second.
+    /// The margin after a try or a limited wait: see [`Client::with_response_timeout`].
     pub response_timeout: Option<Duration>,
     /// Whether the work under the holds runs in the parent process. The holds then have its name,
     /// and the death of this process frees none of them before its TTL.
@@ -71,6 +71,7 @@ pub struct Engine {
     store: Arc<dyn Store>,
     demand: Properties,
     linger: Duration,
+    pub(crate) response_timeout: Option<Duration>,
     pub(crate) for_parent: bool,
     /// For calls that hold nothing. All clients write their history through it.
     pub(crate) reader: Client,
@@ -92,14 +93,17 @@ struct Clients {
 impl Engine {
     /// The store at `url`. No IO happens yet.
     pub fn open(url: &str, options: &EngineOptions) -> Result<Self> {
-        let EngineOptions { history, linger, for_parent, .. } = *options;
+        let EngineOptions { history, linger, response_timeout, for_parent, .. } = *options;
+        if response_timeout == Some(Duration::ZERO) {
+            return Err(Problem::invalid("the response timeout must be at least a millisecond"));
+        }
         let demand =
             options.demand.as_deref().map(str::parse).transpose()?.unwrap_or(Properties::NONE);
         // With the URL, the error can name an option that gives a missing property.
         let reader = Client::builder().url(url).demand(demand).history(history).build()?;
         let store = Arc::clone(reader.store());
         let (clients, limiters) = (Mutex::default(), Mutex::default());
-        Ok(Self { store, demand, linger, for_parent, reader, clients, limiters })
+        Ok(Self { store, demand, linger, response_timeout, for_parent, reader, clients, limiters })
     }
 
     /// The name of the store, without a password.
@@ -161,7 +165,8 @@ impl Engine {
         if let Some((_, client)) = clients.kept.iter().find(|(known, _)| known == options) {
             return Ok(Arc::clone(client));
         }
-        let client = Arc::new(self.build(options)?);
+        let host = clients.kept.iter().find(|(known, _)| known.ttl == options.ttl);
+        let client = Arc::new(self.build(options, host.map(|(_, host)| &**host))?);
         if clients.all.len() == clients.all.capacity() {
             clients.all.retain(|client| client.strong_count() > 0);
         }
@@ -175,8 +180,12 @@ impl Engine {
         Ok(client)
     }
 
-    fn build(&self, options: &HoldOptions) -> Result<Client> {
+    /// `host` is a client with the same TTL.
+    fn build(&self, options: &HoldOptions, host: Option<&Client>) -> Result<Client> {
         let mut builder = Client::builder().shared_store(Arc::clone(&self.store));
+        if let Some(host) = host {
+            builder = builder.session_of(host);
+        }
         // Other stores keep the holds of a dead process anyway, and detached holds cost them more.
         let outlives = self.for_parent && self.store.guarantees().has(Property::FreesAtOnce);
         builder =

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use leasehold::{Begin, Error, ErrorKind, Job, Purpose, clock};
+use leasehold::{Begin, Client, Error, ErrorKind, Job, Purpose, clock};
 use leasehold_json::{self as shape, Party};
 use leasehold_operations::{JobAnswer, JobRequest};
 use serde_json::{Value, json};
@@ -35,7 +35,7 @@ impl Engine {
             let left = wait.map(|wait| wait.saturating_sub(waited));
             let begun = match left {
                 None => job.begin_or_wait().await,
-                Some(Duration::ZERO) => try_to_begin(&job).await,
+                Some(Duration::ZERO) => self.try_to_begin(&client, &job).await,
                 Some(left) => match tokio::time::timeout(left, job.begin_or_wait()).await {
                     Ok(begun) => begun,
                     Err(_) => continue,
@@ -52,6 +52,24 @@ impl Engine {
         }
     }
 
+    /// A job that is due soon takes long to begin. So other requests tell whether the store answers.
+    async fn try_to_begin(&self, client: &Client, job: &Job) -> leasehold::Result<Begin> {
+        let silence = async {
+            let mut pause = PAUSE / 5;
+            loop {
+                tokio::time::sleep(std::mem::replace(&mut pause, PAUSE)).await;
+                if let Err(error) = self.promptly(client, job.lock(), job.last()).await {
+                    return error;
+                }
+            }
+        };
+        tokio::select! {
+            biased;
+            begun = job.begin() => begun,
+            error = silence => Err(error),
+        }
+    }
+
     /// The jobs whose keys begin with `prefix`, each with its health and its last runs.
     pub async fn jobs(&self, prefix: &str) -> Result<Value> {
         let jobs = within(ANSWER, self.reader.job_statuses(prefix)).await?.into_iter();
@@ -65,23 +83,6 @@ fn is_of_shedlock(request: &JobRequest, wait: Option<Duration>) -> bool {
     let is_uuid = |name: &str| name.split('-').map(str::len).eq([8, 4, 4, 4, 12]);
     let is_try = wait == Some(Duration::ZERO) && !request.migration;
     is_try && request.at_least_ms > 0 && request.version.as_deref().is_some_and(is_uuid)
-}
-
-/// A job that is due soon takes long to begin. So other requests tell whether the store answers.
-async fn try_to_begin(job: &Job) -> leasehold::Result<Begin> {
-    let silence = async {
-        loop {
-            tokio::time::sleep(PAUSE).await;
-            if let Err(error) = within(PROMPT, job.last()).await {
-                return error;
-            }
-        }
-    };
-    tokio::select! {
-        biased;
-        begun = job.begin() => begun,
-        error = silence => Err(error),
-    }
 }
 
 async fn answer(job: &Job, begun: Begin) -> Reply {

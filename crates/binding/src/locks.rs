@@ -3,16 +3,17 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use leasehold::{Ahead, Attempt, ErrorKind, Grant, Guard, Key, Lock, OuterHold};
+use leasehold::{Ahead, Attempt, AttemptAll, Client, ErrorKind, Grant, Guard, Key, Lock};
+use leasehold::{OuterHold, Party};
 use leasehold_operations::LockRequest;
 
 use crate::adopted::Adopted;
 use crate::engine::{Engine, HoldOptions};
 use crate::hold::{Hold, HoldKind};
-use crate::problem::{ANSWER, PROMPT, Problem, Result, within};
+use crate::problem::{Problem, Result};
 
 /// Each `wait` is the longest wait: zero tries once, and `None` waits for ever, also through
-/// trouble. A call ends at most a few seconds after its wait. A key that is not free is the problem
+/// trouble. After its wait, a call ends within the response timeout. A key that is not free is the problem
 /// `held`. `outer` has the holds that the caller keeps while it waits, the innermost last. These
 /// arguments and `options` stand for the fields of `request` that a gateway applies itself.
 impl Engine {
@@ -30,7 +31,7 @@ impl Engine {
         let guard = match wait {
             None if outer.is_empty() => lock.lock().await?,
             None => inside(outer, lock.lock()).await?,
-            Some(wait) => inside(outer, lock_within(&lock, wait)).await?,
+            Some(wait) => inside(outer, self.lock_within(&client, &lock, wait)).await?,
         };
         Ok(self.hold(guard, options))
     }
@@ -52,10 +53,15 @@ impl Engine {
         let locks = request.locks(&client, &named)?;
         let guards = match wait {
             None => inside(outer, client.lock_all(locks)).await?,
-            Some(wait) => {
-                let locking = inside(outer, client.lock_all_within(locks, wait));
-                within(wait.saturating_add(PROMPT), locking).await?
+            Some(Duration::ZERO) => {
+                let keys: Vec<_> = locks.iter().map(|lock| lock.key().clone()).collect();
+                let trying = client.attempt_all(locks);
+                match client.with_response_timeout(&keys, self.response_timeout, trying).await? {
+                    AttemptAll::Held(guards) => guards,
+                    AttemptAll::Refused(key, ahead) => return Err(Problem::held(&key, &ahead)),
+                }
             }
+            Some(wait) => inside(outer, client.lock_all_within(locks, wait)).await?,
         };
         Ok(guards.into_iter().map(|guard| self.hold(guard, options)).collect())
     }
@@ -75,8 +81,8 @@ impl Engine {
         let leader = match wait {
             None => inside(outer, office.campaign(note)).await?,
             Some(wait) => {
-                let guard = inside(outer, lock_within(&lock, wait)).await?;
-                within(ANSWER, office.take_office(guard)).await?
+                let guard = inside(outer, self.lock_within(&client, &lock, wait)).await?;
+                self.promptly(&client, &lock, office.take_office(guard)).await?
             }
         };
         let (key, term) = (lock.key().clone(), leader.term().get());
@@ -93,6 +99,47 @@ impl Engine {
         let grant = Grant::from_token(key.clone(), token)?;
         let adopted = Adopted::begin(self.reader.clone(), grant).await?;
         Ok(Hold::new(key, fence, HoldKind::Adopted(adopted, self.reader.clone())))
+    }
+
+    /// Ends with a try. It names the holder, and gets a free key if the wait was too short for the
+    /// first connection, or for the requests ahead in this process.
+    async fn lock_within(&self, client: &Client, lock: &Lock, wait: Duration) -> Result<Guard> {
+        let mut trouble = None;
+        if !wait.is_zero() {
+            match lock.lock_within(wait).await {
+                Err(error) if error.kind() == ErrorKind::TimedOut => {}
+                Err(error) if error.kind() == ErrorKind::Unavailable => trouble = Some(error),
+                locked => return Ok(locked?),
+            }
+        }
+        let attempt = async {
+            // A try at a register may wait seconds for its turn to write, and a look does not.
+            if !wait.is_zero() && client.store().guarantees().answers_slowly {
+                let line = client.store().head(lock.key(), 1).await?.line;
+                let is_full = |holder: &Party| holder.units == holder.limit;
+                if let Some(holder) = line.holders.into_iter().next().filter(is_full) {
+                    return Ok(Attempt::Refused(Ahead::new(None, Some(holder), false)));
+                }
+            }
+            lock.attempt().await
+        };
+        match self.promptly(client, lock, attempt).await {
+            Ok(Attempt::Held(guard)) => Ok(guard),
+            Ok(Attempt::Refused(ahead)) => Err(Problem::held(lock.key(), &ahead)),
+            // The error of the wait has the first cause.
+            Err(error) => Err(trouble.filter(|_| error.is_transient()).unwrap_or(error).into()),
+        }
+    }
+
+    /// Waits for a request about the key of `lock` while the store answers.
+    pub(crate) async fn promptly<T>(
+        &self,
+        client: &Client,
+        lock: &Lock,
+        request: impl Future<Output = leasehold::Result<T>>,
+    ) -> leasehold::Result<T> {
+        let keys = std::slice::from_ref(lock.key());
+        client.with_response_timeout(keys, self.response_timeout, request).await
     }
 
     fn hold(&self, guard: Guard, options: &HoldOptions) -> Hold {
@@ -114,20 +161,4 @@ fn inside<F: Future>(outer: Vec<OuterHold>, waiting: F) -> impl Future<Output = 
 
 pub(crate) fn valid(key: &str) -> Result<Key> {
     Key::new(key).map_err(|error| Problem::invalid(format!("could not use the key: {error}")))
-}
-
-/// Ends with a try. It names the holder, and gets a free key if the wait was too short for the
-/// first connection.
-async fn lock_within(lock: &Lock, wait: Duration) -> Result<Guard> {
-    if !wait.is_zero() {
-        match lock.lock_within(wait).await {
-            Err(error) if error.kind() == ErrorKind::TimedOut => {}
-            locked => return Ok(locked?),
-        }
-    }
-    let refused = |ahead: Ahead| Problem::held(lock.key(), &ahead);
-    match within(PROMPT, lock.attempt()).await? {
-        Attempt::Held(guard) => Ok(guard),
-        Attempt::Refused(ahead) => Err(refused(ahead)),
-    }
 }

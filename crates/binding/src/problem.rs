@@ -11,7 +11,7 @@ use serde_json::{Value, json};
 /// `Result` with a [`Problem`].
 pub type Result<T> = std::result::Result<T, Problem>;
 
-/// How long the store may take for an answer after the end of a wait.
+/// How long the store may take for a request that the call can do without.
 pub(crate) const PROMPT: Duration = Duration::from_secs(3);
 
 /// A failure. It contains neither a password nor a token.

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use leasehold::{Away, Decision, ErrorKind, Limiter};
+use leasehold::{Away, Decision, ErrorKind, Limiter, clock};
 use leasehold_json as shape;
 use leasehold_operations::RateRequest;
 use serde_json::{Value, json};
@@ -59,7 +59,11 @@ async fn take_within(
     permits: u32,
     wait: Duration,
 ) -> leasehold::Result<Decision> {
-    match limiter.try_acquire(permits).await {
+    let began = clock::now();
+    let tried = limiter.try_acquire(permits).await;
+    let wait = wait.saturating_sub(clock::now().since(began));
+    match tried {
+        _ if wait.is_zero() => return tried,
         Ok(decision) if decision.allowed || decision.retry_after > wait => return Ok(decision),
         Err(error) if !error.is_transient() => return Err(error),
         _ => {}
