@@ -395,3 +395,40 @@ fn a_file_that_is_mounted_alone_is_refused_in_an_old_container() {
     let done = in_a_namespace(&lab, &["--mount"], script).finish();
     assert!(done.stderr.contains("mount the directory") && !lab.path("ran").exists(), "{done:?}");
 }
+
+/// Notes each signal, and ends a second after the first one.
+const TOOL: &str = "
+import os, signal, time
+got = []
+for number in (signal.SIGTERM, signal.SIGINT):
+    signal.signal(number, lambda number, _: got.append(str(number)))
+open('began', 'w').write('yes\\n')
+while not got:
+    time.sleep(0.01)
+time.sleep(1)
+open('got', 'w').write(' '.join(got) + '\\n')
+";
+
+/// `OpenTofu` takes a second signal for an order to abort, and may then lose its state.
+#[test]
+fn a_tool_inside_a_script_gets_one_signal() {
+    let inner = format!("{LEASEHOLD} run inner --grace 1m --ttl 10m -- python3 tool.py; true");
+    let scripts = [
+        "python3 tool.py; true",
+        "setsid python3 tool.py & wait",
+        "python3 tool.py & wait",
+        &inner,
+    ];
+    let started = scripts.map(|script| {
+        let lab = Lab::new();
+        std::fs::write(lab.path("tool.py"), TOOL).unwrap();
+        let run = lab.start(&["run", "k", "--grace=1m", "--ttl=10m", "--", "sh", "-c", script]);
+        lab.wait_for("began");
+        run.signal("TERM");
+        (lab, run, script)
+    });
+    for (lab, run, script) in started {
+        run.finish();
+        assert_eq!(lab.wait_for("got").trim(), "15", "{script}");
+    }
+}

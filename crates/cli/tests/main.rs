@@ -20,6 +20,7 @@ mod kubernetes;
 mod lab;
 mod launcher;
 mod limit;
+mod long_waits;
 mod loss;
 mod lost_records;
 #[cfg(all(feature = "serve", feature = "sqlite", feature = "redis"))]

@@ -151,6 +151,26 @@ fn a_hold_excludes_others_and_names_the_parent() {
     assert!(is_free(&lab, "k"));
 }
 
+/// The server allows 60 connections for each address by default.
+#[cfg(feature = "zookeeper")]
+#[test]
+fn zookeeper_keeps_many_owners_on_one_connection() {
+    let server = leasehold_testbed::ZooKeeper::options().config("maxClientCnxns", "6").start();
+    let lab = Lab::at(server.url());
+    let mut pipe = Pipe::open(&lab);
+    let holds: Vec<_> = (0..20)
+        .map(|n| {
+            let (key, owner) = (format!("k/{n}"), format!("owner-{n}"));
+            let max_hold = 600_000 + n;
+            pipe.hold(json!({ "op": "acquire", "key": key, "owner": owner, "max_hold_ms": max_hold, "wait_ms": 10_000 }))
+        })
+        .collect();
+    assert_eq!(pipe.release(&holds[0]), true);
+    assert_eq!(lab.inspect("k/7")["holders"][0]["owner"], "owner-7");
+    assert_eq!(pipe.end(), Some(0));
+    assert_eq!(server.ephemerals(), [""; 0]);
+}
+
 #[test]
 fn a_bad_line_gets_a_problem_and_ends_no_hold() {
     let lab = Lab::new();

@@ -150,11 +150,11 @@ fn several_keys_are_held_together_or_not_at_all() {
     let lab = Lab::new();
     let hold =
         "while ! test -e go; do sleep 0.02; done; echo \"$LEASEHOLD_KEY $LEASEHOLD_FENCES\" > told";
-    let holder = lab.start(&["run", "b", "--and", "a", "--", "sh", "-c", hold]);
+    let holder = lab.start(&["run", "b", "--and", "a", "--note", "why", "--", "sh", "-c", hold]);
     lab.wait_for_line("a", 1, 0);
     lab.wait_for_line("b", 1, 0);
     let busy = lab.run(&["run", "c", "--and", "a", "--try", "--", "true"]);
-    let told = busy.stderr.contains("\"c\", \"a\" are not all free");
+    let told = busy.stderr.contains("\"a\" is not free: held by") && busy.stderr.contains("(why)");
     assert!(busy.code == Some(75) && told, "{busy:?}");
     let late = lab.run(&["run", "c", "--and", "b", ANSWERED, "--", "true"]);
     let told = late.stderr.contains("could not lock all keys")
@@ -192,6 +192,22 @@ fn each_of_several_keys_has_a_share_of_its_own() {
     assert_eq!(first.finish().code, Some(0));
     let bad = lab.run(&["run", "a", "--and", "b:slots=0", "--", "true"]);
     assert!(bad.code == Some(64) && bad.stderr.contains("slots=0"), "{bad:?}");
+}
+
+#[test]
+fn waiters_for_a_tenant_leave_the_slots_to_other_tenants() {
+    let lab = Lab::new();
+    let run = |tenant, rest: &[&str]| {
+        lab.start(&[&["run", tenant, "--and", "all:slots=3"], rest].concat())
+    };
+    let big: Vec<_> = (0..4).map(|_| run("tenant/big", &["--", "sh", "-c", HOLD])).collect();
+    lab.wait_for_line("tenant/big", 1, 3);
+    lab.wait_for_line("all", 1, 0);
+    assert_eq!(run("tenant/small", &["--try", "--", "true"]).finish().code, Some(0));
+    let_go(&lab);
+    for process in big {
+        assert_eq!(process.finish().code, Some(0));
+    }
 }
 
 /// Once, the inner command had the fences of the outer keys, and none for its own key.

@@ -9,7 +9,7 @@ use crate::exit;
 /// The help of the flags that mean something else here than in [`LockArgs`], because `acquire` ends
 /// before the lock does.
 const TTL: &str = "How long the lock lasts after the grant, and after each `renew`. Each step of \
-                   the script has to fit into it [env: LEASEHOLD_TTL] [default: 30s]";
+                   the script has to fit into it. At most 24h [env: LEASEHOLD_TTL] [default: 30s]";
 const NOTE: &str = "A text for others to read beside the holder's name [env: LEASEHOLD_NOTE] \
                     [default: the process that called]";
 

@@ -94,8 +94,9 @@ pub(crate) struct CommandArgs {
 /// process does the same. If leasehold is killed, the guardian kills them all at once.
 ///
 /// Processes that CMD leaves running when it ends get TERM after a tenth of --grace, and KILL one
-/// --grace later. The lock is released after that. To keep a daemon, let systemd-run start it, or
-/// use `leasehold acquire` instead.
+/// --grace later. The lock is released after that. If a signal has ended CMD, TERM comes at once,
+/// and spares the processes that have got this signal too. To keep a daemon, let systemd-run start
+/// it, or use `leasehold acquire` instead.
 ///
 /// In these cases, CMD can still work beside the next holder. So let the resource check the fencing
 /// token in the transaction of each write:
@@ -128,8 +129,9 @@ pub(crate) struct RunArgs {
     pub(crate) key: Key,
     #[command(flatten)]
     pub(crate) sharing: Sharing,
-    /// Lock this key as well; may be given more than once. All keys are locked, or no key is. The
-    /// keys may be given in any order: this cannot deadlock. CMD is ended when one of the locks is
+    /// Lock this key as well; may be given more than once. CMD runs with all keys. During the wait
+    /// for one key, the others stay free, unless the wait was passed over three times. The keys may
+    /// be given in any order: this cannot deadlock. CMD is ended when one of the locks is
     /// lost. KEY is held alone, KEY:shared is shared, and KEY:slots=20 or KEY:slots=20,units=3
     /// takes slots. All keys must fit into LEASEHOLD_FENCES: 128 KiB, with 24 bytes more for each
     #[arg(long = "and", value_name = "KEY", value_parser = sharing::another)]

@@ -8,6 +8,7 @@ use std::task::{Context, Poll, ready};
 use std::time::Duration;
 
 use futures::FutureExt as _;
+use leasehold::{Moment, clock};
 use rustix::process::Signal;
 use signal_hook::flag::{register, register_conditional_default, register_conditional_shutdown};
 use tokio::signal::unix::{Signal as Stream, SignalKind, signal};
@@ -35,6 +36,10 @@ const FORWARDED: [Signal; 9] = [
 /// The last requests to the store may take this long, even after a signal. The signal that ended
 /// the command often arrives here a little later.
 const PROMPT: Duration = Duration::from_millis(500);
+
+/// The same signal within this time counts once. `timeout` signals its child and then its group,
+/// and a second signal means "abort" here and to many commands.
+const ECHO: Duration = Duration::from_millis(50);
 
 /// Whether nobody listens to signals. A signal then ends this process at once.
 static UNHEARD: LazyLock<Arc<AtomicBool>> = LazyLock::new(|| Arc::new(AtomicBool::new(true)));
@@ -103,8 +108,8 @@ pub(crate) struct Signals {
     children: Stream,
     /// A signal has ended the last requests to the store.
     hurry: bool,
-    /// The last signal that has asked this process to end.
-    ending: Option<Signal>,
+    /// The last signal that has asked this process to end, and when it came.
+    ending: Option<(Signal, Moment)>,
 }
 
 impl Signals {
@@ -123,7 +128,7 @@ impl Signals {
     /// The last signal that has asked this process to end, also while it did something else.
     pub(crate) fn asked_to_end(&mut self) -> Option<Signal> {
         while self.next().now_or_never().is_some() {}
-        self.ending
+        self.ending.map(|(signal, _)| signal)
     }
 
     /// Returns the next event. Cancel safe: no event is lost.
@@ -133,11 +138,17 @@ impl Signals {
                 tree::reap();
                 return Poll::Ready(Event::Child);
             }
-            let received = ready!(poll_any(&mut self.streams, context));
-            if ENDING.contains(&received) {
-                self.ending = Some(received);
+            loop {
+                let received = ready!(poll_any(&mut self.streams, context));
+                if ENDING.contains(&received) {
+                    let now = clock::now();
+                    if self.ending.is_some_and(|(last, at)| last == received && now < at + ECHO) {
+                        continue;
+                    }
+                    self.ending = Some((received, now));
+                }
+                return Poll::Ready(Event::Signal(received));
             }
-            Poll::Ready(Event::Signal(received))
         })
         .await
     }

@@ -5,6 +5,7 @@
 //! (`PR_SET_CHILD_SUBREAPER` in prctl(2)). [`contain`] makes this process the reaper. So everything
 //! that is started below it stays below it, and while it has children, something is still running.
 
+use std::collections::HashSet;
 use std::io;
 use std::time::Duration;
 
@@ -107,8 +108,18 @@ fn kill_children() -> io::Result<()> {
     Ok(())
 }
 
+/// The processes that were asked to end. Many programs take a second signal for an order to abort,
+/// so these get no further TERM. Neither do their own processes, which they end themselves.
+#[derive(Debug, Default)]
+pub(crate) struct Signalled(HashSet<u32>);
+
+/// Sends a signal to every process below this process that runs at this moment.
+pub(crate) fn send(signal: Signal) -> io::Result<()> {
+    Signalled::default().send_to_others(signal)
+}
+
 #[cfg(target_os = "linux")]
-pub(crate) use proc::{names_below, send};
+pub(crate) use proc::names_below;
 
 #[cfg(target_os = "linux")]
 mod proc {
@@ -117,19 +128,28 @@ mod proc {
 
     use rustix::process::{Pid, PidfdFlags, Signal, kill_process, pidfd_open, pidfd_send_signal};
 
+    use super::Signalled;
+
+    /// This program makes a group of its own, and passes each signal on to it.
+    const RELAY: &str = "timeout";
+
     /// The data of a process in /proc. The numbers are those of /proc, which may have been mounted
     /// in another PID namespace than ours (`unshare -pf` without `--mount-proc`).
-    #[derive(Debug, PartialEq, Eq)]
+    #[derive(Debug, Default, PartialEq, Eq)]
     pub(super) struct Status {
         pub(super) name: String,
         pub(super) parent: u32,
+        pub(super) group: u32,
         pub(super) ended: bool,
+        /// The ignored signals as a mask. Its lowest bit is signal 1.
+        pub(super) ignored: u64,
         /// The numbers of the process, from the namespace of /proc down to its own.
         pub(super) numbers: Vec<i32>,
     }
 
     pub(super) fn parse(status: &str) -> Option<Status> {
         let (mut called, mut parent, mut ended, mut numbers) = ("", None, false, Vec::new());
+        let (mut group, mut ignored) = (0, 0);
         for line in status.lines() {
             // The first line has a name that the process chose. A line break in the name is shown
             // as \n.
@@ -138,13 +158,15 @@ mod proc {
                 "Name" => called = value.trim(),
                 "State" => ended = value.trim_start().starts_with(['Z', 'X']),
                 "PPid" => parent = value.trim().parse().ok(),
+                "NSpgid" => group = value.split_whitespace().next()?.parse().ok()?,
+                "SigIgn" => ignored = u64::from_str_radix(value.trim(), 16).unwrap_or(0),
                 "NSpid" => {
                     numbers = value.split_whitespace().filter_map(|it| it.parse().ok()).collect();
                 }
                 _ => {}
             }
         }
-        Some(Status { name: called.to_owned(), parent: parent?, ended, numbers })
+        Some(Status { name: called.to_owned(), parent: parent?, group, ended, ignored, numbers })
     }
 
     fn status_of(number: u32) -> Option<Status> {
@@ -213,11 +235,43 @@ mod proc {
         Ok(running.map(|status| format!("{} ({})", status.name, number(status))).collect())
     }
 
-    /// Sends a signal to every process below this process that runs at this moment.
-    pub(crate) fn send(signal: Signal) -> io::Result<()> {
-        let Processes { all, own, depth } = processes()?;
-        let below = below(own, &all);
-        for number in below.iter().filter(|number| !all[number].ended) {
+    impl Signalled {
+        /// Notes the processes that have just got `signal` through the group of this process. They
+        /// have also got it through the group of `command` if that `has_got_it`, or if the command
+        /// passes signals on.
+        pub(crate) fn note(&mut self, signal: Signal, command: Option<Pid>, has_got_it: bool) {
+            let Ok(Processes { all, own, depth }) = processes() else { return };
+            let command = command.map(Pid::as_raw_pid);
+            let is_reached = |group: u32| {
+                let leader = all.get(&group).filter(|it| it.numbers.get(depth) == command.as_ref());
+                group == own || leader.is_some_and(|it| has_got_it || it.name == RELAY)
+            };
+            let heeds = |status: &Status| status.ignored & (1 << (signal.as_raw() - 1)) == 0;
+            let below = below(own, &all).into_iter();
+            self.0.extend(below.filter(|it| is_reached(all[it].group) && heeds(&all[it])));
+        }
+
+        /// Sends a signal to the processes below this process. TERM spares those that have had
+        /// their signal, or that get it from another process.
+        pub(crate) fn send_to_others(&self, signal: Signal) -> io::Result<()> {
+            let Processes { all, own, depth } = processes()?;
+            let ours = below(own, &all);
+            let mut spared = HashSet::new();
+            for number in ours.iter().filter(|it| signal == Signal::TERM && !all[it].ended) {
+                let is_signalled = self.0.contains(number);
+                if (is_signalled || all[number].name == RELAY) && !spared.contains(number) {
+                    spared.extend(below(*number, &all));
+                }
+                spared.extend(is_signalled.then_some(*number));
+            }
+            send(signal, &Processes { all, own, depth }, &ours, &spared);
+            Ok(())
+        }
+    }
+
+    fn send(signal: Signal, processes: &Processes, below: &HashSet<u32>, spared: &HashSet<u32>) {
+        let (all, own, depth) = (&processes.all, processes.own, processes.depth);
+        for number in below.difference(spared).filter(|number| !all[number].ended) {
             let pid = all[number].numbers.get(depth).copied().and_then(Pid::from_raw);
             let Some(pid) = pid else { continue };
             // A handle never means another process.
@@ -237,7 +291,6 @@ mod proc {
                 };
             }
         }
-        Ok(())
     }
 
     /// Returns all processes that descend from `root`.
@@ -276,8 +329,12 @@ fn kill_children() -> io::Result<()> {
 }
 
 #[cfg(not(target_os = "linux"))]
-pub(crate) fn send(_: Signal) -> io::Result<()> {
-    Err(io::ErrorKind::Unsupported.into())
+impl Signalled {
+    pub(crate) fn note(&mut self, _: Signal, _: Option<Pid>, _: bool) {}
+
+    pub(crate) fn send_to_others(&self, _: Signal) -> io::Result<()> {
+        Err(io::ErrorKind::Unsupported.into())
+    }
 }
 
 #[cfg(all(test, target_os = "linux"))]
@@ -289,9 +346,10 @@ mod tests {
     #[test]
     fn a_status_is_read_with_the_numbers_of_all_namespaces() {
         let text = "Name:\tPPid: 7\\nPPid:\t9\nState:\tS (sleeping)\nPid:\t812\nPPid:\t41\n\
-                    NSpid:\t812\t5\n";
+                    NSpid:\t812\t5\nNSpgid:\t40\t1\nSigIgn:\t0000000000000006\n";
         let name = "PPid: 7\\nPPid:\t9".to_owned();
-        let status = Status { name, parent: 41, ended: false, numbers: vec![812, 5] };
+        let status =
+            Status { name, parent: 41, group: 40, ended: false, ignored: 6, numbers: vec![812, 5] };
         assert_eq!(parse(text), Some(status));
         assert!(parse("State:\tZ (zombie)\nPPid:\t1\n").unwrap().ended);
         assert_eq!(parse("nothing"), None);
@@ -299,7 +357,7 @@ mod tests {
 
     #[test]
     fn everybody_below_is_found_and_nobody_else() {
-        let of = |parent| Status { name: String::new(), parent, ended: false, numbers: Vec::new() };
+        let of = |parent| Status { parent, ..Status::default() };
         let all: HashMap<u32, Status> =
             [(1, 0), (10, 1), (11, 10), (12, 11), (13, 10), (20, 1), (21, 20)]
                 .map(|(number, parent)| (number, of(parent)))

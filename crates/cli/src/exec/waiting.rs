@@ -7,7 +7,7 @@ use std::fmt::Write as _;
 use std::sync::Arc;
 use std::time::Duration;
 
-use leasehold::{Attempt, Client, Guard, Key, Lock, Party, clock};
+use leasehold::{Ahead, Attempt, AttemptAll, Client, Guard, Key, Lock, Party, clock};
 use leasehold_json::names_span;
 use leasehold_operations::LockRequest;
 use rustix::process::Signal;
@@ -103,9 +103,10 @@ async fn lock(
         Patience::Forever => Ok(client.lock_all(asked).await?),
         Patience::For(wait) => Ok(client.lock_all_within(asked, wait).await?),
         Patience::None => {
-            let keys: Vec<_> = asked.iter().map(|lock| format!("{:?}", lock.key())).collect();
-            let taken = past_quarantine(output, || client.try_lock_all(asked.clone())).await?;
-            taken.ok_or_else(|| Failure::busy(format!("{} are not all free", keys.join(", "))))
+            match past_quarantine(output, || client.attempt_all(asked.clone())).await? {
+                AttemptAll::Held(guards) => Ok(guards),
+                AttemptAll::Refused(key, ahead) => Err(busy(&key, &ahead)),
+            }
         }
     }
 }
@@ -116,15 +117,14 @@ async fn lock_one(asked: &Lock, patience: Patience, output: Output) -> Result<Gu
         Patience::For(wait) => Ok(asked.lock_within(wait).await?),
         Patience::None => match past_quarantine(output, || asked.attempt()).await? {
             Attempt::Held(guard) => Ok(guard),
-            Attempt::Refused(ahead) => {
-                let who = ahead
-                    .holder
-                    .as_ref()
-                    .map_or_else(String::new, |holder| format!(": held by {}", describe(holder)));
-                Err(Failure::busy(format!("{:?} is not free{who}", asked.key().as_str())))
-            }
+            Attempt::Refused(ahead) => Err(busy(asked.key(), &ahead)),
         },
     }
+}
+
+fn busy(key: &Key, ahead: &Ahead) -> Failure {
+    let holder = ahead.holder.as_ref().map(|holder| format!(": held by {}", describe(holder)));
+    Failure::busy(format!("{:?} is not free{}", key.as_str(), holder.unwrap_or_default()))
 }
 
 /// Tries again after a short quarantine. A server that starts for each night's job begins with

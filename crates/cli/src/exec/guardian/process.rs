@@ -17,7 +17,8 @@ use rustix::process::{Pid, Signal};
 use super::message::{GuardianOrder, GuardianReport, LEN};
 use super::waker::Waker;
 use crate::exec::child::{self, Ended};
-use crate::exec::tree::{self, Child, Killer};
+use crate::exec::signals::ENDING;
+use crate::exec::tree::{self, Child, Killer, Signalled};
 
 /// How long to wait for a killed process. A process that hangs in the kernel for longer does not go
 /// on with the command's work.
@@ -54,6 +55,7 @@ pub(crate) fn main() -> ExitCode {
         kill: None,
         killing: false,
         killer: Killer::default(),
+        signalled: Signalled::default(),
     };
     // After any error, no process below this process may outlive the watch.
     let _ = guarded.watch(&waker);
@@ -84,6 +86,7 @@ struct Guarded {
     /// KILL was sent, and is repeated.
     killing: bool,
     killer: Killer,
+    signalled: Signalled,
 }
 
 impl Guarded {
@@ -212,7 +215,7 @@ impl Guarded {
     /// Sends a signal to the group. If the command left the group (`timeout`, a shell with job
     /// control), the signal goes to the command as well. The command has to tell its own processes:
     /// `timeout` passes TERM on, and a second TERM from here could mean something else.
-    fn send(&self, signal: Signal) {
+    fn send(&mut self, signal: Signal) {
         let _ = rustix::process::kill_process_group(self.group, signal);
         if let Some(command) = self.command_elsewhere() {
             // A shell would continue the whole group of the command.
@@ -220,6 +223,9 @@ impl Guarded {
                 let _ = rustix::process::kill_process_group(command, signal);
             }
             let _ = rustix::process::kill_process(command, signal);
+        }
+        if ENDING.contains(&signal) {
+            self.signalled.note(signal, self.command, false);
         }
     }
 
@@ -232,6 +238,9 @@ impl Guarded {
             if to_group.is_err() {
                 let _ = rustix::process::kill_process(command, signal);
             }
+        }
+        if ENDING.contains(&signal) {
+            self.signalled.note(signal, self.command, true);
         }
     }
 
@@ -253,7 +262,7 @@ impl Guarded {
             }
             self.killer.kill()
         } else {
-            tree::send(signal)
+            self.signalled.send_to_others(signal)
         };
         if sent.is_err() {
             // Without /proc, only the command and the group can be found. This process is in the

@@ -20,13 +20,17 @@ const REDRAW: Duration = Duration::from_secs(1);
 /// A shorter wait is not told if there is no terminal.
 const SHORT: Duration = Duration::from_secs(1);
 
+/// The first and the longest pause between two signs of life without a terminal. CI services end a
+/// job that has printed nothing for ten minutes.
+const SIGNS: (Duration, Duration) = (Duration::from_secs(30), Duration::from_mins(5));
+
 /// Trouble with the store that lasts for so long is told, whatever the user wants to hear. A cron
 /// job would otherwise wait for a mistyped address for ever, without a word.
 const LONG: Duration = Duration::from_mins(1);
 
-/// The line on the terminal while the lock is not granted. Without a terminal, there are two lines:
-/// one for a wait that lasts, and one for its end. The library reports trouble with the store, once
-/// when it begins and once when it ends.
+/// The line on the terminal while the lock is not granted. Without a terminal, there is a line for
+/// a wait that lasts, one from time to time, and one for its end. The library reports trouble with
+/// the store, once when it begins and once when it ends.
 #[derive(Debug)]
 pub(super) struct WaitingLine {
     output: Output,
@@ -126,6 +130,7 @@ impl WaitingLine {
         let mut changes = self.state.subscribe();
         // A free lock is granted without a wait, so there is nothing to draw yet.
         let _ = changes.wait_for(|state| state.waits.is_some() || state.trouble.is_some()).await;
+        let mut sign = SIGNS.0;
         loop {
             if self.output.is_live() {
                 self.draw();
@@ -134,6 +139,11 @@ impl WaitingLine {
                 tokio::time::sleep(SHORT).await;
                 self.tell_begin();
                 self.tell_trouble();
+                if self.waited() >= sign {
+                    sign = next_sign(self.waited());
+                    self.told.store(true, Ordering::Relaxed);
+                    self.output.note(describe_wait(&self.state.borrow(), self.waited()));
+                }
             }
         }
     }
@@ -173,6 +183,11 @@ impl WaitingLine {
         let text: String = text.chars().take(columns(io::stderr()).max(20) - 1).collect();
         Output::redraw(&text);
     }
+}
+
+/// The time of the wait at which the next sign of life is due.
+fn next_sign(waited: Duration) -> Duration {
+    waited + waited.min(SIGNS.1)
 }
 
 /// Describes the wait. The holder comes last, because a terminal cuts off the end of a long line.
@@ -258,6 +273,13 @@ mod tests {
             .map(|second| trouble.lasting_trouble(Moment::ORIGIN + Duration::from_secs(second)));
         assert!(told[1].as_ref().is_some_and(|told| told.contains("no such host")), "{told:?}");
         assert!(told[0].is_none() && told[2].is_none(), "{told:?}");
+    }
+
+    #[test]
+    fn signs_of_life_are_at_most_five_minutes_apart() {
+        let signs = std::iter::successors(Some(SIGNS.0), |sign| Some(next_sign(*sign)));
+        let seconds: Vec<_> = signs.take(7).map(|sign| sign.as_secs()).collect();
+        assert_eq!(seconds, [30, 60, 120, 240, 480, 780, 1080]);
     }
 
     #[test]
