@@ -39,7 +39,7 @@ jobs:
     steps:
       - uses: actions/checkout@v4
         with:
-          # The test `tidy` reads the subjects of all new commits.
+          # The checks of upgrades read the commits of the releases.
           fetch-depth: 0
       - uses: actions/cache@v4
         with:
