@@ -302,6 +302,39 @@ async fn a_client_with_many_holds_has_more_time_to_close() {
     closing.await.unwrap().unwrap();
 }
 
+/// A store may need a minute for the requests of all holds.
+#[tokio::test(start_paused = true)]
+async fn many_holds_are_released_while_the_store_answers() {
+    clock::simulate();
+    for answers in [true, false] {
+        let store = Chaos::new(Arc::new(Memory::new()));
+        let alice = over(&store).ttl(Duration::from_secs(600)).build().unwrap();
+        let locks: Vec<_> = (0..100).map(|n| alice.mutex(n.to_string()).unwrap()).collect();
+        let _guards = join_all(locks.iter().map(Lock::lock)).await;
+        store.once(Call::Close, Fault::HoldReply);
+        if !answers {
+            store.always(Call::Inspect, Fault::Freeze);
+        }
+        let closing = tokio::spawn(alice.close());
+        // sleep: the clock is simulated, and this takes no time.
+        tokio::time::sleep(Duration::from_secs(60)).await;
+        store.let_go();
+        assert_eq!(closing.await.unwrap().is_ok(), answers);
+    }
+}
+
+/// The session of a detached hold must live on, so the other holds are released one by one.
+#[tokio::test(start_paused = true)]
+async fn a_close_beside_a_detached_hold_tells_its_failure() {
+    clock::simulate();
+    let store = Chaos::new(Arc::new(Memory::new()));
+    let alice = over(&store).ttl(SOON * 10).detached(true).build().unwrap();
+    let _grant = alice.mutex("detached").unwrap().lock().await.unwrap().detach();
+    let _guard = alice.mutex("k").unwrap().lock().await.unwrap();
+    store.always(Call::Leave, Fault::Freeze);
+    assert_eq!(alice.close().await.expect_err("it is still held").kind(), ErrorKind::Unavailable);
+}
+
 /// Once, only the first call was told that the store may still have the holds.
 #[tokio::test]
 async fn each_call_that_closes_a_client_gets_the_result() {

@@ -357,6 +357,7 @@ impl Client {
     /// # Errors
     ///
     /// If the store did not confirm within a few seconds, and a second more for each 5,000 holds.
+    /// With more than 32 holds, closing then goes on for as long as the store answers.
     /// Also if the runtime that the client was first used on was shut down before. The TTL then
     /// ends the holds.
     pub async fn close(self) -> Result<()> {

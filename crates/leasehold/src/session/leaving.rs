@@ -15,7 +15,7 @@ use tokio_util::sync::CancellationToken;
 use super::concurrency::in_one_step;
 use super::reporter::report;
 use super::{Entry, Shared};
-use crate::clock;
+use crate::{clock, metrics};
 
 /// The longest first wait before the task repeats a request that failed. The later waits depend on
 /// the TTL. But most trouble is short, and a key must not stay blocked because the TTL is long.
@@ -23,6 +23,8 @@ pub(super) const FIRST_WAIT: Duration = Duration::from_millis(500);
 /// How long the end of the task waits for the store, and how much longer for each claim.
 pub(super) const FINISH: Duration = Duration::from_secs(2);
 pub(super) const FINISH_EACH: Duration = Duration::from_micros(200);
+/// A store ends so many claims with one round of requests.
+pub(super) const FEW: usize = 32;
 
 /// The claims that were given up, by their keys, until the store has certainly forgotten them.
 ///
@@ -63,6 +65,14 @@ impl GivenUpClaims {
 
     pub(super) fn is_empty(&self) -> bool {
         self.by_key.lock().is_empty()
+    }
+
+    pub(super) fn len(&self) -> usize {
+        self.by_key.lock().values().map(BTreeMap::len).sum()
+    }
+
+    pub(super) fn first_key(&self) -> Option<Key> {
+        self.by_key.lock().keys().min().cloned()
     }
 
     /// Whether there is such a claim on `key`.
@@ -143,6 +153,40 @@ async fn write_last(shared: &Shared, entry: &Entry, record: &Record) {
 pub(super) async fn close(shared: &Shared, session: &SessionId) -> Result<()> {
     let limit = shared.time_to_close();
     shared.answered_within(limit, "close the session", shared.store.close(session)).await
+}
+
+/// Closes a session with many claims, one of which is on `key`. A store may need a request for each
+/// claim, and does not tell how far it is. So this waits for as long as the store answers a question
+/// about `key`, until the TTL has ended the claims anyway.
+pub(super) async fn close_many(shared: &Shared, session: &SessionId, key: &Key) -> Result<()> {
+    let began = clock::now();
+    let limit = began + shared.time_to_close();
+    let closing = async {
+        let mut backoff = random::retries();
+        loop {
+            match metrics::request("close the session", shared.store.close(session)).await {
+                Err(error) if error.is_transient() && clock::now() < limit => {}
+                closed => return closed,
+            }
+            tokio::time::sleep(backoff.next_wait()).await;
+        }
+    };
+    let silence = async {
+        clock::sleep_until(limit).await;
+        while clock::now() < began + shared.settings.timing.ttl() {
+            shared.state.lock().closes_by = clock::now() + FINISH * 2;
+            if shared.answered_within(FINISH, "inspect", shared.store.head(key, 1)).await.is_err() {
+                break;
+            }
+            tokio::time::sleep(FINISH / 2).await;
+        }
+        Err(shared.unanswered(clock::now().since(began), "close the session"))
+    };
+    tokio::select! {
+        biased;
+        closed = closing => closed,
+        silent = silence => silent,
+    }
 }
 
 /// Closes a session that nobody needs any more, as soon as the store answers. Until then its claims

@@ -218,7 +218,7 @@ impl Shared {
         state.entries.remove(&entry.claim.id);
         if matches!(end, ClaimEnd::AtDeadline) {
             state.lapses_until = state.lapses_until.max(entry.deadline());
-        } else {
+        } else if !orders.is_closed() {
             // If the task of the session ends, nobody waits for the answer any more.
             self.given_up.add(&entry.claim, self.ended.child_token());
         }

@@ -15,10 +15,12 @@ use leasehold_store::store::LeaseScope;
 use tokio::sync::mpsc::UnboundedReceiver;
 use tokio::sync::oneshot;
 use tokio::task::JoinSet;
+use tokio_util::sync::CancellationToken;
 
 use super::batches::{BatchResult, SlowRenewal, renew_all};
 use super::leaving::{
-    FINISH, FINISH_EACH, FIRST_WAIT, close, close_later, leave, leave_at_deadline, write_and_leave,
+    FEW, FINISH, FINISH_EACH, FIRST_WAIT, close, close_later, close_many, leave, leave_at_deadline,
+    write_and_leave,
 };
 use super::losses::{self, UNKNOWN};
 use super::reporter::{self, report};
@@ -542,8 +544,13 @@ impl SessionTask {
         };
         let outcome = match open {
             Some(open) if !detached && lapses_until <= clock::now() => {
+                let are_many = entries.len() + self.leaving.len() > FEW;
                 self.leaving.clear();
-                close(&self.shared, &open.id).await
+                let key = entries.first().map(|entry| entry.claim.key.clone());
+                match key.or_else(|| self.shared.given_up.first_key()).filter(|_| are_many) {
+                    Some(key) => close_many(&self.shared, &open.id, &key).await,
+                    None => close(&self.shared, &open.id).await,
+                }
             }
             open => {
                 if let Some(open) = open.filter(|_| !detached) {
@@ -554,21 +561,31 @@ impl SessionTask {
                         let _ = close(&shared, &open.id).await;
                     });
                 }
-                self.leave_each(entries).await;
-                Ok(())
+                self.leave_each(entries).await
             }
         };
         self.shared.state.lock().unconfirmed = outcome.err();
     }
 
-    /// Releases these claims, and those that were given up before. The caller does not wait for a
-    /// dead server, because the TTL ends the claims.
-    async fn leave_each(&mut self, entries: Vec<Arc<Entry>>) {
-        let leaving = entries.into_iter().map(|entry| leave(Arc::clone(&self.shared), entry));
-        self.leaving.extend(leaving.map(FutureExt::boxed));
+    /// Releases these claims, and those that were given up before, for as long as the store makes
+    /// progress. The caller does not wait for a dead server, because the TTL ends the claims.
+    async fn leave_each(&mut self, entries: Vec<Arc<Entry>>) -> Result<(), Error> {
+        for entry in entries {
+            self.shared.given_up.add(&entry.claim, CancellationToken::new());
+            self.leaving.push(leave(Arc::clone(&self.shared), entry).boxed());
+        }
         let limit = self.shared.time_to_close();
-        let all = async { while self.leaving.next().await.is_some() {} };
-        let _ = tokio::time::timeout(limit, all).await;
+        loop {
+            let before = self.shared.given_up.len();
+            self.shared.state.lock().closes_by = clock::now() + limit;
+            let all = async { while self.leaving.next().await.is_some() {} };
+            let _ = tokio::time::timeout(limit, all).await;
+            match self.shared.given_up.len() {
+                0 => return Ok(()),
+                left if left < before => {}
+                _ => return Err(self.shared.unanswered(limit, "release the locks")),
+            }
+        }
     }
 }
 
