@@ -5,18 +5,23 @@ use std::panic::AssertUnwindSafe;
 use std::sync::Arc;
 use std::time::Duration;
 
-use futures::future::{BoxFuture, FutureExt as _, join, join_all};
+use futures::future::{BoxFuture, FutureExt as _, join_all};
+use futures::stream::{FuturesUnordered, StreamExt as _};
+use leasehold::{Error, ErrorKind};
 use parking_lot::Mutex;
 use tokio::task::JoinHandle;
-use tokio::time::timeout;
+use tokio::time::{Instant, timeout_at};
 
 use crate::call::Work;
 use crate::handles::Handles;
-use crate::hold::{Hold, Reply};
+use crate::hold::{Hold, Reply, unreleased};
 use crate::problem::{Problem, Result};
 
-/// How long the end of a client waits for the store. The TTL ends the holds that are left.
-const FINISH: Duration = Duration::from_secs(3);
+/// How long the end of a client waits for the next release. The TTL ends the holds that are left.
+const SILENCE: Duration = Duration::from_secs(3);
+/// So many locks are released one by one, because each release is repeated after trouble. More
+/// locks end with their sessions, for which many stores need only one request.
+const FEW: usize = 32;
 
 /// Runs the calls of one thread of Node, or of one pipe.
 #[derive(Debug, Default)]
@@ -62,30 +67,57 @@ impl Dispatcher {
         is_wait && calls.remove(&id).inspect(|(task, _)| task.abort()).is_some()
     }
 
-    /// Ends all waits, holds and sessions. `ended` has the runs of jobs that end with an exit code;
-    /// other runs are given back. This may be called again.
-    pub async fn finish(&self, ended: &[(i64, i32)]) {
+    /// Ends all waits, holds and sessions, and goes on for as long as the store makes progress.
+    /// `ended` has the runs of jobs that end with an exit code; other runs are given back. After an
+    /// error, locks may stay for their TTL, so tell the user. This may be called again.
+    pub async fn finish(&self, ended: &[(i64, i32)]) -> Result<()> {
         let calls = std::mem::take(&mut *self.calls.lock()).into_values();
         let (lasting, waits): (Vec<_>, Vec<_>) = calls.partition(|(_, lasts)| *lasts);
+        // A wait may end with a hold until its task is gone.
+        join_all(waits.into_iter().map(|(task, _)| {
+            task.abort();
+            task
+        }))
+        .await;
+        let holds = self.handles.take_holds();
+        let are_many = holds.len() > FEW;
+        // The clients are kept, because an engine closes only those that still exist.
+        let (guards, clients): (Vec<_>, Vec<_>) =
+            holds.values().filter(|_| are_many).filter_map(|hold| hold.take_lock()).unzip();
         let end = async |(number, hold): (i64, Arc<Hold>)| {
             let code = ended.iter().find_map(|(run, code)| (*run == number).then_some(*code));
             match code.and_then(|code| hold.end(Some(code == 0), Some(code)).ok()) {
-                Some(ending) => ending.await.is_ok(),
-                None => hold.release().await,
+                Some(ending) => ending.await,
+                None => hold.release_confirmed().await,
             }
         };
-        let finishing = async {
-            // A wait may end with a hold until its task is gone.
-            join_all(waits.into_iter().map(|(task, _)| {
-                task.abort();
-                task
-            }))
-            .await;
-            let holds = join_all(self.handles.take_holds().into_iter().map(end));
-            join(holds, join_all(lasting.into_iter().map(|(task, _)| task))).await;
-            join_all(self.handles.engines().iter().map(|engine| engine.close())).await;
-        };
-        // Nobody is left who could hear of a failure.
-        let _ = timeout(FINISH, finishing).await;
+        let endings = holds.into_iter().map(|hold| end(hold).left_future());
+        // Their callers get their results.
+        let lasting = lasting.into_iter().map(|(task, _)| task.map(|_| Ok(())).right_future());
+        let released = while_progressing(endings.chain(lasting).collect()).await;
+        // A store that is away would delay the exit once more.
+        if released.is_err() && clients.is_empty() {
+            return released;
+        }
+        // The history would show a guard that outlives its session as lost.
+        drop(guards);
+        let closed = join_all(self.handles.engines().iter().map(|engine| engine.try_close())).await;
+        closed.into_iter().fold(released, Result::and)
     }
+}
+
+/// Waits for the ends of holds until none has succeeded for a while. A hold that was lost has ended.
+async fn while_progressing(
+    mut endings: FuturesUnordered<impl Future<Output = Result<()>>>,
+) -> Result<()> {
+    let (mut until, mut outcome) = (Instant::now() + SILENCE, Ok(()));
+    while let Ok(next) = timeout_at(until, endings.next()).await {
+        match next {
+            Some(Err(problem)) if problem.name != Problem::ended().name => outcome = Err(problem),
+            Some(_) => until = Instant::now() + SILENCE,
+            None => return outcome.map_err(unreleased),
+        }
+    }
+    let detail = format!("the store confirmed no release for {SILENCE:?}; look whether it runs");
+    Err(unreleased(Error::new(ErrorKind::Unavailable, "close the client", detail).into()))
 }

@@ -12,6 +12,7 @@ use leasehold::{Client, ClientBuilder, Limiter, Properties, Property};
 use leasehold_operations::DefaultStore;
 use parking_lot::Mutex;
 
+use crate::hold::unreleased;
 use crate::problem::{PROMPT, Problem, Result};
 
 /// How many clients are kept. A program may give each call another owner.
@@ -209,21 +210,25 @@ impl Engine {
         self.clients.lock().has_ended = true;
     }
 
-    /// Ends the sessions, with their holds and waits, within a few seconds. End the holds first, so
-    /// that jobs and elections record it. A later call opens a new session.
+    /// Ends the sessions with all their holds and waits, and warns if the store does not confirm
+    /// this. End the runs of jobs and the offices first, so that they record it. A later call opens
+    /// a new session.
     pub async fn close(&self) {
+        if let Err(problem) = self.try_close().await {
+            tracing::warn!("{}", problem.detail);
+        }
+    }
+
+    pub(crate) async fn try_close(&self) -> Result<()> {
         let clients: Vec<_> = {
             let mut clients = self.clients.lock();
             let living = clients.all.drain(..).filter_map(|client| client.upgrade()).collect();
             clients.kept.clear();
             living
         };
-        for closed in join_all(clients.iter().map(|client| Client::clone(client).close())).await {
-            if let Err(error) = closed {
-                tracing::debug!(%error, "a session ends with its TTL");
-            }
-        }
+        let closed = join_all(clients.iter().map(|client| Client::clone(client).close())).await;
         self.reader.flush_history().await;
+        closed.into_iter().try_for_each(|closed| closed.map_err(|error| unreleased(error.into())))
     }
 }
 

@@ -73,6 +73,10 @@ impl Handles {
         self.holds.lock().all.remove(&number)
     }
 
+    pub(crate) fn has_had_holds(&self) -> bool {
+        self.holds.lock().last > 0
+    }
+
     pub(crate) fn abandon_runs(&self) {
         self.holds.lock().all.values().for_each(|hold| hold.abandon_run());
     }

@@ -35,7 +35,8 @@ pub struct Hold {
 
 #[derive(Debug)]
 pub(crate) enum HoldKind {
-    Lock(Guard),
+    /// With the client whose end releases it together with its other locks.
+    Lock(Guard, Option<Arc<Client>>),
     /// With a client that has no hold, for the time after the hand-over.
     Detached(Guard, Client),
     Adopted(Adopted, Client),
@@ -47,7 +48,7 @@ pub(crate) enum HoldKind {
 impl HoldKind {
     fn look<T>(&self, guard: impl FnOnce(&Guard) -> T, adopted: impl FnOnce(&Adopted) -> T) -> T {
         match self {
-            Self::Lock(own) | Self::Detached(own, _) => guard(own),
+            Self::Lock(own, _) | Self::Detached(own, _) => guard(own),
             Self::Leader(leader) => guard(leader.guard()),
             Self::Turn(turn) => guard(turn.guard()),
             Self::Adopted(own, _) => adopted(own),
@@ -60,7 +61,7 @@ impl HoldKind {
 
     async fn release(self) -> leasehold::Result<Released> {
         match self {
-            Self::Lock(guard) | Self::Detached(guard, _) => guard.release().await,
+            Self::Lock(guard, _) | Self::Detached(guard, _) => guard.release().await,
             Self::Adopted(adopted, _) => adopted.release().await,
             // These are on the heap, so that the release of a lock stays small.
             Self::Turn(turn) => Box::pin(give_up(*turn)).await,
@@ -71,6 +72,12 @@ impl HoldKind {
             },
         }
     }
+}
+
+/// Says what it means that the end of a client met this problem.
+pub(crate) fn unreleased(mut cause: Problem) -> Problem {
+    cause.detail.insert_str(0, "locks that were not released stay taken until their TTL ends: ");
+    cause
 }
 
 /// A run that its caller has stopped for `max_hold` is a failure only after our own deadline.
@@ -137,11 +144,24 @@ impl Hold {
         }
     }
 
+    /// Like [`Hold::release`], but waits for the store's answer, and fails without it.
+    pub(crate) async fn release_confirmed(&self) -> Result<()> {
+        let Some(kind) = self.kind.lock().take() else { return Ok(()) };
+        Ok(kind.release().await.map(drop)?)
+    }
+
+    /// Takes a plain lock out of this hold, with the client whose end confirms its release. A hold
+    /// of another kind goes on.
+    pub(crate) fn take_lock(&self) -> Option<(Guard, Arc<Client>)> {
+        let lock = self.kind.lock().take_if(|kind| matches!(kind, HoldKind::Lock(_, Some(_))));
+        if let Some(HoldKind::Lock(guard, client)) = lock { Some((guard, client?)) } else { None }
+    }
+
     /// Makes the run of a job a plain lock, so that its release counts as a death. A run that is
     /// given back would be repeated for ever, even if it kills its process.
     pub(crate) fn abandon_run(&self) {
         if let Some(turn) = self.take_turn() {
-            *self.kind.lock() = Some(HoldKind::Lock(turn.into_guard()));
+            *self.kind.lock() = Some(HoldKind::Lock(turn.into_guard(), None));
         }
     }
 

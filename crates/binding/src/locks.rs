@@ -33,7 +33,7 @@ impl Engine {
             None => inside(outer, lock.lock()).await?,
             Some(wait) => inside(outer, self.lock_within(&client, &lock, wait)).await?,
         };
-        Ok(self.hold(guard, options))
+        Ok(self.hold(guard, &client, options))
     }
 
     /// Takes several locks, all or none. The holds are in the order of `keys`.
@@ -63,7 +63,7 @@ impl Engine {
             }
             Some(wait) => inside(outer, client.lock_all_within(locks, wait)).await?,
         };
-        Ok(guards.into_iter().map(|guard| self.hold(guard, options)).collect())
+        Ok(guards.into_iter().map(|guard| self.hold(guard, &client, options)).collect())
     }
 
     /// Becomes the leader. The note of `request` is its address.
@@ -142,12 +142,12 @@ impl Engine {
         client.with_response_timeout(keys, self.response_timeout, request).await
     }
 
-    fn hold(&self, guard: Guard, options: &HoldOptions) -> Hold {
+    fn hold(&self, guard: Guard, client: &Arc<Client>, options: &HoldOptions) -> Hold {
         let (key, fence) = (guard.key().clone(), guard.fence().get());
         let kind = if options.detached {
             HoldKind::Detached(guard, self.reader.clone())
         } else {
-            HoldKind::Lock(guard)
+            HoldKind::Lock(guard, Some(Arc::clone(client)))
         };
         Hold::new(key, fence, kind)
     }

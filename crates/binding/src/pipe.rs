@@ -3,6 +3,7 @@
 mod attendance;
 mod lines;
 
+use std::pin::pin;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -27,6 +28,10 @@ use crate::problem::{Problem, Result};
 const PROTOCOL: u32 = 1;
 /// How long the last answers wait for a parent that has closed the input and does not read.
 const FLUSH: Duration = Duration::from_millis(200);
+/// A parent takes a silent child for a stopped child. So it gets a heartbeat after so many requests
+/// of a flood, and this often during the end.
+const HEARTBEAT_REQUESTS: usize = 32;
+const HEARTBEAT: Duration = Duration::from_millis(500);
 
 /// The part that all requests have.
 #[derive(Debug, Deserialize)]
@@ -64,19 +69,20 @@ struct Remaining {
 
 /// Answers the requests of `input` until it ends, and then releases all holds. It runs on a runtime
 /// with one thread, and takes over the log of the process. `default_store` finds the URL for an
-/// `open` without one.
+/// `open` without one. After an error, locks may stay for their TTL.
 pub async fn serve(
     input: impl AsyncRead + Unpin,
     output: impl AsyncWrite + Unpin,
     default_store: impl Fn() -> Result<String>,
-) {
+) -> Result<()> {
     let pipe = Pipe::new();
     let outbox = Arc::clone(&pipe.outbox);
     log::forward(move |level, line| {
         outbox.offer(&json!({ "log": line, "level": level.as_str().to_lowercase() }));
     });
+    let mut finished = Ok(());
     let reading = async {
-        let (mut input, mut line) = (BufReader::new(input), Vec::new());
+        let (mut input, mut line, mut flood) = (BufReader::new(input), Vec::new(), 0);
         while let Ok(read @ (Read::Line | Read::TooLong)) = lines::read(&mut input, &mut line).await
         {
             let taken = if read == Read::Line {
@@ -87,19 +93,25 @@ pub async fn serve(
             if let Err(problem) = taken {
                 pipe.outbox.send(&json!({ "id": id_of(&line), "problem": problem.answer() }));
             }
+            flood += usize::from(!input.buffer().is_empty());
+            if flood == HEARTBEAT_REQUESTS {
+                flood = 0;
+                pipe.outbox.offer(&json!({ "busy": "reading" }));
+            }
             // A flood of requests must leave time for the renewals.
             tokio::task::consume_budget().await;
         }
-        pipe.dispatcher.handles.abandon_runs();
-        pipe.dispatcher.finish(&[]).await;
+        finished = pipe.finish().await;
         pipe.outbox.close();
         tokio::time::sleep(FLUSH).await;
     };
     tokio::select! {
         biased;
         () = reading => {}
-        () = pipe.outbox.write(output) => {}
+        // A flood of requests uses up the budget of this task, and must not hold back the answers.
+        () = tokio::task::coop::unconstrained(pipe.outbox.write(output)) => {}
     }
+    finished
 }
 
 /// The `id` of a request that failed, also of one that is cut off or no JSON.
@@ -123,6 +135,29 @@ impl Pipe {
         let (dispatcher, outbox) = (Arc::<Dispatcher>::default(), Arc::default());
         let attendance = Attendance::new(Arc::clone(&dispatcher.handles), Arc::clone(&outbox));
         Self { dispatcher, attendance, outbox }
+    }
+
+    /// Releases all holds, and tells the parent whether the store has confirmed this.
+    async fn finish(&self) -> Result<()> {
+        self.dispatcher.handles.abandon_runs();
+        let mut finishing = pin!(self.dispatcher.finish(&[]));
+        // A parent that has only asked questions gets only their answers.
+        let mut tells = self.dispatcher.handles.has_had_holds();
+        let finished = loop {
+            if tells {
+                self.outbox.offer(&json!({ "busy": "closing" }));
+            }
+            match tokio::time::timeout(HEARTBEAT, &mut finishing).await {
+                Ok(finished) => break finished,
+                Err(_) => tells = true,
+            }
+        };
+        match &finished {
+            Ok(()) if tells => self.outbox.send(&json!({ "closed": true })),
+            Ok(()) => {}
+            Err(problem) => self.outbox.send(&json!({ "closed": false, "detail": problem.detail })),
+        }
+        finished
     }
 
     /// Begins a request. After `Ok`, its answer is sent now or later.

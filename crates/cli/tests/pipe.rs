@@ -86,6 +86,21 @@ impl Pipe {
         }
     }
 
+    /// Takes the keys from 1 to `count` at once, and returns the numbers of the holds.
+    fn acquire_many(&mut self, count: usize) -> Vec<Value> {
+        let request =
+            |id| json!({ "id": id, "op": "acquire", "key": format!("{id}"), "ttl_ms": HOUR });
+        self.send((1..=count).map(|id| request(id).to_string()).collect::<Vec<_>>().join("\n"));
+        (0..count).map(|_| self.answer()["value"]["holds"][0]["hold"].clone()).collect()
+    }
+
+    /// Ends the input, and returns the last line.
+    fn last_line(&mut self) -> Value {
+        self.input = None;
+        let last = (&mut self.output).lines().last().expect("a last line").unwrap();
+        serde_json::from_str(&last).unwrap()
+    }
+
     fn end(&mut self) -> Option<i32> {
         self.input = None;
         eventually("the end of the pipe", || self.child.try_wait().unwrap()).code()
@@ -246,6 +261,49 @@ fn the_end_of_the_input_releases_everything() {
 }
 
 #[test]
+fn the_end_of_the_input_confirms_the_release_of_many() {
+    let lab = Lab::new();
+    let mut pipe = Pipe::open(&lab);
+    pipe.acquire_many(100);
+    // The engine keeps only the clients for the last few sets of options.
+    for owner in (0..20).map(|owner| format!("o{owner}")) {
+        pipe.hold(json!({ "op": "acquire", "key": owner, "owner": owner, "ttl_ms": HOUR }));
+    }
+    assert_eq!((pipe.last_line(), pipe.end()), (json!({ "closed": true }), Some(0)));
+    assert!(["1", "100", "o0", "o19"].iter().all(|key| is_free(&lab, key)));
+}
+
+#[test]
+fn an_end_without_the_store_says_that_locks_stay() {
+    let server = Redis::start();
+    let lab = Lab::patient(server.url());
+    let mut pipes = [Pipe::open(&lab), Pipe::open(&lab)];
+    pipes[0].acquire("k", HOUR);
+    pipes[1].acquire_many(100);
+    server.kill();
+    for pipe in &mut pipes {
+        pipe.input = None;
+    }
+    for pipe in &mut pipes {
+        let last = pipe.last_line();
+        assert!(last["detail"].as_str().is_some_and(|it| it.contains("stay taken")), "{last}");
+        assert_eq!((&last["closed"], pipe.end()), (&false.into(), Some(69)));
+    }
+}
+
+/// A probe behind the flood would be answered late, and the parent would replace a healthy child.
+#[test]
+fn a_flood_of_waits_has_a_heartbeat() {
+    let lab = Lab::new();
+    let mut pipe = Pipe::open(&lab);
+    pipe.acquire("k", HOUR);
+    let wait = |id| json!({ "id": id, "op": "acquire", "key": "k" }).to_string();
+    pipe.send((1..=200).map(wait).collect::<Vec<_>>().join("\n"));
+    assert_eq!(pipe.ask(json!({ "op": "remaining", "holds": [] }))["value"], json!([]));
+    assert!(pipe.news.contains(&json!({ "busy": "reading" })), "{:?}", pipe.news);
+}
+
+#[test]
 fn a_job_that_kills_its_parents_fails_at_the_fourth() {
     let lab = Lab::new();
     let begin = |version| json!({ "op": "begin", "key": "k", "version": version, "ttl_ms": HOUR });
@@ -369,12 +427,7 @@ fn ten_thousand_holds_need_no_more_threads() {
     let lab = Lab::new();
     let mut pipe = Pipe::start(&lab);
     pipe.ask(json!({ "op": "open", "protocol": 1, "store": "memory:" }));
-    for id in 1..=10_000 {
-        let key = id.to_string();
-        pipe.send(json!({ "id": id, "op": "acquire", "key": key, "ttl_ms": HOUR }).to_string());
-    }
-    let holds: Vec<_> =
-        (0..10_000).map(|_| pipe.answer()["value"]["holds"][0]["hold"].clone()).collect();
+    let holds = pipe.acquire_many(10_000);
     let left = pipe.ask(json!({ "op": "remaining", "holds": holds }));
     assert!(left["value"].as_array().unwrap().iter().all(|left| left.as_u64() > Some(0)));
     let threads = std::fs::read_dir(format!("/proc/{}/task", pipe.child.id())).unwrap().count();

@@ -1,6 +1,7 @@
 //! Runs the calls of one thread of Node, and ends its holds with it.
 
 use std::fmt;
+use std::io::Write as _;
 use std::sync::{Arc, OnceLock};
 use std::task::{Poll, Waker};
 use std::time::Duration;
@@ -117,7 +118,9 @@ impl NodeThread {
     pub(crate) fn finish(self: &Arc<Self>, ended: &[(i64, i32)]) {
         THREADS.lock().retain(|thread| !Arc::ptr_eq(thread, self));
         self.listener.lock().take();
-        // Nobody is left who could hear of a failure.
-        let _ = self.runtime.block_on(self.dispatcher.finish(ended));
+        if let Ok(Err(problem)) = self.runtime.block_on(self.dispatcher.finish(ended)) {
+            // The event loop runs no more, so a warning would not be written.
+            let _ = writeln!(std::io::stderr(), "leasehold: {}", problem.detail);
+        }
     }
 }

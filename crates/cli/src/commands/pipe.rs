@@ -43,10 +43,11 @@ pub(crate) async fn pipe(common: &Common, output: Output) -> exit::Result {
     };
     let input = Receiver::from_file_unchecked(input)?;
     let answers = Sender::from_file_unchecked(answers)?;
-    leasehold_binding::pipe::serve(input, answers, default_store).await;
+    let served = leasehold_binding::pipe::serve(input, answers, default_store).await;
     // The copy has no result that anybody could be told.
     let _ = copying.map(std::thread::JoinHandle::join);
-    Ok(Outcome::Code(0))
+    // The last line has told the reason.
+    Ok(Outcome::Code(if served.is_ok() { 0 } else { exit::UNAVAILABLE }))
 }
 
 /// Whether the thread that renews can wait for it beside the store. This saves each request two
