@@ -107,7 +107,7 @@ func (h *Hold) nameOuterHolds(ctx context.Context, r request) error {
 	delete(r, "within")
 	var within []int64
 	for outer := holdOf(ctx); outer != nil && r["token"] == nil; outer = outer.outer {
-		if outer.pipe != h.pipe || outer.Err() != nil {
+		if outer.pipe.closing != h.pipe.closing || outer.Err() != nil { // of another client, or ended
 			continue
 		}
 		own := slices.IndexFunc(h.keys, func(key string) bool { return slices.Contains(outer.keys, key) })
@@ -117,7 +117,9 @@ func (h *Hold) nameOuterHolds(ctx context.Context, r request) error {
 		if own >= 0 && (h.exclusive || outer.exclusive) && r["wait_ms"] == nil {
 			return fmt.Errorf("%w: the context of this call holds %q", ErrNested, h.keys[own])
 		}
-		within = append(within, outer.numbers...)
+		if outer.pipe == h.pipe {
+			within = append(within, outer.numbers...)
+		}
 	}
 	if within != nil {
 		r["within"] = within
@@ -131,7 +133,7 @@ func nestedJob(key string) error {
 
 // await sends the request, and returns when the hold is granted and watched.
 func (h *Hold) await(ctx context.Context, r request) error {
-	p, watched, asked := h.pipe, false, time.Now()
+	p, watched, asked, due := h.pipe, false, time.Now(), dueOf(r)
 	// This runs before the next line of the child is read, which may report the loss.
 	admit := func(waitedMs int64, lefts []int64) error {
 		if len(lefts) != len(h.keys) {
@@ -154,7 +156,7 @@ func (h *Hold) await(ctx context.Context, r request) error {
 		}
 		return nil
 	}
-	err := p.call(ctx, r, func(value json.RawMessage) error {
+	err := p.callUntil(ctx, r, due, func(value json.RawMessage) error {
 		var g grant
 		if err := json.Unmarshal(value, &g); err != nil {
 			return err
@@ -172,7 +174,7 @@ func (h *Hold) await(ctx context.Context, r request) error {
 	// The grant was long on its way. Only the child knows whether it still lasts.
 	for err == nil && !watched {
 		asked = time.Now()
-		err = p.call(ctx, request{"op": "remaining", "holds": h.numbers}, func(value json.RawMessage) error {
+		err = p.callUntil(ctx, request{"op": "remaining", "holds": h.numbers}, due, func(value json.RawMessage) error {
 			var lefts []int64
 			if err := json.Unmarshal(value, &lefts); err != nil {
 				return err

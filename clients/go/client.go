@@ -9,18 +9,19 @@ package leasehold
 import (
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"log/slog"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 )
 
-// closeGrace is how long Close waits for the functions that run under a hold.
-const closeGrace = 3 * time.Second
+// mostChildren limits the children of a client on a machine that stalls again and again.
+const mostChildren = 4
 
 // Config describes a client. Do not log it, because Store may contain a password.
 type Config struct {
@@ -37,6 +38,9 @@ type Config struct {
 	History bool
 	// Linger keeps a released lock for this time, so that the next lock needs no request.
 	Linger time.Duration
+	// ResponseTimeout is how long the store or the child may be silent after the end of a limited
+	// wait or a try. The call then fails with [ErrUnavailable]. The default is one second.
+	ResponseTimeout time.Duration
 	// Logger receives the warnings of the child. The default is [slog.Default]. Lines are dropped
 	// while it blocks.
 	Logger *slog.Logger
@@ -46,15 +50,19 @@ type Config struct {
 type Client struct {
 	config Config
 	// A later child must open the same store, also after os.Chdir or os.Setenv.
-	dir string
-	env []string
+	dir   string
+	env   []string
+	store string // its name
 
 	blocks  sync.WaitGroup // the calls that run a function under a hold
 	tasks   sync.Map       // the keys that a Locker holds
 	closing chan struct{}
+	idle    chan struct{} // closing, and no function runs under a hold
+	closed  chan struct{} // the children are gone
+	err     error         // the result of closing
 
-	mu   sync.Mutex
-	pipe *pipe
+	mu    sync.Mutex
+	pipes []*pipe // the last takes new calls; the others have stalled or ended
 }
 
 // Open returns a client of the store with this URL. See [Config.Open].
@@ -69,6 +77,9 @@ func (config Config) Open(ctx context.Context) (*Client, error) {
 	if config.Store == "" && !config.DefaultStore {
 		return nil, fmt.Errorf("%w: the URL of the store is empty; give one, or set Config.DefaultStore", ErrInvalid)
 	}
+	if config.ResponseTimeout < 0 {
+		return nil, fmt.Errorf("%w: Config.ResponseTimeout is negative; leave it zero for the default", ErrInvalid)
+	}
 	config.Command = slices.Clone(config.Command)
 	if len(config.Command) == 0 {
 		config.Command = []string{"leasehold"}
@@ -79,72 +90,31 @@ func (config Config) Open(ctx context.Context) (*Client, error) {
 	if config.Logger == nil {
 		config.Logger = slog.Default()
 	}
-	c := &Client{config: config, env: os.Environ(), closing: make(chan struct{})}
+	c := &Client{
+		config: config, env: os.Environ(),
+		closing: make(chan struct{}), idle: make(chan struct{}), closed: make(chan struct{}),
+	}
 	c.dir, _ = os.Getwd()
-	if _, err := c.connect(ctx); err != nil {
+	p, err := c.connect(ctx)
+	if err != nil {
+		return nil, err
+	}
+	select {
+	case <-p.opened:
+		err = p.openErr
+	case <-ctx.Done():
+		err = ctx.Err()
+	}
+	if err != nil {
 		go c.Close()
 		return nil, err
 	}
+	c.store = p.store
 	return c, nil
 }
 
 // Format prints no field, because the URL and the environment may contain secrets.
 func (c *Client) Format(state fmt.State, _ rune) { fmt.Fprint(state, "leasehold.Client") }
-
-// Close fails all waits, cancels the contexts of all holds, and then releases the holds.
-//
-// It waits three seconds for the functions of [Client.WithLock] and its relatives, and for the tasks
-// under a [Locker]. If one still runs then, Close returns an error, and the holds last until it
-// returns or their TTL has passed. A job that finishes meanwhile is recorded. A [Run] also has
-// three seconds to end. Close does not wait for the work under a [Client.Acquire].
-func (c *Client) Close() error {
-	c.mu.Lock()
-	if !c.isClosed() {
-		close(c.closing)
-	}
-	p := c.pipe
-	c.mu.Unlock()
-	if p == nil {
-		return nil
-	}
-	p.mu.Lock()
-	var runs []*Hold
-	for _, h := range p.holds {
-		if h.isRun {
-			runs = append(runs, h)
-		}
-	}
-	numbers := p.loseAll(ErrClosed)
-	p.mu.Unlock()
-
-	grace, stop := context.WithTimeout(context.Background(), closeGrace)
-	idle := make(chan struct{})
-	go func() {
-		defer stop()
-		c.blocks.Wait()
-		close(idle)
-		for _, h := range runs {
-			select {
-			case <-h.ended:
-			case <-grace.Done():
-			}
-		}
-		// The child would take a run that is left for a death.
-		p.mu.Lock()
-		p.giveBack(numbers)
-		p.mu.Unlock()
-		p.shut(ErrClosed)
-	}()
-	select {
-	case <-idle:
-		if <-p.exited; p.err == ErrClosed && !p.cmd.ProcessState.Success() {
-			return fmt.Errorf("%w: the child ended with %v, so its locks may last for their TTL", ErrUnavailable, p.cmd.ProcessState)
-		}
-		return nil
-	case <-time.After(closeGrace):
-		return errors.New("leasehold: a function still runs under a hold: let it end with its context")
-	}
-}
 
 func (c *Client) isClosed() bool { return isDone(c.closing) }
 
@@ -157,53 +127,70 @@ func isDone(signal <-chan struct{}) bool {
 	}
 }
 
-// connect returns the pipe to the child, and starts a child if there is none.
+// connect returns the pipe for a new call. It replaces a child that has ended or does not answer.
 func (c *Client) connect(ctx context.Context) (*pipe, error) {
 	if err := ctx.Err(); err != nil {
 		return nil, err
 	}
-	p, err := c.currentPipe()
-	if err != nil {
-		return nil, err
-	}
-	select {
-	case <-p.opened:
-		return p, p.openErr
-	case <-c.closing:
-		return nil, ErrClosed
-	case <-ctx.Done():
-		return nil, ctx.Err()
-	}
-}
-
-func (c *Client) currentPipe() (*pipe, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.isClosed() {
 		return nil, ErrClosed
 	}
-	if c.pipe != nil && !isDone(c.pipe.ended) {
-		return c.pipe, nil
+	c.pipes = slices.DeleteFunc(c.pipes, func(p *pipe) bool { return isDone(p.exited) })
+	if n := len(c.pipes); n > 0 {
+		p := c.pipes[n-1]
+		p.mu.Lock()
+		isUsable := p.err == nil && !p.isRetired && (n >= mostChildren || !p.retire())
+		p.mu.Unlock()
+		if isUsable {
+			return p, nil
+		}
 	}
-	cmd := exec.Command(c.config.Command[0], c.config.Command[1:]...)
-	cmd.Args, cmd.Env = append(cmd.Args, "pipe"), c.env
-	if dir, _ := os.Getwd(); dir != c.dir {
-		cmd.Dir = c.dir
+	p, err := c.startPipe()
+	if err == nil {
+		c.pipes = append(c.pipes, p)
 	}
+	return p, err
+}
+
+func (c *Client) startPipe() (*pipe, error) {
 	open := request{"op": "open", "protocol": protocol, "history": c.config.History}
 	for name, text := range map[string]string{"store": c.config.Store, "demand": c.config.Demand} {
 		if text != "" {
 			open[name] = text
 		}
 	}
-	if c.config.Linger != 0 {
-		open["linger_ms"] = millis(c.config.Linger)
+	// Older programs refuse a field that they do not know.
+	for name, d := range map[string]time.Duration{"linger_ms": c.config.Linger, "response_timeout_ms": c.config.ResponseTimeout} {
+		if d != 0 {
+			open[name] = millis(d)
+		}
 	}
-	p, err := startPipe(cmd, open, c.config.Logger, c.closing)
-	if err == nil {
-		c.pipe = p
+	program, dir, store := c.config.Command[0], c.dir, ""
+	if _, err := os.Stat(dir); err != nil && c.store != "" {
+		// Relative paths have lost their meaning, and another store would exclude nobody.
+		if filepath.Base(program) != program && !filepath.IsAbs(program) {
+			program = filepath.Join(dir, program)
+		}
+		if dir, store = "/", c.store; strings.HasPrefix(store, "sqlite:") {
+			open["store"] = store
+		}
 	}
-	return p, err
+	cmd := exec.Command(program, c.config.Command[1:]...)
+	cmd.Args, cmd.Env = append(cmd.Args, "pipe"), c.env
+	if present, _ := os.Getwd(); present != dir {
+		cmd.Dir = dir
+	}
+	started, err := startChild(cmd, c.config.Logger)
+	if err != nil {
+		return nil, err
+	}
+	timeout := c.config.ResponseTimeout
+	if timeout == 0 {
+		timeout = defaultResponseTimeout
+	}
+	return newPipe(started, open, store, timeout, c.closing), nil
 }
 
 // query sends a request that grants no hold, and returns its value.

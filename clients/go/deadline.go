@@ -63,6 +63,7 @@ func (p *pipe) watch() {
 		left := h.Remaining()
 		if left == 0 {
 			delete(p.holds, number)
+			p.hasLost = true
 			continue
 		}
 		// Holds that are nearly due join the question.
@@ -100,13 +101,15 @@ func (p *pipe) ask(holds []*Hold, numbers []int64) {
 	})
 }
 
-func (p *pipe) loseAll(cause error) (numbers []int64) {
-	for number, h := range p.holds {
-		h.lose(cause)
-		numbers = append(numbers, number)
+// loseAll returns the runs of jobs among the holds.
+func (p *pipe) loseAll(cause error) (runs []*Hold) {
+	for _, h := range p.holds {
+		if h.lose(cause); h.isRun {
+			runs = append(runs, h)
+		}
 	}
 	clear(p.holds)
-	return numbers
+	return runs
 }
 
 // giveBack releases holds, and does not wait for the answers.

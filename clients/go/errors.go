@@ -18,7 +18,7 @@ var (
 	ErrDeadlock = errors.New("leasehold: deadlock")
 	// ErrLost means that the hold has ended, and that another process may have the lock.
 	ErrLost = errors.New("leasehold: hold lost")
-	// ErrUnavailable means that the store did not answer, or that the child died. Try again.
+	// ErrUnavailable means that the store or the child did not answer, or that the child died. Try again.
 	ErrUnavailable = errors.New("leasehold: unavailable")
 	// ErrInvalid reports a wrong key, option or URL.
 	ErrInvalid = errors.New("leasehold: invalid argument")

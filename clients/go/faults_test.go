@@ -18,10 +18,11 @@ func TestAStoppedChildCausesALossInTime(t *testing.T) {
 	t.Parallel()
 	c := open(t, redisURL)
 	h := acquire(t, c, t.Name(), TTL(3*time.Second))
-	stop(t, childOf(c))
+	child := childOf(c)
+	stop(t, child)
 	acquire(t, open(t, redisURL), t.Name())
 	want(t, h.Err(), ErrLost)
-	childOf(c).Signal(syscall.SIGCONT)
+	child.Signal(syscall.SIGCONT)
 	want(t, h.Release(), ErrLost)
 }
 
@@ -163,7 +164,7 @@ func TestCloseKeepsTheLockOfATaskOfGocron(t *testing.T) {
 	want(t, errOf(other.TryAcquire(background, t.Name())), ErrNotAcquired)
 	want(t, lock.Unlock(background), ErrLost)
 	want(t, lock.Unlock(background), ErrLost)
-	receive(t, c.pipe.exited)
+	receive(t, c.closed)
 	acquire(t, other, t.Name())
 }
 

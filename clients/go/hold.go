@@ -109,8 +109,8 @@ func (e *lostError) Unwrap() []error { return []error{ErrLost, e.cause} }
 // Release cancels the context of the hold and releases the lock. It returns [ErrLost] if the hold
 // was lost before. Later calls return the same result.
 //
-// If the store does not answer, the lock ends after its TTL. This is no error, because the work was
-// protected until the call.
+// If the store or the child does not answer, the release goes on in the background, and at worst the
+// lock ends after its TTL. This is no error, because the work was protected until the call.
 func (h *Hold) Release() error {
 	return h.end(false, func(ctx context.Context) (err error) {
 		for _, number := range h.numbers {
@@ -151,9 +151,13 @@ func (h *Hold) end(isResult bool, tell func(context.Context) error) error {
 }
 
 // Detach ends the renewals of a hold that was taken with [Detached], and returns a secret token.
-// One other process may pass it to [Client.Adopt] within the TTL.
+// One other process may pass it to [Client.Adopt] within the TTL. If ctx ends during the call, nobody
+// gets the token, so the hold is released.
 func (h *Hold) Detach(ctx context.Context) (token string, err error) {
 	if err = h.Err(); err == nil {
+		err = ctx.Err()
+	}
+	if err == nil {
 		err = h.pipe.call(ctx, request{"op": "detach", "hold": h.numbers[0]}, into(&token))
 	}
 	if err == nil {

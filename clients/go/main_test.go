@@ -114,6 +114,9 @@ func openWith(t *testing.T, config Config) *Client {
 	if config.Logger == nil {
 		config.Logger = slog.New(slog.NewTextHandler(io.Discard, nil))
 	}
+	if config.ResponseTimeout == 0 {
+		config.ResponseTimeout = 6 * time.Second // the machine may stall
+	}
 	starting.Lock()
 	c, err := config.Open(background)
 	starting.Unlock()
@@ -135,7 +138,9 @@ func acquire(t *testing.T, c *Client, key string, options ...Option) *Hold {
 
 func status(c *Client, key string) Status { return check(c.Inspect(background, key)) }
 
-func childOf(c *Client) *os.Process { return check(c.currentPipe()).cmd.Process }
+func pipeOf(c *Client) *pipe { return check(c.connect(background)) }
+
+func childOf(c *Client) *os.Process { return pipeOf(c).cmd.Process }
 
 // stop pauses a process until it gets SIGCONT, or until the end of the test.
 func stop(t *testing.T, process *os.Process) {

@@ -5,14 +5,11 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
-	"io"
-	"log/slog"
-	"os/exec"
+	"slices"
 	"strconv"
-	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 )
 
@@ -20,28 +17,21 @@ const (
 	protocol = 1
 	// room is the number of bytes that every empty pipe takes without a wait.
 	room = 4096
-	// exitLimit is the time after which a child that was told to end is killed. It promises 3 s.
-	exitLimit = 10 * time.Second
 )
 
 // A handler receives the answer to a request. It runs with pipe.mu held, and must not block.
 type handler func(json.RawMessage, error)
 
-// A pipe is one child process. Nothing that can block runs with mu held, so neither a full pipe nor
-// the logger can delay the signal of a loss.
+// A pipe is the talk with one child process. Nothing that can block runs with mu held, so neither a
+// full pipe nor the logger can delay the signal of a loss.
 type pipe struct {
-	cmd     *exec.Cmd
-	input   io.WriteCloser
-	output  io.ReadCloser
+	*child
 	closing <-chan struct{} // the client is closed
 	opened  chan struct{}   // the first request is answered
 	openErr error
+	store   string        // its name in the first answer
 	ended   chan struct{} // the pipe takes no more requests
-	exited  chan struct{} // the process is gone
-
-	// overtime is how long the child may take beyond a limited wait. It waits 30 seconds for a job
-	// that is due soon, and its limits for the store are shorter.
-	overtime time.Duration
+	heard   atomic.Bool   // the child has written a line since the last look of the watchdog
 
 	mu       sync.Mutex
 	err      error // why the pipe has ended
@@ -50,45 +40,53 @@ type pipe struct {
 	unread   int64 // the answer with this id shows that the pipe is empty; zero if it is
 	lastID   int64
 	handlers map[int64]handler
+	calls    map[int64]*call
 	holds    map[int64]*Hold
 	timer    *time.Timer // calls watch
 	wakeAt   time.Time   // zero if the timer is not set
+	watchdog
 }
 
-func startPipe(cmd *exec.Cmd, open request, logger *slog.Logger, closing <-chan struct{}) (*pipe, error) {
-	cmd.Stderr, cmd.WaitDelay = new(excerpt), exitLimit
-	input, inputErr := cmd.StdinPipe()
-	output, outputErr := cmd.StdoutPipe()
-	if err := errors.Join(inputErr, outputErr); err != nil {
-		return nil, fmt.Errorf("%w: %w", ErrUnavailable, err)
-	}
-	if err := cmd.Start(); err != nil {
-		return nil, programError(cmd.Args[0], err)
-	}
+// A call is a request for which a goroutine waits.
+type call struct {
+	request request
+	due     time.Time // from then on, a silent child fails it; zero for an unlimited wait
+	done    chan error
+}
+
+// newPipe sends the request that opens the store. Later requests need not wait for its answer. If
+// store is not empty, it is the name that the answer must have.
+func newPipe(c *child, open request, store string, timeout time.Duration, closing <-chan struct{}) *pipe {
 	p := &pipe{
-		cmd: cmd, input: input, output: output, closing: closing, overtime: time.Minute,
-		opened: make(chan struct{}), ended: make(chan struct{}), exited: make(chan struct{}),
-		handlers: map[int64]handler{}, holds: map[int64]*Hold{},
+		child: c, closing: closing, opened: make(chan struct{}), ended: make(chan struct{}),
+		handlers: map[int64]handler{}, calls: map[int64]*call{}, holds: map[int64]*Hold{},
+		watchdog: watchdog{timeout: timeout, isProbed: true},
 	}
 	p.writable.L = &p.mu
-	p.timer = time.AfterFunc(Forever, p.watch)
-	p.send(open, func(_ json.RawMessage, err error) {
-		if p.openErr = err; err != nil {
-			go p.shut(err)
+	p.timer, p.ticker = time.AfterFunc(Forever, p.watch), time.AfterFunc(Forever, p.look)
+	p.send(open, func(value json.RawMessage, err error) {
+		var answer struct{ Store string }
+		if err == nil && json.Unmarshal(value, &answer) == nil && store != "" && answer.Store != store {
+			err = fmt.Errorf("%w: the working directory is gone, and a new child finds the store %s in place of %s; "+
+				"give the URL in Config.Store", ErrInvalid, answer.Store, store)
 		}
+		p.store, p.openErr, p.isProbed = answer.Store, err, false
 		close(p.opened)
-	})
-	logs := make(chan line, 256)
-	go p.write()
-	go p.read(logs)
-	go func() {
-		for l := range logs {
-			level := slog.LevelWarn
-			_ = level.UnmarshalText([]byte(l.Level))
-			logger.Log(context.Background(), level, "leasehold: "+l.Log)
+		if err != nil {
+			p.shut(err)
 		}
+	})
+	written := make(chan struct{})
+	go func() {
+		defer close(written)
+		p.write()
 	}()
-	return p, nil
+	go func() {
+		p.reap(p.read())
+		<-written
+		close(p.exited)
+	}()
+	return p
 }
 
 // send queues a request. The handler may be nil. The caller holds mu.
@@ -122,55 +120,98 @@ func (p *pipe) queue(id int64, r request) {
 	}
 }
 
+// dueOf returns the end of the wait that a request allows. An "end" and a "detach" count as
+// unlimited, because a caller that gave up after a short stall would lose their results.
+func dueOf(r request) time.Time {
+	if wait, isLimited := r["wait_ms"].(int64); isLimited {
+		return time.Now().Add(time.Duration(min(wait, Forever.Milliseconds()/2)) * time.Millisecond)
+	}
+	if slices.Contains([]any{"acquire", "acquire_all", "campaign", "begin", "take", "next", "end", "detach"}, r["op"]) {
+		return time.Time{}
+	}
+	return time.Now()
+}
+
 // call sends a request and waits for its answer. accept gets the value, with mu held.
 func (p *pipe) call(ctx context.Context, r request, accept func(json.RawMessage) error) error {
+	return p.callUntil(ctx, r, dueOf(r), accept)
+}
+
+func (p *pipe) callUntil(ctx context.Context, r request, due time.Time, accept func(json.RawMessage) error) error {
 	closing := p.closing
 	if r["op"] == "release" || r["op"] == "end" {
 		closing = nil
 	}
-	var overdue <-chan time.Time
-	if wait, isLimited := r["wait_ms"].(int64); isLimited && wait < (Forever-p.overtime).Milliseconds() {
-		timer := time.NewTimer(time.Duration(wait)*time.Millisecond + p.overtime)
-		defer timer.Stop()
-		overdue = timer.C
-	}
-	done := make(chan error, 1)
+	c := &call{r, due, make(chan error, 1)}
+	var id int64
 	p.mu.Lock()
-	id := p.send(r, func(value json.RawMessage, err error) {
+	id = p.send(r, func(value json.RawMessage, err error) {
+		delete(p.calls, id)
 		if err == nil {
 			err = accept(value)
 		}
-		done <- err
+		c.done <- err
 	})
+	if id != 0 {
+		p.calls[id] = c
+		p.startWatchdog()
+	}
+	if r["op"] == "release" && p.isStalled() { // or each key of a hold would wait for the watchdog
+		p.abandon(id, p.silenceError())
+	}
 	p.mu.Unlock()
 
-	var cause error
+	cause := ErrClosed
 	select {
-	case err := <-done:
+	case err := <-c.done:
 		return err
 	case <-ctx.Done():
 		cause = ctx.Err()
 	case <-closing:
-		cause = ErrClosed
-	case <-overdue:
-		cause = fmt.Errorf("%w: the child process %q does not answer", ErrUnavailable, p.cmd.Args[0])
 	}
 	p.mu.Lock()
-	defer p.mu.Unlock()
-	if p.handlers[id] == nil {
-		return <-done
+	p.abandon(id, cause)
+	p.mu.Unlock()
+	return <-c.done
+}
+
+// abandon fails a call, unless it has its answer. The answer may be on its way, and nobody would
+// end the holds or the stream in it. The caller holds mu.
+func (p *pipe) abandon(id int64, cause error) {
+	c := p.calls[id]
+	if c == nil {
+		return
 	}
-	// The answer may be on its way. Nobody would end the holds or the stream in it.
-	p.handlers[id] = func(value json.RawMessage, _ error) {
-		var g grant
-		if json.Unmarshal(value, &g) == nil {
-			p.giveBack(g.numbers())
-		} else if value != nil && (r["op"] == "events" || r["op"] == "observe") {
-			p.send(request{"op": "unfollow", "stream": value}, nil)
+	delete(p.calls, id)
+	p.handlers[id] = p.discardGrant
+	switch c.request["op"] {
+	case "events", "observe":
+		p.handlers[id] = func(stream json.RawMessage, err error) {
+			if err == nil {
+				p.send(request{"op": "unfollow", "stream": stream}, nil)
+			}
+		}
+	case "detach":
+		if h := p.holds[c.request["hold"].(int64)]; h != nil {
+			h.lose(cause)
+			p.handlers[id] = func(token json.RawMessage, err error) {
+				if err == nil {
+					p.send(request{"op": "adopt", "key": h.keys[0], "token": token}, p.discardGrant)
+				}
+			}
 		}
 	}
-	p.queue(id, request{"op": "cancel"})
-	return cause
+	if op := c.request["op"]; op != "release" && op != "end" {
+		p.queue(id, request{"op": "cancel"})
+	}
+	c.done <- cause
+}
+
+func (p *pipe) discardGrant(value json.RawMessage, _ error) {
+	var g grant
+	if json.Unmarshal(value, &g) == nil {
+		p.giveBack(g.numbers())
+	}
 }
 
 func (p *pipe) write() {
@@ -192,12 +233,14 @@ func (p *pipe) write() {
 	}
 }
 
-// A line is what the child writes: an answer, a loss, or a text for the log.
+// A line is what the child writes: an answer, a loss, a text for the log, a heartbeat, or its end.
 type line struct {
-	ID, Lost   *int64
-	Value      json.RawMessage
-	Problem    *problem
-	Log, Level string
+	ID, Lost     *int64
+	Value        json.RawMessage
+	Problem      *problem
+	Log, Level   string
+	Busy, Detail string
+	Closed       *bool
 }
 
 // parse reads the usual answer without reflection, because a caller waits for it.
@@ -213,30 +256,25 @@ func (l *line) parse(text []byte) error {
 	return json.Unmarshal(text, l)
 }
 
-func (p *pipe) read(logs chan<- line) {
+// read returns the last line about the end of the child.
+func (p *pipe) read() (end line) {
 	for reader := bufio.NewReader(p.output); ; {
 		text, err := reader.ReadBytes('\n')
 		if err != nil {
-			break
+			return end
 		}
+		p.heard.Store(true)
 		var l line
-		if l.parse(text) != nil {
-			continue
-		}
-		if l.Log == "" {
+		switch {
+		case l.parse(text) != nil:
+		case l.Log != "":
+			p.log(l.Level, l.Log)
+		case l.Closed != nil || l.Busy == "closing":
+			end = l
+		default:
 			p.dispatch(l)
-		} else if len(logs) < cap(logs) {
-			logs <- l
 		}
 	}
-	close(logs)
-	if isDone(p.opened) {
-		p.shut(fmt.Errorf("%w: the child process %q has ended", ErrUnavailable, p.cmd.Args[0]))
-	}
-	_ = p.cmd.Wait()
-	// This has an effect only if the child never answered.
-	p.shut(programError(p.cmd.Args[0], fmt.Errorf(`"pipe" ended with %v: %q`, p.cmd.ProcessState, p.cmd.Stderr)))
-	close(p.exited)
 }
 
 func (p *pipe) dispatch(l line) {
@@ -260,10 +298,9 @@ func (p *pipe) dispatch(l line) {
 	}
 }
 
-// shut loses all holds and fails all requests. Then the input of the child is closed.
+// shut loses all holds and fails all requests. Then the input of the child is closed. The caller
+// holds mu.
 func (p *pipe) shut(cause error) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
 	if p.err != nil {
 		return
 	}
@@ -276,18 +313,5 @@ func (p *pipe) shut(cause error) {
 	clear(p.handlers)
 	p.writable.Signal()
 	p.timer.Stop()
-	time.AfterFunc(exitLimit, func() {
-		_ = p.cmd.Process.Kill()
-		_ = p.output.Close() // the command may be a wrapper, whose child has the pipe
-	})
+	p.startWatchdog()
 }
-
-// An excerpt keeps the beginning of the child's standard error.
-type excerpt []byte
-
-func (e *excerpt) Write(text []byte) (int, error) {
-	*e = append(*e, text[:min(len(text), 300-len(*e))]...)
-	return len(text), nil
-}
-
-func (e *excerpt) String() string { return strings.TrimSpace(string(*e)) }

@@ -22,6 +22,7 @@ const hourMs = 3_600_000
 type fakeChild struct {
 	t      *testing.T
 	client *Client
+	pipe   *pipe
 	socket net.Conn
 	input  *bufio.Reader
 }
@@ -32,6 +33,7 @@ func openFake(t *testing.T, logger *slog.Logger) *fakeChild {
 	defer listener.Close()
 	f := &fakeChild{t: t}
 	config := Config{DefaultStore: true, Command: []string{"env", "SCENE=bridge", os.Args[0], listener.Addr().String()}, Logger: logger}
+	config.ResponseTimeout = time.Hour
 	opened := later(func() (err error) {
 		f.client, err = config.Open(background)
 		return err
@@ -41,6 +43,7 @@ func openFake(t *testing.T, logger *slog.Logger) *fakeChild {
 	f.input = bufio.NewReader(f.socket)
 	f.answer(f.expect("open"), `{"protocol":1}`)
 	want(t, receive(t, opened), nil)
+	f.pipe = pipeOf(f.client)
 	t.Cleanup(func() {
 		f.socket.Close()
 		f.client.Close()
@@ -50,16 +53,39 @@ func openFake(t *testing.T, logger *slog.Logger) *fakeChild {
 
 type fakeRequest struct {
 	ID, Hold, Stream int64
-	Op               string
+	Op, Token        string
+	Holds            []int64
 }
 
+// expect leaves probes without an answer, unless op is "probe".
 func (f *fakeChild) expect(op string) (r fakeRequest) {
 	f.t.Helper()
 	text, err := f.input.ReadBytes('\n')
-	if err != nil || json.Unmarshal(text, &r) != nil || r.Op != op {
+	if json.Unmarshal(text, &r); r.Op == "remaining" && len(r.Holds) == 0 {
+		if r.Op = "probe"; op != "probe" {
+			return f.expect(op)
+		}
+	}
+	if err != nil || r.Op != op {
 		f.t.Fatalf("got the request %q and %v, want %s", text, err, op)
 	}
 	return r
+}
+
+// watchdog runs a step between two looks of the watchdog.
+func (f *fakeChild) watchdog(step func(*watchdog)) {
+	f.pipe.mu.Lock()
+	defer f.pipe.mu.Unlock()
+	step(&f.pipe.watchdog)
+}
+
+// silence returns after a look that has counted some silence.
+func (f *fakeChild) silence() (silence time.Duration) {
+	eventually(f.t, func() bool {
+		f.watchdog(func(w *watchdog) { silence = w.silence })
+		return silence > 0 && !f.pipe.heard.Load()
+	})
+	return silence
 }
 
 func (f *fakeChild) say(line string) {
@@ -207,15 +233,73 @@ func TestWhatCrossesItsCancellationIsEnded(t *testing.T) {
 	}
 }
 
-func TestALimitedWaitEndsWithoutAnAnswer(t *testing.T) {
+func TestASilentChildFailsOnlyTheCallsThatAreDue(t *testing.T) {
 	f := openFake(t, nil)
-	f.client.pipe.overtime = time.Millisecond
-	for number, options := range [][]Option{nil, {Wait(time.Millisecond)}} {
-		result := later(func() error { return errOf(f.client.TryAcquire(background, "k", options...)) })
+	patient := later(func() error { return errOf(f.client.Acquire(background, "k", Wait(time.Hour))) })
+	waiting := f.expect("acquire")
+	lock := later(func() error { return errOf(f.client.Acquire(background, "k", Wait(time.Millisecond))) })
+	late := f.expect("acquire")
+	permit := later(func() error { return errOf(f.client.Take(background, "k", "1/s")) })
+	f.expect("take")
+	job := later(func() error { return errOf(f.client.BeginJob(background, "k", Version("1"))) })
+	f.expect("begin")
+	f.silence()
+	f.watchdog(func(w *watchdog) { w.timeout = w.silence })
+	for _, result := range []<-chan error{lock, permit, job} {
 		want(t, receive(t, result), ErrUnavailable)
-		f.answer(f.expect("acquire"), grantOf(number, hourMs))
+	}
+	f.watchdog(func(w *watchdog) { w.timeout = time.Hour })
+	for i := 0; i < 3; i++ {
 		f.expect("cancel")
-		f.expect("release")
+	}
+	f.answer(late, grantOf(7, hourMs))
+	if r := f.expect("release"); r.Hold != 7 {
+		t.Fatalf("got %+v", r)
+	}
+	f.answer(waiting, grantOf(8, hourMs))
+	want(t, receive(t, patient), nil)
+}
+
+func TestOnlyTheSilenceOfTheChildCounts(t *testing.T) {
+	f := openFake(t, nil)
+	result := later(func() error { return errOf(f.client.TryAcquire(background, "k")) })
+	try, probe := f.expect("acquire"), f.expect("probe")
+	f.silence()
+	f.watchdog(func(w *watchdog) { w.silence = 30 * time.Minute })
+	f.answer(probe, "[]")
+	f.expect("probe")
+	// This process was paused.
+	f.watchdog(func(w *watchdog) { w.silence, w.lookedAt = 0, w.lookedAt.Add(-2*time.Hour) })
+	if silence := f.silence(); silence > time.Minute {
+		t.Fatalf("got %v", silence)
+	}
+	f.answer(try, grantOf(1, hourMs))
+	want(t, receive(t, result), nil)
+}
+
+func TestATokenThatNobodyGetsIsReleased(t *testing.T) {
+	f := openFake(t, nil)
+	h := f.hold(1)
+	ctx, cancel := context.WithCancel(background)
+	result := later(func() error { return errOf(h.Detach(ctx)) })
+	r := f.expect("detach")
+	cancel()
+	want(t, receive(t, result), context.Canceled)
+	want(t, h.Err(), ErrLost)
+	f.expect("cancel")
+	f.answer(r, `"1:secret"`)
+	f.answer(f.expect("adopt"), grantOf(2, hourMs))
+	if r := f.expect("release"); r.Hold != 2 {
+		t.Fatalf("got %+v", r)
+	}
+}
+
+func TestCloseLeavesTheLocksToTheChild(t *testing.T) {
+	f := openFake(t, nil)
+	f.hold(1)
+	want(t, receive(t, later(f.client.Close)), nil)
+	if rest := string(check(io.ReadAll(f.input))); strings.Contains(rest, "release") {
+		t.Fatalf("got %s", rest)
 	}
 }
 

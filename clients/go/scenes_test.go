@@ -69,7 +69,11 @@ func playScene(name string, args []string) (code int) {
 		return 0
 	}
 	os.Unsetenv("SCENE")
-	c, key, code := check(Open(background, args[0])), args[1], check(strconv.Atoi(args[2]))
+	if name == "reap" {
+		signal.Ignore(syscall.SIGCHLD)
+	}
+	config := Config{Store: args[0], ResponseTimeout: patience}
+	c, key, code := check(config.Open(background)), args[1], check(strconv.Atoi(args[2]))
 	awaitTest := func() { os.Stdin.Read(make([]byte, 1)) }
 	switch name {
 	case "exit with a hold":
@@ -91,6 +95,12 @@ func playScene(name string, args []string) (code int) {
 		child.Stdin = os.Stdin
 		check(0, child.Start())
 		syscall.Kill(os.Getpid(), syscall.SIGKILL)
+	case "reap":
+		h := check(c.Acquire(background, key+"/killed", long))
+		childOf(c).Kill()
+		<-h.ctx.Done()
+		check(c.Acquire(background, key, long))
+		fmt.Println(c.Close())
 	case "pause":
 		c.WithLock(background, key, func(ctx context.Context, _ uint64) error {
 			fmt.Println("holds")

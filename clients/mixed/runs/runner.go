@@ -21,7 +21,7 @@ func main() {
 	given, options := readOptions(os.Args[4:])
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM)
 	defer stop()
-	client, err := leasehold.Open(ctx, store)
+	client, err := leasehold.Config{Store: store, ResponseTimeout: time.Minute}.Open(ctx) // the machine may stall
 	if err != nil {
 		panic(err)
 	}
