@@ -3,12 +3,19 @@ package leasehold;
 import java.time.Duration;
 import java.time.ZoneId;
 import java.time.ZoneOffset;
+import java.util.Map;
 import java.util.Objects;
 import java.util.function.Consumer;
 import leasehold.internal.Fields;
 
 /** When a job is due, by the clock of the store. It is immutable: each method returns a copy. */
 public final class Schedule {
+    private static final int SECONDS_IN_AN_HOUR = 3600;
+    /** The database has fixed zones only for whole hours. These regions have no daylight saving time. */
+    private static final Map<String, String> REGIONS = Map.of("-09:30", "Pacific/Marquesas", "+03:30", "Asia/Tehran",
+            "+04:30", "Asia/Kabul", "+05:30", "Asia/Kolkata", "+05:45", "Asia/Kathmandu", "+06:30", "Asia/Yangon",
+            "+08:45", "Australia/Eucla", "+09:30", "Australia/Darwin");
+
     private final Fields fields;
     private final Consumer<Skip> onSkip;
 
@@ -26,10 +33,25 @@ public final class Schedule {
         return new Schedule(Fields.NONE.withTime("every", period));
     }
 
-    /** Once for each time of a cron expression. Give {@link #noLaterThan}, or a first call at noon runs a night job. */
+    /**
+     * Once for each time of a cron expression. Give {@link #noLaterThan}, or a first call at noon runs a night job. The
+     * zone is a region, or an offset that some region has all year.
+     */
     public static Schedule cron(String expression, ZoneId zone) {
-        String name = zone.normalized().equals(ZoneOffset.UTC) ? "UTC" : zone.getId();
-        return new Schedule(cron(expression).fields.with("zone", name));
+        return new Schedule(cron(expression).fields.with("zone", nameOf(zone)));
+    }
+
+    /** The store keeps the name that a zone has in the IANA database. */
+    private static String nameOf(ZoneId zone) {
+        if (!(zone.normalized() instanceof ZoneOffset offset)) {
+            return zone.getId();
+        }
+        int seconds = offset.getTotalSeconds();
+        if (seconds % SECONDS_IN_AN_HOUR != 0) {
+            return REGIONS.getOrDefault(offset.getId(), zone.getId());
+        }
+        // These names have the sign of POSIX, which is positive west of Greenwich.
+        return seconds == 0 ? "UTC" : "Etc/GMT" + (seconds > 0 ? "-" : "+") + Math.abs(seconds / SECONDS_IN_AN_HOUR);
     }
 
     /** The same in UTC, or in the zone that the expression names with {@code CRON_TZ=}. */
