@@ -18,7 +18,8 @@ public final class Runner {
     private String reason = "done";
 
     private Runner(String[] arguments) {
-        client = Leasehold.open(arguments[0]);
+        // The machine may stall.
+        client = Leasehold.builder().store(arguments[0]).responseTimeout(Duration.ofMinutes(1)).open();
         key = arguments[1];
         work = arguments[2];
         for (int i = 3; i < arguments.length; i++) {

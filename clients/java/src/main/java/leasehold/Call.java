@@ -1,6 +1,7 @@
 package leasehold;
 
 import java.time.Duration;
+import java.util.Set;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -16,16 +17,45 @@ import leasehold.internal.Threads;
  */
 final class Call {
     private static final long CANCELLED = -1;
+    /** A caller that gave up on an {@code end} or a {@code detach} after a short stall would lose its result. */
+    private static final Set<String> UNLIMITED = Set.of("acquire", "acquire_all", "campaign", "begin", "take", "next",
+            "end", "detach");
 
     private final Pipe pipe;
+    private final Set<Call> open;
+    private final long due;
+    private final boolean lasts;
     private final AtomicBoolean isSettled = new AtomicBoolean();
     private final CountDownLatch done = new CountDownLatch(1);
     /** The id of the request; 0 before it is sent, and {@code CANCELLED} after a cancellation. */
     private final AtomicLong id = new AtomicLong();
     private Object result;
 
-    Call(Pipe pipe) {
+    private Call(Pipe pipe, Set<Call> open, Fields request) {
         this.pipe = pipe;
+        this.open = open;
+        Object op = request.get("op");
+        lasts = op.equals("release") || op.equals("end");
+        long wait = UNLIMITED.contains(op) ? Fields.FOREVER.toNanos() : 0;
+        due = System.nanoTime()
+                + (request.get("wait_ms") instanceof Long millis ? TimeUnit.MILLISECONDS.toNanos(millis) : wait);
+    }
+
+    /** Returns a call that is in {@code open} until it is settled. */
+    static Call of(Pipe pipe, Set<Call> open, Fields request) {
+        Call call = new Call(pipe, open, request);
+        open.add(call);
+        return call;
+    }
+
+    /** Whether the wait that its request allows has ended. */
+    boolean isDue(long now) {
+        return now - due >= 0;
+    }
+
+    /** Whether it goes on while the client closes. */
+    boolean lasts() {
+        return lasts;
     }
 
     /** Another thread may have cancelled the call while it was sent. */
@@ -42,6 +72,7 @@ final class Call {
         }
         result = answer;
         done.countDown();
+        open.remove(this);
         return true;
     }
 
@@ -61,34 +92,33 @@ final class Call {
         return done.await(nanos, TimeUnit.NANOSECONDS);
     }
 
-    /** Waits for the value. An interrupt cancels the call, unless the answer came first. */
-    Object get(Duration limit) throws InterruptedException {
+    /** Waits for the value, or for the {@link Watchdog}. An interrupt cancels the call, unless it has its answer. */
+    Object get() throws InterruptedException {
         try {
-            await(limit.toNanos());
+            await(Fields.FOREVER.toNanos());
         } catch (InterruptedException e) {
             if (cancel(Problem.CANCELLED)) {
                 throw e;
             }
             Thread.currentThread().interrupt();
         }
-        return value(limit);
+        return join();
     }
 
-    /** Waits for the value through interrupts. */
-    Object join(Duration limit) {
-        Threads.uninterruptibly(limit, this::await);
-        return value(limit);
-    }
-
-    private Object value(Duration limit) {
-        if (done.getCount() > 0) {
-            cancel(new Problem("child-away", "the child process `leasehold pipe` gave no answer within "
-                    + limit.toSeconds() + " s; look whether it is stopped"));
-            Threads.uninterruptibly(Fields.FOREVER, this::await);
-        }
+    /** The same through interrupts. */
+    Object join() {
+        Threads.uninterruptibly(Fields.FOREVER, this::await);
         if (result instanceof Problem problem) {
             throw problem.exception();
         }
         return result;
+    }
+
+    /** The same with a limit, for a request with which the child may wait for the store until the hold is lost. */
+    Object joinWithin(Duration limit) {
+        if (!Threads.uninterruptibly(limit, this::await)) {
+            cancel(new Problem("store-away", "the store gave no answer within " + limit.toSeconds() + " s"));
+        }
+        return join();
     }
 }

@@ -5,21 +5,30 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
-import java.util.function.Supplier;
 import leasehold.internal.Fields;
 import leasehold.internal.Json;
 import leasehold.internal.Lease;
+import leasehold.internal.Log;
+import leasehold.internal.ThreadSet;
 
-/** The requests of a client. If the child has ended, the next request starts a new child. */
+/** The requests of a client. If the child has ended or does not answer, the next request starts a new child. */
 final class Connection {
     /** A grant can be lost before it arrives, for example during a pause. It is then asked for again. */
     private static final int TRIES = 3;
-    /** The child waits for a job that is due within this time. */
-    private static final Duration DUE_SOON = Duration.ofSeconds(30);
+    /** A machine may stall again and again. */
+    private static final int MOST_CHILDREN = 4;
+    private static final Duration TIME_TO_STOP = Duration.ofSeconds(3);
+    /** How long {@link #close} waits for listeners that block, and again for a logger that blocks. */
+    private static final Duration TIME_TO_JOIN = Duration.ofSeconds(2);
 
-    private final Supplier<Session> starter;
+    private final Session.Settings settings;
+    private final Log log;
+    private final ThreadSet threads = new ThreadSet();
+    /** The present child, and the stalled children that keep their holds. */
+    private final List<Session> sessions = new CopyOnWriteArrayList<>();
     private final Scopes scopes = new Scopes();
     private final ReentrantLock starting = new ReentrantLock();
     private volatile Session session;
@@ -27,7 +36,7 @@ final class Connection {
 
     /** How a thread waits: {@link Call#get} or {@link Call#join}. */
     interface Waiter<E extends Exception> {
-        Object await(Call call, Duration limit) throws E;
+        Object await(Call call) throws E;
     }
 
     /** The constructor of a kind of hold. */
@@ -35,9 +44,16 @@ final class Connection {
         H of(Session session, Lease lease, String key);
     }
 
-    Connection(Supplier<Session> starter) {
-        this.starter = starter;
-        session = starter.get();
+    Connection(Session.Settings settings, Log log) {
+        this.settings = settings;
+        this.log = log;
+        start();
+        try {
+            session.awaitOpen();
+        } catch (LeaseholdException e) {
+            close();
+            throw e;
+        }
     }
 
     Scopes scopes() {
@@ -46,7 +62,7 @@ final class Connection {
 
     Session session() {
         Session present = session;
-        if (!isClosed && !present.hasEnded()) {
+        if (!isClosed && present.takesCalls() && !present.needsReplacement()) {
             return present;
         }
         starting.lock();
@@ -54,8 +70,10 @@ final class Connection {
             if (isClosed) {
                 throw Problem.CLOSED.exception();
             }
-            if (session.hasEnded()) {
-                session = starter.get();
+            sessions.removeIf(Session::hasEnded);
+            if (!session.takesCalls() || session.needsReplacement() && sessions.size() < MOST_CHILDREN) {
+                session.retire();
+                start();
             }
             return session;
         } finally {
@@ -63,8 +81,13 @@ final class Connection {
         }
     }
 
+    private void start() {
+        session = Session.start(settings, log, threads);
+        sessions.add(session);
+    }
+
     Object ask(Fields request) {
-        return session().send(request).join(Session.ANSWER);
+        return session().send(request).join();
     }
 
     <E extends Exception> Hold acquire(String key, LockOptions options, Waiter<E> waiter) throws E {
@@ -96,8 +119,7 @@ final class Connection {
         for (int tries = 1;; tries++) {
             Session asked = session();
             Fields timed = left == null ? request : request.withWait(left).with(scopes.within(asked));
-            Duration limit = Session.ANSWER.plus(left == null ? Duration.ZERO : left);
-            Object answer = waiter.await(asked.claim(timed), onSkip == null ? limit : limit.plus(DUE_SOON));
+            Object answer = waiter.await(asked.claim(timed));
             if (!(answer instanceof Session.Grant grant)) {
                 onSkip.accept(skipOf(keys.get(0), Json.object(answer)));
                 return List.of();
@@ -127,7 +149,12 @@ final class Connection {
         } finally {
             starting.unlock();
         }
-        session.close();
+        sessions.forEach(each -> each.recall(Problem.CLOSED));
+        long until = System.nanoTime() + TIME_TO_STOP.toNanos();
+        sessions.forEach(each -> each.close(until));
+        sessions.forEach(Session::awaitExit);
+        threads.join(TIME_TO_JOIN);
+        log.close(TIME_TO_JOIN);
     }
 
     /** Throws the error that an answer to {@code begin} names, or returns why the caller skips the work. */

@@ -29,7 +29,7 @@ public final class Events implements AutoCloseable {
 
     Events(Session session, Fields request) {
         this.session = session;
-        stream = session.send(request).join(Session.ANSWER);
+        stream = session.send(request).join();
     }
 
     /** Waits for the next event. After an {@link UnavailableException}, open a new stream. */
@@ -50,7 +50,7 @@ public final class Events implements AutoCloseable {
             return Optional.empty();
         }
         pending = null;
-        Map<String, Object> event = Json.object(call.join(Duration.ZERO));
+        Map<String, Object> event = Json.object(call.join());
         Optional<Party> party = event.containsKey("owner") ? Optional.of(Party.of(event)) : Optional.empty();
         return Optional.of(new Event((String) event.get("event"), (String) event.get("key"), party));
     }

@@ -12,7 +12,9 @@ import leasehold.internal.Lease;
  * database refuse a smaller fencing token than it has seen.
  */
 public sealed class Hold implements AutoCloseable permits Leader, Run {
-    /** A lost hold is released too, but its caller does not wait long for a child that may be stopped. */
+    static final Duration LONGEST_REQUEST = Duration.ofSeconds(30);
+
+    /** A lost hold is released too, but its caller does not wait long for a store that may be away. */
     private static final Duration RELEASE_AFTER_LOSS = Duration.ofSeconds(1);
 
     private final Session session;
@@ -99,7 +101,7 @@ public sealed class Hold implements AutoCloseable permits Leader, Run {
 
     final Object ask(Fields request) {
         check();
-        return session.send(request.with("hold", lease.number())).join(Session.ANSWER);
+        return session.send(request.with("hold", lease.number())).joinWithin(LONGEST_REQUEST);
     }
 
     final LostException lostException() {
@@ -112,7 +114,7 @@ public sealed class Hold implements AutoCloseable permits Leader, Run {
         boolean wasHeld = lease.whyLost() == null;
         Call call = session.finish(lease, Fields.op("release"));
         try {
-            return Boolean.TRUE.equals(call.join(wasHeld ? Session.ANSWER : RELEASE_AFTER_LOSS)) && wasHeld;
+            return Boolean.TRUE.equals(wasHeld ? call.join() : call.joinWithin(RELEASE_AFTER_LOSS)) && wasHeld;
         } catch (UnavailableException e) {
             return wasHeld;
         } catch (LostException e) {

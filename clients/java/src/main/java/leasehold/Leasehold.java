@@ -271,7 +271,9 @@ public final class Leasehold implements AutoCloseable {
 
     /**
      * Ends all waits, and signals the loss of all holds. Their work has three seconds to stop and release them, and
-     * a job that finishes in this time is recorded. Then the child process releases the rest, and exits.
+     * a job that finishes in this time is recorded. Then the child process releases the rest, for as long as the store
+     * makes progress. If locks may stay for their TTL, the logger gets an error. This returns after the child and the
+     * threads of the client have ended, unless a listener or the logger blocks.
      */
     @Override
     public void close() {
@@ -298,6 +300,7 @@ public final class Leasehold implements AutoCloseable {
     public static final class Builder {
         private Fields settings = Fields.NONE;
         private List<String> program;
+        private Duration responseTimeout = Duration.ofSeconds(1);
         private System.Logger logger;
         private LongSupplier wallClock = System::currentTimeMillis;
 
@@ -329,6 +332,19 @@ public final class Leasehold implements AutoCloseable {
         }
 
         /**
+         * How long the store or the child process may be silent after the end of a limited wait or a try. The call then
+         * throws an {@link UnavailableException}. The default is one second.
+         */
+        public Builder responseTimeout(Duration time) {
+            if (time.isZero() || time.isNegative()) {
+                throw new IllegalArgumentException("`responseTimeout` is " + time + "; give a positive time");
+            }
+            responseTimeout = Fields.bounded("responseTimeout", time);
+            settings = settings.withTime("response_timeout", time);
+            return this;
+        }
+
+        /**
          * The command that starts leasehold, to which the client appends {@code pipe}. The default is the program in
          * the variable {@code LEASEHOLD_PROGRAM}, or else {@code leasehold} in {@code PATH}. A script must start
          * leasehold with {@code exec}, because the JVM closes the pipe when the script is killed.
@@ -356,11 +372,8 @@ public final class Leasehold implements AutoCloseable {
             List<String> command = new ArrayList<>(program != null ? program
                     : List.of(named.isEmpty() ? "leasehold" : named));
             command.add("pipe");
-            // A later child must not see later changes of this builder.
-            Fields fixed = settings;
-            LongSupplier clock = wallClock;
-            Log log = new Log(logger);
-            return new Leasehold(new Connection(() -> Session.open(command, fixed, log, clock)));
+            return new Leasehold(new Connection(new Session.Settings(command, settings, responseTimeout, wallClock),
+                    new Log(logger)));
         }
     }
 }

@@ -18,6 +18,7 @@ import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
 import leasehold.internal.Fields;
 import leasehold.internal.Json;
+import leasehold.internal.ThreadSet;
 import leasehold.internal.Threads;
 
 /** The child process, and the lines to and from it (docs/pipe.md). No method waits for room in the pipe. */
@@ -26,7 +27,16 @@ final class Pipe {
     /** Every pipe has room for so many bytes. */
     private static final int ROOM = 4096;
     private static final byte[] END = {};
+    private static final int EXIT_USAGE = 64;
+    /** The JVM adds the number of a signal to this, as a shell does. */
+    private static final int EXIT_SIGNAL = 128;
+    /** How long the end of the output waits for the exit code. */
+    private static final Duration TIME_TO_EXIT = Duration.ofSeconds(1);
+    private static final String INSTALL = ". Install leasehold 0.2.0 or later: in its checkout, run `cargo install"
+            + " --locked --profile source --path crates/cli` (docs/install.md has other ways). Then put it into"
+            + " PATH, or name it in LEASEHOLD_PROGRAM or with `Leasehold.builder().program(...)`";
 
+    private final String program;
     private final Process process;
     private final Map<Long, Request> open = new ConcurrentHashMap<>();
     private final AtomicLong ids = new AtomicLong();
@@ -37,23 +47,53 @@ final class Pipe {
     private long bytesSent;
     /** The child has read at least so many bytes, because it has answered the request that ends there. */
     private volatile long bytesRead;
+    private final AtomicLong linesRead = new AtomicLong();
+    private volatile boolean isClosing;
+    /** Why this client has killed the child. */
+    private volatile Problem abortedBy;
     private volatile Problem end;
 
     private record Request(long endsAt, Consumer<Object> answer) {
     }
 
-    Pipe(List<String> command) throws IOException {
-        process = new ProcessBuilder(command).redirectError(ProcessBuilder.Redirect.INHERIT).start();
+    Pipe(List<String> command) {
+        program = command.get(0);
+        try {
+            process = new ProcessBuilder(command).redirectError(ProcessBuilder.Redirect.INHERIT).start();
+        } catch (IOException e) {
+            throw unusable("could not start: " + e.getMessage()).exception();
+        }
     }
 
     /** Starts the threads. The reader thread runs both callbacks and all answers, so none of them may block. */
-    void start(Consumer<Map<String, Object>> onNotice, Consumer<Problem> onEnd) {
-        Threads.start("writer", this::writeBacklog);
-        Threads.start("reader", () -> read(onNotice, onEnd));
+    void start(ThreadSet threads, Consumer<Map<String, Object>> onNotice, Consumer<Problem> onEnd) {
+        threads.create("writer", this::writeBacklog).start();
+        threads.create("reader", () -> read(onNotice, onEnd)).start();
+    }
+
+    @Override
+    public String toString() {
+        return "the child process `leasehold pipe` (pid " + process.pid() + ")";
+    }
+
+    Problem unusable(String why) {
+        return new Problem("program", "the program `" + program + "` " + why + INSTALL);
     }
 
     boolean hasEnded() {
-        return end != null;
+        return end != null || abortedBy != null;
+    }
+
+    boolean isClosing() {
+        return isClosing;
+    }
+
+    boolean owesAnswers() {
+        return !open.isEmpty();
+    }
+
+    long linesRead() {
+        return linesRead.get();
     }
 
     /** Sends a request, and returns its id. {@code answer} is called once, with the value or a {@link Problem}. */
@@ -81,16 +121,21 @@ final class Pipe {
         write(Fields.op("cancel").line(id).getBytes(UTF_8));
     }
 
-    /** Ends the child's input, so that it releases all holds and exits. Kills it after the limit. */
-    void close(Duration limit) {
+    /** Ends the child's input, so that it releases all holds and exits. */
+    void close() {
+        isClosing = true;
         unwritten.incrementAndGet();
         backlog.add(END);
-        Threads.uninterruptibly(limit, left -> process.waitFor(left, TimeUnit.NANOSECONDS));
+    }
+
+    /** Kills the child, which frees no lock. All open requests then fail with this problem. */
+    void abort(Problem why) {
+        abortedBy = why;
         kill();
     }
 
     /** {@link Process#destroyForcibly} would also close the streams, and wait for the threads that use them. */
-    void kill() {
+    private void kill() {
         process.toHandle().destroyForcibly();
     }
 
@@ -140,23 +185,32 @@ final class Pipe {
     }
 
     private void read(Consumer<Map<String, Object>> onNotice, Consumer<Problem> onEnd) {
-        String why = "has ended";
+        Problem why = new Problem("child-away", this + " could not be read");
         try (BufferedReader output = process.inputReader(UTF_8)) {
-            for (String line = output.readLine(); line != null; line = output.readLine()) {
+            for (String line = output.readLine(); line != null; line = abortedBy == null ? output.readLine() : null) {
+                linesRead.incrementAndGet();
                 receive(parse(line), onNotice);
             }
+            why = abortedBy != null ? abortedBy : endOf(exitCode(TIME_TO_EXIT));
         } catch (IOException | RuntimeException e) {
-            why = "could not be read (" + e + ")";
+            why = new Problem(why.name(), why.detail() + " (" + e + ")");
         } finally {
-            end = new Problem("child-away", "the child process `leasehold pipe` " + why
-                    + "; the next call starts a new child");
+            // The end of its input would make a child that still lives release locks whose work may still run.
+            kill();
+            end = why;
             onEnd.accept(end);
             open.keySet().forEach(id -> answer(id, end));
-            // The end of its input would make a child that still lives release locks whose work may still run.
-            exitCode(Duration.ofSeconds(1));
-            kill();
             backlog.add(END);
         }
+    }
+
+    private Problem endOf(int code) {
+        String how = code < 0 ? "has closed its output" : "ended with the exit code " + code
+                + (code > EXIT_SIGNAL ? " (signal " + (code - EXIT_SIGNAL) + ")" : "");
+        if (bytesRead == 0) {
+            return unusable(code == EXIT_USAGE ? "is too old" : how + " at its start");
+        }
+        return new Problem("child-away", this + " " + how + (isClosing ? "" : "; the next call starts a new child"));
     }
 
     /** The protocol tells a client to ignore the lines that it does not know. */

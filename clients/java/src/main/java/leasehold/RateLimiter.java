@@ -59,7 +59,7 @@ public final class RateLimiter {
 
     private <E extends Exception> Decision take(int permits, Duration wait, Connection.Waiter<E> waiter) throws E {
         Call call = connection.session().send(request.with("permits", permits).withWait(wait));
-        Map<String, Object> answer = Json.object(waiter.await(call, wait.plus(Session.ANSWER)));
+        Map<String, Object> answer = Json.object(waiter.await(call));
         return new Decision((Boolean) answer.get("allowed"), (Long) answer.get("remaining"),
                 Duration.ofMillis((Long) answer.get("retry_after_ms")));
     }

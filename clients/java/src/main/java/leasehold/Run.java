@@ -82,7 +82,7 @@ public final class Run extends Hold {
             throw lostException();
         }
         try {
-            session().finish(lease(), result).join(Session.ANSWER);
+            session().finish(lease(), result).joinWithin(LONGEST_REQUEST);
         } catch (UnavailableException e) {
             // The hold has ended, so the caller cannot try again.
             throw new LostException("lost", "the result of the job \"" + key() + "\" may not be recorded, so another"

@@ -1,6 +1,5 @@
 package leasehold;
 
-import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -8,6 +7,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BiConsumer;
@@ -18,74 +18,110 @@ import leasehold.internal.Lease;
 import leasehold.internal.Log;
 import leasehold.internal.Moment;
 import leasehold.internal.Signals;
+import leasehold.internal.ThreadSet;
 import leasehold.internal.Threads;
 
-/** One child process with its holds. This class has the four rules of a client in docs/pipe.md. */
+/** One child process with its holds. This class and its {@link Watchdog} have the rules of docs/pipe.md. */
 final class Session {
-    /** How long the child may take beyond the wait of a request. Its own limits for the store are shorter. */
-    static final Duration ANSWER = Duration.ofSeconds(30);
-
     private static final long PROTOCOL = 1;
-    private static final int EXIT_USAGE = 64;
-    private static final String INSTALL = ". Install leasehold 0.2.0 or later: in its checkout, run `cargo install"
-            + " --locked --profile source --path crates/cli` (docs/install.md has other ways). Then put it into"
-            + " PATH, or name it in LEASEHOLD_PROGRAM or with `Leasehold.builder().program(...)`";
     /** The timer sleeps by the monotonic clock. So it sees the end of a suspend after this time at most. */
     private static final long LONGEST_SLEEP = TimeUnit.MILLISECONDS.toNanos(100);
     private static final long SHORTEST_SLEEP = TimeUnit.MILLISECONDS.toNanos(5);
     private static final int HOLDS_IN_A_QUESTION = 10_000;
-    private static final Duration TIME_TO_STOP = Duration.ofSeconds(3);
-    private static final Duration TIME_TO_EXIT = Duration.ofSeconds(10);
+    private static final Duration TIME_TO_START = Duration.ofSeconds(30);
+    private static final Problem REPLACED = new Problem("child-away", "the child process was replaced; ask again");
 
     private final Pipe pipe;
     private final Log log;
     private final LongSupplier wallClock;
     private final Map<Long, Lease> leases = new ConcurrentHashMap<>();
     private final Set<Call> calls = ConcurrentHashMap.newKeySet();
-    private final Signals signals = new Signals();
-    private final Thread timer = Threads.create("timer", this::keepDeadlines);
-    private volatile boolean isClosed;
+    private final Signals signals;
+    private final Thread timer;
+    private final Watchdog watchdog;
+    private final CountDownLatch opening = new CountDownLatch(1);
+    /** The name of the store; null unless the child has opened it. */
+    private volatile String store;
+    /** Why new requests fail; null until then. */
+    private volatile Problem refusal;
+    /** False while only {@link #awaitOpen} waits, which has its own limit. */
+    private volatile boolean isCalled;
+    private volatile boolean isRetired;
+    private volatile boolean hasToldItsEnd;
     private volatile boolean areAllLost;
+    // Only the timer thread uses these.
+    private boolean hasHolds;
+    private boolean hasLostHolds;
+    private long busyAt = System.nanoTime();
 
     /** The answer to a request that got its holds. */
     record Grant(List<Lease> leases) {
     }
 
-    private Session(Pipe pipe, Log log, LongSupplier wallClock) {
-        this.pipe = pipe;
-        this.log = log;
-        this.wallClock = wallClock;
+    /** What all children of a client have in common. */
+    record Settings(List<String> command, Fields open, Duration responseTimeout, LongSupplier wallClock) {
     }
 
-    /** Starts a child. The store goes through the pipe, because every user can read the arguments of a process. */
-    static Session open(List<String> command, Fields settings, Log log, LongSupplier wallClock) {
-        String program = "the program `" + command.get(0) + "`";
-        Pipe pipe;
-        try {
-            pipe = new Pipe(command);
-        } catch (IOException e) {
-            throw new LeaseholdException("program", "could not start " + program + ": " + e.getMessage() + INSTALL);
-        }
-        Session session = new Session(pipe, log, wallClock);
+    private Session(Settings settings, Log log, ThreadSet threads) {
+        pipe = new Pipe(settings.command());
+        this.log = log;
+        wallClock = settings.wallClock();
+        signals = new Signals(threads);
+        timer = threads.create("timer", this::keepDeadlines);
+        watchdog = new Watchdog(pipe, calls, settings.responseTimeout());
+    }
+
+    /**
+     * Starts a child, and does not wait for it. The store goes through the pipe, because every user can read the
+     * arguments of a process.
+     */
+    static Session start(Settings settings, Log log, ThreadSet threads) {
+        Session session = new Session(settings, log, threads);
+        session.pipe.send(Fields.op("open").with("protocol", PROTOCOL).with(settings.open()), session::open);
         session.timer.start();
-        pipe.start(session::notice, session::end);
-        try {
-            Object answer = session.send(Fields.op("open").with("protocol", PROTOCOL).with(settings)).join(ANSWER);
-            if (answer instanceof Map<?, ?> opened && Long.valueOf(PROTOCOL).equals(opened.get("protocol"))) {
-                return session;
-            }
-            throw new LeaseholdException("program", program + " does not speak protocol " + PROTOCOL + INSTALL);
-        } catch (LeaseholdException e) {
-            boolean hasEnded = e instanceof UnavailableException && pipe.hasEnded();
-            int code = hasEnded ? pipe.exitCode(TIME_TO_EXIT) : 0;
-            pipe.kill();
-            String why = code == EXIT_USAGE ? " is too old" : " ended with the exit code " + code + " at its start";
-            throw hasEnded ? new LeaseholdException("program", program + why + INSTALL) : e;
+        session.pipe.start(threads, session::notice, session::end);
+        return session;
+    }
+
+    /** Waits for the first answer of the child. */
+    void awaitOpen() {
+        if (!Threads.uninterruptibly(TIME_TO_START, nanos -> opening.await(nanos, TimeUnit.NANOSECONDS))) {
+            open(new Problem("child-away", pipe + " gave no answer within " + TIME_TO_START.toSeconds() + " s"));
         }
+        if (store == null) {
+            throw refusal.exception();
+        }
+    }
+
+    private void open(Object answer) {
+        if (answer instanceof Map<?, ?> opened && Long.valueOf(PROTOCOL).equals(opened.get("protocol"))) {
+            store = String.valueOf(opened.get("store"));
+        } else if (refusal == null) {
+            refusal = answer instanceof Problem why ? why : pipe.unusable("does not speak protocol " + PROTOCOL);
+            pipe.abort(refusal);
+        }
+        opening.countDown();
     }
 
     boolean hasEnded() {
         return pipe.hasEnded();
+    }
+
+    boolean takesCalls() {
+        return !isRetired && !pipe.hasEnded();
+    }
+
+    /** Another child would have another {@code memory:} store, and a child that still starts is only slow. */
+    boolean needsReplacement() {
+        return watchdog.isStalled() && store != null && !store.startsWith("memory:");
+    }
+
+    /** Gets no new calls, and ends after its last hold. */
+    void retire() {
+        if (takesCalls()) {
+            log.write("warn", pipe + " does not answer; new calls go to a new child");
+        }
+        isRetired = true;
     }
 
     Call send(Fields request) {
@@ -93,17 +129,13 @@ final class Session {
     }
 
     private Call send(Fields request, BiConsumer<Call, Object> onAnswer) {
-        Call call = new Call(pipe);
-        calls.add(call);
-        if (isClosed) {
-            calls.remove(call);
-            call.settle(Problem.CLOSED);
-            return call;
+        Call call = Call.of(pipe, calls, request);
+        isCalled = true;
+        if (refusal != null) {
+            call.settle(refusal);
+        } else {
+            call.sentAs(pipe.send(request, answer -> onAnswer.accept(call, answer)));
         }
-        call.sentAs(pipe.send(request, answer -> {
-            onAnswer.accept(call, answer);
-            calls.remove(call);
-        }));
         return call;
     }
 
@@ -112,7 +144,8 @@ final class Session {
         Moment asked = now();
         return send(request, (call, answer) -> {
             if (answer instanceof Map<?, ?> grant && grant.get("holds") != null) {
-                accept(call, asked.plusMillis((Long) grant.get("waited_ms")), Json.objects(grant.get("holds")));
+                accept(call, asked.plusMillis((Long) grant.get("waited_ms")), Json.objects(grant.get("holds")),
+                        request.get("op").equals("begin"));
             } else {
                 call.settle(answer);
             }
@@ -121,11 +154,15 @@ final class Session {
 
     /** Sends the {@code release} or the {@code end} of a lease that has ended. A closed client still does this. */
     Call finish(Lease lease, Fields request) {
-        Call call = new Call(pipe);
+        Call call = Call.of(pipe, calls, request);
         pipe.send(request.with("hold", lease.number()), answer -> {
             forget(lease);
             call.settle(answer);
         });
+        // Otherwise each of many releases would wait for the watchdog.
+        if (watchdog.isStalled() && call.isDue(System.nanoTime())) {
+            call.settle(watchdog.problem());
+        }
         return call;
     }
 
@@ -141,19 +178,27 @@ final class Session {
         }
     }
 
-    /** Signals the loss of all holds, gives their work time to stop, and then releases them. */
-    void close() {
-        isClosed = true;
-        calls.forEach(call -> call.cancel(Problem.CLOSED));
-        List<Lease> held = List.copyOf(leases.values());
-        held.forEach(Lease::recall);
-        long end = System.nanoTime() + (pipe.hasEnded() ? 0 : TIME_TO_STOP.toNanos());
-        for (Lease lease : held) {
-            Threads.uninterruptibly(Duration.ofNanos(end - System.nanoTime()), lease::awaitRelease);
+    /** Fails all waits and later requests, and signals the loss of all holds. */
+    void recall(Problem why) {
+        refusal = why;
+        calls.stream().filter(call -> !call.lasts()).forEach(call -> call.cancel(why));
+        leases.values().forEach(Lease::recall);
+    }
+
+    /** Gives the work under recalled holds time to stop, and then lets the child release them and exit. */
+    void close(long untilNanos) {
+        for (Lease lease : leases.values()) {
+            long left = pipe.hasEnded() ? 0 : untilNanos - System.nanoTime();
+            Threads.uninterruptibly(Duration.ofNanos(left), lease::awaitRelease);
         }
-        // The child would take a run that is left for a death.
-        leases.values().forEach(lease -> finish(lease, Fields.op("release")));
-        pipe.close(TIME_TO_EXIT);
+        // The child releases the other holds in bulk, but would take a run that is left for a death.
+        leases.values().stream().filter(Lease::isRun).forEach(lease -> finish(lease, Fields.op("release")));
+        pipe.close();
+    }
+
+    /** The watchdog kills a child that is silent. */
+    void awaitExit() {
+        pipe.exitCode(Fields.FOREVER);
     }
 
     private Moment now() {
@@ -161,14 +206,14 @@ final class Session {
     }
 
     /** Runs on the reader thread, so the leases are known before the next line can tell of their loss. */
-    private void accept(Call call, Moment reported, List<Map<String, Object>> holds) {
+    private void accept(Call call, Moment reported, List<Map<String, Object>> holds, boolean isRun) {
         Moment now = now();
         // The clock of a child in a virtual machine may gain during a long wait.
         Moment granted = reported.noLaterThan(now);
         List<Lease> all = new ArrayList<>();
         List<Lease> late = new ArrayList<>();
         for (Map<String, Object> hold : holds) {
-            Lease lease = new Lease((Long) hold.get("hold"), (Long) hold.get("fence"), this::now, this::signal);
+            Lease lease = new Lease((Long) hold.get("hold"), (Long) hold.get("fence"), isRun, this::now, this::signal);
             long left = (Long) hold.get("left_ms");
             all.add(lease);
             leases.put(lease.number(), lease);
@@ -180,8 +225,8 @@ final class Session {
         }
         Grant grant = new Grant(all);
         Runnable deliver = () -> {
-            if (isClosed) {
-                call.settle(Problem.CLOSED);
+            if (refusal != null) {
+                call.settle(refusal);
             }
             if (!call.settle(grant)) {
                 discard(grant);
@@ -228,11 +273,20 @@ final class Session {
             log.write(message.get("level"), text);
         } else if (message.get("problem") instanceof Map<?, ?> problem) {
             log.write("error", "`leasehold pipe` could not read a request: " + problem.get("detail"));
+        } else if (message.get("closed") instanceof Boolean isReleased) {
+            hasToldItsEnd = true;
+            if (!isReleased) {
+                log.write("error", String.valueOf(message.get("detail")));
+            }
         }
     }
 
     private void end(Problem why) {
         leases.values().forEach(lease -> lease.lose(why.detail()));
+        // Programs that do not tell their end have only their exit code.
+        if (store != null && !hasToldItsEnd && !(pipe.isClosing() && pipe.exitCode(Duration.ZERO) == 0)) {
+            log.write("error", why.detail() + "; its locks stay taken until their TTL ends");
+        }
         areAllLost = true;
         LockSupport.unpark(timer);
     }
@@ -243,7 +297,8 @@ final class Session {
             boolean isLast = areAllLost;
             long sleep;
             try {
-                sleep = lookAtLeases();
+                sleep = Math.min(lookAtLeases(), watchdog.look());
+                endIfUseless();
                 if (signals.dispatch()) {
                     sleep = SHORTEST_SLEEP;
                 } else if (isLast) {
@@ -259,18 +314,42 @@ final class Session {
         }
     }
 
+    /** Ends a child without holds that has long been silent, or retired and idle. */
+    private void endIfUseless() {
+        if (hasHolds || !calls.isEmpty() || !isRetired) {
+            busyAt = System.nanoTime();
+        }
+        if (hasHolds || refusal != null || pipe.hasEnded()) {
+            return;
+        }
+        if (watchdog.hasGivenUp() && (store != null || isCalled)) {
+            pipe.abort(watchdog.problem());
+        } else if (System.nanoTime() - busyAt >= Watchdog.STALL_LIMIT && !watchdog.isStalled()) {
+            recall(REPLACED);
+            // The end of its input would release a hold whose work may still run.
+            if (hasLostHolds || !leases.isEmpty()) {
+                pipe.abort(REPLACED);
+            } else {
+                pipe.close();
+            }
+        }
+    }
+
     /** Returns the nanoseconds until the next look. */
     private long lookAtLeases() {
         Moment now = now();
         long sleep = LONGEST_SLEEP;
         List<Lease> due = new ArrayList<>();
+        hasHolds = false;
         for (Lease lease : leases.values()) {
             long next = lease.look(now);
+            hasHolds |= next != Long.MAX_VALUE;
             sleep = Math.min(sleep, next);
             if (next == 0) {
                 due.add(lease);
-            } else if (lease.whyLost() != null && !isClosed) {
+            } else if (lease.whyLost() != null && refusal == null) {
                 // If the user never releases it, the child does so after a TTL without a question.
+                hasLostHolds = true;
                 leases.remove(lease.number());
             }
         }

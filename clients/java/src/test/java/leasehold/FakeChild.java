@@ -10,6 +10,7 @@ import java.net.ServerSocket;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicLong;
 import leasehold.internal.Json;
@@ -28,10 +29,11 @@ final class FakeChild {
     private final Socket socket;
     private final BufferedReader requests;
 
-    FakeChild(Site site, System.Logger logger) throws Exception {
+    FakeChild(Site site, System.Logger logger, Duration responseTimeout) throws Exception {
         this.site = site;
         try (ServerSocket server = new ServerSocket(0, 1, InetAddress.getByName("127.0.0.1"))) {
             Background<Leasehold> opening = site.later(Leasehold.builder().logger(logger)
+                    .responseTimeout(responseTimeout)
                     .program("bash", "-c", BRIDGE, String.valueOf(server.getLocalPort()))
                     .wallClock(this::wallClock)::open);
             socket = site.keep(server.accept());
@@ -41,6 +43,10 @@ final class FakeChild {
             answer(expect("open"), "{\"protocol\":1}");
             client = site.keep(opening.end());
         }
+    }
+
+    FakeChild(Site site, System.Logger logger) throws Exception {
+        this(site, logger, Duration.ofHours(1));
     }
 
     FakeChild(Site site) throws Exception {
@@ -70,8 +76,12 @@ final class FakeChild {
         return System.currentTimeMillis() + shift.get();
     }
 
+    /** Leaves probes without an answer. */
     Map<String, Object> expect(String op) throws IOException {
         Map<String, Object> request = Json.object(Json.parse(requests.readLine()));
+        if (List.of().equals(request.get("holds"))) {
+            return expect(op);
+        }
         assertEquals(op, request.get("op"), request.toString());
         return request;
     }

@@ -35,8 +35,10 @@ class ReadmeTest {
                 import org.springframework.transaction.support.*;
 
                 class Commit {
+                    %s
                     public static void main(String[] args) throws Exception {
-                        Leasehold client = Leasehold.open(args[0]);
+                        Leasehold client = Leasehold.builder().store(args[0])
+                                .responseTimeout(java.time.Duration.ofMinutes(1)).open();
                         Runnable count = () -> System.out.println(client.inspect("accounts/7").holders().size());
                         var manager = new PseudoTransactionManager() {
                             @Override
@@ -45,15 +47,21 @@ class ReadmeTest {
                             }
                         };
                         var transaction = manager.getTransaction(null);
-                        %s
+                        lockUntilCompletion(client, "accounts/7");
+                        lockUntilCompletion(client, "accounts/7");
                         manager.commit(transaction);
                         count.run();
+                        try {
+                            lockUntilCompletion(client, "accounts/7");
+                        } catch (IllegalStateException outsideATransaction) {
+                            count.run();
+                        }
                     }
                 }""".formatted(block("registerSynchronization")));
         Process program = site.start(Site.java("-cp", System.getProperty("java.class.path"), source.toString(),
                 site.url()));
         assertEquals(0, site.end(program));
-        assertEquals(List.of("1", "0"), program.inputReader().lines().toList());
+        assertEquals(List.of("1", "0", "0"), program.inputReader().lines().toList());
     }
 
     @Test

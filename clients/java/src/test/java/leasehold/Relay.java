@@ -24,7 +24,7 @@ final class Relay implements AutoCloseable {
     Relay(String host) throws IOException {
         this.host = host;
         server = new ServerSocket(0, 200, InetAddress.getByName(host));
-        Threads.start("test-relay", () -> {
+        Threads.create("test-relay", () -> {
             try {
                 while (true) {
                     connect(server.accept());
@@ -32,7 +32,7 @@ final class Relay implements AutoCloseable {
             } catch (IOException e) {
                 kill();
             }
-        });
+        }).start();
     }
 
     String url(int database) {
@@ -83,8 +83,8 @@ final class Relay implements AutoCloseable {
         Socket called = new Socket("127.0.0.1", Redis.PORT);
         sockets.add(caller);
         sockets.add(called);
-        Threads.start("test-relay", () -> pass(caller, called));
-        Threads.start("test-relay", () -> pass(called, caller));
+        Threads.create("test-relay", () -> pass(caller, called)).start();
+        Threads.create("test-relay", () -> pass(called, caller)).start();
     }
 
     private void pass(Socket from, Socket to) {

@@ -8,11 +8,13 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
@@ -109,6 +111,31 @@ class RulesTest {
     }
 
     @Test
+    void aGrantAfterTheResponseTimeoutIsReleased() throws Exception {
+        FakeChild child = new FakeChild(site, new Site.Lines(site.log()::add), Duration.ofMillis(100));
+        Background<Boolean> asking = site.later(() -> child.client().lock("k").tryLock(1, TimeUnit.MILLISECONDS));
+        Map<String, Object> request = child.expect("acquire");
+        assertTrue(assertThrows(UnavailableException.class, asking::end).getMessage().contains("responseTimeout"));
+        child.expect("cancel");
+        child.grant(request, 7, ZERO);
+        assertEquals(7L, child.expect("release").get("hold"));
+    }
+
+    @Test
+    void anInterruptedThreadReleases() throws Exception {
+        FakeChild child = new FakeChild(site);
+        Hold hold = child.hold(1);
+        Background<Boolean> releasing = site.later(() -> {
+            Thread.currentThread().interrupt();
+            return hold.release() && Thread.interrupted();
+        });
+        Map<String, Object> request = child.expect("release");
+        releasing.interrupt();
+        child.answer(request, "true");
+        assertTrue(releasing.end());
+    }
+
+    @Test
     void aBlockedLoggerDelaysNoLoss() throws Exception {
         Semaphore blocked = new Semaphore(0);
         site.keep(() -> blocked.release(10_000));
@@ -176,9 +203,9 @@ class RulesTest {
         });
         assertEquals("closed", assertThrows(LeaseholdException.class, waiting::end).problem());
         child.expect("cancel");
-        child.expect("release");
-        assertTrue(System.nanoTime() - start >= 3e9, "the work had no time to stop");
+        // The child releases the locks in bulk.
         child.expect("eof");
+        assertTrue(System.nanoTime() - start >= 3e9, "the work had no time to stop");
         Site.await(lost.get());
         stopped.complete(null);
         assertTrue(assertThrows(LostException.class, block::end).getMessage().contains("its client was closed"));

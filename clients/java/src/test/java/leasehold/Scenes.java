@@ -17,7 +17,7 @@ final class Scenes {
 
     public static void main(String[] args) throws Exception {
         AtomicLong shift = new AtomicLong();
-        Leasehold client = Leasehold.builder().store(args[0])
+        Leasehold client = Leasehold.builder().store(args[0]).responseTimeout(Duration.ofMinutes(1))
                 .wallClock(() -> System.currentTimeMillis() + shift.get()).open();
         String key = args[2];
         int code = Integer.parseInt(args[3]);
@@ -45,8 +45,21 @@ final class Scenes {
                 System.out.println(hold.isHeld());
             }
             case "many holds" -> manyHolds(client, code, shift);
+            case "close" -> printThreadsAfterClose(client, key);
             default -> throw new IllegalArgumentException(args[1]);
         }
+    }
+
+    /** The death of the first child starts the threads of the log and of the listeners. */
+    private static void printThreadsAfterClose(Leasehold client, String key) throws Exception {
+        CompletableFuture<Void> lost = client.acquire(key + "/lost", LONG).lost();
+        ProcessHandle.current().children().forEach(ProcessHandle::destroyForcibly);
+        lost.get();
+        Hold hold = client.acquire(key, LONG);
+        hold.lost().thenRun(hold::release);
+        client.close();
+        System.out.println(Thread.getAllStackTraces().keySet().stream().map(Thread::getName)
+                .filter(name -> name.startsWith("leasehold")).toList());
     }
 
     private static void atExit(Runnable hook) {
@@ -55,7 +68,7 @@ final class Scenes {
 
     /** The test ends the input when it has seen the wait. The child lives until the test ends the group. */
     private static void dieBesideAChild(Leasehold client, String key) throws Exception {
-        Threads.start("test-wait", client.lock(key, LONG)::lock);
+        Threads.create("test-wait", client.lock(key, LONG)::lock).start();
         System.in.read();
         new ProcessBuilder("sleep", "300").start();
         new ProcessBuilder("bash", "-c", "kill -KILL " + ProcessHandle.current().pid()).start().waitFor();

@@ -108,7 +108,9 @@ final class Site implements AutoCloseable {
     }
 
     Leasehold.Builder builder(String url) {
-        return Leasehold.builder().store(url).program(PROGRAM).logger(new Lines(log::add));
+        // The machine may stall for longer than the default response timeout.
+        return Leasehold.builder().store(url).program(PROGRAM).logger(new Lines(log::add))
+                .responseTimeout(Duration.ofSeconds(6));
     }
 
     Leasehold client() {

@@ -12,6 +12,7 @@ import java.util.function.Supplier;
 public final class Lease {
     private final long number;
     private final long fence;
+    private final boolean isRun;
     private final Supplier<Moment> clock;
     private final Consumer<CompletableFuture<Void>> signal;
     private final CountDownLatch released = new CountDownLatch(1);
@@ -26,9 +27,11 @@ public final class Lease {
     private boolean mayBeKnown;
     private Thread owner;
 
-    public Lease(long number, long fence, Supplier<Moment> clock, Consumer<CompletableFuture<Void>> signal) {
+    public Lease(long number, long fence, boolean isRun, Supplier<Moment> clock,
+            Consumer<CompletableFuture<Void>> signal) {
         this.number = number;
         this.fence = fence;
+        this.isRun = isRun;
         this.clock = clock;
         this.signal = signal;
     }
@@ -39,6 +42,11 @@ public final class Lease {
 
     public long fence() {
         return fence;
+    }
+
+    /** Whether it is the run of a job. */
+    public boolean isRun() {
+        return isRun;
     }
 
     /** Only this thread can release the hold, so the end of the thread ends the hold. */

@@ -2,16 +2,19 @@ package leasehold.internal;
 
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
+import java.time.Duration;
 import java.util.concurrent.ArrayBlockingQueue;
-import java.util.concurrent.Executor;
+import java.util.concurrent.ExecutorService;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 
 /** Logs on a thread of its own. If the logger blocks, lines are dropped, and no hold is affected. */
 public final class Log {
     private final Logger logger;
-    private final Executor thread = new ThreadPoolExecutor(0, 1, 10, TimeUnit.SECONDS, new ArrayBlockingQueue<>(1000),
-            work -> Threads.create("log", work), new ThreadPoolExecutor.DiscardPolicy());
+    private final ThreadSet threads = new ThreadSet();
+    private final ExecutorService thread = new ThreadPoolExecutor(0, 1, 10, TimeUnit.SECONDS,
+            new ArrayBlockingQueue<>(1000), work -> threads.create("log", work),
+            new ThreadPoolExecutor.DiscardPolicy());
 
     /** Null is the logger {@code leasehold}. The first line looks it up, because this starts the logging framework. */
     public Log(Logger logger) {
@@ -25,5 +28,11 @@ public final class Log {
             default -> Level.INFO;
         };
         thread.execute(() -> (logger == null ? System.getLogger("leasehold") : logger).log(level, text));
+    }
+
+    /** Waits until the logger has got all lines, and the thread has ended. */
+    public void close(Duration limit) {
+        thread.shutdown();
+        threads.join(limit);
     }
 }

@@ -15,9 +15,14 @@ public final class Signals {
 
     private final Queue<Signal> queue = new ConcurrentLinkedQueue<>();
     private final AtomicInteger threads = new AtomicInteger();
+    private final ThreadSet all;
     private long lastStart = System.nanoTime() - PATIENCE;
 
     private record Signal(CompletableFuture<Void> future, long since) {
+    }
+
+    public Signals(ThreadSet all) {
+        this.all = all;
     }
 
     public void add(CompletableFuture<Void> future) {
@@ -36,7 +41,7 @@ public final class Signals {
             lastStart = now;
             int more = now - first.since() < PATIENCE ? 1 : Math.max(1, Math.min(busy, queue.size()));
             for (int i = 0; i < more; i++) {
-                Threads.start("signal", this::drain);
+                all.create("signal", this::drain).start();
                 threads.incrementAndGet();
             }
         }

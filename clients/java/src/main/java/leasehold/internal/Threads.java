@@ -18,10 +18,6 @@ public final class Threads {
         return thread;
     }
 
-    public static void start(String name, Runnable work) {
-        create(name, work).start();
-    }
-
     /** A thread that is interrupted already sends no request. */
     public static void checkInterrupt() throws InterruptedException {
         if (Thread.interrupted()) {

@@ -1,0 +1,35 @@
+package leasehold.internal;
+
+import java.time.Duration;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+
+/** Threads whose end the client waits for. A container such as Tomcat reports a thread that outlives its program. */
+public final class ThreadSet {
+    private final Set<Thread> threads = ConcurrentHashMap.newKeySet();
+
+    public Thread create(String name, Runnable work) {
+        threads.removeIf(thread -> thread.getState() == Thread.State.TERMINATED);
+        Thread thread = Threads.create(name, work);
+        threads.add(thread);
+        return thread;
+    }
+
+    /** Waits for all threads but the caller. The limit is for code of the user, which may block. */
+    public void join(Duration limit) {
+        Threads.uninterruptibly(limit, nanos -> {
+            long end = System.nanoTime() + nanos;
+            // A thread may start another thread before it ends.
+            for (Thread next = anyOther(); next != null && end - System.nanoTime() > 0; next = anyOther()) {
+                TimeUnit.NANOSECONDS.timedJoin(next, end - System.nanoTime());
+            }
+            return true;
+        });
+    }
+
+    private Thread anyOther() {
+        return threads.stream().filter(thread -> thread.isAlive() && thread != Thread.currentThread()).findAny()
+                .orElse(null);
+    }
+}
