@@ -97,6 +97,8 @@ pub async fn serve(
             if flood == HEARTBEAT_REQUESTS {
                 flood = 0;
                 pipe.outbox.offer(&json!({ "busy": "reading" }));
+                // The connection to the store must not wait for the end of the flood.
+                tokio::task::yield_now().await;
             }
             // A flood of requests must leave time for the renewals.
             tokio::task::consume_budget().await;

@@ -131,3 +131,11 @@ async fn a_register_that_answers_reads_may_keep_a_try() {
     assert!(attempt(&client(true), "slow", None).await.unwrap());
     assert!(attempt(&client(false), "slow", None).await.is_err());
 }
+
+#[tokio::test(start_paused = true)]
+async fn thousands_of_tries_at_a_silent_store_end_together() {
+    let (client, began) = (client(false), clock::now());
+    let tries = join_all((0..3000).map(|_| attempt(&client, "hangs", None))).await;
+    assert!(tries.iter().all(Result::is_err));
+    assert!(clock::now().since(began) < Duration::from_secs(4));
+}

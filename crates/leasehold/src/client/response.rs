@@ -5,13 +5,17 @@ use std::time::Duration;
 use leasehold_core::Key;
 use leasehold_core::duration::exact;
 use leasehold_store::error::{Error, ErrorKind, Result};
-use tokio::time::sleep;
+use tokio::time::{Instant, sleep};
 
 use super::Client;
 use crate::session::Handle;
 
-/// The silence is counted in so many steps. A stall of this process lengthens only one of them.
+/// The silence is counted in so many steps.
 const STEPS: u32 = 10;
+
+/// A step is repeated if its timer is so late, but at most so often.
+const LATE: Duration = Duration::from_millis(50);
+const REPEATS: u32 = 5;
 
 /// How many answers a claim or a key may need: an attempt, its record, and their repetitions.
 const ANSWERS_EACH: u64 = 4;
@@ -40,29 +44,33 @@ impl Client {
         timeout: Option<Duration>,
         request: impl Future<Output = Result<T>>,
     ) -> Result<T> {
+        let Some(first) = keys.first() else { return request.await };
+        let handle = self.handle_of(first);
+        let Some(_admitted) = handle.shared.admission.admit().await else {
+            return Err(silent(handle, timeout.unwrap_or(default_timeout(handle.answers()))));
+        };
         tokio::select! {
             biased;
             answer = request => answer,
             // This is on the heap, and only a request that has to wait pays for it.
-            error = async { Box::pin(self.silence(keys, timeout)).await } => Err(error),
+            error = async { Box::pin(self.silence(first, keys, timeout)).await } => Err(error),
         }
     }
 
-    async fn silence(&self, keys: &[Key], timeout: Option<Duration>) -> Error {
-        let Some(first) = keys.first() else { return std::future::pending().await };
+    async fn silence(&self, first: &Key, keys: &[Key], timeout: Option<Duration>) -> Error {
         let mut handles: Vec<&Handle> = keys.iter().map(|key| &**self.handle_of(key)).collect();
         handles.sort_by_key(|handle| std::ptr::from_ref(*handle));
         handles.dedup_by_key(|handle| std::ptr::from_ref(*handle));
         let answers = || handles.iter().map(|handle| handle.answers()).sum::<u64>();
         let mut seen = answers();
-        let default = if seen == 0 { FIRST_TIMEOUT } else { Self::DEFAULT_RESPONSE_TIMEOUT };
-        let timeout = timeout.unwrap_or(default);
+        let timeout = timeout.unwrap_or(default_timeout(seen));
         // Answers after this number are for later requests, and say nothing about this one.
         let mut last = None;
-        loop {
+        let quiet_since = loop {
+            let began_with = seen;
             let silence = async {
                 for _ in 0..STEPS {
-                    sleep(timeout / STEPS).await;
+                    step(timeout / STEPS).await;
                     let before = std::mem::replace(&mut seen, answers());
                     let ahead = || handles.iter().map(|it| it.claims()).sum::<usize>() + keys.len();
                     let end = || seen + ANSWERS_EACH * ahead() as u64;
@@ -75,15 +83,39 @@ impl Client {
             tokio::select! {
                 biased;
                 () = probe(self.handle_of(first), first, timeout) => {}
-                is_silent = silence => if is_silent { break },
+                is_silent = silence => if is_silent { break began_with },
             }
+        };
+        let handle = self.handle_of(first);
+        if seen == quiet_since {
+            handle.shared.admission.refuse_waiting();
         }
-        let detail = format!(
-            "it has answered nothing for the response timeout of {}; look whether its server \
-             runs, or give a longer timeout",
-            exact(timeout)
-        );
-        handles[0].error(ErrorKind::Unavailable, "ask the store", detail)
+        silent(handle, timeout)
+    }
+}
+
+const fn default_timeout(answers: u64) -> Duration {
+    if answers == 0 { FIRST_TIMEOUT } else { Client::DEFAULT_RESPONSE_TIMEOUT }
+}
+
+fn silent(handle: &Handle, timeout: Duration) -> Error {
+    let detail = format!(
+        "it has answered nothing for the response timeout of {}; look whether its server runs, or \
+         give a longer timeout",
+        exact(timeout)
+    );
+    handle.error(ErrorKind::Unavailable, "ask the store", detail)
+}
+
+/// Waits for a time in which this process could have read an answer. A timer that fires late shows
+/// that the process was busy or stopped.
+async fn step(length: Duration) {
+    for _ in 0..REPEATS {
+        let began = Instant::now();
+        sleep(length).await;
+        if began.elapsed() < length + LATE {
+            return;
+        }
     }
 }
 

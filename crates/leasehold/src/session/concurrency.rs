@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use leasehold_core::Moment;
 use parking_lot::Mutex;
-use tokio::sync::{Notify, OwnedSemaphorePermit, Semaphore};
+use tokio::sync::{Notify, OwnedSemaphorePermit, Semaphore, SemaphorePermit};
 use tokio::task::coop::{cooperative, unconstrained};
 use tokio_util::sync::CancellationToken;
 
@@ -31,6 +31,36 @@ const LONGEST: Duration = Duration::from_secs(2);
 /// got.
 pub(super) fn in_one_step<F: Future>(request: F) -> impl Future<Output = F::Output> {
     cooperative(unconstrained(request))
+}
+
+/// Limits the requests that have a response timeout. Thousands of them would keep the runtime so
+/// busy with their first steps and their timers that it read no answer in time.
+#[derive(Debug)]
+pub(crate) struct Admission {
+    free: Semaphore,
+    refused: Notify,
+}
+
+impl Default for Admission {
+    fn default() -> Self {
+        Self { free: Semaphore::new(AT_ONCE), refused: Notify::new() }
+    }
+}
+
+impl Admission {
+    /// Waits for a permit, in the order of the calls. `None` if the store has fallen silent.
+    pub(crate) async fn admit(&self) -> Option<SemaphorePermit<'_>> {
+        tokio::select! {
+            biased;
+            () = self.refused.notified() => None,
+            permit = self.free.acquire() => permit.ok(),
+        }
+    }
+
+    /// Ends the waits for a permit, because a request ahead of them has found the store silent.
+    pub(crate) fn refuse_waiting(&self) {
+        self.refused.notify_waiters();
+    }
 }
 
 /// The limit for all claims of a client, or for all its releases.

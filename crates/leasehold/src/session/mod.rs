@@ -56,7 +56,7 @@ use crate::clock;
 use crate::metrics::{self, KeyGroups};
 pub(crate) use acquire::{acquire, outlast};
 pub(crate) use background::Background;
-use concurrency::ConcurrencyLimit;
+use concurrency::{Admission, ConcurrencyLimit};
 use entries::Entries;
 pub(crate) use entry::Entry;
 pub(crate) use handle::Handle;
@@ -111,6 +111,7 @@ pub(crate) struct Shared {
     /// claims.
     entering: ConcurrencyLimit,
     leaving: ConcurrencyLimit,
+    pub(crate) admission: Admission,
     given_up: GivenUpClaims,
     /// The delays, losses and recoveries since they were last taken, for advice on the TTL.
     renewals: Mutex<Experience>,
@@ -192,6 +193,7 @@ impl Shared {
             ),
             entering: ConcurrencyLimit::default(),
             leaving: ConcurrencyLimit::default(),
+            admission: Admission::default(),
             given_up: GivenUpClaims::default(),
             renewals: Mutex::default(),
             disturbed: AtomicU64::new(0),
