@@ -408,6 +408,11 @@ export interface ClientOptions {
    * request. Others wait longer. It must be shorter than each TTL. Default: 0.
    */
   linger?: number;
+  /**
+   * After the end of a limited wait, a call throws `Unavailable` once the store or a gateway has
+   * been silent for this time. Default: 1 000, and 3 000 until its first answer.
+   */
+  responseTimeout?: number;
 }
 
 /** Access to the locks of one store: directly, or through one or several gateways. */
@@ -418,7 +423,7 @@ export class Client {
    * The store of `leasehold run`: that of `LEASEHOLD_STORE`, or else of the configuration file, or
    * else the embedded file of this user.
    */
-  static default(options?: Pick<ClientOptions, "demand" | "history" | "linger">): Client;
+  static default(options?: Omit<ClientOptions, "token" | "tls">): Client;
   /**
    * Plain data for another thread or process, which calls `new Client(...settings)`. They contain
    * the token or the password.

@@ -55,9 +55,11 @@ class Client {
    */
   constructor(given, options = {}) {
     checkOptions(options, ["token", "tls", ...OPTIONS.store]);
-    const { token = null, tls = {}, history, linger } = options;
+    const { token = null, tls = {}, history, linger, responseTimeout } = options;
     checkOptions(tls, ["ca", "cert", "key"]);
     const demand = [options.demand ?? []].flat().join(",") || undefined;
+    // A worker with an earlier release refuses the name of an option that it does not know.
+    const common = { demand, history, linger, ...(responseTimeout ? { responseTimeout } : {}) };
     watchHandlers();
     let addresses = [given].flat();
     if (addresses.length === 1 && isStore(addresses[0])) {
@@ -65,14 +67,14 @@ class Client {
         throw new TypeError("`token` and `tls` are for gateways: a store has its login and its " +
           "certificates in its URL");
       }
-      const way = (this.#way = new NativeWay(addresses[0], { demand, history, linger }));
+      const way = (this.#way = new NativeWay(addresses[0], common));
       addresses = [way.url];
     } else {
-      this.#gateways = new Gateways(addresses, token, { ...tls });
-      refuseForGateways({ demand, history, linger });
+      this.#gateways = new Gateways(addresses, token, { ...tls }, responseTimeout);
+      refuseForGateways(common);
       this.#way = new HttpWay(this.#gateways, (...request) => this._ask(...request));
     }
-    const own = { token, tls: { ...tls }, demand, history, linger };
+    const own = { token, tls: { ...tls }, ...common };
     this.#settings = { addresses: addresses.map(String), options: own };
   }
 
@@ -94,7 +96,7 @@ class Client {
       while (held._isAtWork && !isInside(held) && now() < until) await sleep(5);
     }
     await Promise.all(holds.map((held) => held.release()));
-    await this.#way.releaseIdle?.();
+    await this.#way.close();
   }
 
   /** @param {string} key @param {LockOptions} options */

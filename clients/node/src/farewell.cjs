@@ -7,7 +7,7 @@ const { builtin } = require("./host.cjs");
 
 const { Worker } = builtin("worker_threads");
 
-/** How long the end of the program waits. The TTL ends the claims that are left. */
+/** How long the end of the program waits for the next release. The TTL ends the claims that are left. */
 const FINISH = 3_000;
 /** How long the thread may take to start, on a busy machine. */
 const START = 10_000;
@@ -26,7 +26,11 @@ const send = ({ origin, body, ...options }, timeout) => new Promise((resolve) =>
 });
 const work = async () => {
   for (let ways; (ways = requests.pop()); ) {
-    for (const way of ways) if (await send(way, ${FINISH} / ways.length)) break;
+    for (const way of ways) {
+      if (!(await send(way, ${FINISH} / ways.length))) continue;
+      Atomics.add(done, 1, 1);
+      break;
+    }
   }
 };
 Promise.allSettled(Array.from({ length: 32 }, work)).then(() => reach(2));
@@ -53,15 +57,20 @@ function sayFarewell(code, ended) {
     })];
   });
   if (requests.length === 0) return;
-  const done = new Int32Array(new SharedArrayBuffer(4));
+  const done = new Int32Array(new SharedArrayBuffer(8)); // the state, and the count of releases
   try {
     const env = { ...process.env, NODE_OPTIONS: "" };
     new Worker(SENDER, { eval: true, workerData: { requests, done }, execArgv: [], env }).unref();
     Atomics.wait(done, 0, 0, START);
-    Atomics.wait(done, 0, 1, FINISH);
+    for (let before = -1; before < done[1]; ) {
+      before = done[1];
+      Atomics.wait(done, 0, 1, FINISH);
+    }
+    const left = requests.length - done[1];
+    if (left > 0) throw new Error(`no gateway has confirmed the release of ${left} of them`);
   } catch (error) {
     // A warning would not be written any more.
-    process.stderr.write(`leasehold: the locks end with their TTL: ${error}\n`);
+    process.stderr.write(`leasehold: the locks end with their TTL: ${/** @type {Error} */ (error).message}\n`);
   }
 }
 

@@ -3,6 +3,7 @@
 
 const { Claims, checkMaxHold } = require("./http/claims.cjs");
 const { Deadlock, Invalid, NotAcquired, lost, notAcquired } = require("./errors.cjs");
+const { Endings } = require("./http/endings.cjs");
 const { ANSWER, pathOf } = require("./http/gateways.cjs");
 const { GatewayLease } = require("./http/leases.cjs");
 const { Rates } = require("./http/rates.cjs");
@@ -23,7 +24,7 @@ class HttpWay {
   /** @param {import("./way.js").Gateways} gateways @param {import("./way.js").Ask} ask */
   constructor(gateways, ask) {
     this.name = gateways.inTurn().map(({ url }) => url.href).sort().join(" ");
-    this.#link = { gateways, ask, renewals: new Renewals(gateways, ask) };
+    this.#link = { gateways, ask, endings: new Endings(), renewals: new Renewals(gateways, ask) };
     this.#claims = new Claims(this.#link);
     this.#rates = new Rates(this.#link);
   }
@@ -54,7 +55,7 @@ class HttpWay {
         try {
           taken.set(key, await this.acquire(key, { ...options, wait: left, within }));
         } catch (error) {
-          await giveBack();
+          await this.#link.gateways.tidyUp(giveBack(), error);
           const isRefusal = error instanceof NotAcquired && error !== options.signal?.reason;
           throw isRefusal && !(error instanceof Deadlock)
             ? notAcquired(key, wait, error.answer)
@@ -65,7 +66,7 @@ class HttpWay {
       // A hold may be lost during the wait for a later key.
       const gone = leases.find((lease) => lease.remaining() <= 0);
       if (!gone) return leases.map((lease) => lease.limit(maxHold));
-      await giveBack();
+      await this.#link.gateways.tidyUp(giveBack());
       if (now() >= until) throw notAcquired(gone.key, wait, {});
     }
   }
@@ -130,6 +131,11 @@ class HttpWay {
   /** @type {Way["follow"]} */
   follow(kind, key, signal) {
     return follow(this.#link.gateways, pathOf(kind, key, "events"), signal);
+  }
+
+  close() {
+    this.#link.endings.report();
+    for (const gateway of this.#link.gateways.inTurn()) gateway.close();
   }
 
   /** @param {string} path */

@@ -18,17 +18,19 @@ const OPTIONS = {
   office: [...TERMS, "failOnDeadlock"],
   job: [...TERMS, ...SCHEDULE, ...RUNS, "onSkip"],
   migration: [...TERMS, ...RUNS],
-  store: ["demand", "history", "linger"],
+  store: ["demand", "history", "linger", "responseTimeout"],
   rate: ["permits", "burst", "wait", "signal", "away"],
 };
 
 const NUMBERS = new Set([
   "ttl", "wait", "maxHold", "slots", "units", "every", "atLeast", "retries", "noLaterThan",
   "tooLongAfter", "alarmAfter", "permits", "burst", "fence", "linger", "at", "since",
+  "responseTimeout",
 ]);
 
 const SWITCHES = new Set(["failOnDeadlock", "history"]);
 const NEVER_NEGATIVE = new Set(["linger", "at", "since"]);
+const POSITIVE = new Set(["maxHold", "responseTimeout"]);
 
 /**
  * With `timeout` in place of `wait`, a caller would wait for ever. With "3000" or NaN, a wait would
@@ -53,7 +55,7 @@ function checkOptions(options, names) {
       throw new TypeError(`\`${name}\` is true or false, and not ${inspect(value)}`);
     }
     if (NEVER_NEGATIVE.has(name) && value < 0) throw new TypeError(`\`${name}\` is at least 0`);
-    if (name === "maxHold" && value <= 0) throw new TypeError("`maxHold` is more than 0");
+    if (POSITIVE.has(name) && value <= 0) throw new TypeError(`\`${name}\` is more than 0`);
     if (name === "onSkip" && typeof value !== "function") {
       throw new TypeError(`\`onSkip\` is a function, and not ${inspect(value)}`);
     }

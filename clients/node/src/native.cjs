@@ -102,10 +102,11 @@ class NativeWay {
   #lingers;
 
   /** @param {string} url @param {import("./way.js").StoreOptions} options */
-  constructor(url, { demand, history = false, linger = 0 }) {
+  constructor(url, { demand, history = false, linger = 0, responseTimeout }) {
     const { bridge } = connect("the URL of a store");
     // The engine takes 32 bits. Each call refuses a linger that is longer than its TTL.
-    const settings = [url, demand, history, Math.min(Math.ceil(linger), 2 ** 32 - 1)];
+    const times = [linger, responseTimeout].map((it) => it && Math.min(Math.ceil(it), 2 ** 32 - 1));
+    const settings = [url, demand, history, ...times];
     // A path may be relative, and each `memory:` is another store.
     const name = JSON.stringify([...settings, url.startsWith("sqlite:") && process.cwd()]);
     const isShared = !url.startsWith("memory:");
@@ -213,7 +214,7 @@ class NativeWay {
     return valueOf(await this.#ask("break", { key, fence, reason }));
   }
 
-  async releaseIdle() {
+  async close() {
     if (this.#lingers) valueOf(await this.#ask("release_idle", {}));
   }
 

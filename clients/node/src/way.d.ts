@@ -4,11 +4,12 @@ import type { JobOptions, LockOptions, RateOptions } from "../leasehold-client.m
 
 export type { JobOptions, LockOptions, RateOptions };
 
-/** The options of a client that only the native engine has. */
+/** The options of a client that the native engine gets. */
 export interface StoreOptions {
   demand?: string;
   history?: boolean;
   linger?: number;
+  responseTimeout?: number;
 }
 
 /** The options of a call, for its way. */
@@ -68,8 +69,8 @@ export interface Way {
   inspect(key: string): Promise<Answer>;
   history(key: string, at?: number, since?: number): Promise<Answer>;
   breakLock(key: string, fence?: number, reason?: string): Promise<any[]>;
-  /** Gives back the holds that linger. */
-  releaseIdle?(): Promise<void>;
+  /** Ends what the holds of a client have left: holds that linger, or connections. */
+  close(): Soon<void>;
   follow(kind: "locks" | "elections", key: string, signal?: AbortSignal): AsyncGenerator<any>;
 }
 
@@ -83,7 +84,7 @@ export type Ask = (
 ) => Promise<{ sent: number; answer: Answer }>;
 
 export interface Manner {
-  /** The end of the caller's wait. After it, a gateway has to show that it is at work. */
+  /** The end of the caller's wait. After it, the response timeout applies. */
   until?: number;
   /** Gets a successful answer that comes after the request was given up. */
   late?: (answer: Answer) => void;
@@ -94,6 +95,7 @@ export interface Manner {
 }
 
 // A module of CommonJS exports its classes as values only.
+export type Endings = InstanceType<typeof import("./http/endings.cjs").Endings>;
 export type Exchange = InstanceType<typeof import("./http/connections.cjs").Exchange>;
 export type Gateways = InstanceType<typeof import("./http/gateways.cjs").Gateways>;
 export type Holding = InstanceType<typeof import("./held.cjs").Holding>;

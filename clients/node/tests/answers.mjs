@@ -9,9 +9,9 @@ import { test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 
 import { Client, LeaseholdError, NotAcquired, now } from "../leasehold-client.mjs";
-import { first, gateways, second, warnings } from "./site.mjs";
+import { first, gateways, patient, second, warnings } from "./site.mjs";
 
-test("a grant that was not answered keeps nobody out", async (context) => {
+test("a grant that was not answered is no refusal", async (context) => {
   // This proxy loses each answer of the first gateway.
   const proxy = http.createServer((request, response) => {
     const { url, method, headers } = request;
@@ -22,10 +22,10 @@ test("a grant that was not answered keeps nobody out", async (context) => {
   });
   await once(proxy.listen(0, "127.0.0.1"), "listening");
   context.after(() => proxy.close());
-  const lossy = () => new Client([`http://127.0.0.1:${proxy.address().port}`, gateways[1].address]);
+  const lossy = () => patient([`http://127.0.0.1:${proxy.address().port}`, gateways[1].address]);
   await Promise.all([0, 100].flatMap((wait) => [
-    lossy().acquire(`lock ${wait}`, { ttl: 6_000, wait }).then((held) => held.release()),
-    lossy().campaign(`office ${wait}`, "", { ttl: 6_000, wait }).then((held) => held.release()),
+    assert.rejects(lossy().acquire(`lock ${wait}`, { wait }), /an answer was lost/),
+    assert.rejects(lossy().campaign(`office ${wait}`, "", { wait }), /an answer was lost/),
   ]));
   const held = await first.acquire("k", { owner: "other" });
   await assert.rejects(lossy().acquire("k", { wait: 0 }), NotAcquired);
@@ -44,11 +44,11 @@ test("a refusal does not settle a lost answer", async (context) => {
   class Refused extends Client {
     async _ask(...request) {
       if (failures.length === 0) return super._ask(...request);
-      if (failures.length === 1) ahead = wait; // nothing but the doubt prolongs the wait
+      if (failures.length === 1) ahead = wait; // the wait ends with this answer
       throw failures.shift();
     }
   }
-  await (await new Refused(gateways[0].address).acquire("k", { wait })).release();
+  await assert.rejects(new Refused(gateways[0].address).acquire("k", { wait }), /an answer was lost/);
 });
 
 test("a grant that always comes late ends with the wait", async (context) => {

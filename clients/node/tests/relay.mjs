@@ -11,6 +11,10 @@ export class Relay {
   #connections = 0;
   #refuses = false;
   #held = null; // while it is frozen: the writes that wait
+  /** Gets each piece of an answer before it is passed on. */
+  onAnswer = () => {};
+  /** How many callers have closed their connection. */
+  hangUps = 0;
 
   /** `target` is a URL. `address` becomes this URL with the host and the port of the relay. */
   async start(target, host = "127.0.0.1", port) {
@@ -22,6 +26,8 @@ export class Relay {
       this.#connections += 1;
       const called = net.connect(to);
       caller.on("data", (data) => (this.#said += data.toString("latin1")));
+      caller.on("end", () => (this.hangUps += 1));
+      called.on("data", (data) => this.onAnswer(data));
       this.#pass(caller, called);
       this.#pass(called, caller);
     });
@@ -41,7 +47,7 @@ export class Relay {
   }
 
   freeze() {
-    this.#held = [];
+    this.#held ??= [];
   }
 
   thaw() {

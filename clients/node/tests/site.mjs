@@ -69,22 +69,25 @@ export class Gateway {
   }
 }
 
+/** A client that outlasts the stalls of a busy machine. */
+export const patient = (addresses) => new Client(addresses, { responseTimeout: 4_000 });
+
 export let gateways, addresses, both, detour, astray, first, second;
 
 beforeEach(async () => {
   if (isNative) {
     gateways = await Promise.all([new Relay().start(STORE), new Relay().start(STORE)]);
     addresses = [STORE];
-    [both, detour, astray] = [STORE, STORE, STORE].map((store) => new Client(store));
+    [both, detour, astray] = [STORE, STORE, STORE].map(patient);
   } else {
     gateways = [new Gateway(), new Gateway()];
     await Promise.all(gateways.map((gateway) => gateway.start()));
     addresses = gateways.map(({ address }) => address);
-    both = new Client(addresses);
-    detour = new Client(["http://127.0.0.1:1", addresses[1]]);
-    astray = new Client([`${addresses[0]}/none`, addresses[1]]);
+    both = patient(addresses);
+    detour = patient(["http://127.0.0.1:1", addresses[1]]);
+    astray = patient([`${addresses[0]}/none`, addresses[1]]);
   }
-  [first, second] = gateways.map(({ address }) => new Client(address));
+  [first, second] = gateways.map(({ address }) => patient(address));
 });
 
 afterEach(() => Promise.all(gateways.map((gateway) => gateway.kill())));

@@ -71,13 +71,22 @@ impl Bridge {
         to_json(sql.map(Value::from).map_err(Into::into))
     }
 
-    /// Answers with the number of a store, and with its URL for other processes. `linger` is in
+    /// Answers with the number of a store, and with its URL for other processes. The times are in
     /// milliseconds.
     #[napi(catch_unwind)]
     #[must_use]
-    pub fn open(&self, url: String, demand: Option<String>, history: bool, linger: u32) -> String {
+    pub fn open(
+        &self,
+        url: String,
+        demand: Option<String>,
+        history: bool,
+        linger: u32,
+        response_timeout: Option<u32>,
+    ) -> String {
         let linger = Duration::from_millis(linger.into());
-        let options = EngineOptions { demand, history, linger, ..EngineOptions::default() };
+        let response_timeout = response_timeout.map(|time| Duration::from_millis(time.into()));
+        let options =
+            EngineOptions { demand, history, linger, response_timeout, ..EngineOptions::default() };
         let command = "CHECKOUT/tools/npm.sh packages --all-stores && npm install ./packages/*.tgz";
         let engine = check_built(&url, command).and_then(|()| Engine::open(&url, &options));
         let opened = engine.map(|engine| {

@@ -3,13 +3,13 @@
 
 const errors = require("../errors.cjs");
 const { endAtExit } = require("../farewell.cjs");
-const { ANSWER, PROMPT, pathOf } = require("./gateways.cjs");
+const { ANSWER, PROMPT, SETTLED, pathOf } = require("./gateways.cjs");
 const { builtin } = require("../host.cjs");
 const { whole } = require("../input.cjs");
 const { GatewayLease, ending } = require("./leases.cjs");
 const { Nesting } = require("./nesting.cjs");
 const { Queues } = require("./queues.cjs");
-const { Pause, now, sleep } = require("../time.cjs");
+const { Pause, now, setTimeout, sleep } = require("../time.cjs");
 const { warn } = require("../warnings.cjs");
 
 const os = builtin("os");
@@ -24,6 +24,8 @@ const {
 /** The longest wait of one request at the gateway. */
 const POLL = 50_000;
 const TTL = 30_000;
+/** How long the release of a claim whose caller has gone is repeated. */
+const TIDYING = 30_000;
 
 /** So many waiters inside of other holds ask a gateway themselves. Further ones queue. */
 const MOST_INNER = 64;
@@ -109,12 +111,17 @@ class Claims {
     const forget = endAtExit({ gateways, lastWords: () => body.place && ending(kind, key, body) });
     const [pause, nesting] = [new Pause(2_000), new Nesting(key, options)];
     let isDoubtful = false; // an earlier request may have taken the lock, and its answer was lost
+    // NotAcquired would say that another client works under the lock.
+    const refusal = (/** @type {Answer} */ answer) => (isDoubtful && this.#mayBeOwn(key, answer, body)
+      ? new Unavailable(`an answer was lost, and its request may hold the lock on ${key} for one ` +
+        "TTL: ask again, or give a longer `wait`", null, { isDoubtful })
+      : notAcquired(key, wait, answer));
     try {
       for (;;) {
         signal?.throwIfAborted();
         const left = Math.min(POLL, nesting.longest, Math.max(0, until - now()));
         body.wait_ms = Math.round(left);
-        const patience = left + (wait === Infinity ? ANSWER : PROMPT);
+        const patience = left + gateways.patience(until - now() - left);
         const reply = await ask(path, body, patience, signal, { until, late })
           .catch((error) => ours(error, signal));
         const { answer } = reply;
@@ -125,9 +132,7 @@ class Claims {
           if (!passes || ["disagrees", "deadlock"].includes(problemOf(answer))) throw reply;
           if (status === 410) body.place = null; // it lapsed
           isDoubtful ||= answer.isDoubtful;
-          if (status === 409 && isDoubtful) until = this.#untilLapsed(key, until, answer, body);
-          isDoubtful &&= status !== 409 && status !== 410;
-          if (now() >= until) throw status === 409 ? notAcquired(key, wait, answer) : lapsed(reply);
+          if (now() >= until) throw status === 409 ? refusal(answer) : lapsed(reply);
           gateways.outlasts(reply);
           nesting.nameHolds(body);
         } else if (answer.token !== undefined) {
@@ -137,9 +142,8 @@ class Claims {
           if (await this.#isUsable(lease, until, signal)) return lease.limit(maxHold);
         } else {
           body.place = answer.place;
-          if (isDoubtful || answer.isDoubtful) until = this.#untilLapsed(key, until, answer, body);
-          isDoubtful = false;
-          if (left <= 0 && now() >= until) throw notAcquired(key, wait, answer);
+          isDoubtful ||= answer.isDoubtful;
+          if (left <= 0 && now() >= until) throw refusal(answer);
           nesting.nameHolds(body);
           nesting.hear(answer, body);
           continue;
@@ -147,10 +151,10 @@ class Claims {
         await sleep(Math.min(pause.next(), until - now()), signal);
       }
     } catch (error) {
-      if (body.place) await this.#giveBack(kind, key, body);
+      if (body.place) await gateways.tidyUp(this.#giveBack(kind, key, body).finally(forget), error);
       throw error;
     } finally {
-      forget();
+      if (!body.place) forget();
     }
   }
 
@@ -185,17 +189,25 @@ class Claims {
         const lease = new GatewayLease(this.#link, "jobs", answer.turn, reply.sent, ttl);
         if (await this.#isUsable(lease, until, signal)) return { lease: lease.limit(maxHold) };
       } else {
-        if (isDoubtful || answer.isDoubtful) until = this.#untilLapsed(key, until, answer, body);
+        // The others skip a job that a lost request holds, so this caller outlasts its lease.
+        if ((isDoubtful || answer.isDoubtful) && this.#mayBeOwn(key, answer, body)) {
+          until = Math.max(until, now() + ttl + PROMPT);
+        }
         isDoubtful = false;
         if (answer.outcome !== "running" || now() >= until) return { ...answer, lease: undefined };
       }
     }
   }
 
-  /** @param {import("./leases.cjs").Kind} kind @param {string} key @param {Answer} grant */
-  async #giveBack(kind, key, grant) {
-    // Otherwise its TTL ends it.
-    await this.#link.ask(...ending(kind, key, grant), 2_000).catch(() => {});
+  /**
+   * Ends a grant or a place. Only the first attempt is awaited, and keeps the program alive.
+   * @param {import("./leases.cjs").Kind} kind @param {string} key @param {Answer} grant
+   */
+  async #giveBack(kind, key, grant, until = now() + TIDYING, pause = new Pause(2_000)) {
+    await this.#link.ask(...ending(kind, key, grant), 2_000).catch(({ status }) => {
+      if (SETTLED.includes(status) || now() >= until) return; // its TTL ends it
+      setTimeout(() => this.#giveBack(kind, key, grant, until, pause), pause.next()).unref();
+    });
   }
 
   /**
@@ -206,7 +218,7 @@ class Claims {
    */
   async #isUsable(lease, until, signal) {
     if (lease.remaining() > 0 && !signal?.aborted) return true;
-    await lease.release().catch(() => {});
+    await this.#link.gateways.tidyUp(lease.release());
     signal?.throwIfAborted();
     const error = new Unavailable("the answer took longer than the lease: use a longer `ttl`");
     if (now() >= until) throw error;
@@ -217,13 +229,11 @@ class Claims {
   }
 
   /**
-   * The end of a wait after a lost answer. The holder may be the lost request. Nobody works then,
-   * and the hold ends with its lease.
-   * @param {string} key @param {number} until @param {Answer} answer @param {Answer} body
+   * Whether the holder may be a request of this client whose answer was lost.
+   * @param {string} key @param {Answer} answer @param {Answer} body
    */
-  #untilLapsed(key, until, { holder }, { owner, ttl_ms: ttl }) {
-    const mayBeLost = (holder?.owner ?? owner) === owner && !this.#link.renewals.has(key);
-    return mayBeLost ? Math.max(until, now() + ttl + PROMPT) : until;
+  #mayBeOwn(key, { holder }, { owner }) {
+    return (holder?.owner ?? owner) === owner && !this.#link.renewals.has(key);
   }
 }
 

@@ -32,6 +32,8 @@ class Pool {
   #idle = [];
   /** @type {import("node:http").Agent | undefined} The connection for renewals. No waiter gets it. */
   #kept;
+  /** How many clients have wanted it, and are not closed. */
+  #keepers = 0;
   /** @type {Map<boolean, any[]>} The last result of a lookup, with and without `all`. */
   #found = new Map();
 
@@ -50,9 +52,20 @@ class Pool {
     this.#module = url.protocol === "https:" ? https : http;
   }
 
-  /** Sets a connection aside. A later one may fail for lack of descriptors. */
-  keepOne() {
+  /**
+   * Sets a connection aside. A later one may fail for lack of descriptors.
+   * @param {boolean} isNewKeeper
+   */
+  keepOne(isNewKeeper) {
+    this.#keepers += Number(isNewKeeper);
     this.#kept ??= this.#idle.pop();
+  }
+
+  /** Closes the connections that no other client needs. @param {boolean} wasKeeper */
+  close(wasKeeper) {
+    this.#keepers -= Number(wasKeeper);
+    for (const agent of this.#idle.splice(0)) agent.destroy();
+    if (this.#keepers === 0) this.#take(true)?.destroy();
   }
 
   /**

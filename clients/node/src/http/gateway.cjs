@@ -9,8 +9,8 @@ const { afterTurns, clearTimeout, now, setTimeout } = require("../time.cjs");
 /** @typedef {import("../way.js").Answer} Answer */
 
 const AGENT = `leasehold-client/${version} node/${process.versions.node}`;
-/** How long an aborted request waits for an answer that is on its way. */
-const HANG_UP = 2_000;
+/** The response timeout. It is longer until the first answer, which needs a connection. */
+const [RESPONSE, FIRST_RESPONSE] = [1_000, 3_000];
 /** How long a request that was given up listens for a grant, to give it back. */
 const LINGER = 30_000;
 /** After this time without an answer, a probe asks whether the gateway is at work. */
@@ -35,18 +35,37 @@ class TooLate extends Error {}
 class Gateway {
   #token;
   #pool;
+  #timeout;
+  #hasAnswered = false;
+  #keepsConnection = false;
+  /** When an answer last showed that the store answers, too. */
+  #served = -Infinity;
   /** @type {Map<string, Promise<boolean>>} The requests of a moment share a probe. */
   #probes = new Map();
 
-  /** @param {URL} url @param {string | null} token @param {import("./connections.cjs").Tls} tls */
-  constructor(url, token, tls) {
+  /**
+   * @param {URL} url @param {string | null} token @param {import("./connections.cjs").Tls} tls
+   * @param {number} [timeout]
+   */
+  constructor(url, token, tls, timeout) {
+    this.#timeout = timeout;
     this.url = url;
     this.#token = token;
     this.#pool = Pool.of(url, tls);
   }
 
   keepConnection() {
-    this.#pool.keepOne();
+    this.#pool.keepOne(!this.#keepsConnection);
+    this.#keepsConnection = true;
+  }
+
+  close() {
+    this.#pool.close(this.#keepsConnection);
+    this.#keepsConnection = false;
+  }
+
+  get #responseTimeout() {
+    return this.#timeout ?? (this.#hasAnswered ? RESPONSE : FIRST_RESPONSE);
   }
 
   /** @param {string} path @param {Answer | null} fields */
@@ -82,17 +101,20 @@ class Gateway {
     /** @type {(() => void)[]} */
     const stops = [];
     try {
-      return await this.#await(exchange, path, manner.late, (giveUp) => {
+      const reply = await this.#await(exchange, path, manner.late, (giveUp) => {
         const late = () => giveUp(`it took longer than ${Math.round(patience)} ms`);
         stops.push(afterTurns(patience, late));
-        stops.push(this.#watch(manner, giveUp));
+        if (manner.hasOthers) stops.push(this.#watch(giveUp));
+        if (Number.isFinite(manner.until)) stops.push(this.#limit(Number(manner.until), giveUp));
         const hangUp = () => {
           exchange.hangUp();
-          stops.push(afterTurns(HANG_UP, () => giveUp("it was aborted")));
+          stops.push(afterTurns(this.#responseTimeout, () => giveUp("it was aborted")));
         };
         signal?.addEventListener("abort", hangUp);
         stops.push(() => signal?.removeEventListener("abort", hangUp));
       });
+      if ([200, 202, 409].includes(reply.status) && !manner.isRenewal) this.#served = now();
+      return reply;
     } finally {
       for (const stop of stops) stop();
     }
@@ -110,6 +132,7 @@ class Gateway {
       let isSettled = false;
       exchange.response.then((response) => read(response, path)).then((reply) => {
         exchange.finish(true);
+        this.#hasAnswered = true;
         if (isSettled && reply.status < 300) late?.(reply.answer);
         isSettled = true;
         resolve(reply);
@@ -132,18 +155,14 @@ class Gateway {
 
   /**
    * A gateway that waits for a lock is as silent as a frozen one. So another request looks whether
-   * it is at work, if the caller could go elsewhere or wants to end. Returns a function that stops.
-   * @param {{ until?: number, hasOthers: boolean }} manner
+   * it is at work, if the caller could go elsewhere. Returns a function that stops.
    * @param {(why: string) => void} giveUp
    */
-  #watch({ until = Infinity, hasOthers }, giveUp) {
+  #watch(giveUp) {
     let isStopped = false;
     const look = async () => {
-      const isOver = now() >= until;
-      const isAtWork = !(isOver || hasOthers) || (await this.#probe(isOver ? "readyz" : "healthz"));
-      const next = Math.min(AGAIN, Math.max(until - now(), 0) + SILENCE);
-      if (!isAtWork) giveUp(isOver ? "it or its store does not answer" : "it seems to be frozen");
-      else if (!isStopped) timer = setTimeout(look, next);
+      if (!(await this.#probe("healthz", PROBE, SILENCE))) giveUp("it seems to be frozen");
+      else if (!isStopped) timer = setTimeout(look, AGAIN);
     };
     let timer = setTimeout(look, SILENCE);
     return () => {
@@ -152,18 +171,49 @@ class Gateway {
     };
   }
 
-  /** A proxy may not know the path, and a connection may fail. Neither says anything. */
-  #probe(/** @type {string} */ path) {
+  /**
+   * Gives up after `until`, once the gateway or its store has been silent for the response timeout.
+   * Returns a function that stops.
+   * @param {number} until @param {(why: string) => void} giveUp
+   */
+  #limit(until, giveUp) {
+    const sent = now();
+    let stop = () => {};
+    const look = () => {
+      const [timeout, quiet] = [this.#responseTimeout, Math.max(until, sent, this.#served)];
+      const early = quiet + timeout / 3 - now();
+      if (early > 0) {
+        const timer = setTimeout(look, Math.min(early, AGAIN));
+        stop = () => clearTimeout(timer);
+        return;
+      }
+      // The rest counts from this question, because the event loop may have stood still.
+      void this.#probe("readyz", timeout, 0);
+      stop = afterTurns((timeout * 2) / 3, () => {
+        if (this.#served > quiet) look();
+        else giveUp(`it or its store was silent for ${timeout} ms`);
+      });
+    };
+    look();
+    return () => stop();
+  }
+
+  /**
+   * A proxy may not know the path, and a connection may fail. Neither says anything.
+   * @param {string} path @param {number} limit @param {number} counts How long a success counts.
+   */
+  #probe(path, limit, counts) {
     const known = this.#probes.get(path);
     if (known) return known;
     const exchange = this.#pool.send(this.message(path, null), {});
     let stop = () => {};
     const probe = this.#await(exchange, null, undefined, (giveUp) => {
-      stop = afterTurns(PROBE, () => giveUp(""));
+      stop = afterTurns(limit, () => giveUp(""));
     }).then(({ status }) => status !== 503, (silence) => !silence.isLate).then((isAtWork) => {
       stop();
+      if (isAtWork && path === "readyz") this.#served = now();
       // A gateway that was frozen may be back for the next request.
-      if (isAtWork) setTimeout(() => this.#probes.delete(path), SILENCE).unref();
+      if (isAtWork && counts > 0) setTimeout(() => this.#probes.delete(path), counts).unref();
       else this.#probes.delete(path);
       return isAtWork;
     });
@@ -172,4 +222,4 @@ class Gateway {
   }
 }
 
-module.exports = { Gateway, Silence };
+module.exports = { Gateway, RESPONSE, Silence };

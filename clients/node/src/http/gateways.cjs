@@ -2,16 +2,18 @@
 "use strict";
 
 const { AWAY, Unavailable, errorOf, problemOf } = require("../errors.cjs");
-const { Gateway, Silence } = require("./gateway.cjs");
-const { now } = require("../time.cjs");
+const { Gateway, RESPONSE, Silence } = require("./gateway.cjs");
+const { now, sleep } = require("../time.cjs");
 const { warn } = require("../warnings.cjs");
 
 /** @typedef {import("../way.js").LeaseholdError} LeaseholdError */
 
 /** How long an answer may take besides the wait. */
 const ANSWER = 15_000;
-/** The same, for a caller that does not want to wait for ever. */
+/** How long the end of a hold is repeated. */
 const PROMPT = 5_000;
+/** While the store answers others, an answer may take so many response timeouts. */
+const SLOWEST = 5;
 /** @type {(number | null)[]} Answers of the store, and mistakes of the caller. */
 const SETTLED = [409, 410, 422, 429, 501];
 /** Problems without an effect, except for a place. */
@@ -49,9 +51,13 @@ class Gateways {
   #all;
   #best = 0; // the gateway that last carried out a request
   #isInTrouble = false;
+  #responseTimeout;
 
-  /** @param {string[]} addresses @param {string | null} token @param {Record<string, any>} tls */
-  constructor(addresses, token, tls) {
+  /**
+   * @param {string[]} addresses @param {string | null} token @param {Record<string, any>} tls
+   * @param {number} [responseTimeout]
+   */
+  constructor(addresses, token, tls, responseTimeout) {
     const urls = addresses.map(webAddress);
     if (urls.length === 0) throw new TypeError("give the address of a gateway");
     if (token !== null && !/^[ -~]*$/.test(token)) {
@@ -63,7 +69,28 @@ class Gateways {
         "write https://, or leave `tls` out");
     }
     this.tls = tls;
-    this.#all = urls.map((url) => new Gateway(url, token, tls));
+    this.#all = urls.map((url) => new Gateway(url, token, tls, responseTimeout));
+    this.#responseTimeout = responseTimeout ?? RESPONSE;
+  }
+
+  /**
+   * How long an answer may take besides the wait at the gateway.
+   * @param {number} left How much of the caller's wait is left then.
+   */
+  patience(left) {
+    const slowest = SLOWEST * this.#responseTimeout;
+    return Math.min(Math.max(ANSWER, slowest), Math.max(0, left) + slowest);
+  }
+
+  /**
+   * Tidies up after a claim that ends with this error. The claim waits only for gateways that
+   * answer, so that its caller finds the keys free.
+   * @param {Promise<unknown>} tidying @param {unknown} [error]
+   */
+  async tidyUp(tidying, error) {
+    const done = tidying.catch(() => {});
+    if (error instanceof Unavailable) return;
+    await sleep(this.#responseTimeout, undefined, (wake) => void done.then(wake));
   }
 
   /** The best one comes first. */

@@ -14,6 +14,7 @@ const { Pause, now, setTimeout, sleep } = require("../time.cjs");
  * @typedef {object} Link The parts of the HTTP way that its calls share.
  * @property {import("../way.js").Gateways} gateways
  * @property {import("../way.js").Renewals} renewals
+ * @property {import("../way.js").Endings} endings
  * @property {import("../way.js").Ask} ask
  */
 
@@ -101,12 +102,16 @@ class GatewayLease {
     try {
       for (let isDoubtful = false; ; await sleep(pause.next())) {
         try {
-          const { answer } = await this.#link.ask(...this.#ending(), 2_000);
+          const { answer } = await this.#askToEnd(2_000);
           return isOurs && (answer.held || isDoubtful || answer.isDoubtful);
         } catch (thrown) {
           const error = ours(thrown);
           // The lease ends by itself.
-          if (SETTLED.includes(error.status) || now() >= until) return isOurs;
+          if (SETTLED.includes(error.status)) return isOurs;
+          if (now() >= until) {
+            this.#link.endings.noteUnreleased(this.#term.deadline, error);
+            return isOurs;
+          }
           this.gateways.outlasts(error);
           isDoubtful ||= error.answer.isDoubtful;
         }
@@ -127,8 +132,7 @@ class GatewayLease {
     const until = isUsedUp ? Math.min(this.#term.deadline, now() + PROMPT) : now() + left;
     try {
       for (; ; await sleep(pause.next())) {
-        const asking = this.#link.ask(...this.#ending(), ANSWER, undefined, { until });
-        const error = await asking.then(() => null, ours);
+        const error = await this.#askToEnd(ANSWER, { until }).then(() => null, ours);
         if (error === null && isUsedUp && outcome.ok) {
           throw new Lost(`the job ${this.key} has reached its \`maxHold\`, so it has failed`);
         }
@@ -137,6 +141,9 @@ class GatewayLease {
         if (status === 422 && this.#outcome.reached_max_hold) {
           this.#outcome = { ok: false }; // a gateway of 0.2.0
           continue;
+        }
+        if (status !== 410 && now() >= until) {
+          this.#link.endings.noteUnreleased(this.#term.deadline, error);
         }
         if (status === 410 || now() >= until) throw new Lost(message, status, answer);
         if (SETTLED.includes(status)) throw error;
@@ -171,6 +178,12 @@ class GatewayLease {
     if (code !== null) this.#outcome ??= { ok: code === 0, code };
     this.#stop();
     return now() < this.#term.deadline ? this.#ending() : null;
+  }
+
+  /** @param {number} patience @param {import("../way.js").Manner} [manner] */
+  #askToEnd(patience, manner) {
+    const { ask, endings } = this.#link;
+    return endings.inTurn(() => ask(...this.#ending(), patience, undefined, manner));
   }
 
   #ending() {

@@ -2,14 +2,14 @@
 "use strict";
 
 const { AWAY, Invalid, isCount, ours, problemOf } = require("../errors.cjs");
-const { ANSWER, PROMPT, pathOf } = require("./gateways.cjs");
+const { pathOf } = require("./gateways.cjs");
 const { Queues, ticket } = require("./queues.cjs");
 const { Pause, now, sleep } = require("../time.cjs");
 
 /** @typedef {import("../way.js").Answer} Answer */
 
-/** With `away: "open"`: how long a gateway may take, and how long it is not asked after that. */
-const [ALONE_AFTER, ALONE_FOR] = [2_000, 1_000];
+/** With `away: "open"`: how long gateways that are away are not asked. */
+const ALONE_FOR = 1_000;
 
 /** @type {[RegExp, number][]} */
 const UNITS = [
@@ -117,10 +117,11 @@ class Rates {
   async #ask(key, body, until, signal, meter) {
     signal?.throwIfAborted();
     if (meter && now() < this.#aloneUntil) return meter.take(body.permits);
-    const patience = meter ? ALONE_AFTER : Math.min(ANSWER, Math.max(0, until - now()) + PROMPT);
+    const end = meter ? now() : until;
+    const patience = this.#link.gateways.patience(end - now());
     try {
       const path = pathOf("limits", key, "take");
-      const { answer } = await this.#link.ask(path, body, patience, signal, { until });
+      const { answer } = await this.#link.ask(path, body, patience, signal, { until: end });
       return { ...answer, allowed: true };
     } catch (thrown) {
       const error = ours(thrown, signal);
