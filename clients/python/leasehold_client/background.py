@@ -1,102 +1,156 @@
-"""The one thread that renews holds at gateways, and tidies up after callers that have gone."""
+"""The one thread that makes the requests to gateways, and renews their holds.
+
+An exception of a signal handler can strike a caller between any two instructions, for example
+after it has read a grant from a socket. It never strikes this thread. So a caller only hands an
+`Errand` over, and waits.
+"""
 
 from __future__ import annotations
 
+import collections
 import contextlib
+import heapq
+import itertools
+import math
+import sys
 import threading
 import time
+from collections.abc import Callable
 from typing import Any
 
-from .errors import Error
+from .errors import Cancelled, Error
 from .forks import process_id
+from .green import hub_beside_threads
 from .logs import IN_BACKGROUND, log_bug
-from .steps import LOOK, Abandoned, Pending, Steps, now, poll_sockets
+from .steps import (
+    LOOK,
+    Abandoned,
+    Cancel,
+    Pending,
+    Signal,
+    Steps,
+    Wait,
+    now,
+    poll_sockets,
+    raise_if,
+)
+
+BRIEF = 0.002  # seconds between two looks of a caller that nothing can wake
+SETTLING = 1.0  # seconds: how long `Cancelled` and `close` wait for the background
+MOST_READY = 256  # errands in one turn, so that a crowd delays no renewal
 
 
-class Background:
-    """Drives many steps at the same time. None of them blocks, so none delays a loss signal."""
+class Errand(Pending):
+    """Steps for the background. They begin when somebody waits for them.
 
-    def __init__(self) -> None:
-        import socket
+    If the errand is abandoned, its steps get `Abandoned`, and `undo` gets a result that they have
+    already. An errand that `lasts` goes on instead, and the end of the program waits for it.
+    """
 
-        self.process = process_id()
-        self._jobs: dict[Steps[Any], Pending] = {}
-        #: The jobs that the end of the program waits for.
-        self._chores: set[Steps[Any]] = set()
-        self._turning = threading.Lock()
-        self._threads: dict[str, threading.Thread] = {}
-        self._bell = socket.socketpair()
-        for end in self._bell:
-            end.setblocking(False)
+    _is_begun = _is_abandoned = _has_heard = _is_running = False
+    _result: Any = None
+    _error: BaseException | None = None
 
-    def __del__(self) -> None:
-        for end in getattr(self, "_bell", ()):
-            end.close()
+    def __init__(
+        self,
+        steps: Steps[Any],
+        undo: Callable[[Any], Steps[Any]] | None = None,
+        lasts: bool = False,
+    ) -> None:
+        self._steps, self._undo, self._lasts, self._host = steps, undo, lasts, background()
+        self._pending: Pending | None = None
+        self.done = Signal()
+        #: Set when an errand that was abandoned has nothing left to do.
+        self._settled = Signal()
 
-    def add(self, steps: Steps[Any], pending: Pending | None = None, chore: bool = True) -> None:
-        """Goes on with steps, which wait for `pending` if they have begun."""
-        if chore:
-            self._chores.add(steps)
-        self._jobs[steps] = pending or Pending()
-        self.wake()
-
-    def start(self) -> None:
-        """Starts the thread. Python 3.12 starts none once the main thread has ended."""
-        if self._threads:
-            return
-        thread = threading.Thread(target=self._serve, name="leasehold", daemon=True)
-        if self._threads.setdefault("own", thread) is thread:
-            try:
-                thread.start()
-            except RuntimeError:
-                self._threads.clear()
-                if threading.main_thread().is_alive():
-                    raise
+    @property
+    def is_chore(self) -> bool:
+        return self._lasts or self._is_abandoned
 
     def wake(self) -> None:
-        with contextlib.suppress(BlockingIOError):
-            self._bell[1].send(b"!")
+        self._host.wake(self)
 
-    def stand_in(self) -> None:
-        """Does the work that is due, if there is no thread for it."""
-        if not self._threads:
-            for _ in range(3):  # a job begins, and begins another one
-                self._turn(0.0)
-            while any(pending.sock for pending in list(self._jobs.values())):
-                self._turn(0.01)
+    def begin(self) -> bool:
+        """Returns whether the background has a thread."""
+        if not self._is_begun:
+            self._is_begun = True
+            self.wake()
+        return self._host.start()
 
-    def finish(self, seconds: float) -> None:
-        """Waits for the chores."""
-        until = now() + seconds
-        while self._chores and now() < until:
-            if self._threads:
-                time.sleep(0.001)
-            else:
-                self._turn(0.01)
+    def abandon(self) -> None:
+        if self._host.process != process_id():  # the claims belong to the parent
+            return
+        self._is_abandoned = not self._lasts
+        if not self.done.is_set or (self._undo is not None and self._error is None):
+            self.wake()
+            with contextlib.suppress(RuntimeError):  # without a thread, the TTL tidies up
+                self._host.start()
+        else:
+            self._settled.is_set = True
 
-    def _serve(self) -> None:
-        while process_id() == self.process:  # under gevent, this goes on in a forked child
-            self._turn(LOOK)
+    def _outcome(self) -> Any:
+        if self._error is not None:
+            raise self._error
+        return self._result
 
-    def _turn(self, longest: float) -> None:
-        with self._turning:
-            waits = list(self._jobs.values())
-            wanted = [(it.sock.fileno(), it.writes) for it in waits if it.sock is not None]
-            left = min([longest, *(it.due() - now() for it in waits)])
-            poll_sockets([*wanted, (self._bell[0].fileno(), False)], max(0.0, left))
-            if process_id() != self.process:
-                return
-            with contextlib.suppress(BlockingIOError):
-                self._bell[0].recv(4096)
-            IN_BACKGROUND.is_on = True
-            try:
-                for steps, pending in list(self._jobs.items()):
-                    self._advance(steps, pending)
-            finally:
-                IN_BACKGROUND.is_on = False
-
-    def _advance(self, steps: Steps[Any], pending: Pending) -> None:
+    def block(self, cancel: Cancel | None) -> Any:
         try:
+            self._block(Wait(math.inf, signal=self.done), cancel)
+        except Cancelled:
+            self.abandon()
+            self._block(Wait(now() + SETTLING, signal=self._settled), None)
+            raise
+        return self._outcome()
+
+    def _block(self, wait: Wait, cancel: Cancel | None) -> None:
+        has_thread, hub = self.begin(), hub_beside_threads()
+        if has_thread and hub is None:
+            wait.block(cancel)
+        while not wait.is_ready() and now() < wait.until:
+            raise_if(cancel)
+            if has_thread and hub is not None:
+                hub.future().wait(BRIEF)
+            else:
+                self._host.turn(BRIEF)
+
+    async def wait(self, loop: Any) -> Any:
+        has_thread = self.begin()
+        while not self.done.is_set:
+            if not has_thread:
+                self._host.turn(0.0)
+            await Wait(math.inf if has_thread else now() + BRIEF, signal=self.done).wait(loop)
+        return self._outcome()
+
+    def look(self, wake: Callable[[], None]) -> Any:
+        self.begin()
+        self.done.listeners.add(wake)
+        return self._outcome() if self.done.is_set else ...
+
+    def advance(self) -> Pending | None:
+        """Goes on in the background. Returns what the steps wait for, or None at their end."""
+        self._is_running = True
+        try:
+            if not self.done.is_set or self._pending is not None:
+                self._go_on()
+            if self._pending is None and self._is_abandoned and self._error is None:
+                if (undo := self._undo) is not None:
+                    self._steps, self._undo, self._has_heard = undo(self._result), None, True
+                    self._go_on()
+            if self._pending is None and self._is_abandoned and not self._settled.is_set:
+                self._settled.set()
+            return self._pending
+        finally:
+            self._is_running = False
+
+    def _go_on(self) -> None:
+        steps, pending, self._pending = self._steps, self._pending, None
+        try:
+            if self._is_abandoned and not self._has_heard:
+                self._has_heard = True
+                if pending is not None:
+                    pending.abandon()
+                pending = steps.throw(Abandoned())
+            pending = pending or next(steps)
             while True:
                 try:
                     result = pending.look(self.wake)
@@ -104,15 +158,209 @@ class Background:
                     pending = steps.throw(error)
                     continue
                 if result is ...:
-                    self._jobs[steps] = pending
+                    self._pending = pending
                     return
                 pending = steps.send(result)
-        except (StopIteration, Abandoned, Error):
-            pass
-        except Exception as error:
-            log_bug("a bug in the client ended some work in the background", error)
-        del self._jobs[steps]
-        self._chores.discard(steps)
+        except StopIteration as end:
+            self._end(end.value, None)
+        except (Abandoned, SystemExit, Exception) as error:
+            is_unheard = not self._is_begun or self._is_abandoned
+            if is_unheard and not isinstance(error, (Abandoned, SystemExit, Error)):
+                log_bug("a bug in the client ended some work in the background", error)
+            self._end(None, error)
+
+    def _end(self, result: Any, error: BaseException | None) -> None:
+        if not self.done.is_set:
+            self._result, self._error = result, error
+            self.done.set()
+
+
+class Bell:
+    """Wakes the thread. Only its last user closes it, so nobody writes to a reused descriptor."""
+
+    def __init__(self) -> None:
+        import socket
+
+        self.ends = socket.socketpair()
+        for end in self.ends:
+            end.setblocking(False)
+
+    def __del__(self) -> None:
+        for end in getattr(self, "ends", ()):
+            end.close()
+
+
+class Background:
+    """Drives many errands at the same time. None of them blocks, so none delays a loss signal.
+
+    Other threads only append to `_ready`. They take no lock, which an exception could leave locked.
+    """
+
+    def __init__(self) -> None:
+        self.process = process_id()
+        self._ready: collections.deque[Errand] = collections.deque()
+        #: The errands that wait, each with its entry in `_timers`: a moment, a number, and itself.
+        self._waiting: dict[Errand, list[Any]] = {}
+        self._timers: list[list[Any]] = []
+        self._numbers = itertools.count()
+        self._sockets: dict[Errand, Pending] = {}
+        #: The errands that the end of the program waits for.
+        self._chores: set[Errand] = set()
+        # A finalizer may call the client in the middle of a turn, and then makes turns itself.
+        self._turning = threading.RLock()
+        self._turner: int | None = None
+        self._threads: dict[str, threading.Thread] = {}
+        self._bell: Bell | None = None
+        self._may_end = False
+        self._dismissals: list[Signal] = []
+
+    def add(self, steps: Steps[Any], lasts: bool = False) -> Errand:
+        """Begins steps that no caller waits for."""
+        errand = Errand(steps, lasts=lasts)
+        errand.wake()
+        return errand
+
+    def wake(self, errand: Errand) -> None:
+        self._ready.append(errand)
+        if self._turner != threading.get_ident():
+            self._ring()
+
+    def _ring(self) -> None:
+        if self.process != process_id():  # the bell belongs to the parent
+            return
+        if (bell := self._bell) is not None:
+            with contextlib.suppress(BlockingIOError):
+                bell.ends[1].send(b"!")
+
+    def _has_thread(self) -> bool:
+        return bool(self._threads) and not sys.is_finalizing()
+
+    def start(self) -> bool:
+        """Returns whether another thread makes the turns. Python 3.12 starts none once the main
+        thread has ended, and no Python runs one while it finalizes."""
+        if self._turner == threading.get_ident() or sys.is_finalizing():
+            return False
+        if not self._threads:
+            try:
+                threading.Thread(target=self._serve, name="leasehold", daemon=True).start()
+            except RuntimeError:
+                if threading.main_thread().is_alive():
+                    raise
+                return False
+        return True
+
+    def stand_in(self) -> None:
+        """Does the work that is due, if there is no thread for it."""
+        if not self._has_thread():
+            for _ in range(3):  # an errand begins, and begins another one
+                self.turn(0.0)
+            while self._sockets:
+                self.turn(0.01)
+
+    def finish(self, seconds: float) -> bool:
+        """Waits for the chores, until none has ended for so long. Returns whether all have."""
+        until, fewest = now() + seconds, math.inf
+        while (self._ready or self._chores) and now() < until:
+            if self._has_thread():
+                time.sleep(0.001)
+            else:
+                self.turn(0.01)
+            if not self._ready and len(self._chores) < fewest:
+                until, fewest = now() + seconds, len(self._chores)
+        return not self._chores
+
+    def dismiss(self) -> Steps[None]:
+        """Lets the thread end once it has no errand. Joins the thread if it ends at once."""
+        thread, heard = self._threads.get("own"), Signal()
+        if thread is not None and self._has_thread() and self._turner != threading.get_ident():
+            self._dismissals.append(heard)
+            self._ring()
+            yield Wait(now() + SETTLING, signal=heard)
+            if thread is not self._threads.get("own"):
+                thread.join(SETTLING)
+
+    def _serve(self) -> None:
+        # The thread names itself, because its starter may be interrupted.
+        own = threading.current_thread()
+        while self._threads.setdefault("own", own) is own:
+            if process_id() != self.process:  # under gevent, this goes on in a forked child
+                return
+            self.turn(LOOK)
+            if self._ready:
+                continue
+            heard = [self._dismissals.pop() for _ in range(len(self._dismissals))]
+            self._may_end |= bool(heard)
+            if ends := self._may_end and not self._waiting:
+                self._may_end, self._bell = False, None
+                self._threads.clear()
+            for signal in heard:
+                signal.set()
+            if ends and not self._ready:
+                return
+
+    def turn(self, longest: float) -> None:
+        # While Python finalizes, the thread is gone, and may have kept the lock.
+        with contextlib.nullcontext() if sys.is_finalizing() else self._turning:
+            outer, self._turner = self._turner, threading.get_ident()
+            was_on, IN_BACKGROUND.is_on = getattr(IN_BACKGROUND, "is_on", False), True
+            try:
+                due = self._poll(longest)
+                if process_id() != self.process:
+                    return
+                for errand in due:
+                    self._advance(errand)
+                for _ in range(min(len(self._ready), MOST_READY)):
+                    if self._ready:
+                        self._advance(self._ready[0], is_first=True)
+            finally:
+                self._turner, IN_BACKGROUND.is_on = outer, was_on
+
+    def _poll(self, longest: float) -> list[Errand]:
+        """Waits, and returns the errands whose socket is ready or whose moment has come."""
+        if self._bell is None and self._threads:
+            with contextlib.suppress(OSError):  # no descriptor is left
+                self._bell = Bell()
+        bell, timers = self._bell, self._timers
+        sockets = list(self._sockets.items())
+        waits = [(it, wait.sock.fileno(), wait) for it, wait in sockets if wait.sock is not None]
+        wanted = [(fd, wait.writes) for _, fd, wait in waits if fd >= 0]
+        moments = [wait.due() if fd >= 0 else 0.0 for _, fd, wait in waits]
+        left = min([*moments, timers[0][0] if timers else math.inf]) - now()
+        if self._ready or self._dismissals:
+            left = 0.0
+        if bell is not None:
+            wanted.append((bell.ends[0].fileno(), False))
+        ready = poll_sockets(wanted, max(0.0, min(left, longest, LOOK if bell else BRIEF)))
+        if bell is not None and wanted[-1][0] in ready and process_id() == self.process:
+            with contextlib.suppress(BlockingIOError):
+                bell.ends[0].recv(4096)
+        moment = now()
+        due = [it for it, fd, wait in waits if fd in ready or fd < 0 or wait.due() <= moment]
+        while timers and timers[0][0] <= moment:
+            due += heapq.heappop(timers)[2:]
+        return due
+
+    def _advance(self, errand: Errand, is_first: bool = False) -> None:
+        """The first ready errand becomes a chore before it leaves the queue, for `finish`."""
+        if errand.is_chore:
+            self._chores.add(errand)
+        if is_first:
+            self._ready.popleft()
+        if errand._is_running:
+            self._ready.append(errand)
+            return
+        del self._waiting.pop(errand, [])[2:]
+        self._sockets.pop(errand, None)
+        if (pending := errand.advance()) is None:
+            self._chores.discard(errand)
+            return
+        entry = self._waiting[errand] = [pending.due(), next(self._numbers), errand]
+        if pending.sock is not None:
+            self._sockets[errand] = pending
+        elif entry[0] < math.inf:
+            if len(self._timers) > 2 * len(self._waiting) + MOST_READY:
+                self._timers[:] = sorted(it for it in self._timers if it[2:])
+            heapq.heappush(self._timers, entry)
 
 
 BACKGROUNDS: dict[int, Background] = {}
@@ -120,4 +368,5 @@ BACKGROUNDS: dict[int, Background] = {}
 
 def background() -> Background:
     """The background of this process."""
-    return BACKGROUNDS.get(process_id()) or BACKGROUNDS.setdefault(process_id(), Background())
+    process = process_id()
+    return BACKGROUNDS.get(process) or BACKGROUNDS.setdefault(process, Background())

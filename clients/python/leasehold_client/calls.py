@@ -2,17 +2,26 @@
 
 from __future__ import annotations
 
+import threading
 from collections.abc import Callable, Iterable
 from typing import TYPE_CHECKING, Any
 
+from .background import Errand, background
 from .errors import Invalid, NotAcquired, Unavailable, Unsupported
 from .forks import process_id
 from .holds import Held, HeldAll, Leader
 from .jobs.turns import Turn, without_turn
-from .outer import can_wait_for, holds_around, open_blocks, refuse_nested_job, refuse_nesting
+from .outer import (
+    Closer,
+    can_wait_for,
+    holds_around,
+    open_blocks,
+    refuse_nested_job,
+    refuse_nesting,
+)
 from .process import this_process
-from .steps import Cancel, Pending, Steps, Wait, now, raise_if
-from .way import Grip, Way
+from .steps import Cancel, Pending, Steps, Wait, now, raise_if, running_task, started
+from .way import Way
 from .wishes import (
     DEFAULT_TTL,
     Decision,
@@ -43,12 +52,15 @@ class Calls:
         demand: str | None,
         history: bool | None = None,
         linger: float = 0.0,
+        response_timeout: float | None = None,
     ) -> None:
-        check_times(linger=linger)
+        check_times(linger=linger, response_timeout=response_timeout)
+        if response_timeout == 0:
+            raise ValueError("`response_timeout` is more than 0: a try needs its round trip")
         if history is not None and not isinstance(history, bool):
             raise TypeError(f"`history` is True or False, and not {type(history).__name__}")
         self.addresses, self.token, self.tls = addresses, token, tls
-        self.options = StoreOptions(demand, history, linger or 0.0)
+        self.options = StoreOptions(demand, history, linger or 0.0, response_timeout)
         scheme, colon, rest = addresses[0].strip().partition(":")
         # `host:7600` is the address of a gateway that lacks its scheme.
         is_url = bool(colon) and scheme[:1].isalpha() and not rest.partition("/")[0].isdigit()
@@ -57,9 +69,11 @@ class Calls:
         if self._is_store and (token is not None or tls is not None):
             raise ValueError("`token` and `tls` are for gateways: a store has both in its URL")
         if not self._is_store:
-            from .http.transport import checked_tls
+            from .http.transport import GatewayWay, checked_tls
 
-            self._context = checked_tls(addresses, token, tls)
+            # A finalizer that needs a lock can import nothing.
+            settings = (addresses, token, checked_tls(addresses, token, tls), response_timeout)
+            self._open_gateways: Callable[[], Way] = lambda: GatewayWay(*settings)
             if demand is not None:
                 raise Unsupported("a gateway demands for its clients: `leasehold serve --demand`")
             if history is not None:
@@ -89,9 +103,7 @@ class Calls:
             way = EngineWay(self.addresses[0], self.options)
             self.addresses = (way.engine.url_for_others(self.addresses[0]),)
         else:
-            from .http.transport import GatewayWay
-
-            way = GatewayWay(self.addresses, self.token, self._context)
+            way = self._open_gateways()
         this_process().ways.add(way)
         return way
 
@@ -132,10 +144,7 @@ class Calls:
         wish = LockWish(note or "", bool(shared), slots, units, bool(fail_on_deadlock))
         way, wish = self._ready(key, wish, wait, cancel)
         terms = Terms(float(ttl), owner or None, max_hold, bool(detached))
-        grip = yield from way.acquire(key, wish, terms, wait)
-        if cancel is not None:
-            yield from unless_cancelled(grip, cancel)
-        held = Held(way, key, grip)
+        held = Held(way, key, (yield from way.acquire(key, wish, terms, wait)))
         held._is_detached = detached
         return held
 
@@ -167,11 +176,7 @@ class Calls:
             way, wish = self._ready(key, wish, wait, cancel)
         if not named or len(set(named)) < len(named):
             raise Invalid("give at least one key, and each key once", 422)
-        held = HeldAll(way, named, (yield from way.acquire_all(named, wish, terms, wait)))
-        if cancel is not None and cancel.is_set():
-            yield from held._release()
-            raise_if(cancel)
-        return held
+        return HeldAll(way, named, (yield from way.acquire_all(named, wish, terms, wait)))
 
     def campaign(
         self,
@@ -188,9 +193,7 @@ class Calls:
         wish = LockWish(note or "", fail_on_deadlock=bool(fail_on_deadlock))
         way, wish = self._ready(key, wish, wait, cancel)
         terms = Terms(float(ttl), owner or None, max_hold, False)
-        grip = yield from way.campaign(key, wish, terms, wait)
-        yield from unless_cancelled(grip, cancel)
-        return Leader(way, key, grip)
+        return Leader(way, key, (yield from way.campaign(key, wish, terms, wait)))
 
     def begin(
         self,
@@ -225,7 +228,6 @@ class Calls:
         if isinstance(begun, dict):
             without_turn(key, begun, on_skip)
             return None
-        yield from unless_cancelled(begun, cancel)
         return Turn(way, key, begun, cancel, migration)
 
     def adopt(self, key: str, token: str) -> Steps[Held]:
@@ -263,22 +265,37 @@ class Calls:
         check_times(at=at, since=since)
         return self.about(key).history(key, at, since)
 
-    def close(self) -> Steps[None]:
+    def close(self, is_blocking: bool) -> Steps[None]:
+        """A blocking caller does the work itself, because the hub of gevent can start no thread."""
         way = self.way()
-        holds: list[Any] = [it for it in list(this_process().holds) if it._way is way]
-        for hold in holds:
-            hold._recall()
-        loop, until = (yield Pending()), now() + STOPPING
-        for hold in holds:
-            while can_wait_for(hold, loop) and now() < until:
-                yield Wait(now() + 0.005)
-        for hold in holds:
-            yield from hold._release()
-        yield from way.close()
+        holds = [it for it in list(this_process().holds.values()) if it._way is way]
+        closers: list[Closer] = []
+        rest = Errand(end_client(way, holds, closers), lasts=True)
+        try:
+            for hold in holds:
+                hold._recall()
+            if not is_blocking:
+                rest.abandon()
+            loop = yield Pending()
+            closers.append(Closer(threading.current_thread(), running_task(), loop))
+            if is_blocking:
+                yield from end_client(way, holds, closers)
+            else:
+                yield rest
+        except BaseException:
+            rest.abandon()
+            raise
+        yield from background().dismiss()
 
 
-def unless_cancelled(grip: Grip, cancel: Cancel | None) -> Steps[None]:
-    """Gives back a grant that came too late for its caller."""
-    if cancel is not None and cancel.is_set():
-        yield from grip.release()
-        raise_if(cancel)
+def end_client(way: Way, holds: list[Any], closers: list[Closer]) -> Steps[None]:
+    """`closers` is empty until somebody waits for the end."""
+    until = now() + STOPPING
+    for hold in holds:
+        hold._recall()
+    for hold in holds:
+        while can_wait_for(hold, next(iter(closers), None)) and now() < until:
+            yield Wait(now() + 0.005)
+    for releasing in [started(hold._release()) for hold in holds]:
+        yield from releasing
+    yield from way.close()

@@ -6,14 +6,17 @@ import threading
 from collections.abc import Awaitable, Callable, Iterable
 from typing import TYPE_CHECKING, Any, Literal, TypeVar, cast
 
-from .blocks import Block, Stream, refuse_cancel, run_for_caller
+from .blocks import Block, Stream, refuse_cancel
 from .calls import Calls
-from .drivers import run, run_async
+from .claims import take_hold, take_hold_async
+from .drivers import eager, run, run_async
 from .engine import default_store
 from .holds import Held, HeldAll, Leader
 from .jobs.turns import Turn
+from .logs import log_writer
 from .mutex import Mutex
 from .shapes import History, JobStatus, Line, Party
+from .steps import Steps
 from .wishes import (
     DEFAULT_TTL,
     Decision,
@@ -47,6 +50,9 @@ class Client:
     keeps the last holds and runs of this client. With `linger`, the client keeps a released lock
     for so many seconds, so that its next lock needs no request, and others wait longer.
 
+    After the end of a limited wait, a call raises Unavailable once the store or a gateway has been
+    silent for `response_timeout` seconds: by default 1, and 3 until its first answer.
+
     For addresses with https, `tls` can have an authority or a certificate of your own.
     """
 
@@ -58,6 +64,7 @@ class Client:
         demand: str | Iterable[str] | None = None,
         history: bool | None = None,
         linger: float = 0.0,
+        response_timeout: float | None = None,
     ) -> None:
         if not gateways:
             raise ValueError(
@@ -71,7 +78,7 @@ class Client:
             )
         if demand is not None and not isinstance(demand, str):
             demand = ",".join(demand)
-        self._calls = Calls(gateways, token, tls, demand or None, history, linger)
+        self._calls = Calls(gateways, token, tls, demand or None, history, linger, response_timeout)
 
     @classmethod
     def default(
@@ -80,17 +87,23 @@ class Client:
         demand: str | Iterable[str] | None = None,
         history: bool | None = None,
         linger: float = 0.0,
+        response_timeout: float | None = None,
     ) -> Client:
         """A client of the store that `leasehold run` uses: the embedded store of this user, unless
         LEASEHOLD_STORE or the configuration file names another. Needs the native package."""
-        return cls(default_store(), demand=demand, history=history, linger=linger)
+        options: dict[str, Any] = {"demand": demand, "history": history, "linger": linger}
+        if response_timeout is not None:  # a subclass may not know it
+            options["response_timeout"] = response_timeout
+        return cls(default_store(), **options)
 
     def __getstate__(self) -> dict[str, Any]:
         """The settings, with the password or the token. Holds stay in their process."""
         calls = self._calls
         if calls.tls is not None:
             raise TypeError("an SSLContext cannot be pickled: make the client in the worker")
-        return {**vars(self), "_calls": (calls.addresses, calls.token, None, *calls.options)}
+        # A worker with an earlier release does not know the last option.
+        options = calls.options if calls.options.response_timeout else calls.options[:-1]
+        return {**vars(self), "_calls": (calls.addresses, calls.token, None, *options)}
 
     def __setstate__(self, state: dict[str, Any]) -> None:
         settings = state["_calls"]
@@ -103,11 +116,13 @@ class Client:
         The holds are lost first, so their blocks are cancelled or get Lost. Blocks of other threads
         and tasks have three seconds to end, and a job that finishes in this time is recorded. Then
         all holds are released."""
-        run(self._calls.close(), None, True)
+        run(self._calls.close(True))
+        log_writer().finish(1.0)
 
-    async def close_async(self) -> None:
-        """`close` for asyncio."""
-        await run_async(self._calls.close(), True)
+    @eager
+    def close_async(self) -> Steps[None]:
+        """`close` for asyncio. It begins with this call, and not with its `await`."""
+        return self._calls.close(False)
 
     def lock(self, key: str, **options: Unpack[LockOptions]) -> Block[Held]:
         """Holds the lock for a `with` block. The options are those of `acquire`.
@@ -194,41 +209,41 @@ class Client:
             detached=detached,
             fail_on_deadlock=fail_on_deadlock,
         )
-        return run_for_caller(steps, cancel)
+        return take_hold(steps, cancel)
 
     async def acquire_async(self, key: str, **options: Unpack[LockOptions]) -> Held:
         """`acquire` for asyncio."""
         refuse_cancel(options)
-        return await run_async(self._calls.acquire(key, **options))
+        return await take_hold_async(self._calls.acquire(key, **options))
 
     def try_acquire(self, key: str, **options: Unpack[LockOptions]) -> Held | None:
         """Like `acquire`, but returns None if the lock is not free. `wait` is 0 by default. Trouble
         with the store is still an exception."""
-        return run_for_caller(self._calls.try_acquire(key, **options), options.get("cancel"))
+        return take_hold(self._calls.try_acquire(key, **options), options.get("cancel"))
 
     async def try_acquire_async(self, key: str, **options: Unpack[LockOptions]) -> Held | None:
         """`try_acquire` for asyncio."""
         refuse_cancel(options)
-        return await run_async(self._calls.try_acquire(key, **options))
+        return await take_hold_async(self._calls.try_acquire(key, **options))
 
     def acquire_all(self, keys: Iterable[str], **options: Unpack[LockOptions]) -> HeldAll:
         """Takes several locks, all or none. The options are those of `acquire`."""
-        return run_for_caller(self._calls.acquire_all(keys, **options), options.get("cancel"))
+        return take_hold(self._calls.acquire_all(keys, **options), options.get("cancel"))
 
     async def acquire_all_async(
         self, keys: Iterable[str], **options: Unpack[LockOptions]
     ) -> HeldAll:
         """`acquire_all` for asyncio."""
         refuse_cancel(options)
-        return await run_async(self._calls.acquire_all(keys, **options))
+        return await take_hold_async(self._calls.acquire_all(keys, **options))
 
     def adopt(self, key: str, token: str) -> Held:
         """Goes on with the hold of a token from `Held.detach`. Raises Lost if it has ended."""
-        return run_for_caller(self._calls.adopt(key, token), None)
+        return take_hold(self._calls.adopt(key, token), None)
 
     async def adopt_async(self, key: str, token: str) -> Held:
         """`adopt` for asyncio."""
-        return await run_async(self._calls.adopt(key, token))
+        return await take_hold_async(self._calls.adopt(key, token))
 
     def is_locked(self, key: str) -> bool:
         """Whether anybody holds the key. The answer may be old at once, so only show it."""
@@ -307,14 +322,14 @@ class Client:
             max_hold=max_hold,
             fail_on_deadlock=fail_on_deadlock,
         )
-        return run_for_caller(steps, cancel)
+        return take_hold(steps, cancel)
 
     async def campaign_async(
         self, key: str, note: str = "", **options: Unpack[HoldOptions]
     ) -> Leader:
         """`campaign` for asyncio."""
         refuse_cancel(options)
-        return await run_async(self._calls.campaign(key, note, **options))
+        return await take_hold_async(self._calls.campaign(key, note, **options))
 
     def leader(self, key: str) -> Party | None:
         """The present leader: a dict with `fence` (its term), `owner` and `note`, or None."""
@@ -452,12 +467,12 @@ class Client:
             alarm_after=alarm_after,
             on_skip=on_skip,
         )
-        return run_for_caller(steps, cancel)
+        return take_hold(steps, cancel)
 
     async def begin_async(self, key: str, **options: Unpack[JobOptions]) -> Turn | None:
         """`begin` for asyncio."""
         refuse_cancel(options)
-        return await run_async(self._calls.begin(key, **options))
+        return await take_hold_async(self._calls.begin(key, **options))
 
     def jobs(self, prefix: str = "") -> list[JobStatus]:
         """The jobs whose keys begin with `prefix`, each with its last run, its `health` and its

@@ -1,37 +1,43 @@
 """Carries out steps in a thread or in a task.
 
-If the caller is interrupted, its exception comes out at once. The steps get `Abandoned`, and tidy
-up in the background. Steps that end a hold are `shielded`: they go on there as they are.
+If the caller is interrupted, its exception comes out at once, and what it waited for is abandoned.
+The engine or the background then withdraws a claim, or finishes the end of a hold.
 """
 
 from __future__ import annotations
 
-import contextlib
-from typing import Any
+import types
+from collections.abc import Callable, Coroutine
+from typing import TYPE_CHECKING, Any, cast
 
-from .background import background
 from .errors import Error, Unsupported
-from .forks import process_id
-from .steps import Abandoned, Cancel, Pending, Result, Steps, running_task
+from .steps import Cancel, Pending, Result, Steps, running_task, started
+
+if TYPE_CHECKING:
+    from typing_extensions import ParamSpec
+
+    Passed = ParamSpec("Passed")
 
 
-def run(steps: Steps[Result], cancel: Cancel | None = None, shielded: bool = False) -> Result:
-    process = process_id()
+def run(
+    steps: Steps[Result], cancel: Cancel | None = None, pending: Pending | None = None
+) -> Result:
+    """`pending` is what the steps wait for, if they have begun."""
     try:
-        pending = next(steps)
+        pending = pending or next(steps)
         while True:
             try:
                 result = pending.block(cancel)
             except Error as error:
                 pending = steps.throw(error)
-            except BaseException:
-                abandon(steps, pending, shielded, process)
-                raise
             else:
                 pending = steps.send(result)
     except StopIteration as end:
         outcome: Result = end.value
         return outcome
+    except BaseException:
+        abandon(steps, pending)
+        raise
 
 
 def need_asyncio() -> Any:
@@ -44,34 +50,69 @@ def need_asyncio() -> Any:
     return task
 
 
-async def run_async(steps: Steps[Result], shielded: bool = False, task: Any = None) -> Result:
+async def run_async(
+    steps: Steps[Result], task: Any = None, pending: Pending | None = None
+) -> Result:
     """A caller that knows its `task` saves a system call."""
-    loop, process = (task or need_asyncio()).get_loop(), process_id()
     try:
-        pending = next(steps)
+        loop = (task or need_asyncio()).get_loop()
+        pending = pending or next(steps)
         while True:
             try:
                 result = await pending.wait(loop)
             except Error as error:
                 pending = steps.throw(error)
-            except BaseException:
-                abandon(steps, pending, shielded, process)
-                raise
             else:
                 pending = steps.send(result)
     except StopIteration as end:
         outcome: Result = end.value
         return outcome
+    except BaseException:
+        abandon(steps, pending)
+        raise
 
 
-def abandon(steps: Steps[Any], pending: Pending, shielded: bool, process: int) -> None:
-    if process != process_id():  # the claims belong to the parent
-        return
-    if not shielded:
-        try:
-            pending = steps.throw(Abandoned())
-        except (Abandoned, StopIteration, Error):
-            return
-    background().add(steps, pending)
-    with contextlib.suppress(RuntimeError):  # without a thread, the TTL tidies up
-        background().start()
+def abandon(steps: Steps[Any], pending: Pending | None) -> None:
+    if pending is not None:
+        pending.abandon()
+    steps.close()  # a traceback may keep them for long
+
+
+class EagerMethod:
+    """A coroutine function whose steps begin with the call. asyncio never starts the coroutine of
+    a task that is cancelled early, so `async def` could not end a hold.
+
+    It passes for a function from `async def`, because frameworks and mocks look for one."""
+
+    __code__ = run_async.__code__
+    __defaults__ = __kwdefaults__ = None
+
+    def __init__(self, make: Callable[..., Steps[Any]]) -> None:
+        self._make = make
+        for name in ("__module__", "__name__", "__qualname__", "__doc__"):
+            setattr(self, name, getattr(make, name))
+
+    @property  # type: ignore[misc]
+    def __class__(self) -> type:
+        return types.FunctionType
+
+    @property
+    def __signature__(self) -> Any:
+        import inspect
+
+        return inspect.signature(self._make).replace(return_annotation=inspect.Signature.empty)
+
+    def __get__(self, instance: object, owner: type | None = None) -> Any:
+        return self if instance is None else types.MethodType(self, instance)
+
+    def __call__(self, *arguments: Any, **options: Any) -> Coroutine[Any, Any, Any]:
+        return run_async(started(self._make(*arguments, **options)))
+
+    def lazily(self, *arguments: Any) -> Coroutine[Any, Any, Any]:
+        """For a caller that awaits the result at once."""
+        return run_async(self._make(*arguments))
+
+
+def eager(make: Callable[Passed, Steps[Result]]) -> Callable[Passed, Coroutine[Any, Any, Result]]:
+    """A decorator for the async methods that end holds."""
+    return cast("Callable[Passed, Coroutine[Any, Any, Result]]", EagerMethod(make))

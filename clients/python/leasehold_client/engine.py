@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import contextlib
+import functools
 import itertools
 import math
 import operator
@@ -25,6 +27,7 @@ from .errors import (
 )
 from .forks import process_id
 from .green import SPAWNERS, Hub, green_hub
+from .logs import log_writer
 from .process import may_be_terminated, this_process
 from .steps import LOOK, PIECE, Cancel, Pending, Steps, now, raise_if
 from .version import __version__
@@ -65,13 +68,18 @@ def native_module() -> Any:
             f"leasehold-native has the version {module.VERSION}, and the client {__version__}: "
             f"pip install 'leasehold-client[native]=={__version__}', and start the program again"
         )
-    # Each interpreter of a process has its own client, and all share the extension module.
+    # Each interpreter of a process has its own client, and they may share the extension module.
     leasehold_native.error_of = error_of
     process = this_process()
     if process.ending_thread is None:
         is_verbose = "logging" in sys.modules and logger().isEnabledFor(10)
-        module.connect(id(sys), tell_line, is_verbose)
+        if leasehold_native.INTERPRETER and module not in RELAYS:
+            RELAYS[module] = Relay()
+        relay = RELAYS.get(module)
+        module.connect(id(sys), tell_line if relay is None else relay.put, is_verbose)
         process.last_words[module] = lambda: module.disconnect(id(sys))
+        if relay is not None:
+            process.last_words[relay] = relay.end
     return module
 
 
@@ -92,8 +100,43 @@ def tell(call: Callable[[], object]) -> None:
         spawn(call)
 
 
-def tell_line(level: int, line: str) -> None:
-    tell(lambda: logger().log(level, line))
+def tell_line(line: tuple[int, str]) -> None:
+    tell(lambda: logger().log(*line))
+
+
+class Relay:
+    """Brings the losses and the log lines of the engine into a sub-interpreter. The threads of the
+    engine belong to the main interpreter, whose caches know other types under the same numbers. So
+    they only call `put`, which runs no code of Python."""
+
+    def __init__(self) -> None:
+        import queue
+
+        self._queue: queue.SimpleQueue[Any] = queue.SimpleQueue()
+        self.put = self._queue.put
+        self._thread = threading.Thread(target=self._serve, name="leasehold-relay", daemon=True)
+
+    def start(self) -> None:
+        """The first request calls this. uWSGI forks before it, and no thread survives a fork."""
+        if self._thread.ident is None:
+            with contextlib.suppress(RuntimeError):  # `check` does not depend on it
+                self._thread.start()
+
+    def _serve(self) -> None:
+        while (news := self._queue.get()) is not None:
+            if callable(news):
+                news()
+            else:  # a handler may block
+                log_writer().add((news[0], news[1], (), None))
+
+    def end(self) -> None:
+        self.put(None)
+        if self._thread.is_alive():
+            self._thread.join(1.0)
+
+
+#: For each copy of the extension module in a sub-interpreter.
+RELAYS: dict[Any, Relay] = {}
 
 
 class Ringing:
@@ -123,17 +166,32 @@ class EngineCall(Pending):
 
     def __init__(self, module: Any, call: _native.Call) -> None:
         self._module, self._call = module, call
+        self._result: Any = None
+
+    def abandon(self) -> None:
+        """A hold that an exception cuts off before `_result` is dropped, and so released."""
+        self._call.abandon()
+        result, self._result = self._result, None
+        for hold in result if type(result) is list else [result]:
+            if type(hold) is self._module.Hold and self._module.works_in() == os.getpid():
+                hold.release().abandon()
+
+    def _poll(self, ringing: Ringing, number: int) -> bool:
+        self._result = self._call.poll(ringing.bell, number)
+        return self._result is not ...
 
     def block(self, cancel: Cancel | None) -> Any:
         if (hub := green_hub()) is not None:
             return self._switch(hub, cancel)
         piece = PIECE
-        while (result := self._call.wait(piece)) is ...:
+        while True:
+            self._result = self._call.wait(piece)
+            if self._result is not ...:
+                return self._result
             raise_if(cancel)
             # Only the main thread handles signals, and thousands of others may wait.
             if cancel is None and threading.current_thread() is not threading.main_thread():
                 piece = LOOK
-        return result
 
     async def wait(self, loop: Any) -> Any:
         ringing = RINGING.get(loop, {}).get(self._module)
@@ -142,7 +200,7 @@ class EngineCall(Pending):
             loop.add_reader(ringing.bell.fileno(), ringing.ring)
         number = next(NUMBERS)
         try:
-            while (result := self._call.poll(ringing.bell, number)) is ...:
+            while not self._poll(ringing, number):
                 woken = loop.create_future()
                 ringing.waiting[number] = woken
                 await woken
@@ -150,9 +208,9 @@ class EngineCall(Pending):
             ringing.waiting.pop(number, None)
         # Only a release returns True. It may have woken the next task, which then runs a turn of
         # the loop sooner.
-        if result is True and ringing.waiting:
+        if self._result is True and ringing.waiting:
             ringing.ring()
-        return result
+        return self._result
 
     def _switch(self, hub: Hub, cancel: Cancel | None) -> Any:
         """Lets other green threads run during the wait."""
@@ -161,14 +219,14 @@ class EngineCall(Pending):
             ringing = RINGING.setdefault(hub.own, {})[self._module] = Ringing(self._module)
             ringing.stop = hub.on_readable(ringing.bell.fileno(), ringing.ring)
         try:
-            while (result := self._call.poll(ringing.bell, number)) is ...:
+            while not self._poll(ringing, number):
                 woken = hub.future()
                 ringing.waiting[number] = woken
                 woken.wait(LOOK if cancel is None else PIECE)
                 raise_if(cancel)
         finally:
             ringing.waiting.pop(number, None)
-        return result
+        return self._result
 
     def look(self, wake: Callable[[], None]) -> Any:
         unheard = RINGING.setdefault(EngineCall, {})
@@ -176,7 +234,8 @@ class EngineCall(Pending):
             self._module, Ringing(self._module)
         )
         ringing.ring()
-        return self._call.poll(ringing.bell, 0)
+        self._poll(ringing, 0)
+        return self._result
 
     def due(self) -> float:
         return now() + 0.001
@@ -211,26 +270,37 @@ class EngineWay:
 
     def __init__(self, url: str, options: StoreOptions) -> None:
         self.module = native_module()
-        demand, history, linger = options
-        if linger and may_be_terminated():
-            linger = 0.0
+        self.relay = RELAYS.get(self.module)
+        self._options = options._replace(linger=0.0) if may_be_terminated() else options
+        self._url = url
+        self._engines: dict[str, _native.Engine] = {}
         try:
-            self.engine: _native.Engine = self.module.Engine(url, demand, bool(history), linger)
+            self.name = self.engine.url_for_others(url)
         except Invalid as error:
             raise ValueError(str(error)) from None
-        self.name = self.engine.url_for_others(url)
+        if self.name != url:  # the path of a file may be relative
+            self._url = self.name + "".join(url.partition("?")[1:])
+
+    @property
+    def engine(self) -> _native.Engine:
+        """`close` drops it, and so ends its connections."""
+        if (engine := self._engines.get("open")) is None:
+            demand, history, *times = self._options
+            opened = self.module.Engine(self._url, demand, bool(history), *times)
+            engine = self._engines.setdefault("open", opened)
+        return engine
 
     def call(self, make: Callable[..., _native.Call], *arguments: Any) -> Steps[Any]:
+        if self.relay is not None:
+            self.relay.start()
         try:
             call = make(*arguments)
         except (OverflowError, TypeError) as error:
             raise bad_option(error) from None
         try:
             result = yield EngineCall(self.module, call)
-        except BaseException as error:
-            call.cancel()
-            if isinstance(error, Error):
-                this_process().stop_if_ending()
+        except Error as error:
+            this_process().stop_if_ending()
             if type(error) is NotAcquired and isinstance(arguments[0], str):
                 # A claim has its key first, and its wait last.
                 raise not_acquired(arguments[0], arguments[-1], error.answer) from None
@@ -295,11 +365,15 @@ class EngineWay:
 
     def refuse_claims(self) -> None:
         self.has_ended = True
-        self.engine.refuse_claims()
+        if self._engines:
+            self.engine.refuse_claims()
 
     def close(self) -> Steps[None]:
-        if self.module.works_in() == os.getpid():  # otherwise it would start the thread
+        # Otherwise it would start the thread.
+        if self._engines and self.module.works_in() == os.getpid():
             yield from self.call(self.engine.close)
+            if not self.has_ended and not self.name.startswith("memory:"):  # its data would end
+                self._engines.clear()
 
 
 class EngineFeed:
@@ -322,7 +396,8 @@ class EngineGrip:
     def watch(self, on_loss: Callable[[], object]) -> None:
         if not self._is_watched:
             self._is_watched = True
-            self._hold.watch(lambda: tell(on_loss))
+            relay = self._way.relay
+            self._hold.watch(functools.partial(tell if relay is None else relay.put, on_loss))
 
     def release(self) -> Steps[bool]:
         return self._way.call(self._hold.release)

@@ -1,10 +1,11 @@
-"""The event loops of gevent and eventlet, for the native engine."""
+"""The event loops of gevent and eventlet, for waits that they would not notice."""
 
 from __future__ import annotations
 
 import collections
 import os
 import sys
+import threading
 from collections.abc import Callable
 from typing import Any, Protocol
 
@@ -110,3 +111,10 @@ def green_hub() -> Hub | None:
             hub = EventletHub()
             return None if eventlet.getcurrent() is hub.own.greenlet else hub
     return None
+
+
+def hub_beside_threads() -> Hub | None:
+    """The hub, if a wait for a lock of `threading` would block it."""
+    if "gevent" not in sys.modules and "eventlet" not in sys.modules:
+        return None
+    return green_hub() if type(threading.Lock()).__module__ == "_thread" else None

@@ -2,20 +2,21 @@
 
 from __future__ import annotations
 
+import sys
 import threading
 import weakref
 from collections.abc import Callable
 from types import TracebackType
 from typing import Any, TypeVar
 
-from .drivers import abandon, need_asyncio, run, run_async
+from .drivers import eager, need_asyncio, run, run_async
 from .errors import Cancelled, Error, Invalid, Lost
 from .forks import process_id
 from .outer import caller, note_block
 from .process import this_process
-from .statements import statement_of, watched
-from .steps import Pending, Steps, call_soon, running_task
-from .way import Grip, Way
+from .statements import Statement, statement_of, watched
+from .steps import Result, Steps, call_soon, running_task, started
+from .way import Grip, Way, release_all
 
 Hold = TypeVar("Hold", bound="Held")
 
@@ -34,7 +35,8 @@ class Held:
     #: The thread or task whose block has the hold.
     _runner: weakref.ref[Any] | None = None
     #: Calls back if the `with` statement ends before the hold.
-    _statement: weakref.ref[Any] | None = None
+    _statement: object = None
+    _is_weak = False
     _is_detached = False
     _interruption: Interruption | None = None
 
@@ -44,9 +46,6 @@ class Held:
         self.fence: int = grip.fence
         keeper = self._keeper = this_process()
         self._way, self._grip, self._process = way, grip, keeper.id
-        keeper.keep(self)
-        if keeper.ending_thread is not None:
-            keeper.stop_if_ending()
 
     def __repr__(self) -> str:
         return f"<{type(self).__name__} {self.key!r}, fence {self.fence}>"
@@ -55,9 +54,13 @@ class Held:
         raise TypeError("a hold belongs to its process: pass on the token of `detach()`")
 
     def __enter__(self: Hold) -> Hold:
-        self._end_with(statement_of(self), self._abandon)
-        self._enter(caller(), None)
-        return self
+        try:
+            self._end_with(statement_of(self))
+            self._enter(caller(), None)
+            return self
+        except BaseException:
+            self._abandon()
+            raise
 
     @watched
     def __exit__(
@@ -66,31 +69,25 @@ class Held:
         error: BaseException | None,
         traceback: TracebackType | None,
     ) -> None:
-        run(self._leave(error), None, True)
+        run(self._leave(error))
 
     async def __aenter__(self: Hold) -> Hold:
         statement, task = statement_of(self), need_asyncio()
-        self._end_with(statement, self._abandon)
+        self._end_with(statement)
         if not self._is_over():
             self._interrupt_on_loss(task, None)
         self._enter(task, None)
         return self
 
     @watched
-    async def __aexit__(
+    @eager
+    def __aexit__(
         self,
         kind: type[BaseException] | None,
         error: BaseException | None,
         traceback: TracebackType | None,
-    ) -> None:
-        interruption, self._interruption = self._interruption, None
-        self._may_have_heard |= interruption is not None and interruption.has_cancelled
-        is_lost = interruption is not None and interruption.end(error)
-        self._was_cancelled = interruption is not None and interruption.is_cancelled_by_others()
-        await run_async(self._leave(error), True)
-        if is_lost:
-            self._keeper.stop_if_ending()
-            raise Lost(f"the lock on {self.key!r} is lost") from error
+    ) -> Steps[None]:
+        return self._leave_task(error)
 
     @property
     def lost(self) -> threading.Event:
@@ -139,11 +136,16 @@ class Held:
 
         In a forked child this does nothing, because the lock belongs to the parent.
         """
-        return run(self._release(), None, True)
+        try:
+            return run(self._release())
+        except BaseException:
+            self._abandon()
+            raise
 
-    async def release_async(self) -> bool:
-        """`release` for asyncio."""
-        return await run_async(self._release(), True)
+    @eager
+    def release_async(self) -> Steps[bool]:
+        """`release` for asyncio. The release begins with this call, and not with its `await`."""
+        return self._release()
 
     def detach(self) -> str:
         """Stops the renewals of a hold that was taken with `detached=True`, and returns a secret
@@ -151,8 +153,7 @@ class Held:
         self.check()
         if not self._is_detached:
             raise Invalid(f"take the lock on {self.key!r} with `detached=True` to hand it over")
-        self._forget()
-        return run(self._grip.detach())
+        return run(self._end_by(self._grip.detach()))
 
     def _is_over(self) -> bool:
         """Whether there is nothing to end: it was released, or belongs to the parent of a fork."""
@@ -161,19 +162,45 @@ class Held:
     def _is_lost(self) -> bool:
         return self._is_recalled or (self.remaining() <= 0.0 and not self._is_released)
 
+    def _keep(self) -> None:
+        """Lets the process keep the hold, whether or not the program refers to it."""
+        self._is_weak = False
+        if not self._is_over():
+            self._keeper.keep(self)
+            self._keeper.stop_if_ending()
+
+    def _keep_weakly(self) -> None:
+        """Lets the hold end with this object, because it may never reach the program's code."""
+        if not self._is_over():
+            self._is_weak = True
+            self._keeper.keep(WeakHold(self))
+
     def _forget(self) -> None:
-        self._is_released, self._statement = True, None
-        self._keeper.holds.discard(self)
+        self._is_released, self._statement, self._is_weak = True, None, False
+        self._keeper.holds.pop(self._grip, None)
 
-    def _end_with(self, statement: weakref.ref[Any] | None, end: Callable[[Any], None]) -> None:
+    def _end_with(self, statement: Statement | None) -> None:
         if statement is not None and not self._is_released:
-            self._statement = weakref.ref(statement(), end)
+            self._statement = statement(self._abandon)
+        if self._is_weak:
+            self._keep()
 
-    def _abandon(self, _statement: object = None) -> None:
-        """Releases in the background, after an exception has cut off the end of the block."""
-        if self._keeper.ending_thread is None:
+    def _end_by(self, steps: Steps[Result]) -> Steps[Result]:
+        """Each end of the hold passes here, so that an exception cannot leave it half done."""
+        try:
             self._forget()
-            abandon(self._grip.release(), Pending(), True, self._process)
+            return (yield from steps)
+        except Error:
+            raise
+        except BaseException:
+            self._abandon()
+            raise
+
+    def _abandon(self, _reference: object = None) -> None:
+        """Releases without a wait, unless another end has begun."""
+        if process_id() == self._process and not sys.is_finalizing():
+            self._forget()
+            started(self._grip.release())
 
     def _lose(self) -> None:
         if not self._is_over():
@@ -213,12 +240,10 @@ class Held:
     def _release(self) -> Steps[bool]:
         if self._is_over():
             return False
-        self._forget()
-        return (yield from self._grip.release()) and not self._is_recalled
+        return (yield from self._end_by(self._grip.release())) and not self._is_recalled
 
     def _leave(self, error: BaseException | None) -> Steps[None]:
         """Ends the hold after its block."""
-        was_released = self._is_released
         try:
             yield from self._finish(error)
         except (Error, Cancelled):
@@ -226,11 +251,21 @@ class Held:
             self._keeper.stop_if_ending()
             raise
         except BaseException:
-            if not was_released:
-                self._abandon()
+            self._abandon()
             raise
         finally:
             self._runner = None
+
+    def _leave_task(self, error: BaseException | None) -> Steps[None]:
+        """Ends the hold after its `async with` block."""
+        interruption, self._interruption = self._interruption, None
+        self._may_have_heard |= interruption is not None and interruption.has_cancelled
+        is_lost = interruption is not None and interruption.end(error)
+        self._was_cancelled = interruption is not None and interruption.is_cancelled_by_others()
+        yield from self._leave(error)
+        if is_lost:
+            self._keeper.stop_if_ending()
+            raise Lost(f"the lock on {self.key!r} is lost") from error
 
     def _finish(self, error: BaseException | None) -> Steps[None]:
         if self._is_recalled and process_id() == self._process:
@@ -239,9 +274,30 @@ class Held:
             if error is None:
                 raise self._recall_error()
         elif not self._is_over():
-            self._forget()
-            if not (yield from self._grip.release()) and error is None:
+            if not (yield from self._end_by(self._grip.release())) and error is None:
                 raise Lost(f"the lock on {self.key!r} was lost before the end of its block")
+
+
+class WeakHold:
+    """Stands for a hold in its process, and releases the hold when the program drops it."""
+
+    def __init__(self, held: Held) -> None:
+        self._way, self._grip, self._runner = held._way, held._grip, held._runner
+        grip, keeper = held._grip, held._keeper
+
+        def release(_reference: object) -> None:
+            if process_id() == keeper.id and not sys.is_finalizing():
+                keeper.holds.pop(grip, None)
+                started(grip.release())
+
+        self._held = weakref.ref(held, release)
+
+    def _recall(self) -> None:
+        if (held := self._held()) is not None:
+            held._recall()
+
+    def _release(self) -> Steps[bool]:
+        return self._grip.release() if (held := self._held()) is None else held._release()
 
 
 class LossEvent(threading.Event):
@@ -330,10 +386,7 @@ class Grips(Grip):
             grip.watch(on_loss)
 
     def release(self) -> Steps[bool]:
-        ours = True
-        for grip in self._grips:
-            ours &= yield from grip.release()
-        return ours
+        return release_all(self._grips)
 
     def end(self, ok: bool, code: int | None) -> Steps[None]:
         raise TypeError("several locks are not a job")

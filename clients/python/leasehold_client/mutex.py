@@ -2,16 +2,61 @@
 
 from __future__ import annotations
 
+import itertools
+import operator
 import threading
 from types import TracebackType
-from typing import Any
+from typing import Any, cast
 
 from .calls import Calls
+from .claims import Awaited, Claim
 from .drivers import run
 from .forks import process_id
 from .holds import Held
+from .outer import caller
 from .statements import statement_of, watched
 from .steps import now
+
+
+class MutexClaim(Claim):
+    """A claim behind the lock of the threads that share a mutex.
+
+    Iterators lock and unlock it. No signal handler runs inside them, so the claim always knows
+    whether it has the lock, and unlocks once."""
+
+    is_over = False
+    #: Calls back if the `with` statement ends before the claim.
+    statement: object = None
+
+    def __init__(self, lock: threading.Lock) -> None:
+        self._lock = lock
+        self._got: list[bool] = []
+        self._unlock = map(operator.methodcaller("release"), itertools.compress([lock], self._got))
+
+    def lock(self, blocking: bool, timeout: float) -> bool:
+        self._got.extend(map(self._lock.acquire, [blocking], [timeout]))
+        return self._got[0]
+
+    def unlock(self) -> None:
+        self.is_over = True
+        next(self._unlock, None)
+        self.statement = None
+
+    def end(self, error: BaseException | None) -> None:
+        try:
+            self.is_over = True
+            run(self.held._leave(error))
+            self.unlock()
+        except BaseException:
+            self.abandon()
+            raise
+
+    def abandon(self, _statement: object = None) -> None:
+        super().abandon()
+        self.unlock()
+
+    def doubt(self, loop: Any) -> None:
+        """The mutex has the hold, and any thread may release it."""
 
 
 class Mutex:
@@ -21,50 +66,54 @@ class Mutex:
     def __init__(self, calls: Calls, key: str, options: Any) -> None:
         self.key, self._calls, self._options = key, calls, options
         # After a loss, the store would admit a second thread, whose hold the first would release.
-        self._turns: dict[int, threading.Lock] = {}
-        self._holds: dict[int, Held] = {}
+        self._locks: dict[int, threading.Lock] = {}
+        self._claims: dict[int, MutexClaim] = {}
 
     @property
     def held(self) -> Held | None:
         """The present hold of this object, with its `fence` and its `check`."""
-        return self._holds.get(process_id())
+        return None if (claim := self._present()) is None else cast("Held", claim.held)
 
     def acquire(self, blocking: bool = True, timeout: float = -1) -> bool:
         """Returns whether the lock was taken. Trouble with the store is an exception."""
-        process = process_id()
-        turn, begun = self._turns.setdefault(process, threading.Lock()), now()
-        if not turn.acquire(blocking, timeout):
-            return False
-        wait = None if blocking and timeout < 0 else max(0.0, begun + timeout - now())
+        claim = self._new_claim()
         try:
-            held = run(self._calls.try_acquire(self.key, wait=wait, **self._options))
+            awaited = Awaited.of_this_thread(None)
+            if (is_taken := self._take(claim, blocking, timeout)) and awaited is not None:
+                awaited.follow(claim, True)
+            return is_taken
         except BaseException:
-            turn.release()
+            claim.abandon()
             raise
-        if held is None:
-            turn.release()
-            return False
-        self._holds[process] = held
-        return True
 
     def release(self) -> None:
         """Raises Lost if the lock was lost meanwhile, and RuntimeError if it was not taken."""
-        self._end(None)
+        claim: Any = ...
+        try:
+            if (claim := self._present()) is not None:
+                claim.end(None)
+                return
+        except BaseException:
+            if (claim := self._present() if claim is ... else claim) is not None:
+                claim.abandon()
+            raise
+        raise self._not_taken()
 
     def locked(self) -> bool:
         """Whether this object has the lock, or any process holds the key."""
         return self.held is not None or run(self._calls.is_locked(self.key))
 
     def __enter__(self) -> Held:
-        statement, process = statement_of(self), process_id()
-        self.acquire()
-        held = self._holds[process]
+        statement, claim = statement_of(self), self._new_claim()
         try:
-            held._end_with(statement, lambda _: self._abandon(held))
-        except BaseException:  # of a signal that came with the grant
-            self._abandon(held)
+            self._take(claim, True, -1)
+            claim.statement = statement and statement(claim.abandon)
+            held: Held = claim.held
+            held._enter(caller(), None)
+            return held
+        except BaseException:
+            claim.abandon()
             raise
-        return held.__enter__()
 
     @watched
     def __exit__(
@@ -73,19 +122,27 @@ class Mutex:
         error: BaseException | None,
         traceback: TracebackType | None,
     ) -> None:
-        self._end(error)
+        if (claim := self._present()) is None:
+            raise self._not_taken()
+        claim.end(error)
 
-    def _abandon(self, held: Held) -> None:
-        held._abandon()
-        if self.held is held:
-            del self._holds[process_id()]
-            self._turns[process_id()].release()
+    def _new_claim(self) -> MutexClaim:
+        return MutexClaim(self._locks.setdefault(process_id(), threading.Lock()))
 
-    def _end(self, error: BaseException | None) -> None:
-        held = self._holds.pop(process_id(), None)
-        if held is None:
-            raise RuntimeError(f"the lock on {self.key!r} is not taken by this object")
-        try:
-            run(held._leave(error), None, True)
-        finally:
-            self._turns[process_id()].release()
+    def _present(self) -> MutexClaim | None:
+        claim = self._claims.get(process_id())
+        return None if claim is None or claim.is_over else claim
+
+    def _not_taken(self) -> RuntimeError:
+        return RuntimeError(f"the lock on {self.key!r} is not taken by this object")
+
+    def _take(self, claim: MutexClaim, blocking: bool, timeout: float) -> bool:
+        begun = now()
+        if not claim.lock(blocking, timeout):
+            return False
+        wait = None if blocking and timeout < 0 else max(0.0, begun + timeout - now())
+        if claim.take(self._calls.try_acquire(self.key, wait=wait, **self._options), None) is None:
+            claim.unlock()
+            return False
+        self._claims[process_id()] = claim
+        return True

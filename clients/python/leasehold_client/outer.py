@@ -5,7 +5,7 @@ from __future__ import annotations
 import contextvars
 import threading
 import weakref
-from typing import Any
+from typing import Any, NamedTuple
 
 from .errors import Nested
 from .steps import running_task
@@ -80,15 +80,24 @@ def waits_for(outer: Any, inner: Any) -> bool:
     return False
 
 
-def can_wait_for(held: Any, loop: Any) -> bool:
-    """Whether the block of a hold still runs, and goes on while the caller waits. `loop` is the
-    event loop in which the caller waits, or None if it blocks its thread."""
+class Closer(NamedTuple):
+    """Who waits for the end of a client."""
+
+    thread: threading.Thread
+    task: Any
+    #: The event loop in which it waits, or None if it blocks its thread.
+    loop: Any
+
+
+def can_wait_for(held: Any, closer: Closer | None) -> bool:
+    """Whether the block of a hold still runs, and goes on while the closer waits."""
     runner = held._runner and held._runner()
-    if runner is None or runner is threading.current_thread() or waits_for(runner, caller()):
+    thread, task, loop = closer or (None, None, None)
+    if runner is None or runner is thread or (task is not None and waits_for(runner, task)):
         return False
     if isinstance(runner, threading.Thread):
         return runner.is_alive()
-    own, task = runner.get_loop(), running_task()
+    own = runner.get_loop()
     return bool(own.is_running()) and (own is loop or task is None or own is not task.get_loop())
 
 

@@ -11,16 +11,18 @@ from collections.abc import Callable
 from typing import Any, Protocol
 
 from .background import BACKGROUNDS, background
+from .drivers import run
 from .forks import process_id
-from .logs import log_writer
+from .logs import log_writer, warn
 from .steps import Steps
-from .way import Way
+from .way import Grip, Way
 
-FAREWELL = 3.0  # seconds: how long the end of the program waits for the releases
+FAREWELL = 3.0  # seconds: how long the end of the program waits for the next release
 
 
 class Kept(Protocol):
     _way: Way
+    _grip: Grip
 
     def _recall(self) -> None: ...
     def _release(self) -> Steps[bool]: ...
@@ -31,7 +33,7 @@ class Process:
 
     def __init__(self) -> None:
         self.id = process_id()
-        self.holds: set[Kept] = set()
+        self.holds: dict[Grip, Kept] = {}
         self.ways: weakref.WeakSet[Way] = weakref.WeakSet()
         self.last_words: dict[object, Callable[[], object]] = {}
         #: The thread that ends the program, once it releases the holds.
@@ -39,7 +41,7 @@ class Process:
         self.has_finalizer = False
 
     def keep(self, hold: Kept) -> None:
-        self.holds.add(hold)
+        self.holds[hold._grip] = hold
         if not self.has_finalizer and "multiprocessing.util" in sys.modules:
             self.has_finalizer = True
             # A child of multiprocessing calls no exit handler.
@@ -73,11 +75,15 @@ class Process:
         # Daemon threads would take the released locks again.
         for way in list(self.ways):
             way.refuse_claims()
-        for hold in list(self.holds):
+        for hold in list(self.holds.values()):
             hold._recall()
-        finish_all([hold._release() for hold in list(self.holds)])
+        finish_all([hold._release() for hold in list(self.holds.values())])
         finish_all([way.close() for way in list(self.ways)])
-        finish_all([hold._release() for hold in list(self.holds)])  # grants that came meanwhile
+        # Grants may have come meanwhile.
+        if not finish_all([hold._release() for hold in list(self.holds.values())], FAREWELL / 3):
+            warn("the program ends before all its locks are released: they end with their TTL")
+        if self.id in BACKGROUNDS:
+            run(background().dismiss())  # a sub-interpreter cannot end beside a thread
         for say in self.last_words.values():
             say()
         log_writer().finish(1.0)
@@ -93,11 +99,10 @@ def may_be_terminated() -> bool:
     return False
 
 
-def finish_all(many: list[Steps[Any]]) -> None:
+def finish_all(many: list[Steps[Any]], patience: float = FAREWELL) -> bool:
     for steps in many:
-        background().add(steps)
-    if process_id() in BACKGROUNDS:
-        background().finish(FAREWELL)
+        background().add(steps, lasts=True)
+    return process_id() not in BACKGROUNDS or background().finish(patience)
 
 
 PROCESSES: dict[int, Process] = {}

@@ -11,7 +11,7 @@ import time
 from collections.abc import Callable, Generator
 from typing import TYPE_CHECKING, Any, Protocol, TypeVar
 
-from .errors import Cancelled
+from .errors import Cancelled, Error
 
 if TYPE_CHECKING:
     import socket
@@ -38,7 +38,7 @@ class Cancel(Protocol):
 
 
 class Abandoned(BaseException):
-    """The caller has gone. The steps that follow tidy up, in the background."""
+    """The caller has gone. Steps in the background get it, and tidy up."""
 
 
 def raise_if(cancel: Cancel | None) -> None:
@@ -55,7 +55,7 @@ def running_task() -> Any:
 
 class Pending:
     """Something that steps wait for. This class itself answers at once, with the event loop of the
-    caller or None. Callers queue only behind their own kind, because a loop may stand still."""
+    caller or None."""
 
     sock: socket.socket | None = None
     writes = False
@@ -72,6 +72,42 @@ class Pending:
 
     def due(self) -> float:
         return math.inf
+
+    def abandon(self) -> None:
+        """Nobody may wait for it any more. A claim is withdrawn, and its grant is released. The end
+        of a hold goes on, and can still be waited for. This never blocks, and may be repeated."""
+
+
+def started(steps: Steps[Result]) -> Steps[Result]:
+    """Begins the end of a hold now. The returned steps only wait for it, and may be dropped."""
+    try:
+        pending = next(steps)
+        pending.abandon()
+    except (StopIteration, Error, Cancelled) as end:
+        return resumed(steps, end)
+    except BaseException:
+        steps.close()
+        raise
+    return resumed(steps, pending)
+
+
+def resumed(steps: Steps[Result], pending: Pending | Exception) -> Steps[Result]:
+    """Goes on with steps that wait for `pending`, or have ended with it."""
+    try:
+        if isinstance(pending, Exception):
+            raise pending
+        while True:
+            try:
+                result = yield pending
+            except Error as error:
+                pending = steps.throw(error)
+            else:
+                pending = steps.send(result)
+    except StopIteration as end:
+        outcome: Result = end.value
+        return outcome
+    finally:
+        steps.close()
 
 
 class Signal:
@@ -114,7 +150,7 @@ class Wait(Pending):
     def due(self) -> float:
         return self.until
 
-    def _is_ready(self, seconds: float = 0.0) -> bool:
+    def is_ready(self, seconds: float = 0.0) -> bool:
         if self.sock is None:
             return self.signal is not None and self.signal.is_set
         fd = self.sock.fileno()
@@ -123,7 +159,7 @@ class Wait(Pending):
     def look(self, wake: Callable[[], None]) -> Any:
         if self.signal is not None:
             self.signal.listeners.add(wake)
-        return self._is_ready() or (False if now() >= self.until else ...)
+        return self.is_ready() or (False if now() >= self.until else ...)
 
     def block(self, cancel: Cancel | None) -> bool:
         asleep = threading.Lock()
@@ -133,7 +169,7 @@ class Wait(Pending):
         while True:
             raise_if(cancel)
             left = max(0.0, min(self.until - now(), LOOK if cancel is None else PIECE))
-            if self._is_ready(left):
+            if self.is_ready(left):
                 return True
             if left == 0.0:
                 return False
@@ -158,9 +194,9 @@ class Wait(Pending):
             try:
                 (loop.add_writer if self.writes else loop.add_reader)(fd, wake)
             except NotImplementedError:  # the loop of Windows
-                while not self._is_ready() and now() < self.until:
+                while not self.is_ready() and now() < self.until:
                     await asyncio.sleep(0.005)
-                return self._is_ready()
+                return self.is_ready()
         timer = None if self.until == math.inf else loop.call_later(self.until - now(), wake)
         try:
             await woken
@@ -169,7 +205,7 @@ class Wait(Pending):
                 timer.cancel()
             if fd >= 0:
                 (loop.remove_writer if self.writes else loop.remove_reader)(fd)
-        return self._is_ready()
+        return self.is_ready()
 
 
 def call_soon(loop: Any, call: Callable[[], object]) -> None:

@@ -6,12 +6,15 @@ from collections.abc import Callable
 from typing import Any, Protocol
 
 from .errors import Answer
-from .steps import Steps
+from .steps import Steps, started
 from .wishes import JobWish, LockWish, RateWish, Terms
 
 
 class Grip(Protocol):
-    """A hold, as its way keeps it. It is renewed until one of the methods ends it."""
+    """A hold, as its way keeps it. It is renewed until one of the methods ends it.
+
+    Only the first end counts. Its steps wait for one thing, which goes on if it is abandoned. The
+    same end can be asked for again, and has the same result."""
 
     fence: int
 
@@ -23,6 +26,14 @@ class Grip(Protocol):
     def detach(self) -> Steps[str]: ...
 
 
+def release_all(grips: list[Grip]) -> Steps[bool]:
+    """Releases all at the same time. Returns whether all were still ours."""
+    ours = True
+    for releasing in [started(grip.release()) for grip in grips]:
+        ours &= yield from releasing
+    return ours
+
+
 class Feed(Protocol):
     """A stream of events."""
 
@@ -30,7 +41,9 @@ class Feed(Protocol):
 
 
 class Way(Protocol):
-    """The access of one process to the locks. The answers are those of the gateway."""
+    """The access of one process to the locks. The answers are those of the gateway.
+
+    The steps of a claim wait for one thing. If that is abandoned, it releases its grant."""
 
     #: Ways with the same name have the same locks. It may contain a password.
     name: str

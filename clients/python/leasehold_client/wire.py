@@ -88,6 +88,7 @@ class Connection:
         self._read = bytearray()
         self._left: int | None = None  # the bytes of the body; None until the connection ends
         self._is_chunked = False
+        self._taken: bytearray | None = None  # the part of the answer that `whole` has read
         CONNECTIONS.add(self)
 
     def close(self) -> None:
@@ -156,6 +157,8 @@ class Connection:
     def _take(self, count: int) -> bytes:
         taken = bytes(self._read[:count])
         del self._read[:count]
+        if self._taken is not None:
+            self._taken += taken
         return taken
 
     def _up_to(self, mark: bytes) -> Steps[bytes]:
@@ -203,6 +206,13 @@ class Connection:
                 raise NoAnswer("the answer has an impossible length")
         self.is_reusable &= not self._read and not self.has_hung_up
         return bytes(whole)
+
+    def whole(self) -> Steps[tuple[int, bytes]]:
+        """Reads the status and the body of an answer. After an interruption it can be repeated."""
+        self._read[:0], self._taken = self._taken or b"", bytearray()
+        answer = (yield from self.head()), (yield from self.body())
+        self._taken = None
+        return answer
 
 
 def whole_number(text: bytes, base: int) -> int:

@@ -79,11 +79,12 @@ class RateOptions(TypedDict, total=False):
 
 
 class StoreOptions(NamedTuple):
-    """The options of a client that only the native engine has."""
+    """The options of a client that the native engine gets."""
 
     demand: str | None = None
     history: bool | None = None
     linger: float = 0.0
+    response_timeout: float | None = None
 
 
 class Terms(NamedTuple):

@@ -2,7 +2,7 @@
 
 from concurrent.futures import ThreadPoolExecutor
 
-from leasehold_client import Error, NotAcquired
+from leasehold_client import Error, NotAcquired, Unavailable
 from tests.site import (
     PATIENCE,
     Lossy,
@@ -13,16 +13,14 @@ from tests.site import (
 
 
 class AnswersTest(SiteTest):
-    def test_a_grant_that_was_not_answered_keeps_nobody_out(self):
-        def take(wait):
-            Lossy(*self.addresses).acquire(f"lock {wait}", ttl=6.0, wait=wait).release()
-
-        def lead(wait):
-            Lossy(*self.addresses).campaign(f"office {wait}", ttl=6.0, wait=wait).release()
+    def test_a_grant_that_was_not_answered_is_no_refusal(self):
+        def take(call, key):
+            with self.assertRaisesRegex(Unavailable, "an answer was lost"):
+                getattr(Lossy(*self.addresses), call)(key, ttl=3600.0, wait=0.1)
+            getattr(Lossy(*self.addresses), call)(f"next {key}", ttl=6.0).release()
 
         with ThreadPoolExecutor() as pool:
-            for done in [pool.submit(call, wait) for call in (take, lead) for wait in (0, 0.1)]:
-                done.result()
+            list(pool.map(take, ("acquire", "campaign"), ("lock", "office")))
         with self.first.lock("k", owner="other"), self.assertRaises(NotAcquired):
             Lossy(*self.addresses).acquire("k", wait=0)
 
@@ -40,11 +38,11 @@ class AnswersTest(SiteTest):
                 if not failures:
                     return super()._ask(*request)
                 if len(failures) == 1:
-                    ahead = wait  # nothing but the doubt prolongs the wait
+                    ahead = wait  # the wait ends with this answer
                 raise failures.pop(0)
 
-        with clock_ahead(lambda: ahead):
-            Refused(self.addresses[0]).acquire("k", wait=wait).release()
+        with clock_ahead(lambda: ahead), self.assertRaisesRegex(Unavailable, "an answer was lost"):
+            Refused(self.addresses[0]).acquire("k", wait=wait)
 
     def test_a_grant_that_always_comes_late_ends_with_the_wait(self):
         answers = []

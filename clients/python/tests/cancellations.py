@@ -2,33 +2,52 @@
 
 import asyncio
 import contextlib
+import itertools
 import os
 import socket
 import threading
+import time
 
 from leasehold_client import Cancelled, Client, Lost, Nested, NotAcquired, now
-from tests.site import PATIENCE, Meddling, SiteTest, gateway_only
+from leasehold_client.steps import PIECE
+from tests.site import PATIENCE, SiteTest, gateway_only, in_thread, patient, until
 
 
 class CancellationsTest(SiteTest):
     @gateway_only
     def test_a_grant_that_comes_after_the_cancellation_is_released(self):
-        cancel = threading.Event()
+        cancel, relay = threading.Event(), self.relay()
 
-        class Late(Meddling):
-            def _send(self, *arguments):
-                response = super()._send(*arguments)
+        def cancel_at_grant(answer):
+            """The caller hears of it after the last grant, or while that is on its way."""
+            if b'"key":"late' in answer and not cancel.is_set():
                 cancel.set()
-                return response
+                time.sleep(delay)
 
-        late = Late(*self.addresses)
-        with self.assertRaises(Cancelled):
-            late.acquire("late", ttl=3600.0, cancel=cancel)
-        self.second.acquire("late", wait=0).release()
-        cancel.clear()
-        with self.assertRaises(Cancelled):
-            late.begin("late job", version="1", ttl=3600.0, cancel=cancel)
+        relay.on_answer, late = cancel_at_grant, patient(relay.address)
+        keys = ["early", "earlier", "late", "late office", "late job"]
+        calls = (
+            lambda **options: late.acquire("late", **options),
+            lambda **options: late.campaign("late office", **options),
+            lambda **options: late.acquire_all(keys[:3], **options),
+            lambda **options: late.begin("late job", version="1", **options),
+        )
+        for call, delay in itertools.product(calls, (0, 4 * PIECE)):
+            cancel.clear()
+            with self.assertRaises(Cancelled):
+                call(ttl=3600.0, cancel=cancel)
+            self.second.acquire_all(keys, wait=PATIENCE / 4).release()
         self.assertTrue(self.second.run_job("late job", id, version="1"))
+
+    def test_a_cancelled_wait_gives_up_its_place_and_its_first_keys(self):
+        cancel, keys = threading.Event(), ["first/1", "first/2", "last"]
+        with self.second.lock("last"):
+            waiting = in_thread(self.first.acquire_all, keys, ttl=3600.0, cancel=cancel)
+            until(lambda: self.second.inspect("last")["waiters"])
+            time.sleep(4 * PIECE)  # a gateway has answered with a place by then
+            cancel.set()
+            self.assertIsInstance(waiting.exception(PATIENCE), Cancelled)
+        self.second.acquire_all(keys, wait=PATIENCE / 4).release()
 
     def test_a_cancelled_observer_ends(self):
         cancel, seen = threading.Event(), []

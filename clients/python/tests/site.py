@@ -2,6 +2,7 @@
 
 import atexit
 import contextlib
+import math
 import os
 import signal
 import socket
@@ -11,13 +12,16 @@ import threading
 import time
 import unittest
 import urllib.parse
+from concurrent.futures import Future
 from unittest import mock
 
 from leasehold_client import Client
-from leasehold_client.drivers import run
+from leasehold_client.background import Errand
+from leasehold_client.steps import Signal, Wait
 from leasehold_client.wire import NoAnswer
 
 PATIENCE = 60.0  # seconds, on a machine that is busy with other tests
+STALL = 4.0  # seconds: the response timeout on such a machine
 NATIVE = os.environ.get("WAY") == "native"
 
 
@@ -36,6 +40,23 @@ def program(code, *arguments, **options):
     """Runs another program to its end."""
     command = [sys.executable, "-c", code, *arguments]
     return subprocess.run(command, capture_output=True, text=True, timeout=PATIENCE, **options)
+
+
+def in_thread(call, *arguments, **options):
+    future = Future()
+
+    def run():
+        try:
+            future.set_result(call(*arguments, **options))
+        except Exception as error:
+            future.set_exception(error)
+
+    threading.Thread(target=run, daemon=True).start()
+    return future
+
+
+def patient(*addresses):
+    return Client(*addresses, response_timeout=STALL)
 
 
 def until(is_so):
@@ -64,6 +85,8 @@ class Relay:
     def __init__(self, target, host="127.0.0.1"):
         self.target, self.host, self.port = urllib.parse.urlsplit(target), host, kept_port(host)
         self.said, self.sockets, self.refuses, self.runs = b"", [], False, threading.Event()
+        #: Gets each piece of an answer before it is passed on.
+        self.on_answer = len
         self.restart()
         place = f"[{host}]:{self.port}" if ":" in host else f"{host}:{self.port}"
         self.address = self.target._replace(netloc=place).geturl()
@@ -90,6 +113,8 @@ class Relay:
         with contextlib.suppress(OSError):
             while data := source.recv(65536):
                 self.said += data if counts else b""
+                if not counts:
+                    self.on_answer(data)
                 self.runs.wait()
                 target.sendall(data)
             self.runs.wait()
@@ -171,7 +196,7 @@ class Meddling(Client):
     """Subclasses change its requests: `_ask` goes to all gateways, `_send` to one."""
 
     def __init__(self, *addresses):
-        super().__init__(*addresses)
+        super().__init__(*addresses, response_timeout=STALL)
         self._gateways = gateways = self._calls.way().gateways
         gateways.ask = lambda *request: self._steps(self._ask, *request)
         for each in gateways.all:
@@ -180,18 +205,21 @@ class Meddling(Client):
             )
 
     def _steps(self, call, *request):
-        yield from ()
+        """The methods block, so they get a thread. They do not hear of a cancellation."""
+        future, done = in_thread(call, *request), Signal()
+        future.add_done_callback(lambda _: done.set())
+        yield Wait(math.inf, signal=done)
         try:
-            return call(*request)
+            return future.result()
         except (ConnectionResetError, TimeoutError) as error:
             raise NoAnswer(error) from None
 
     def _ask(self, *request):
-        return run(type(self._gateways).ask(self._gateways, *request))
+        return Errand(type(self._gateways).ask(self._gateways, *request)).block(None)
 
     def _send(self, gateway, path, *rest):
         path = path if path.endswith("z") else f"v1/{path}"
-        return run(type(gateway).exchange(gateway, path, *rest))
+        return Errand(type(gateway).exchange(gateway, path, *rest)).block(None)
 
 
 class Lossy(Meddling):
@@ -215,13 +243,19 @@ class SiteTest(unittest.TestCase):
         self.gateways = [Relay(store) if NATIVE else Gateway() for _ in range(2)]
         self.addCleanup(lambda: [gateway.kill() for gateway in self.gateways])
         self.addresses = [gateway.address for gateway in self.gateways]
-        self.first, self.second = map(Client, self.addresses)
+        self.first, self.second = map(patient, self.addresses)
         if NATIVE:
             self.addresses = [store]
-        self.both = self.detour = self.astray = Client(*self.addresses)
+        self.both = self.detour = self.astray = patient(*self.addresses)
         if not NATIVE:
-            self.detour = Client("http://127.0.0.1:1", self.addresses[1])
-            self.astray = Client(self.addresses[0] + "/none", self.addresses[1])
+            self.detour = patient("http://127.0.0.1:1", self.addresses[1])
+            self.astray = patient(self.addresses[0] + "/none", self.addresses[1])
+
+    def relay(self):
+        """A relay in front of the first gateway, or of the store."""
+        relay = Relay(self.addresses[0])
+        self.addCleanup(relay.kill)
+        return relay
 
     def break_lock(self, key):
         command = [os.environ["LEASEHOLD"], "break", key, "--yes", "-q"]

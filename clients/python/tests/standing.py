@@ -12,20 +12,7 @@ from concurrent.futures import Future
 
 from leasehold_client import log
 
-from tests.site import PATIENCE, until
-
-
-def in_thread(call, *arguments, **options):
-    future = Future()
-
-    def run():
-        try:
-            future.set_result(call(*arguments, **options))
-        except Exception as error:
-            future.set_exception(error)
-
-    threading.Thread(target=run, daemon=True).start()
-    return future
+from tests.site import PATIENCE, in_thread, until
 
 
 def why(key):

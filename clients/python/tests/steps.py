@@ -16,8 +16,8 @@ import time
 from concurrent.futures import wait
 
 from leasehold_client import Client, Denied, Disagrees, Held, Invalid, Unavailable, Unsupported
-from tests.site import NATIVE, PATIENCE, Relay, SiteTest
-from tests.standing import Standing, deadlock, in_thread, why
+from tests.site import NATIVE, PATIENCE, Relay, SiteTest, in_thread
+from tests.standing import Standing, deadlock, why
 
 STEP = re.compile(r"\S+ (?:(\w+) = )?(?:(\d+) )?(later )?(\w+)\.(\w+)\((.*?)\)(?: -> (.+))?")
 NAMES = dict.fromkeys((Denied, Disagrees, Invalid, Unavailable, Unsupported), "Error")

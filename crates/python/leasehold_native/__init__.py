@@ -3,24 +3,44 @@
 A forked child has none of the threads of the engine. It has their mutexes, perhaps locked, and
 SQLite believes there that it has the file locks of the parent. Nothing can repair this state. So
 the child leaves it alone, and loads a copy of the extension module, whose state is new.
+
+A sub-interpreter loads a copy, too. Since Python 3.12, each interpreter numbers its types for the
+cache of methods. A class of a shared module would have the number of another class there.
 """
 
 from __future__ import annotations
 
 import contextlib
 import importlib.machinery
+import importlib.util
 import os
 import sys
 import threading
 from collections.abc import Callable
 from typing import Any
 
-from . import _native
+_NAME = f"{__name__}._native"
 
+
+def _interpreter() -> int:
+    """The number of a sub-interpreter that needs a copy, or 0."""
+    if sys.version_info >= (3, 12):
+        with contextlib.suppress(ImportError):
+            if sys.version_info >= (3, 13):
+                return int(importlib.import_module("_interpreters").get_current()[0])
+            return int(importlib.import_module("_xxsubinterpreters").get_current())
+    return 0
+
+
+INTERPRETER = _interpreter()
 #: Makes an exception from a problem. The client sets it, and the extension module calls it.
 error_of: Callable[[dict[str, Any]], BaseException]
 #: The copies that this process has loaded or inherited. Only the last one may be in use.
-_modules: list[Any] = [_native]
+_modules: list[Any] = []
+if not INTERPRETER:
+    from . import _native
+
+    _modules.append(_native)
 _loading = threading.RLock()
 #: A file in memory for the next copy, and its inode. All children share its pages.
 _spare: tuple[int, int] | None = None
@@ -28,16 +48,23 @@ _spare: tuple[int, int] | None = None
 
 def module() -> Any:
     """The extension module of this process."""
-    if _modules[-1].works_in() not in (0, os.getpid()):
+    if not _modules or _works_in() not in (0, os.getpid()):
         with _loading:
-            if _modules[-1].works_in() not in (0, os.getpid()):
+            if not _modules:
+                _modules.append(_load_copy())
+            elif _works_in() not in (0, os.getpid()):
                 _close_file_locks()  # a fork by C code, as in uWSGI, calls no hook
                 _modules.append(_load_copy())
     return _modules[-1]
 
 
+def _works_in() -> int:
+    return int(_modules[-1].works_in()) if _modules else 0
+
+
 def _write_copy(fd: int) -> None:
-    with open(_native.__file__, "rb") as source, open(fd, "wb", closefd=False) as target:
+    path = getattr(importlib.util.find_spec(_NAME), "origin", None) or _NAME
+    with open(path, "rb") as source, open(fd, "wb", closefd=False) as target:
         while piece := source.read(1 << 20):
             target.write(piece)
 
@@ -58,7 +85,7 @@ def _spare_file() -> int:
 
 
 def _load(path: str) -> Any:
-    loader = importlib.machinery.ExtensionFileLoader(_native.__name__, path)
+    loader = importlib.machinery.ExtensionFileLoader(_NAME, path)
     copy = loader.create_module(importlib.machinery.ModuleSpec(loader.name, loader, origin=path))
     loader.exec_module(copy)
     return copy
@@ -71,7 +98,7 @@ def _load_copy() -> Any:
             fd, _spare = _spare_file(), None
             try:
                 # The dynamic linker knows a library by its path too, so each copy has another one.
-                return _load(f"/proc/self/fd/{'./' * len(_modules)}{fd}")
+                return _load(f"/proc/self/{'./' * INTERPRETER}fd/{'./' * len(_modules)}{fd}")
             finally:
                 os.close(fd)
     import tempfile
@@ -103,7 +130,7 @@ def _close_file_locks() -> None:
 
 
 def _before_fork() -> None:
-    if _modules[-1].works_in() and hasattr(os, "memfd_create"):
+    if _works_in() and hasattr(os, "memfd_create"):
         with contextlib.suppress(OSError), _loading:  # the child tries again
             _spare_file()
 
@@ -111,7 +138,7 @@ def _before_fork() -> None:
 def _in_child() -> None:
     global _loading
     _loading = threading.RLock()
-    if _modules[-1].works_in():
+    if _works_in():
         for each in _modules:
             each.note_fork()
         _close_file_locks()

@@ -13,6 +13,7 @@ use parking_lot::Mutex;
 use pyo3::prelude::*;
 use serde_json::Value;
 
+use crate::endings::Endings;
 use crate::process::{discard, is_forked, runtime, with_thread_locals};
 use crate::values::{of_json, raised, seconds};
 
@@ -26,11 +27,23 @@ pub(crate) fn json(value: Value) -> Outcome {
 
 /// Both methods that poll return `...` as long as the call goes on.
 #[pyclass(frozen, module = "leasehold_native._native")]
-pub(crate) struct Call(Mutex<Option<Work>>);
+pub(crate) struct Call {
+    work: Mutex<Option<Work>>,
+    /// Where the work goes on without its caller. Other work is dropped then.
+    endings: Option<Endings>,
+}
 
 impl Call {
     pub(crate) fn of(work: impl Future<Output = Result<Outcome>> + Send + 'static) -> Self {
-        Self(Mutex::new(Some(Box::pin(work))))
+        Self { work: Mutex::new(Some(Box::pin(work))), endings: None }
+    }
+
+    /// The end of a hold, which takes place whether or not anybody polls it.
+    pub(crate) fn lasting(
+        work: impl Future<Output = Result<Outcome>> + Send + 'static,
+        endings: Endings,
+    ) -> Self {
+        Self { work: Mutex::new(Some(Box::pin(work))), endings: Some(endings) }
     }
 
     /// Polls with the GIL. If the call is not ready, `wait` may go on without the GIL.
@@ -41,7 +54,7 @@ impl Call {
         wait: Option<f64>,
     ) -> Result<Poll<Result<Outcome>>> {
         let runtime = runtime()?;
-        let work = self.0.lock().take();
+        let work = self.work.lock().take();
         let mut work = work.ok_or_else(|| Problem::invalid("this call has ended"))?;
         let mut polled = with_thread_locals(|| runtime.poll(work.as_mut(), waker))?;
         if let (Poll::Pending, Some(wait)) = (&polled, wait) {
@@ -50,7 +63,7 @@ impl Call {
             polled = waited.map_or(Poll::Pending, Poll::Ready);
         }
         if polled.is_pending() {
-            *self.0.lock() = Some(work);
+            *self.work.lock() = Some(work);
         }
         Ok(polled)
     }
@@ -77,19 +90,28 @@ impl Call {
         result(py, self.advance(py, &waker, None))
     }
 
-    /// Gives the call up. It leaves no claim behind.
-    fn cancel(&self) {
-        if !is_forked() {
-            let work = self.0.lock().take();
-            discard(work);
+    /// The caller may not poll again. A claim is withdrawn. The end of a hold goes on in the
+    /// engine, and its result can still be polled.
+    fn abandon(&self) {
+        if is_forked() {
+            return;
+        }
+        let Some(work) = self.work.lock().take() else { return };
+        match &self.endings {
+            Some(endings) => {
+                let result = endings.spawn(work);
+                *self.work.lock() = Some(result);
+            }
+            None => discard(work),
         }
     }
 }
 
 impl Drop for Call {
     fn drop(&mut self) {
-        if let Some(work) = self.0.get_mut().take() {
-            discard(work);
+        if self.work.get_mut().is_some() {
+            self.abandon();
+            discard(self.work.get_mut().take());
         }
     }
 }

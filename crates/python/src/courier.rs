@@ -108,7 +108,7 @@ fn deliver(py: Python<'_>, messages: Vec<Message>) {
         let delivered = match message {
             Message::Line(level, line) => {
                 let Some(logs) = &logs else { continue };
-                logs.call1(py, (level, line))
+                logs.call1(py, ((level, line),))
             }
             Message::Loss(waker) => waker.0.call0(py),
         };
@@ -118,7 +118,8 @@ fn deliver(py: Python<'_>, messages: Vec<Message>) {
     }
 }
 
-/// Says that an interpreter uses this module, and names its function that logs a line.
+/// Says that an interpreter uses this module, and names its function that logs a line. The
+/// argument of that function is a pair of the level and the text.
 #[pyfunction]
 pub(crate) fn connect(interpreter: usize, logs: Py<PyAny>, with_debug: bool) {
     let mut interpreters = INTERPRETERS.lock();

@@ -13,6 +13,7 @@ use pyo3::prelude::*;
 use serde_json::Value;
 
 use crate::call::{Call, Outcome, json};
+use crate::endings::Endings;
 use crate::hold::Hold;
 use crate::process::discard;
 use crate::values::{raised, seconds};
@@ -45,7 +46,7 @@ fn lock_of(fields: LockFields<'_>) -> (LockRequest, Vec<OuterHold>) {
 
 /// `None` only while it is dropped.
 #[pyclass(frozen, module = "leasehold_native._native")]
-pub(crate) struct Engine(Option<(Arc<binding::Engine>, Arc<Handles>)>);
+pub(crate) struct Engine(Option<(Arc<binding::Engine>, Arc<Handles>)>, Endings);
 
 impl Engine {
     fn shared(&self) -> Arc<binding::Engine> {
@@ -66,9 +67,11 @@ impl Engine {
         demand: Option<String>,
         history: bool,
         linger: f64,
+        response_timeout: Option<f64>,
     ) -> PyResult<Self> {
+        let (linger, response_timeout) = (seconds(linger), response_timeout.map(seconds));
         let options =
-            EngineOptions { demand, history, linger: seconds(linger), ..EngineOptions::default() };
+            EngineOptions { demand, history, linger, response_timeout, ..EngineOptions::default() };
         let command = "MATURIN_PEP517_ARGS='--features all-stores' pip install --force-reinstall \
                        CHECKOUT/crates/python";
         let handles = Arc::<Handles>::default();
@@ -76,7 +79,7 @@ impl Engine {
             .and_then(|()| binding::Engine::open(url, &options))
             .and_then(|engine| handles.engine(handles.add_engine(engine)))
             .map_err(|problem| raised(py, &problem))?;
-        Ok(Self(Some((engine, handles))))
+        Ok(Self(Some((engine, handles)), Endings::default()))
     }
 
     fn url_for_others(&self, url: &str) -> String {
@@ -91,9 +94,10 @@ impl Engine {
         wait: Option<f64>,
     ) -> Call {
         let (engine, options, wait) = (self.shared(), options_of(options), wait.map(seconds));
-        let (request, outer) = lock_of(request);
+        let ((request, outer), endings) = (lock_of(request), self.1.clone());
         Call::of(async move {
-            engine.acquire(&key, &request, outer, &options, wait).await.map(Hold::outcome)
+            let hold = engine.acquire(&key, &request, outer, &options, wait).await?;
+            Ok(Hold::outcome(hold, endings))
         })
     }
 
@@ -105,11 +109,13 @@ impl Engine {
         wait: Option<f64>,
     ) -> Call {
         let (engine, options, wait) = (self.shared(), options_of(options), wait.map(seconds));
-        let (request, outer) = lock_of(request);
+        let ((request, outer), endings) = (lock_of(request), self.1.clone());
         Call::of(async move {
             let holds = engine.acquire_all(&keys, &request, outer, &options, wait).await?;
-            let holds: Vec<_> = holds.into_iter().map(Hold::of).collect();
-            let outcome: Outcome = Box::new(move |py| holds.into_py_any(py));
+            let outcome: Outcome = Box::new(move |py| {
+                let holds = holds.into_iter().map(|hold| Hold::of(hold, endings.clone()));
+                holds.collect::<Vec<_>>().into_py_any(py)
+            });
             Ok(outcome)
         })
     }
@@ -122,9 +128,10 @@ impl Engine {
         wait: Option<f64>,
     ) -> Call {
         let (engine, options, wait) = (self.shared(), options_of(options), wait.map(seconds));
-        let (request, outer) = lock_of(request);
+        let ((request, outer), endings) = (lock_of(request), self.1.clone());
         Call::of(async move {
-            engine.campaign(&key, &request, outer, &options, wait).await.map(Hold::outcome)
+            let hold = engine.campaign(&key, &request, outer, &options, wait).await?;
+            Ok(Hold::outcome(hold, endings))
         })
     }
 
@@ -133,9 +140,10 @@ impl Engine {
         let work = binding::Call::read(request.as_bytes())
             .and_then(|call| call.begin(self.handles()))
             .map_err(|problem| raised(py, &problem))?;
+        let endings = self.1.clone();
         Ok(Call::of(async move {
             Ok(match work.future.await? {
-                Reply::Holds(mut holds) => Hold::outcome(holds.remove(0)),
+                Reply::Holds(mut holds) => Hold::outcome(holds.remove(0), endings),
                 Reply::Value(answer) => json(answer),
             })
         }))
@@ -159,8 +167,9 @@ impl Engine {
     }
 
     fn close(&self) -> Call {
-        let engine = self.shared();
+        let (engine, endings) = (self.shared(), self.1.clone());
         Call::of(async move {
+            endings.finish().await;
             engine.close().await;
             Ok(json(Value::Null))
         })

@@ -1,11 +1,10 @@
 //! A hold, for Python.
 
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
 use std::task::{Context, Waker};
 
-use futures::future::BoxFuture;
-use leasehold_binding as binding;
+use futures::future::{BoxFuture, FutureExt as _, Shared, ready};
+use leasehold_binding::{self as binding, Result};
 use parking_lot::Mutex;
 use pyo3::IntoPyObjectExt as _;
 use pyo3::prelude::*;
@@ -13,7 +12,10 @@ use serde_json::Value;
 
 use crate::call::{Call, Outcome, json};
 use crate::courier::LossWaker;
+use crate::endings::Endings;
 use crate::process::{discard, is_forked};
+
+type End = BoxFuture<'static, Result<Value>>;
 
 /// In a forked child, the client calls only `remaining`.
 #[pyclass(frozen, module = "leasehold_native._native")]
@@ -23,17 +25,19 @@ pub(crate) struct Hold {
     #[pyo3(get)]
     fence: u64,
     loss: Mutex<Option<BoxFuture<'static, ()>>>,
-    is_released: AtomicBool,
+    /// The first end that was asked for, with the `ok` of a job's run.
+    end: Mutex<Option<(Option<bool>, Shared<End>)>>,
+    endings: Endings,
 }
 
 impl Hold {
-    pub(crate) fn of(hold: binding::Hold) -> Self {
-        let (loss, is_released) = Default::default();
-        Self { fence: hold.fence(), inner: Some(Arc::new(hold)), loss, is_released }
+    pub(crate) fn of(hold: binding::Hold, endings: Endings) -> Self {
+        let (loss, end) = Default::default();
+        Self { fence: hold.fence(), inner: Some(Arc::new(hold)), loss, end, endings }
     }
 
-    pub(crate) fn outcome(hold: binding::Hold) -> Outcome {
-        Box::new(move |py| Self::of(hold).into_py_any(py))
+    pub(crate) fn outcome(hold: binding::Hold, endings: Endings) -> Outcome {
+        Box::new(move |py| Self::of(hold, endings).into_py_any(py))
     }
 
     pub(crate) fn hold(&self) -> &Arc<binding::Hold> {
@@ -46,6 +50,23 @@ impl Hold {
         let loss = self.loss.lock().take();
         drop(loss);
         Arc::clone(self.hold())
+    }
+
+    /// Ends the hold once. A caller that was interrupted can ask again, and gets the same result.
+    fn end_once(
+        &self,
+        ok: Option<bool>,
+        begin: impl Fn(&binding::Hold) -> End + Send + 'static,
+    ) -> Call {
+        let hold = self.ending();
+        let (first, end) =
+            self.end.lock().get_or_insert_with(|| (ok, begin(&hold).shared())).clone();
+        let ending = async move {
+            let ended = end.await;
+            // A release that came first must not pass for the success of a run.
+            if first == ok { ended.map(json) } else { begin(&hold).await.map(json) }
+        };
+        Call::lasting(ending, self.endings.clone())
     }
 }
 
@@ -67,14 +88,14 @@ impl Hold {
     }
 
     fn release(&self) -> Call {
-        let releasing = self.ending().release();
-        self.is_released.store(true, Ordering::Relaxed);
-        Call::of(async move { Ok(json(releasing.await.into())) })
+        self.end_once(None, |hold| hold.release().map(|was_ours| Ok(was_ours.into())).boxed())
     }
 
     fn end(&self, ok: bool, code: Option<i32>) -> Call {
-        let hold = self.ending();
-        Call::of(async move { hold.end(Some(ok), code)?.await.map(|()| json(Value::Null)) })
+        self.end_once(Some(ok), move |hold| match hold.end(Some(ok), code) {
+            Ok(recording) => async move { recording.await.map(|()| Value::Null) }.boxed(),
+            Err(problem) => ready(Err(problem)).boxed(),
+        })
     }
 
     fn proclaim(&self, note: String) -> Call {
@@ -90,9 +111,15 @@ impl Hold {
 
 impl Drop for Hold {
     fn drop(&mut self) {
-        // Only memory is left of a released hold, and `discard` costs a system call.
-        if !*self.is_released.get_mut() || self.loss.get_mut().is_some() {
-            discard((self.inner.take(), self.loss.get_mut().take()));
+        // Only memory is left of a hold that has ended, and `discard` costs a system call.
+        if self.end.get_mut().is_some() && self.loss.get_mut().is_none() {
+            return;
         }
+        // An exception has cut the grant off from its caller. The drop of a job's run would count
+        // as a death.
+        if !is_forked() {
+            drop(self.release());
+        }
+        discard((self.inner.take(), self.loss.get_mut().take(), self.end.get_mut().take()));
     }
 }

@@ -6,6 +6,7 @@
 
 mod call;
 mod courier;
+mod endings;
 mod engine;
 mod hold;
 mod process;

@@ -7,12 +7,13 @@ import json
 import math
 import sys
 import urllib.parse
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Any, NamedTuple
 
+from ..background import Errand, background
 from ..errors import AWAY, Answer, Error, Unavailable, error_of
 from ..logs import warn
 from ..process import this_process
-from ..steps import Steps, Wait, now
+from ..steps import Abandoned, Steps, Wait, now
 from ..version import __version__
 from ..wire import GARBAGE, Connection, Host, NoAnswer, Unreachable, connect
 from .answers import is_answer, parsed
@@ -22,8 +23,12 @@ if TYPE_CHECKING:
     import ssl
 
 ANSWER = 15.0  # seconds: how long an answer may take besides the wait
-PROMPT = 3.0  # seconds: the same, for a caller that does not want to wait for ever
-HANG_UP = 2.0  # seconds: how long a cancelled request waits for an answer that is on its way
+PROMPT = 3.0  # seconds: how long a connection may take, and the first response timeout
+RESPONSE = 1.0  # seconds: the response timeout, once a gateway has answered
+SLOWEST = 5  # response timeouts: how long an answer may take while the store answers others
+HANG_UP = 2.0  # seconds: how long the end of the program waits for the answer to a withdrawn claim
+LINGER = 30.0  # seconds: how long the background tidies up after a withdrawn claim
+MOST_LINGERING = 128  # connections that wait so long
 IDLE = 60.0  # seconds: a gateway closes an idle connection after 75
 MOST_BRIEF = 32  # requests at a time that do not wait. Each needs a descriptor
 SETTLED = (409, 410, 422, 429, 501)  # answers of the store, and mistakes of the caller
@@ -39,7 +44,9 @@ def quoted(key: str) -> str:
 class Gateway:
     """One address, and its idle connections."""
 
-    def __init__(self, address: str, token: str | None, tls: ssl.SSLContext | None) -> None:
+    def __init__(
+        self, address: str, token: str | None, tls: ssl.SSLContext | None, timeout: float | None
+    ) -> None:
         url = urllib.parse.urlsplit(address)
         self.name, self._base = url.netloc, urllib.parse.quote(url.path.rstrip("/"), "/%:@+,=;")
         self._tls = tls if url.scheme == "https" else None
@@ -52,8 +59,14 @@ class Gateway:
         #: Only renewals use it, so that they need no new descriptor and no name server.
         self._reserved: list[Connection] = []
         self._heard = -math.inf
-        #: The connections whose answer may be a grant.
-        self.claiming: set[Connection] = set()
+        #: When an answer last showed that the store answers, too.
+        self.served = -math.inf
+        self._timeout, self._lingering = timeout, 0
+        self._asking_store: Errand | None = None
+
+    @property
+    def response_timeout(self) -> float:
+        return self._timeout or (RESPONSE if self._heard > -math.inf else PROMPT)
 
     def reserve(self) -> None:
         if not self._reserved:
@@ -91,112 +104,192 @@ class Gateway:
         return connection
 
     def exchange(
-        self, path: str, body: Answer | None, patience: float, probe: Probe | None = None
+        self,
+        path: str,
+        body: Answer | None,
+        patience: float,
+        probe: Probe | None = None,
+        until: float = math.inf,
     ) -> Steps[tuple[int, Answer]]:
-        renews = path == "v1/renew"
-        connection = yield from self.begin(path, body, now() + patience, renews)
-        if path.endswith(CLAIMS):
-            self.claiming.add(connection)
+        """After `until`, the end of the caller's wait, the response timeout applies."""
+        renews, last = path == "v1/renew", now() + patience
+        connected_by = min(last, max(until, now()) + self.response_timeout)
+        connection = yield from self.begin(path, body, connected_by, renews)
         try:
-            try:
-                yield from self._until_answered(connection, probe)
-            except (NoAnswer, GeneratorExit):
-                raise
-            except BaseException:
-                if connection in self.claiming:
-                    yield from self._give_back(connection, path)
-                raise
-            status = yield from connection.head()
-            answer = parsed((yield from connection.body()))
-        except BaseException:
-            connection.close()
+            connection.until = last
+            yield from self._until_answered(connection, probe, until)
+            connection.until = min(last, max(until, now()) + self.response_timeout)
+            status, said = yield from connection.whole()
+        except (Abandoned, NoAnswer) as error:
+            # A place has the same grant at each gateway, so its claim decides about it.
+            if path.endswith(CLAIMS) and body and not body.get("place"):
+                connection.hang_up()
+                giving_back = background().add(self._give_back(connection, path), lasts=True)
+                if isinstance(error, Abandoned):
+                    yield Wait(now() + HANG_UP, signal=giving_back.done)
+            else:
+                connection.close()
             raise
-        finally:
-            self.claiming.discard(connection)
         self._heard = connection.used = now()
+        if status in (200, 202, 409) and path.startswith("v1/") and not renews:
+            self.served = now()
         kept = self._reserved if renews and not self._reserved else self._idle
         if connection.is_reusable and len(kept) < MOST_BRIEF:
             kept.append(connection)
-        return status, answer
+        return status, parsed(said)
 
-    def _until_answered(self, connection: Connection, probe: Probe | None) -> Steps[None]:
-        """A gateway may let a request wait. So another request tells whether it is frozen."""
+    def _until_answered(
+        self, connection: Connection, probe: Probe | None, until: float
+    ) -> Steps[None]:
+        """A gateway may let a request wait. So other requests tell whether it is frozen."""
         every = math.inf if probe is None else probe.limit / 2
+        sent, doubted = now(), -math.inf
+        probe_at = sent + every
         while True:
-            if (yield Wait(min(connection.until, now() + every), connection.sock)):
+            timeout, quiet = self.response_timeout, max(until, sent, self.served)
+            # The rest counts from the question, because this process may have stood still.
+            look_at = quiet + timeout / 3 if doubted <= quiet else doubted + timeout * 2 / 3
+            if doubted > quiet:
+                look_at = min(look_at, now() + timeout / 3)
+            if (yield Wait(min(connection.until, probe_at, look_at), connection.sock)):
                 if connection.has_answer():
                     return
             elif now() >= connection.until:
                 raise NoAnswer("timed out")
-            elif probe is not None:
-                is_heard = probe.path == "healthz" and now() < self._heard + every
-                if not is_heard and not (yield from self._lives(probe)):
+            elif self.served > quiet:
+                continue
+            elif doubted > quiet and now() >= doubted + timeout * 2 / 3:
+                raise NoAnswer(f"timed out: it or its store was silent for {timeout:g} s")
+            elif now() >= look_at:
+                doubted = doubted if doubted > quiet else now()
+                if self._asking_store is None or self._asking_store.done.is_set:
+                    self._asking_store = background().add(self._ask_store(timeout))
+            elif probe is not None and now() >= probe_at:
+                is_needed = now() >= self._heard + every and now() + probe.limit < until
+                if is_needed and not (yield from self._lives("healthz", probe.limit)):
                     if connection.has_answer():
                         return
-                    raise NoAnswer("it stands still, or its store does")
+                    raise NoAnswer("it stands still")
                 every = min(every * 2, probe.limit * 2)
+                probe_at = now() + every
 
-    def _lives(self, probe: Probe) -> Steps[bool]:
+    def _ask_store(self, limit: float) -> Steps[None]:
+        if (yield from self._lives("readyz", limit)):
+            self.served = now()
+
+    def _lives(self, path: str, limit: float) -> Steps[bool]:
         try:
-            return (yield from self.exchange(probe.path, None, probe.limit))[0] not in AWAY
+            return (yield from self.exchange(path, None, limit))[0] not in AWAY
         except Unreachable as error:
             # Without a descriptor, or while the gateway ends, the open request may still succeed.
             return "timed out" not in str(error)
         except NoAnswer:
             return False
 
-    def _give_back(self, connection: Connection, path: str) -> Steps[None]:
-        """Ends a request whose caller has gone. Nobody else could release its grant."""
-        connection.hang_up()
-        connection.until = now() + HANG_UP
-        with contextlib.suppress(NoAnswer):
-            yield from connection.head()
-            answer = parsed((yield from connection.body()))
-            stem, _, verb = path.rpartition("/")
-            grant = answer.get("turn") or answer
-            if isinstance(grant, dict) and (token := grant.get("token") or grant.get("place")):
-                body = {"token": token, "fence": grant.get("fence") if verb == "begin" else None}
-                ends_by = {"acquire": "release", "campaign": "resign", "begin": "end"}[verb]
-                yield from self.exchange(f"{stem}/{ends_by}", body, HANG_UP)
+    def _give_back(self, connection: Connection, path: str, limit: float = HANG_UP) -> Steps[None]:
+        """Releases the late grant of a request that was given up. Nobody else knows its token."""
+        connection.until = now() + limit
+        self._lingering += 1
+        try:
+            answer = parsed((yield from connection.whole())[1])
+        except NoAnswer:
+            is_silent = limit == HANG_UP and now() >= connection.until
+            if is_silent and self._lingering <= MOST_LINGERING:
+                background().add(self._give_back(connection, path, LINGER))
+            else:
+                connection.close()
+            return
+        finally:
+            self._lingering -= 1
+        connection.close()
+        stem, _, verb = path.rpartition("/")
+        grant = answer.get("turn") or answer
+        if isinstance(grant, dict) and (token := grant.get("token") or grant.get("place")):
+            body = {"token": token, "fence": grant.get("fence") if verb == "begin" else None}
+            ends_by = {"acquire": "release", "campaign": "resign", "begin": "end"}[verb]
+            with contextlib.suppress(NoAnswer):
+                yield from self.exchange(f"{stem}/{ends_by}", body, ANSWER)
 
 
-class Probe:
-    """A path that a working gateway answers within `limit` seconds."""
+class Probe(NamedTuple):
+    """A gateway that is not frozen answers a probe within `limit` seconds."""
 
-    def __init__(self, path: str = "healthz", limit: float = 2.0) -> None:
-        self.path, self.limit = path, limit
+    limit: float = 2.0
 
 
 class Gateways:
     """The gateways of one store."""
 
     def __init__(
-        self, addresses: tuple[str, ...], token: str | None, tls: ssl.SSLContext | None
+        self,
+        addresses: tuple[str, ...],
+        token: str | None,
+        tls: ssl.SSLContext | None,
+        timeout: float | None,
     ) -> None:
-        self.all = [Gateway(address, token, tls) for address in addresses]
+        self.all = [Gateway(address, token, tls, timeout) for address in addresses]
         self.best = 0  # the gateway that last carried out a request
+        self.response_timeout = timeout or RESPONSE
         self._in_trouble = False
         self._brief = Queues(MOST_BRIEF)
+        #: For each queue and gateway: when a request last found it silent, and the error.
+        self._silences: dict[tuple[str, int], tuple[float, str]] = {}
+
+    def patience(self, left: float) -> float:
+        """How long an answer may take besides the wait at the gateway, if the caller's wait has so
+        many seconds left then."""
+        slowest = SLOWEST * self.response_timeout
+        return min(max(ANSWER, slowest), max(0.0, left) + slowest)
 
     def ask(
-        self, path: str, body: Answer | None, patience: float, probe: Probe | None = None
+        self,
+        path: str,
+        body: Answer | None,
+        patience: float,
+        probe: Probe | None = None,
+        until: float = math.inf,
     ) -> Steps[tuple[float, Answer]]:
         """Asks the gateways in turn. Returns when the request was sent, and the answer. The answer
         is `doubtful` if a gateway may have carried out the request, and its answer was lost."""
-        asking = self._ask(path, body, patience, probe)
         if path == "renew" or (body and body.get("wait_ms")):
-            return asking
-        return self._brief.in_turn(None, now() + patience, asking)
+            return self._ask(path, body, patience, probe, until, None)
+        # A try must not stand behind requests with more patience, or behind a job that is due soon.
+        if path.endswith("/begin"):
+            queue, latest = "jobs", now() + ANSWER
+        else:
+            queue, latest = ("tries", math.inf) if until <= now() else ("others", until)
+        asking = self._ask(path, body, patience, probe, until, (queue, now()))
+        return self._brief.in_turn(queue, latest, asking)
+
+    def _exchange(
+        self, index: int, queued: tuple[str, float] | None, *request: Any
+    ) -> Steps[tuple[int, Answer]]:
+        """The requests in a queue share the news of a silence. Each would wait for it otherwise."""
+        gateway, sent = self.all[index], now()
+        queue, since = queued or ("", math.inf)
+        found, why = self._silences.get((queue, index), (-math.inf, ""))
+        if found > max(since, gateway.served):
+            raise Unreachable(why)
+        try:
+            return (yield from gateway.exchange(*request))
+        except NoAnswer as error:
+            if gateway.served < sent and ("timed out" in str(error) or "still" in str(error)):
+                self._silences[queue, index] = (now(), str(error))
+            raise
 
     def _ask(
-        self, path: str, body: Answer | None, patience: float, probe: Probe | None
+        self,
+        path: str,
+        body: Answer | None,
+        patience: float,
+        probe: Probe | None,
+        until: float,
+        queued: tuple[str, float] | None,
     ) -> Steps[tuple[float, Answer]]:
         first, doubtful, begun = self.best, False, now()
         wait = body.get("wait_ms", 0) / 1000 if body else 0.0
         refusal: Error | None = None
         for turn in range(len(self.all)):
-            if path.endswith(CLAIMS):
-                this_process().stop_if_ending()
             index = (first + turn) % len(self.all)
             gateway, sent = self.all[index], now()
             waited = min(wait, sent - begun)
@@ -204,9 +297,8 @@ class Gateways:
                 body["wait_ms"] = round((wait - waited) * 1000)  # the rest, after another gateway
             own = probe or (Probe() if len(self.all) > 1 else None)
             try:
-                status, answer = yield from gateway.exchange(
-                    f"v1/{path}", body, patience - waited, own
-                )
+                request = (f"v1/{path}", body, patience - waited, own, until)
+                status, answer = yield from self._exchange(index, queued, *request)
                 if status in (200, 202) and not is_answer(path, answer):
                     raise NoAnswer(GARBAGE)
             except NoAnswer as error:
@@ -232,6 +324,13 @@ class Gateways:
                 body["place"] = place  # it goes on at the next gateway
         raise refusal or trouble
 
+    def tidy_up(self, steps: Steps[Any], error: BaseException) -> Steps[None]:
+        """Tidies up after a claim that ends with this error. The claim waits only for gateways
+        that answer, so that its caller finds the keys free."""
+        errand = background().add(steps, lasts=True)
+        if not isinstance(error, Unavailable):
+            yield Wait(now() + self.response_timeout, signal=errand.done)
+
     def outlast(self, error: Error | None) -> None:
         """Tells once of trouble before the next attempt. Otherwise a program would wait for a
         mistyped address without a word. None says that the trouble is over."""
@@ -239,5 +338,5 @@ class Gateways:
             self._in_trouble = False
         elif error.status not in (409, 410, 429) and not self._in_trouble:
             self._in_trouble = True
-            if not this_process().is_left_behind():
+            if this_process().ending_thread is None:
                 warn("the locks cannot be reached: %s", error)

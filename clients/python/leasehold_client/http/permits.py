@@ -4,13 +4,12 @@ from __future__ import annotations
 
 import math
 import re
-import threading
 
 from ..errors import AWAY, Answer, Error, Invalid
 from ..steps import Pause, Steps, Wait, now
 from ..wishes import RateWish, end_of
 from .answers import is_decision
-from .gateways import ANSWER, PROMPT, Gateways, quoted
+from .gateways import Gateways, quoted
 from .queues import Queues
 
 UNITS = {"w": 604_800.0, "d": 86_400.0, "h": 3600.0, "m": 60.0, "s": 1.0, "ms": 0.001}
@@ -35,14 +34,13 @@ class Permits:
         self._gateways, self._queues = gateways, Queues()
         self._refusals: dict[str, Answer] = {}  # the last ones of keys that have a queue
         self._away_until = 0.0
-        self._lock = threading.Lock()
         self._paid_at: dict[tuple[str, str], float] = {}  # when the burst is whole again
 
     def take(self, key: str, wish: RateWish, wait: float | None) -> Steps[Answer]:
         until = end_of(wait, now())
         if wish.is_open:
             parts_of(wish.rate)  # the error must not wait for the outage
-        if not (yield from self._queues.is_busy(key)):
+        if not self._queues.is_busy(key):
             decision = yield from self._ask(key, wish, until)
             if decision["allowed"] or now() + decision["retry_after_ms"] / 1000 > until:
                 return decision
@@ -67,10 +65,10 @@ class Permits:
         body = {"rate": wish.rate, "permits": wish.permits, "burst": wish.burst}
         pause = Pause(2.0)
         while not wish.is_open or now() >= self._away_until:
-            left = 0.0 if wish.is_open else max(0.0, until - now())
+            path, end = f"limits/{quoted(key)}/take", now() if wish.is_open else until
             try:
-                path, patience = f"limits/{quoted(key)}/take", min(ANSWER, left + PROMPT)
-                return (yield from self._gateways.ask(path, body, patience))[1]
+                patience = self._gateways.patience(end - now())
+                return (yield from self._gateways.ask(path, body, patience, None, end))[1]
             except Error as error:
                 if error._is("exceeded") and is_decision(error.answer.get("decision")):
                     return {**error.answer["decision"], "allowed": False}
@@ -89,15 +87,14 @@ class Permits:
         burst, each, moment = wish.burst or count, period / count, now()
         if not 1 <= wish.permits <= burst:
             raise Invalid(f"{wish.permits} permits are not between 1 and the burst of {burst}")
-        with self._lock:
-            if len(self._paid_at) % 1024 == 1023:
-                self._paid_at = {name: at for name, at in self._paid_at.items() if at > moment}
-            owed = max(0.0, self._paid_at.get((key, wish.rate), 0.0) - moment)
-            lacking = owed - (burst - wish.permits) * each
-            allowed = lacking <= 1e-9
-            if allowed:
-                owed += wish.permits * each
-                self._paid_at[key, wish.rate] = moment + owed
+        if len(self._paid_at) % 1024 == 1023:
+            self._paid_at = {name: at for name, at in self._paid_at.items() if at > moment}
+        owed = max(0.0, self._paid_at.get((key, wish.rate), 0.0) - moment)
+        lacking = owed - (burst - wish.permits) * each
+        allowed = lacking <= 1e-9
+        if allowed:
+            owed += wish.permits * each
+            self._paid_at[key, wish.rate] = moment + owed
         return {
             "allowed": allowed,
             "limit": burst,

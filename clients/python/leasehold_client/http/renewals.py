@@ -2,13 +2,15 @@
 
 from __future__ import annotations
 
+import contextlib
 import math
-import threading
 from collections.abc import Callable
+from typing import Any
 
-from ..background import background
+from ..background import Errand, background
 from ..errors import Answer, Error, Invalid, Lost, error_of
-from ..steps import LOOK, Pause, Signal, Steps, Wait, now
+from ..logs import warn
+from ..steps import LOOK, Pause, Pending, Signal, Steps, Wait, now
 from ..wishes import Terms
 from .answers import has_fields
 from .gateways import ANSWER, SETTLED, Gateways, Probe, quoted
@@ -34,6 +36,8 @@ class Lease:
         self.renew_at = now() + min(self.ttl / 3, self.left() / 2, RENEW_AT_LEAST)
         self._renewals, self._gateways, self._ends_by = renewals, renewals.gateways, ends_by
         self._on_loss: Callable[[], object] = int
+        #: The first end that was asked for, with the `ok` of a job's run.
+        self._ends: dict[str, tuple[bool | None, Errand | None]] = {}
 
     def left(self) -> float:
         # The signal comes a little before the deadline, so that there is time to stop.
@@ -58,7 +62,20 @@ class Lease:
     def is_used_up(self) -> bool:
         return self.cap - self.ttl / 20 <= now() and self.cap <= self.deadline
 
+    def _end_once(self, ok: bool | None, steps: Steps[Any]) -> Steps[Any]:
+        first, errand = self._ends.setdefault("first", (ok, Errand(steps, lasts=True)))
+        if errand is not None and first is ok:
+            return (yield errand)
+        with contextlib.suppress(Error):
+            yield errand or Pending()
+        if ok is not None:
+            raise Lost(f"the run of {self.key!r} has ended already")
+        return False
+
     def release(self) -> Steps[bool]:
+        return self._end_once(None, self._release())
+
+    def _release(self) -> Steps[bool]:
         ours = self.left() > 0.0
         try:
             if self._ends_by.startswith("jobs"):
@@ -70,7 +87,7 @@ class Lease:
         return ours and (answer["held"] or answer["doubtful"])
 
     def end(self, ok: bool, code: int | None) -> Steps[None]:
-        return self._record(ok, code, self.ttl)
+        return self._end_once(ok, self._record(ok, code, self.ttl))
 
     def _record(self, ok: bool | None, code: int | None, longest: float) -> Steps[None]:
         body: Answer = {"fence": self.fence, "ok": ok, "code": code}
@@ -95,13 +112,17 @@ class Lease:
     def _insist(self, body: Answer, patience: float, until: float) -> Steps[Answer]:
         """Ends the hold. It is renewed meanwhile, because thousands may end at the same time."""
         path, pause, doubtful = self._ends_by.format(quoted(self.key)), Pause(0.5), False
+        self._renewals.ending.add(self)
         try:
             while True:
                 try:
                     asking = self._gateways.ask(path, {"token": self.token, **body}, patience)
                     answer = (yield from asking)[1]
                 except Error as error:
-                    if error.status in SETTLED or now() >= until:
+                    if error.status in SETTLED:
+                        raise
+                    if now() >= until:
+                        self._renewals.note_unreleased(self, error)
                         raise
                     self._gateways.outlast(error)
                     doubtful = doubtful or error.answer["doubtful"]
@@ -110,8 +131,12 @@ class Lease:
                 return {**answer, "doubtful": doubtful or answer["doubtful"]}
         finally:
             self._renewals.leases.discard(self)
+            self._renewals.ending.discard(self)
 
     def proclaim(self, note: str) -> Steps[None]:
+        yield Errand(self._proclaim(note))
+
+    def _proclaim(self, note: str) -> Steps[None]:
         body = {"token": self.token, "note": note}
         try:
             yield from self._gateways.ask(f"elections/{quoted(self.key)}/proclaim", body, ANSWER)
@@ -121,6 +146,7 @@ class Lease:
 
     def detach(self) -> Steps[str]:
         self._renewals.leases.discard(self)
+        self._ends.setdefault("first", (None, None))
         yield from ()
         return f"{self.fence}:{self.token}"
 
@@ -137,31 +163,47 @@ class Renewals:
     def __init__(self, gateways: Gateways) -> None:
         self.gateways = gateways
         self.leases: set[Lease] = set()
-        self._lock = threading.Lock()
+        #: The holds whose end is under way.
+        self.ending: set[Lease] = set()
+        #: The deadlines of holds whose end no gateway has confirmed, and the last error.
+        self._unreleased: list[float] = []
+        self._trouble = ""
         self._changed: Signal | None = None  # None while nobody watches
         self._next_look = math.inf
         self._renewing: set[float] = set()
 
     def add(self, lease: Lease) -> None:
-        background().start()
         self.gateways.all[self.gateways.best].reserve()
-        with self._lock:
-            self.leases.add(lease)
-            if self._changed is None:
-                self._changed = Signal()
-                background().add(self._watch(), chore=False)
-            elif min(lease.renew_at, now() + lease.left()) < self._next_look:
-                self._changed.set()
+        self.leases.add(lease)
+        if self._changed is None:
+            self._changed = Signal()
+            background().add(self._watch())
+        elif min(lease.renew_at, now() + lease.left()) < self._next_look:
+            self._changed.set()
+
+    def note_unreleased(self, lease: Lease, error: Error) -> None:
+        if len(self._unreleased) % 1024 == 1023:
+            self._unreleased = [it for it in self._unreleased if it > now()]
+        self._unreleased.append(lease.deadline)
+        self._trouble = str(error)
+
+    def finish(self) -> Steps[None]:
+        """Waits for the ends that are under way, and tells of the holds that are left."""
+        while self.ending:
+            yield Wait(now() + 0.005)
+        left, self._unreleased = sum(it > now() for it in self._unreleased), []
+        if left:
+            said = "%d of the holds were not released, and end with their TTL: %s"
+            warn(said, left, self._trouble)
+        if self._changed is not None:
+            self._changed.set()
 
     def _watch(self) -> Steps[None]:
-        while True:
-            with self._lock:
-                leases, self._next_look = list(self.leases), math.inf
-                self._changed = changed = Signal() if leases else None
-            if changed is None:
-                return
+        while leases := list(self.leases):
+            self._changed = changed = Signal()
             self._next_look = self._look(leases)
             yield Wait(self._next_look, signal=changed)
+        self._changed, self._next_look = None, math.inf
 
     def _look(self, leases: list[Lease]) -> float:
         """Signals the losses, and begins the renewals that are due. Returns the next moment."""
@@ -171,7 +213,7 @@ class Renewals:
             if (left := lease.left()) <= 0.0:
                 lease.lose()
                 if lease.is_used_up():
-                    background().add(lease.free_at_cap(), chore=False)
+                    background().add(lease.free_at_cap())
                 continue
             following = min(following, moment + left)
             if lease.renew_at > moment:
@@ -183,9 +225,7 @@ class Renewals:
             soon = moment + min(ttl / 3, RENEW_AT_LEAST) / 2
             some = [it for it in leases if it.ttl == ttl and it.renew_at <= soon and not it.is_lost]
             self._renewing.add(ttl)
-            background().add(
-                self._renew(ttl, sorted(some, key=lambda it: it.deadline)), chore=False
-            )
+            background().add(self._renew(ttl, sorted(some, key=lambda it: it.deadline)))
         return following
 
     def _renew(self, ttl: float, leases: list[Lease]) -> Steps[None]:
@@ -204,7 +244,7 @@ class Renewals:
         gateways = self.gateways
         results: list[object] = []
         body = {"holds": [{"key": lease.key, "token": lease.token} for lease in leases]}
-        probe = Probe(limit=min(2.0, ttl / 9)) if len(gateways.all) > 1 else None
+        probe = Probe(min(2.0, ttl / 9)) if len(gateways.all) > 1 else None
         trouble: Error | None = None
         try:
             sent, answer = yield from gateways.ask("renew", body, min(ANSWER, ttl * 0.36), probe)

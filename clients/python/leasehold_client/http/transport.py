@@ -8,6 +8,7 @@ import socket
 import urllib.parse
 from typing import TYPE_CHECKING, Any
 
+from ..background import Errand, background
 from ..errors import (
     AWAY,
     Answer,
@@ -20,11 +21,11 @@ from ..errors import (
 )
 from ..logs import warn
 from ..process import this_process
-from ..steps import Pause, Steps, Wait, now
-from ..way import Feed, Grip
+from ..steps import Abandoned, Pause, Steps, Wait, now
+from ..way import Feed, Grip, release_all
 from ..wishes import MOST_OUTER, JobWish, LockWish, RateWish, Terms, end_of
 from .feeds import GatewayFeed
-from .gateways import ANSWER, PROMPT, Gateways, Probe, quoted
+from .gateways import ANSWER, LINGER, PROMPT, SETTLED, Gateways, quoted
 from .nesting import QUIET, Nesting
 from .permits import Permits
 from .queues import Queues
@@ -89,36 +90,71 @@ def is_final(error: Error) -> bool:
     return error._is("disagrees") or error._is("deadlock")
 
 
-def until_lapsed(until: float, answer: Answer, body: Answer) -> float:
-    """The end of a wait after a lost answer. The holder may be this client. Nobody works then, and
-    the hold ends with its lease."""
-    holder = holder_in(answer)
-    known = [getattr(hold, "fence", None) for hold in list(this_process().holds)]
-    if holder.get("owner", body["owner"]) != body["owner"] or holder.get("fence", 0) in known:
-        return until
-    return max(until, now() + float(body["ttl_ms"]) / 1000 + PROMPT)
+def give_back(grant: Any) -> Steps[bool]:
+    """Releases the result of a claim whose caller has gone. A job may have no turn."""
+    leases = grant if isinstance(grant, list) else [grant]
+    return release_all([it for it in leases if isinstance(it, Lease)])
 
 
 class GatewayWay:
+    """Its methods hand errands to the background, where all private methods with steps run."""
+
     has_ended = False
 
     def __init__(
-        self, addresses: tuple[str, ...], token: str | None, tls: ssl.SSLContext | None
+        self,
+        addresses: tuple[str, ...],
+        token: str | None,
+        tls: ssl.SSLContext | None,
+        response_timeout: float | None,
     ) -> None:
-        self.gateways = Gateways(addresses, token, tls)
+        self.gateways = Gateways(addresses, token, tls, response_timeout)
         self._renewals, self._permits = Renewals(self.gateways), Permits(self.gateways)
         self.name = " ".join(sorted(addresses))
         self._queues, self._inner = Queues(), Queues(MOST_INNER)
         self._waiting: set[int] = set()  # the requests that wait at a gateway
+        self._claims: set[Errand] = set()  # those that go on
         self._was_late = False  # a grant came after its deadline
 
+    def _claiming(self, steps: Steps[Any]) -> Steps[Any]:
+        def listed() -> Steps[Any]:
+            self._claims.add(errand)
+            try:
+                if self.has_ended:
+                    raise Abandoned
+                return (yield from steps)
+            except Abandoned:
+                raise Invalid("the program ends, and takes no more locks") from None
+            finally:
+                self._claims.discard(errand)
+
+        errand = Errand(listed(), give_back)
+        try:
+            return (yield errand)
+        except Error:
+            this_process().stop_if_ending()
+            raise
+
     def acquire(self, key: str, wish: LockWish, terms: Terms, wait: float | None) -> Steps[Grip]:
-        return self._queue(LOCK, key, wish, terms, wait)
+        return self._claiming(self._queue(LOCK, key, wish, terms, wait))
 
     def campaign(self, key: str, wish: LockWish, terms: Terms, wait: float | None) -> Steps[Grip]:
-        return self._queue(OFFICE, key, wish, terms, wait)
+        return self._claiming(self._queue(OFFICE, key, wish, terms, wait))
 
     def acquire_all(
+        self, keys: list[str], wish: LockWish, terms: Terms, wait: float | None
+    ) -> Steps[list[Grip]]:
+        return self._claiming(self._claim_all(keys, wish, terms, wait))
+
+    def begin(
+        self, key: str, wish: JobWish, terms: Terms, wait: float | None
+    ) -> Steps[Grip | Answer]:
+        return self._claiming(self._begin(key, wish, terms, wait))
+
+    def adopt(self, key: str, token: str) -> Steps[Grip]:
+        return self._claiming(self._adopt(key, token))
+
+    def _claim_all(
         self, keys: list[str], wish: LockWish, terms: Terms, wait: float | None
     ) -> Steps[list[Grip]]:
         """All clients take the keys in the order of their bytes, so none waits in a circle."""
@@ -130,15 +166,13 @@ class GatewayWay:
                 uncapped = terms._replace(max_hold=None)
                 taken = [(lease.key, lease) for lease in held[-MOST_OUTER:]]
                 inner = wish._replace(within=(*wish.within, *taken))
-                held.append((yield from self.acquire(order[len(held)], inner, uncapped, left)))
+                held.append((yield from self._queue(LOCK, order[len(held)], inner, uncapped, left)))
                 # A hold that was lost meanwhile is taken again, with those that come after it.
                 while any(lease.left() <= 0.0 for lease in held):
                     yield from held.pop().release()
-        except GeneratorExit:
-            raise
-        except BaseException:
-            for lease in held:
-                yield from lease.release()
+        except (Abandoned, Exception) as error:
+            if held:
+                yield from self.gateways.tidy_up(release_all(held), error)
             raise
         for lease in held:  # the work begins only now
             lease.cap = end_of(terms.max_hold, now())
@@ -180,12 +214,9 @@ class GatewayWay:
                     elif error.status not in (None, 409, 429, *AWAY) or is_final(error):
                         raise
                     doubtful = doubtful or error.answer["doubtful"]
-                    if error.status == 409 and doubtful:
-                        until = until_lapsed(until, error.answer, body)
-                    doubtful = doubtful and error.status not in (409, 410)
                     if now() >= until:
                         if error.status in (409, 410):
-                            raise not_acquired(key, wait, error.answer) from None
+                            raise self._refusal(key, wait, error.answer, body, doubtful) from None
                         raise
                     self.gateways.outlast(error)
                     yield pause.rest(until)
@@ -198,19 +229,43 @@ class GatewayWay:
                     continue
                 body["place"] = answer.pop("place")
                 nesting.hear(answer, body)
-                if doubtful or answer["doubtful"]:
-                    until = until_lapsed(until, answer, body)
-                doubtful = False
+                doubtful = doubtful or answer["doubtful"]
                 if not body["wait_ms"] and now() >= until:
-                    raise not_acquired(key, wait, answer)
-        except GeneratorExit:
-            raise
-        except BaseException:
+                    raise self._refusal(key, wait, answer, body, doubtful)
+        except (Abandoned, Exception) as error:
             if body["place"]:
-                with contextlib.suppress(Error):
-                    place = {"token": body["place"]}
-                    yield from self.gateways.ask(LOCK[1].format(quoted(key)), place, 2.0)
+                yield from self.gateways.tidy_up(self._leave(key, body["place"]), error)
             raise
+
+    def _may_be_own(self, answer: Answer, body: Answer) -> bool:
+        """Whether the holder may be a request of this client whose answer was lost."""
+        holder, known = holder_in(answer), [it.fence for it in list(self._renewals.leases)]
+        is_named_so = holder.get("owner", body["owner"]) == body["owner"]
+        return bool(is_named_so) and holder.get("fence") not in known
+
+    def _refusal(
+        self, key: str, wait: float | None, answer: Answer, body: Answer, doubtful: bool
+    ) -> Error:
+        """NotAcquired would say that another client works under the lock."""
+        if not (doubtful and self._may_be_own(answer, body)):
+            return not_acquired(key, wait, answer)
+        said = f"an answer was lost, and its request may hold the lock on {key!r} for one TTL"
+        return Unavailable(f"{said}: ask again, or give a longer `wait`", answer={"doubtful": True})
+
+    def _leave(self, key: str, place: str, until: float | None = None) -> Steps[None]:
+        """Gives up a place. The end of the program waits only for the first attempt."""
+        pause = Pause(2.0)
+        while True:
+            try:
+                yield from self.gateways.ask(LOCK[1].format(quoted(key)), {"token": place}, 2.0)
+                return
+            except Error as error:
+                if error.status in SETTLED or (until is not None and now() >= until):
+                    return
+            if until is None:
+                background().add(self._leave(key, place, now() + LINGER))
+                return
+            yield pause.rest()
 
     def _poll(
         self, path: str, body: Answer, until: float, nesting: Nesting
@@ -219,11 +274,11 @@ class GatewayWay:
         if len(self._waiting) >= MOST_WAITING and not body["place"]:
             left = 0.0
         body["wait_ms"] = round(left * 1000)
-        patience = left + min(ANSWER, max(0.0, until - now() - left) + PROMPT)
+        patience = left + self.gateways.patience(until - now() - left)
         if left:
             self._waiting.add(id(body))
         try:
-            return (yield from self.gateways.ask(path, body, patience))
+            return (yield from self.gateways.ask(path, body, patience, None, until))
         finally:
             self._waiting.discard(id(body))
             nesting.name_holds(body)
@@ -231,14 +286,11 @@ class GatewayWay:
     def _keep(self, lease: Lease, until: float, pause: Pause) -> Steps[bool]:
         """Begins to renew a hold. A grant that came after its deadline is given back."""
         if lease.left() > 0.0:
-            try:
-                self._renewals.add(lease)
-            except RuntimeError:  # the system has no thread left
-                yield from lease.release()
-                raise
+            self._renewals.add(lease)
             return True
-        yield from lease.release()
         error = Unavailable("the answer took longer than the lease: use a longer `ttl`")
+        releasing = background().add(lease.release(), lasts=True)
+        yield Wait(now() + self.gateways.response_timeout, signal=releasing.done)
         if now() >= until:
             raise error
         if not self._was_late:  # the next grants probably come late, too
@@ -247,13 +299,11 @@ class GatewayWay:
         yield pause.rest(until)
         return False
 
-    def begin(
+    def _begin(
         self, key: str, wish: JobWish, terms: Terms, wait: float | None
     ) -> Steps[Grip | Answer]:
         fields = {**wish.request(millis), **terms_for_gateway(terms)}
         asked, until, pause = now(), end_of(wait, now()), Pause(2.0)
-        # The gateway waits for a job that is due soon, so only a probe tells trouble from this.
-        probe = None if wait is None else Probe("readyz")
         doubtful = False  # an earlier request may have begun the job, and its answer was lost
         while True:
             # The time spent waiting for another run does not count as lateness.
@@ -261,7 +311,9 @@ class GatewayWay:
                 fields["no_later_than_ms"] = millis(wish.no_later_than + now() - asked)
             try:
                 path = f"jobs/{quoted(key)}/begin"
-                sent, answer = yield from self.gateways.ask(path, fields, POLL + ANSWER, probe)
+                # The gateway waits for a job that is due soon.
+                asking = self.gateways.ask(path, fields, POLL + ANSWER, None, until)
+                sent, answer = yield from asking
             except Error as error:
                 # After 410, the hold was lost before the run began.
                 if error.status not in (None, 410, 429, *AWAY) or now() >= until:
@@ -275,14 +327,15 @@ class GatewayWay:
                 if (yield from self._keep(lease, until, pause)):
                     return lease
                 continue
-            if doubtful or answer["doubtful"]:
-                until = until_lapsed(until, answer, fields)
+            # The others skip a job that a lost request holds, so this caller outlasts its lease.
+            if (doubtful or answer["doubtful"]) and self._may_be_own(answer, fields):
+                until = max(until, now() + terms.ttl + PROMPT)
             doubtful = False
             if answer["outcome"] != "running" or now() >= until:
                 return answer
             yield pause.rest(until)
 
-    def adopt(self, key: str, token: str) -> Steps[Grip]:
+    def _adopt(self, key: str, token: str) -> Steps[Grip]:
         fence, _, secret = token.partition(":")
         if not (fence.isascii() and fence.isdigit()):
             raise Invalid("this is no token from `detach`; pass it as it is", 422)
@@ -298,10 +351,14 @@ class GatewayWay:
         return lease
 
     def take(self, key: str, wish: RateWish, wait: float | None) -> Steps[Answer]:
-        return self._permits.take(key, wish, wait)
+        decision: Answer = yield Errand(self._permits.take(key, wish, wait))
+        return decision
+
+    def _ask(self, path: str, body: Answer | None) -> Steps[tuple[float, Answer]]:
+        return (yield from self.gateways.ask(path, body, ANSWER))
 
     def _read(self, path: str, field: str | None, body: Answer | None = None) -> Steps[Any]:
-        answer = (yield from self.gateways.ask(path, body, ANSWER))[1]
+        answer = (yield Errand(self._ask(path, body)))[1]
         del answer["doubtful"]
         return answer if field is None else answer[field]
 
@@ -331,16 +388,16 @@ class GatewayWay:
         return GatewayFeed(self.gateways, f"v1/{kind}/{quoted(key)}/events")
 
     def refuse_claims(self) -> None:
-        """Each claim looks for the end of the program before its request."""
+        self.has_ended = True
+        for errand in list(self._claims):
+            errand.abandon()
 
     def close(self) -> Steps[None]:
-        # Daemon threads may still wait. They end when their requests do, and keep their grants
-        # for the last releases.
-        while this_process().ending_thread is not None and (
-            claiming := [it for gateway in self.gateways.all for it in list(gateway.claiming)]
-        ):
-            for connection in claiming:
-                connection.hang_up()
-            yield Wait(now() + 0.05)
+        yield Errand(self._close(), lasts=True)
+
+    def _close(self) -> Steps[None]:
+        if self.has_ended:  # the grants that no daemon thread has taken
+            yield from release_all(list(self._renewals.leases))
+        yield from self._renewals.finish()
         for gateway in self.gateways.all:
             gateway.close()

@@ -7,7 +7,7 @@ import weakref
 from collections.abc import Callable
 from typing import Any
 
-from ..drivers import run, run_async
+from ..drivers import eager, run
 from ..errors import KINDS, Answer, Cancelled, Error, Lost
 from ..forks import process_id
 from ..holds import Held
@@ -22,6 +22,8 @@ class Turn(Held):
     """The run of a job. Say how it ended: `succeed`, `fail`, or `release` to give it back."""
 
     _recorded: bool | None = None
+    #: The end that goes on without an answer so far. Its caller may have been cancelled.
+    _reported: bool | None = None
     _signals: SignalWatch | None = None
 
     def __init__(
@@ -34,19 +36,29 @@ class Turn(Held):
 
     def succeed(self) -> None:
         """Records that the work is done. Raises Lost if another client may also do it."""
-        run(self._end(True, None), None, True)
+        try:
+            run(self._end(True, None))
+        except BaseException:
+            self._abandon()
+            raise
 
-    async def succeed_async(self) -> None:
-        """`succeed` for asyncio."""
-        await run_async(self._end(True, None), True)
+    @eager
+    def succeed_async(self) -> Steps[None]:
+        """`succeed` for asyncio. It begins with this call, and not with its `await`."""
+        return self._end(True, None)
 
     def fail(self, code: int | None = None) -> None:
         """Records that the work failed, with the exit code of a program."""
-        run(self._end(False, code), None, True)
+        try:
+            run(self._end(False, code))
+        except BaseException:
+            self._abandon()
+            raise
 
-    async def fail_async(self, code: int | None = None) -> None:
-        """`fail` for asyncio."""
-        await run_async(self._end(False, code), True)
+    @eager
+    def fail_async(self, code: int | None = None) -> Steps[None]:
+        """`fail` for asyncio. It begins with this call, and not with its `await`."""
+        return self._end(False, code)
 
     def _enter(self, runner: Any, options: dict[str, Any] | None) -> None:
         super()._enter(runner, options)
@@ -65,7 +77,9 @@ class Turn(Held):
         is_cancelled = self._cancel is not None and self._cancel.is_set()
         # Before Python 3.13, a TaskGroup whose child has failed leaves its task as cancelled.
         is_cancelled |= self._was_cancelled and (self._is_migration or sys.version_info >= (3, 13))
-        if self._is_released:
+        if self._reported and error is None:
+            yield from self._end(True, None)
+        elif self._is_released:
             if error is None and self._is_recalled:
                 yield from super()._finish(error)
             if error is None and self._is_migration:
@@ -102,12 +116,15 @@ class Turn(Held):
             raise Error("the run belongs to the parent of this process, which has to end it")
         if self._recorded is ok:
             return
-        if self._is_released:
+        if self._is_released and self._reported is not ok:
             ended = Lost(f"the run of {self.key!r} has ended already")
             raise self._recall_error() if self._is_recalled else ended
-        self._forget()
         try:
-            yield from self._grip.end(ok, code)
+            self._reported = ok
+            yield from self._end_by(self._grip.end(ok, code))
+        except Error:
+            self._reported = None
+            raise
         finally:
             self._runner = None
         self._recorded = ok

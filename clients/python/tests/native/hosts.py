@@ -86,6 +86,21 @@ class HostsTest(unittest.TestCase):
         """)
         self.assertEqual(said, "True\n" * 3)
 
+    def test_a_sub_interpreter_does_not_mix_up_its_classes_with_ours(self):
+        first = "import leasehold_client, sys\nclient = leasehold_client.Client('memory:')\n"
+        # Since Python 3.12, one of these classes has the number of a class in the main interpreter.
+        second = """if True:
+            for _ in range(3000 if sys.version_info >= (3, 12) else 1):
+                client.acquire("mixed").release()
+                type("Own", (), {"release": lambda _: None})().release()
+        """
+        self.play(f"""
+            import _testcapi
+            kept = [type("Own", (), {{"a": 1}})().a for _ in range(1000)]
+            exec({first!r} + "client.acquire('mixed').release()")
+            assert _testcapi.run_in_subinterp({first + second!r}) == 0
+        """)
+
     def test_a_worker_of_uwsgi_releases_at_its_end(self):
         code = f"import leasehold_client\nclient = leasehold_client.Client({STORE!r})\n"
         code += "client.acquire('uwsgi', ttl=3600.0)\n"
