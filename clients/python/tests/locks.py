@@ -9,7 +9,7 @@ from concurrent.futures import ThreadPoolExecutor
 from unittest import mock
 
 from leasehold_client import Invalid, JobFailed, Lost, NotAcquired
-from tests.site import PATIENCE, SiteTest, gateway_only
+from tests.site import PATIENCE, SiteTest, gateway_only, until
 
 warnings.filterwarnings("ignore", ".*use of fork")
 
@@ -129,6 +129,17 @@ class LocksTest(SiteTest):
         self.second.acquire_all(["all/a", "all/b"], wait=0).release()
         with self.assertRaises(Invalid):
             self.first.acquire_all(["twice", "twice"])
+
+    def test_a_wait_for_several_keys_leaves_the_free_ones_to_others(self):
+        busy = self.first.acquire("polite/z")
+        with ThreadPoolExecutor(1) as pool:
+            both = pool.submit(self.second.acquire_all, ["polite/a", "polite/z"], wait=50)
+            try:
+                until(lambda: self.first.inspect("polite/z")["waiters"])
+                self.first.acquire("polite/a", wait=10).release()
+            finally:
+                busy.release()
+            both.result().release()
 
     def test_a_program_that_hangs_frees_its_lock_after_max_hold(self):
         held = self.first.acquire("hangs", ttl=20.0, max_hold=1.5)

@@ -15,6 +15,7 @@ from ..errors import (
     Error,
     Invalid,
     Lost,
+    NotAcquired,
     Unavailable,
     holder_in,
     not_acquired,
@@ -36,6 +37,7 @@ if TYPE_CHECKING:
 
 POLL = 50.0  # seconds: the longest wait of one request at the gateway
 MOST_WAITING = 128  # requests that wait at a gateway. Further callers try again and again
+YIELDS = 3  # waits for one of several keys, in which a caller keeps no other key
 MOST_INNER = 64  # waiters for a key that are inside of other holds, and ask a gateway themselves
 LOCK = ("locks/{}/acquire", "locks/{}/release")
 OFFICE = ("elections/{}/campaign", "elections/{}/resign")
@@ -157,26 +159,38 @@ class GatewayWay:
     def _claim_all(
         self, keys: list[str], wish: LockWish, terms: Terms, wait: float | None
     ) -> Steps[list[Grip]]:
-        """All clients take the keys in the order of their bytes, so none waits in a circle."""
-        order, until = sorted(keys), end_of(wait, now())
-        held: list[Any] = []
+        """Waits for a busy key alone, and tries the others. A caller that was passed over keeps the
+        smaller keys while it waits, as the engine does, so it neither starves nor deadlocks."""
+        until, uncapped = end_of(wait, now()), terms._replace(max_hold=None)
+        held: dict[str, Any] = {}
+        waits = 0
         try:
-            while len(held) < len(order):
-                left = None if wait is None else max(0.0, until - now())
-                uncapped = terms._replace(max_hold=None)
-                taken = [(lease.key, lease) for lease in held[-MOST_OUTER:]]
-                inner = wish._replace(within=(*wish.within, *taken))
-                held.append((yield from self._queue(LOCK, order[len(held)], inner, uncapped, left)))
-                # A hold that was lost meanwhile is taken again, with those that come after it.
-                while any(lease.left() <= 0.0 for lease in held):
-                    yield from held.pop().release()
+            while missing := [key for key in sorted(keys) if key not in held]:
+                for key in missing:
+                    # The first key needs no try, because nothing is kept during its wait.
+                    if wait != 0 and held:
+                        try:
+                            held[key] = yield from self._queue(LOCK, key, wish, uncapped, 0.0)
+                            continue
+                        except (NotAcquired, Unavailable):
+                            back = [it for it in held if waits < YIELDS or it > key]
+                            yield from release_all([held.pop(it) for it in back])
+                            waits += 1
+                    left = None if wait is None else max(0.0, until - now())
+                    inner = wish._replace(within=(*wish.within, *list(held.items())[-MOST_OUTER:]))
+                    held[key] = yield from self._queue(LOCK, key, inner, uncapped, left)
+                    if wait != 0:
+                        break  # smaller keys may be missing again
+                # A hold that was lost meanwhile is taken again.
+                lost = [key for key, lease in held.items() if lease.left() <= 0.0]
+                yield from release_all([held.pop(key) for key in lost])
         except (Abandoned, Exception) as error:
             if held:
-                yield from self.gateways.tidy_up(release_all(held), error)
+                yield from self.gateways.tidy_up(release_all(list(held.values())), error)
             raise
-        for lease in held:  # the work begins only now
+        for lease in held.values():  # the work begins only now
             lease.cap = end_of(terms.max_hold, now())
-        return [held[order.index(key)] for key in keys]
+        return [held[key] for key in keys]
 
     def _queue(
         self, paths: tuple[str, str], key: str, wish: LockWish, terms: Terms, wait: float | None
