@@ -14,6 +14,15 @@ use crate::error::{self, Effect, Error, ErrorKind};
 pub const NO_CONNECTION: &str =
     "no connection can be made; check that the server runs, its address, and the network between";
 
+/// Whether the text of a server's error says that the server lacks a feature. Proxies, and servers
+/// that imitate another one, often have no code for this. No wait can end such an error.
+#[must_use]
+pub fn names_missing_feature(text: &str) -> bool {
+    let signs = ["unsupported", "not support", "unimplemented", "not implemented"];
+    let text = text.to_ascii_lowercase();
+    signs.into_iter().any(|sign| text.contains(sign))
+}
+
 /// A failure that all callers of one connection can be told.
 ///
 /// `S` is a sign, such as a code of the server. It tells the store how to react to the failure.

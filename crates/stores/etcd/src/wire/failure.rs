@@ -79,6 +79,11 @@ pub(super) fn read(status: &Status) -> Failure {
         Code::Unimplemented => {
             (ErrorKind::Unsupported, "the server does not know this request: is it etcd 3.4?")
         }
+        // An imitation of etcd may have no code for this. A broken connection has a cause.
+        Code::Unknown if status.source().is_none() && failure::names_missing_feature(text) => (
+            ErrorKind::Unsupported,
+            "the server lacks a part of etcd's API; connect to etcd itself",
+        ),
         Code::FailedPrecondition if says("is not enabled") => {
             let detail = "the cluster has no users";
             return Failure::new(ErrorKind::Invalid, detail).because(text).with(Sign::NoUsers);
@@ -147,6 +152,12 @@ mod tests {
         for code in [Code::Unimplemented, Code::PermissionDenied, Code::Unauthenticated] {
             assert_eq!(read(&Status::new(code, text)).kind, ErrorKind::Unavailable);
         }
+    }
+
+    #[test]
+    fn a_missing_feature_ends_a_wait() {
+        assert_eq!(read(&Status::unknown("sortOrder is unsupported")).kind, ErrorKind::Unsupported);
+        assert_eq!(read(&Status::unknown("raft: stopped")).kind, ErrorKind::Unavailable);
     }
 
     #[test]

@@ -121,6 +121,10 @@ pub(super) fn refused(verb: Verb, status: StatusCode, body: &Json, to: &Connecti
         (400 | 413 | 422, _) if body["kind"] == "Status" => {
             (ErrorKind::Invalid, format!("{server} refuses the Lease: {said}"))
         }
+        (405 | 406 | 415, _) if body["kind"] == "Status" => {
+            let lacks = format!("{server} lacks the verb `{}` for Leases", verb.name());
+            (ErrorKind::Unsupported, format!("{lacks}; name the API server itself: {said}"))
+        }
         _ if message.contains("database space exceeded") => {
             (ErrorKind::Full, "the etcd of the cluster is full; compact and defragment it".into())
         }
