@@ -13,7 +13,7 @@ use self::facts::Facts;
 use super::Redis;
 use super::config::Config;
 use super::servers::Servers;
-use super::wire::{Failure, Wire, within};
+use super::wire::{Failure, Role, Wire, within};
 
 #[async_trait]
 impl Examine for Redis {
@@ -117,9 +117,11 @@ pub async fn server(
     }
     let mut server = measured;
     server.version = facts.version();
-    server.role = facts
-        .fact("role")
-        .map(|role| if role == "master" { "primary" } else { "replica" }.to_owned());
+    server.role = facts.role.clone().map(|role| match role {
+        Role::Primary => "primary".to_owned(),
+        Role::Replica => "replica".to_owned(),
+        Role::Other(name) => name,
+    });
     Ok((server, findings, facts))
 }
 

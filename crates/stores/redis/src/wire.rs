@@ -7,6 +7,7 @@ mod dial;
 mod failure;
 #[cfg(test)]
 mod garbage;
+mod hangup;
 mod lanes;
 mod link;
 mod live;
@@ -31,6 +32,7 @@ pub use self::live::{Listener, Live};
 pub(super) use self::pulse::LEAST;
 pub use self::pulse::Stake;
 pub(super) use self::reclaim::ForgottenHold;
+pub(super) use self::role::Role;
 pub(super) use self::topology::{Topology, named_at};
 pub use self::value::decode;
 pub(super) use self::value::fact;

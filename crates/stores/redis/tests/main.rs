@@ -21,6 +21,7 @@ mod quarantine;
 mod random;
 mod raw;
 mod refusals;
+mod relatives;
 mod replicas;
 mod resource;
 mod sentinel;

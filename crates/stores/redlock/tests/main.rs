@@ -11,6 +11,7 @@ mod late;
 mod memory;
 mod outage;
 mod quarantine;
+mod relatives;
 mod renewals;
 mod reserves;
 mod wakes;

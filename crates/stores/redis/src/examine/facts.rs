@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use leasehold_store::findings::Finding;
 
-use super::super::wire::{Failure, Wire, fact, within};
+use super::super::wire::{Failure, Role, Wire, fact, within};
 
 /// The permissions that the whole examination needs.
 const ALLOW: &str = "ACL SETUSER <user> +info +config|get";
@@ -31,6 +31,7 @@ const DIRECTIVES: [&str; 8] = [
 #[derive(Debug, Default)]
 pub struct Facts {
     info: Option<String>,
+    pub(super) role: Option<Role>,
     directives: HashMap<&'static str, String>,
 }
 
@@ -43,7 +44,9 @@ impl Facts {
             let Some(value) = within(patience, wire.directive(name)).await? else { break };
             directives.insert(name, value);
         }
-        Ok(Self { info, directives })
+        let in_info = || Some(Role::named(fact(info.as_ref()?, "role")?));
+        let role = within(patience, async { Ok(wire.role().await) }).await?.or_else(in_info);
+        Ok(Self { info, role, directives })
     }
 
     pub fn fact(&self, name: &str) -> Option<&str> {
@@ -75,8 +78,8 @@ impl Facts {
             found.push(
                 Finding::unknown(
                     "info",
-                    "The server refuses the command INFO. So it is not known whether the server is \
-                     a primary, has replicas, or runs out of memory.",
+                    "The server refuses the command INFO. So it is not known whether the server has \
+                     replicas, or runs out of memory.",
                 )
                 .change(ALLOW),
             );
@@ -90,8 +93,17 @@ impl Facts {
     }
 
     fn role(&self) -> Option<Finding> {
-        if self.fact("role")? == "master" {
+        let role = self.role.as_ref()?;
+        if *role == Role::Primary {
             return Some(Finding::fine("role", "The server is a primary, so it can grant locks."));
+        }
+        if let Role::Other(name) = role {
+            let says = format!(
+                "The server has the role `{name}`. With active-active replication, two servers \
+                 grant the same lock. So leasehold refuses this server."
+            );
+            let change = "--store redis://PRIMARY   # without active-active replication";
+            return Some(Finding::danger("role", says).change(change));
         }
         let primary = match (self.fact("master_host"), self.fact("master_port")) {
             (Some(host), Some(port)) => format!("--store redis://{host}:{port}   # its primary"),
@@ -342,7 +354,7 @@ mod tests {
 
     fn facts(info: &str, directives: &[(&'static str, &str)]) -> Facts {
         let directives = directives.iter().map(|(name, value)| (*name, (*value).to_owned()));
-        Facts { info: Some(info.to_owned()), directives: directives.collect() }
+        Facts { info: Some(info.to_owned()), role: None, directives: directives.collect() }
     }
 
     fn severity(facts: &Facts, topic: &str) -> Option<Severity> {

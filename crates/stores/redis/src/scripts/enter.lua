@@ -17,8 +17,9 @@ local meta = found[1] or redis.call('GET', KEYS[2])
 if GRANTS and not ARGV[7] and ARGV[5] ~= 'stay' then
   -- The fast path for a mutex without contention: nobody is in line, the clock is past the last
   -- fence, and K is free. Fences and times have sixteen digits, so they can be compared as text.
+  -- Dragonfly answers with integers, and Redis with strings.
   local time = redis.call('TIME')
-  local fence = time[1] .. string.sub('000000', #time[2] + 1) .. time[2]
+  local fence = time[1] .. string.sub('000000', #tostring(time[2]) + 1) .. time[2]
   local alone
   if meta then
     alone = string.sub(meta, 1, 3) == '1- ' and string.sub(meta, 4, 19) < fence

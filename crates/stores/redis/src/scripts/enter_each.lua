@@ -4,7 +4,7 @@
 -- Returns a text: the fence of all grants, then a 1 for each claim that holds and a 0 for each
 -- other claim.
 local count, time = #KEYS / 4, redis.call('TIME')
-local fence = time[1] .. string.sub('000000', #time[2] + 1) .. time[2]
+local fence = time[1] .. string.sub('000000', #tostring(time[2]) + 1) .. time[2]
 local metas, unknown = redis.call('MGET', unpack(KEYS, count + 1, 3 * count)), {}
 for i = 1, count do
   if not metas[i] then

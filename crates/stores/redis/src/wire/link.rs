@@ -20,10 +20,11 @@ use tokio::task::AbortHandle;
 
 use super::dial;
 use super::failure::{Failure, FailureExt as _};
+use super::hangup;
 use super::pulse::{Felt, Pulse, Stake};
 use super::quarantine::{self, KnownLife};
 use super::refusal::{self, OLDEST, failed, refused};
-use super::role::RoleCheck;
+use super::role::{Role, RoleCheck};
 use super::scripts::Form;
 use super::value::{decode, field};
 use crate::config::{Address, Config, Location};
@@ -102,9 +103,17 @@ impl Wire {
             let (stream, ends) = dial::dial(address, config.tls.as_ref()).await?;
             let (stream, pulse) = Felt::new(stream, copies);
             let made = MultiplexedConnection::new_with_config(&introduction, stream, options).await;
-            made.map(|made| (made, pulse, ends)).map_err(|error| {
-                config.explain(refused(error, &config.place).cured_by(&permissions))
-            })
+            match made {
+                Ok(made) => Ok((made, pulse, ends)),
+                Err(error)
+                    if error.is_io_error() && hangup::follows_hello(config, address).await =>
+                {
+                    Err(refusal::lacks_hello())
+                }
+                Err(error) => {
+                    Err(config.explain(refused(error, &config.place).cured_by(&permissions)))
+                }
+            }
         };
         let ((connection, driver), pulse, ends) = match address {
             Address::Tcp(Member { host, port }) => {
@@ -314,19 +323,25 @@ impl Wire {
         self.driver_send(command).await.map_err(|error| self.failed(&error))
     }
 
-    /// Sends a command that a replica must not answer. Returns the answer of the server, or its
+    /// The role that `HELLO` names. `None` in a cluster, and without an answer.
+    pub(crate) async fn role(&self) -> Option<Role> {
+        self.role.as_ref()?.ask(&self.connection).await
+    }
+
+    /// Sends a command that only a primary may answer. Returns the answer of the server, or its
     /// refusal.
     pub(super) async fn send_to_primary(
         &self,
         command: Cmd,
     ) -> Result<Result<Value, RedisError>, Failure> {
-        let asked = self.role.as_ref().map(|role| role.is_replica(&self.connection));
-        if asked.as_ref().is_some_and(|asked| asked.peek() == Some(&true)) {
-            return Err(Failure::of_replica());
+        let asked = self.role.as_ref().map(|role| role.ask(&self.connection));
+        if let Some(refusal) = asked.as_ref().and_then(|asked| asked.peek()?.as_ref()?.refusal()) {
+            return Err(refusal);
         }
-        match futures::join!(OptionFuture::from(asked), self.driver_send(command)) {
-            (Some(true), Ok(_)) => Err(Failure::of_replica().outcome_unknown()),
-            (_, answer) => Ok(answer),
+        let (role, answer) = futures::join!(OptionFuture::from(asked), self.driver_send(command));
+        match role.flatten().and_then(|role| role.refusal()) {
+            Some(refusal) if answer.is_ok() => Err(refusal.outcome_unknown()),
+            _ => Ok(answer),
         }
     }
 
@@ -397,8 +412,12 @@ fn check(place: &Location, hello: &Value) -> Result<(), Failure> {
         );
         return Err(Failure::new(ErrorKind::Unsupported, detail));
     }
-    let (mode, role) = (field(hello, "mode"), field(hello, "role"));
+    let (mode, role) = (field(hello, "mode"), Role::in_hello(hello));
     let detail = match (place, mode.as_deref()) {
+        // The requests to a node do not ask for its role.
+        (Location::Node(_), Some("cluster")) if role != Role::Replica => {
+            return role.refusal().map_or(Ok(()), Err);
+        }
         (Location::Node(_), Some("cluster")) | (Location::Sentinel(_), Some("sentinel")) => {
             return Ok(());
         }
@@ -412,7 +431,7 @@ fn check(place: &Location, hello: &Value) -> Result<(), Failure> {
         (Location::Node(_), _) => {
             "the server is no node of a cluster; name it by redis://HOST (cluster-enabled no)"
         }
-        (Location::Primary(_), _) if role.as_deref() != Some("master") => {
+        (Location::Primary(_), _) if role == Role::Replica => {
             let detail = "the server that the sentinels name is not a primary (yet)";
             return Err(Failure::new(ErrorKind::Unavailable, detail));
         }
@@ -431,5 +450,16 @@ mod tests {
         let hello = Value::Map(vec![(Value::Int(1), Value::Int(2))]);
         let refusal = check(&Location::Cluster(Vec::new()), &hello).unwrap_err();
         assert_eq!(refusal.kind, ErrorKind::Unsupported, "{refusal}");
+    }
+
+    #[test]
+    fn a_node_of_a_cluster_needs_a_known_role() {
+        let node = Location::Node(Member { host: "h".to_owned(), port: 1 });
+        for (role, is_known) in [("master", true), ("replica", true), ("active-replica", false)] {
+            let text = |text: &str| Value::SimpleString(text.to_owned());
+            let fields = [("version", "7.0.0"), ("mode", "cluster"), ("role", role)];
+            let hello = Value::Map(fields.map(|(name, value)| (text(name), text(value))).into());
+            assert_eq!(check(&node, &hello).is_ok(), is_known, "{role}");
+        }
     }
 }

@@ -2,6 +2,7 @@
 
 use ::redis::{ErrorKind as DriverErrorKind, RedisError};
 use leasehold_store::error::ErrorKind;
+use leasehold_store::failure::names_missing_feature;
 use leasehold_store::url::Member;
 
 use super::super::config::{Config, Location};
@@ -27,22 +28,7 @@ pub(super) fn refused(error: RedisError, place: &Location) -> Failure {
             }
             wrong_login()
         }
-        (_, DriverErrorKind::RESP3NotSupported) | (Some("NOPROTO"), _) => Failure::new(
-            ErrorKind::Unsupported,
-            format!("the server is too old; leasehold needs {}.{} or newer", OLDEST.0, OLDEST.1),
-        ),
-        // Envoy's proxy has a code of its own.
-        (Some("unsupported"), _) => Failure::new(
-            ErrorKind::Unsupported,
-            "a proxy in between does not know the command HELLO; connect to the server itself",
-        ),
-        (Some("ERR"), _) if is_unknown_command(&error) => Failure::new(
-            ErrorKind::Unsupported,
-            format!(
-                "the server does not know the command HELLO: it is older than {}.{}, or its administrator disabled or renamed that",
-                OLDEST.0, OLDEST.1
-            ),
-        ),
+        (_, DriverErrorKind::RESP3NotSupported) | (Some("NOPROTO"), _) => lacks_hello(),
         (Some("DENIED"), _) => Failure::new(
             ErrorKind::Denied,
             "the server is in protected mode and serves its own machine only; give it a password",
@@ -58,6 +44,7 @@ pub(super) fn refused(error: RedisError, place: &Location) -> Failure {
                 "the server has as many clients as it allows; see CLIENT LIST, or raise maxclients";
             Failure::new(ErrorKind::Unavailable, detail)
         }
+        (Some(_), _) if is_unknown_command(&error) || is_missing(&error) => lacks_hello(),
         (Some(code), _) => Failure::new(
             ErrorKind::Unavailable,
             format!("the server refused the connection with {}", code.escape_debug()),
@@ -82,6 +69,17 @@ pub(super) fn refused(error: RedisError, place: &Location) -> Failure {
         )
         .because(error),
     }
+}
+
+/// The server, or a proxy, does not take the first command. The answer does not say which of them.
+pub(super) fn lacks_hello() -> Failure {
+    let detail = format!(
+        "the server refuses `HELLO 3`, the start of the protocol RESP3; if it is a proxy such as \
+         Envoy or twemproxy, connect to the server itself; otherwise it is older than {}.{}, or its \
+         administrator disabled the command",
+        OLDEST.0, OLDEST.1
+    );
+    Failure::new(ErrorKind::Unsupported, detail)
 }
 
 /// The failure of a request that was sent.
@@ -139,12 +137,47 @@ pub(super) fn failed(error: &RedisError) -> Failure {
             ErrorKind::Unsupported,
             "the proxy before the servers refuses the script; if it is Alibaba Cloud's, set `script_check_enable` to 0",
         ),
-        other => none(
-            ErrorKind::Unavailable,
-            &format!("the server answered with the error {}", harmless(other, detail)),
-        )
-        .outcome_unknown(),
+        other => {
+            let said = harmless(other, detail);
+            let cure = if other == "ERR" && is_fault_of_script(detail) {
+                "a script of leasehold cannot run there: the server differs from Redis, or another \
+                 program wrote under `leasehold:`; use Redis or Valkey, and stop such a program"
+            } else if is_missing(error) {
+                "it lacks a command that leasehold needs; if it is a proxy, connect to the server itself"
+            } else {
+                let detail = format!("the server answered with the error {said}");
+                return none(ErrorKind::Unavailable, &detail).outcome_unknown();
+            };
+            let detail = format!("the server answered with the error {said}, so {cure}");
+            none(ErrorKind::Unsupported, &detail).outcome_unknown()
+        }
     }
+}
+
+/// Whether the server runs, and a script failed for a reason that does not pass.
+fn is_fault_of_script(detail: &str) -> bool {
+    const SCRIPT: [&str; 3] = ["user_script", "error running script", "error compiling script"];
+    // SCRIPT KILL, a slot that moves or has no node, and a lack of resources.
+    const PASSING: &str = "killed,cluster,non local key,memory,busy,loading,limit,time out,\
+        timeout,timed out,try again";
+    let detail = detail.to_ascii_lowercase();
+    let says = |sign: &str| detail.contains(sign);
+    SCRIPT.into_iter().any(says) && !PASSING.split(',').any(says)
+}
+
+/// Whether a proxy, or another kind of server, refuses the command or its form. The first word of
+/// its text counts as the code.
+fn is_missing(error: &RedisError) -> bool {
+    const SIGNS: [&str; 5] = [
+        "unknown command",
+        "unknown subcommand",
+        "is not allowed",
+        "syntax error",
+        "wrong number of arguments",
+    ];
+    let parts = [error.code(), error.detail()].map(Option::unwrap_or_default);
+    let text = parts.join(" ").to_ascii_lowercase();
+    names_missing_feature(&text) || SIGNS.into_iter().any(|sign| text.contains(sign))
 }
 
 /// An unknown error. Its text may repeat arguments, and with them tokens. So it ends where
@@ -295,6 +328,22 @@ mod tests {
                        should be passed using the KEYS array";
         assert_eq!(answered(checked).kind, ErrorKind::Unsupported);
         assert!(answered("ERR eval/evalsha command keys must be in same slot").is_across_slots());
+    }
+
+    #[test]
+    fn an_outage_behind_a_proxy_or_in_a_script_ends_no_wait() {
+        for line in [
+            "no upstream host",
+            "upstream failure",
+            "ERR Connection refused",
+            "ERR Script killed by user with SCRIPT KILL... script: 5a, on @user_script:1.",
+            "ERR Script attempted to access a non local key in a cluster node script: 5a, on \
+             @user_script:1.",
+            "ERR Error running script (call to f_5a): @user_script:1: @user_script: 1: Lua script \
+             attempted to execute a write command while the cluster is down",
+        ] {
+            assert_eq!(answered(line).kind, ErrorKind::Unavailable, "{line}");
+        }
     }
 
     #[test]

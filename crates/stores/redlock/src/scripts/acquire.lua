@@ -4,7 +4,7 @@
 -- before this one}. If K is kept for another claim, the value of K is in place of V.
 local there, time = redis.call('MGET', KEYS[1], KEYS[2], KEYS[4]), redis.call('TIME')
 if there[3] then return redis.error_reply('LATE request') end
-local record, since = there[2], time[1] .. string.sub('000000', #time[2] + 1) .. time[2]
+local record, since = there[2], time[1] .. string.sub('000000', #tostring(time[2]) + 1) .. time[2]
 local AHEAD = 10000000 -- how far ahead of the clock a client may push the counter, or its ticket
 
 -- The fast path without contention: K is free, and the proposal is past the clock and all numbers,

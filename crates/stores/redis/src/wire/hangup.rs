@@ -1,0 +1,53 @@
+//! Tells a proxy that hangs up at `HELLO`, as twemproxy does, from a proxy whose server is down.
+//! Only the first answers `PING`.
+
+use std::time::Duration;
+
+use leasehold_core::Moment;
+use leasehold_store::clock;
+use parking_lot::Mutex;
+use tokio::io::{AsyncBufReadExt as _, AsyncReadExt as _, AsyncWriteExt as _, BufReader};
+
+use super::dial::dial;
+use crate::config::{Address, Config};
+
+/// How long an address is not asked again. Otherwise a proxy without its server would get twice as
+/// many connections.
+const REMEMBERED: Duration = Duration::from_secs(10);
+
+/// The addresses that were asked recently, and did not show this fault.
+static CLEARED: Mutex<Vec<(Address, Moment)>> = Mutex::new(Vec::new());
+
+/// Whether a server is there, and `HELLO` makes it hang up. It must happen twice, because a server
+/// may end between two commands.
+pub(super) async fn follows_hello(config: &Config, address: &Address) -> bool {
+    {
+        let (mut cleared, now) = (CLEARED.lock(), clock::now());
+        cleared.retain(|(_, at)| now.since(*at) < REMEMBERED);
+        if cleared.iter().any(|(other, _)| other == address) {
+            return false;
+        }
+    }
+    let twice = async {
+        hangs_up(config, address).await?;
+        hangs_up(config, address).await
+    };
+    let is_shown = matches!(tokio::time::timeout(config.timeout / 2, twice).await, Ok(Some(())));
+    if !is_shown {
+        CLEARED.lock().push((address.clone(), clock::now()));
+    }
+    is_shown
+}
+
+/// `None` unless the server answers `PING`, and then hangs up at `HELLO` without a word.
+async fn hangs_up(config: &Config, address: &Address) -> Option<()> {
+    let (stream, _) = dial(address, config.tls.as_ref()).await.ok()?;
+    let (mut stream, mut line) = (BufReader::new(stream), String::new());
+    stream.write_all(b"*1\r\n$4\r\nPING\r\n").await.ok()?;
+    stream.flush().await.ok()?;
+    (&mut stream).take(256).read_line(&mut line).await.ok()?;
+    ["+PONG", "-NOAUTH"].into_iter().find(|answer| line.starts_with(answer))?;
+    stream.write_all(b"*2\r\n$5\r\nHELLO\r\n$1\r\n3\r\n").await.ok()?;
+    stream.flush().await.ok()?;
+    stream.read_u8().await.is_err().then_some(())
+}

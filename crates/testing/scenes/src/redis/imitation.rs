@@ -1,0 +1,95 @@
+//! Imitates a server or a proxy that no package provides, by changing the traffic of a real Redis.
+
+use std::io;
+use std::sync::Arc;
+
+use leasehold_testbed::Redis;
+use tokio::io::{AsyncBufReadExt as _, AsyncReadExt as _, AsyncWriteExt as _, BufReader};
+use tokio::net::tcp::{OwnedReadHalf, OwnedWriteHalf};
+use tokio::net::{TcpListener, TcpStream};
+
+/// Changes the words of a command.
+type Change = Arc<dyn Fn(&mut Vec<String>) + Send + Sync>;
+
+/// The port of a server whose `HELLO` names this role, where the real server says `master`.
+pub async fn with_role(server: &Redis, role: &'static str) -> u16 {
+    listen(server, role, Arc::new(|_| {})).await
+}
+
+/// The port of a server that answers each command with this beginning with the error `line`.
+pub async fn refusing(server: &Redis, command: &'static str, line: &'static str) -> u16 {
+    let refuse = move |words: &mut Vec<String>| {
+        if words[0].starts_with(command) {
+            *words = ["EVAL", "return {err = ARGV[1]}", "0", line].map(Into::into).into();
+        }
+    };
+    listen(server, "master", Arc::new(refuse)).await
+}
+
+/// The port of a server whose scripts get the value of the Lua expression `time` from `TIME`.
+pub async fn with_time(server: &Redis, time: &'static str) -> u16 {
+    let replace = move |words: &mut Vec<String>| {
+        for word in words {
+            *word = word.replace("redis.call('TIME')", time);
+        }
+    };
+    listen(server, "master", Arc::new(replace)).await
+}
+
+/// The answer of Dragonfly to `TIME`, for [`with_time`]. Redis answers with strings.
+pub const INTEGERS: &str =
+    "(function() local t = redis.call('TIME') return {t[1] + 0, t[2] + 0} end)()";
+
+async fn listen(server: &Redis, role: &'static str, change: Change) -> u16 {
+    let (listener, behind) = (TcpListener::bind("127.0.0.1:0").await.unwrap(), server.port());
+    let port = listener.local_addr().unwrap().port();
+    tokio::spawn(async move {
+        while let Ok((client, _)) = listener.accept().await {
+            let server = TcpStream::connect(("127.0.0.1", behind)).await.unwrap();
+            client.set_nodelay(true).and(server.set_nodelay(true)).unwrap();
+            let (from_client, to_client) = client.into_split();
+            let (from_server, to_server) = server.into_split();
+            tokio::spawn(requests(from_client, to_server, Arc::clone(&change)));
+            tokio::spawn(answers(from_server, to_client, role));
+        }
+    });
+    port
+}
+
+async fn requests(from: OwnedReadHalf, mut to: OwnedWriteHalf, change: Change) -> io::Result<()> {
+    let mut from = BufReader::new(from);
+    loop {
+        let mut words = Vec::new();
+        for _ in 0..length(&mut from).await? {
+            let mut word = vec![0; length(&mut from).await? + 2];
+            from.read_exact(&mut word).await?;
+            words.push(String::from_utf8_lossy(&word[..word.len() - 2]).into_owned());
+        }
+        change(&mut words);
+        let each: Vec<_> = words.iter().map(|word| bulk(word)).collect();
+        to.write_all(format!("*{}\r\n{}", words.len(), each.concat()).as_bytes()).await?;
+    }
+}
+
+/// Reads the line before an array or a string.
+async fn length(from: &mut BufReader<OwnedReadHalf>) -> io::Result<usize> {
+    let mut line = String::new();
+    from.read_line(&mut line).await?;
+    line.trim_start_matches(['*', '$']).trim_end().parse().map_err(io::Error::other)
+}
+
+async fn answers(from: OwnedReadHalf, mut to: OwnedWriteHalf, role: &str) -> io::Result<()> {
+    let (mut from, mut line) = (BufReader::new(from), Vec::new());
+    while from.read_until(b'\n', &mut line).await? > 0 {
+        if line == b"role\r\n" {
+            from.read_exact(&mut vec![0; bulk("master").len()]).await?;
+            line.extend(bulk(role).bytes());
+        }
+        to.write_all(&std::mem::take(&mut line)).await?;
+    }
+    Ok(())
+}
+
+fn bulk(word: &str) -> String {
+    format!("${}\r\n{word}\r\n", word.len())
+}
