@@ -19,6 +19,7 @@ pub(crate) const OPTIONS: &[&str] = &[
     "password_file",
     "timeout",
     "skew",
+    "galera_member",
 ];
 
 /// The database of a URL that names none.
@@ -146,6 +147,8 @@ pub(crate) struct Config {
     pub(crate) tls: Tls,
     pub(crate) timeout: Duration,
     pub(crate) skew: Duration,
+    /// The only member of a Galera cluster that may grant.
+    pub(crate) galera_member: Option<String>,
 }
 
 impl Config {
@@ -175,6 +178,7 @@ impl Config {
             tls,
             timeout: read_timeout(&mut options, Duration::from_secs(3))?,
             skew: read_skew(&mut options, Duration::ZERO)?,
+            galera_member: options.text("galera_member")?,
         })
     }
 

@@ -27,13 +27,15 @@ impl Table {
         let mut server = Examined::new(self.wire.config.address.to_string());
         server.version = settings.0.get("version").cloned();
         server.role = is_replica.map(|is| if is { "replica" } else { "primary" }.to_owned());
-        // The reads of the measurement fail at a read-only server.
-        let (server, mut findings) = if settings.is_read_only() {
+        let member = self.wire.config.galera_member.as_deref();
+        // The reads of the measurement fail at a read-only server, and at another member.
+        let is_refused = settings.is_read_only() || settings.ensure_one_writer(member).is_err();
+        let (server, mut findings) = if is_refused {
             (server, Vec::new())
         } else {
             leasehold_register::examine(self, server).await?
         };
-        findings.extend([durability(&settings), writers(&settings, is_replica)]);
+        findings.extend([durability(&settings), writers(&settings, member, is_replica)]);
         findings.extend(self.shape().await.map_err(plain)?);
         findings.extend(self.neighbours().await);
         findings.push(Finding::note(
@@ -111,20 +113,17 @@ fn durability(settings: &Settings) -> Finding {
 }
 
 /// `is_replica` is `None` if the user may not ask.
-fn writers(settings: &Settings, is_replica: Option<bool>) -> Finding {
+fn writers(settings: &Settings, member: Option<&str>, is_replica: Option<bool>) -> Finding {
     const TOPIC: &str = "writers";
-    const SEVERAL: &str = "Each member takes writes, and may answer with old data. Two clients at \
-                           different members may hold the same lock.";
-    let is_grouped = settings.is_on("group_replication_group_name");
     if settings.is_read_only() {
         Finding::danger(TOPIC, "The server is read-only, as a replica is. Locks need writes.")
             .change("Name the primary in the URL.")
-    } else if settings.is_on("wsrep_on") {
-        Finding::danger(TOPIC, format!("The server is a member of a Galera cluster. {SEVERAL}"))
-            .change("Use a server outside of the cluster, or send all clients to one member.")
-    } else if is_grouped && !settings.is_on("group_replication_single_primary_mode") {
-        Finding::danger(TOPIC, format!("The group has several primaries. {SEVERAL}"))
-            .change("SELECT group_replication_switch_to_single_primary_mode();")
+    } else if let Err(refusal) = settings.ensure_one_writer(member) {
+        Finding::danger(TOPIC, format!("No lock is granted here, because {refusal}."))
+    } else if member.is_some() {
+        let says = "Only this member of the Galera cluster grants locks, so none is granted while \
+                    it is down. All clients must have the same `galera_member`.";
+        Finding::note(TOPIC, says)
     } else if is_replica == Some(true) {
         let says = "The server is a replica and takes writes. Its locks do not exclude those at \
                     its source.";
@@ -158,10 +157,11 @@ mod tests {
             ("read_only=OFF", Some(true), Danger),
             ("read_only=NO_LOCK", None, Danger),
             ("wsrep_on=ON", Some(false), Danger),
+            ("wsrep_on=ON wsrep_provider=none", Some(false), Fine),
             (&format!("{group}=OFF"), Some(false), Danger),
             (&format!("{group}=ON"), Some(false), Fine),
         ] {
-            assert_eq!(writers(&settings(text), is_replica).severity, severity, "{text}");
+            assert_eq!(writers(&settings(text), None, is_replica).severity, severity, "{text}");
         }
     }
 

@@ -2,14 +2,17 @@
 
 use std::collections::HashMap;
 
+use leasehold_store::failure::Failure;
 use leasehold_store::property::{Properties, Property};
+use leasehold_store::{ErrorKind, url};
 
 use crate::wire::{Trouble, Wire};
 
 /// Unlike a `SELECT`, this leaves out the variables that a server does not have.
 const VARIABLES: &str = "SHOW GLOBAL VARIABLES WHERE Variable_name IN ('version', 'read_only', \
     'innodb_read_only', 'innodb_flush_log_at_trx_commit', 'log_bin', 'sync_binlog', 'wsrep_on', \
-    'binlog_format', 'group_replication_group_name', 'group_replication_single_primary_mode')";
+    'wsrep_provider', 'wsrep_node_name', 'binlog_format', 'group_replication_group_name', \
+    'group_replication_single_primary_mode')";
 
 pub(crate) struct Settings(pub(crate) HashMap<String, String>);
 
@@ -33,6 +36,49 @@ impl Settings {
 
     pub(crate) fn is_read_only(&self) -> bool {
         self.is_on("read_only") || self.is_on("innodb_read_only")
+    }
+
+    /// The name of the server in its Galera cluster. `None` if it is in no such cluster.
+    fn galera_member(&self) -> Option<&str> {
+        let is_member = self.is_on("wsrep_on") && self.get("wsrep_provider") != "none";
+        is_member.then(|| self.get("wsrep_node_name"))
+    }
+
+    /// Refuses a cluster with several writers, unless the URL names this `member` as the only one.
+    /// Each writer would end leases by its own clock, and answer with its own copy of the data.
+    pub(crate) fn ensure_one_writer(&self, member: Option<&str>) -> Result<(), Failure> {
+        const TWO: &str = "two clients at different members may hold the same lock";
+        let has_primaries = self.is_on("group_replication_group_name")
+            && !self.is_on("group_replication_single_primary_mode");
+        let (kind, detail) = match (self.galera_member().map(url::encode), member) {
+            (Some(name), None) => (
+                ErrorKind::Unsupported,
+                format!(
+                    "the server is in a Galera cluster, where {TWO}; choose one member, and name \
+                     it in the URL of all clients: for this one, add `galera_member={name}`"
+                ),
+            ),
+            (Some(name), Some(member)) if self.galera_member() != Some(member) => (
+                ErrorKind::Invalid,
+                format!(
+                    "the server is the member `{name}`, and not the one in `galera_member`; give \
+                     the address of that member, and keep the option the same for all clients"
+                ),
+            ),
+            (None, Some(_)) => {
+                let detail = "the server is in no Galera cluster; remove `galera_member`";
+                (ErrorKind::Invalid, detail.to_owned())
+            }
+            _ if has_primaries => (
+                ErrorKind::Unsupported,
+                format!(
+                    "the server is in a group with several primaries, where {TWO}; use another \
+                     server, or run SELECT group_replication_switch_to_single_primary_mode()"
+                ),
+            ),
+            _ => return Ok(()),
+        };
+        Err(Failure::new(kind, detail))
     }
 
     /// Whether replicas run the statements again, instead of copying the rows.

@@ -47,6 +47,8 @@ pub struct Table {
     pub(crate) wire: Wire,
     /// The name in a statement.
     name: String,
+    /// The condition that the server may grant.
+    writable: String,
     /// The properties that the settings of the server take away.
     lacking: Mutex<Properties>,
     replicates_statements: AtomicBool,
@@ -65,13 +67,18 @@ impl Table {
             None => format!("{DEFAULT_DATABASE}.`{}`", config.table),
         };
         let (lacking, replicates_statements) = Default::default();
-        Ok(Self { wire: Wire::new(config), name, lacking, replicates_statements })
+        // A proxy may send each statement to another member.
+        let writable = config.galera_member.as_deref().map_or(WRITABLE.to_owned(), |member| {
+            let member = literal(member);
+            format!("({WRITABLE} AND CAST(@@global.wsrep_node_name AS BINARY) = {member})")
+        });
+        Ok(Self { wire: Wire::new(config), name, writable, lacking, replicates_statements })
     }
 
     /// The time of the primary.
     async fn time(&self) -> Result<ServerTime, Trouble> {
-        let rows =
-            self.wire.read_at_primary(&format!("SELECT IF({WRITABLE}, {NOW}, NULL)")).await?;
+        let sql = format!("SELECT IF({}, {NOW}, NULL)", self.writable);
+        let rows = self.wire.read_at_primary(&sql).await?;
         time(&rows[0][0])
     }
 
@@ -79,9 +86,9 @@ impl Table {
     /// matches, the result has one row with only the time.
     async fn select(&self, condition: &str) -> Result<Vec<Row>, Trouble> {
         let sql = format!(
-            "SELECT IF({WRITABLE}, {NOW}, NULL), LOWER(HEX(version)), value, name \
+            "SELECT IF({}, {NOW}, NULL), LOWER(HEX(version)), value, name \
              FROM (SELECT 1) AS one LEFT JOIN {} ON {condition}",
-            self.name
+            self.writable, self.name
         );
         match self.wire.read_at_primary(&sql).await {
             Err(trouble) if trouble.sign == Refusal::NoTable => {
@@ -97,9 +104,9 @@ impl Table {
         if self.replicates_statements.load(Ordering::Relaxed) {
             // A replica would find itself read-only, and skip the write. The binary log has the
             // value of a user's variable.
-            format!("SET @leasehold_writable = {WRITABLE}; {}", write("@leasehold_writable"))
+            format!("SET @leasehold_writable = {}; {}", self.writable, write("@leasehold_writable"))
         } else {
-            write(WRITABLE)
+            write(&self.writable)
         }
     }
 
@@ -158,6 +165,7 @@ impl Register for Table {
 
     async fn prepare(&self) -> Result<(), Failure> {
         let settings = Settings::read(&self.wire).await.map_err(plain)?;
+        settings.ensure_one_writer(self.wire.config.galera_member.as_deref())?;
         *self.lacking.lock() = settings.lacking();
         self.replicates_statements.store(settings.replicates_statements(), Ordering::Relaxed);
         Ok(())

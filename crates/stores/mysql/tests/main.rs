@@ -4,6 +4,7 @@
 mod access;
 mod contract;
 mod faults;
+mod relatives;
 mod resource;
 mod settings;
 mod statements;

@@ -1,6 +1,6 @@
 //! The errors of the driver and of the server, and their cures.
 
-use leasehold_store::failure::{Failure, NO_CONNECTION, Sign};
+use leasehold_store::failure::{Failure, NO_CONNECTION, Sign, names_missing_feature};
 use leasehold_store::{ErrorKind, tls};
 use mysql_async::{DriverError, Error, IoError, ServerError};
 
@@ -11,6 +11,9 @@ pub(super) const LOGIN_METHOD: &str = "the user has a method of login that lease
     the user caching_sha2_password or mysql_native_password";
 
 const OVER_LIMIT: &str = "the user has reached a limit of its account; see SHOW CREATE USER";
+
+const DIFFERS: &str = "the server or a proxy refuses a statement that MySQL and MariaDB take; \
+    connect to one of these directly, or remove the cause";
 
 /// The reason why the server did not carry out a statement.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
@@ -57,8 +60,8 @@ pub(super) async fn of_statement(
             lacks_rights(&format!("'{}'@'{host}'", user.replace('\'', "''")), config)
         }
         // An insertion at a read-only server has NULL as its name.
-        1048 => return read_only(),
-        1290 | 1792 | 1836 | 1874 => read_only(),
+        1048 => return read_only(config),
+        1290 | 1792 | 1836 | 1874 => read_only(config),
         1021 | 1114 => refused(ErrorKind::Full, "the server has no space left; free some"),
         1205 => refused(
             ErrorKind::Unavailable,
@@ -76,14 +79,35 @@ pub(super) async fn of_statement(
             "the table has other columns than those on the page of the store; name another one \
              with the option `table`",
         ),
+        _ if will_repeat(&said) => refused(ErrorKind::Unsupported, DIFFERS),
         _ => Failure::new(ErrorKind::Unavailable, "the server failed"),
     };
     failure.because(said)
 }
 
-pub(super) fn read_only() -> Trouble {
-    let detail = "the server is read-only; name the primary, let a proxy send SELECT to it too, or \
-                  wait for the end of the failover";
+/// Whether the server refuses the statement itself, whatever its state is.
+fn will_repeat(said: &ServerError) -> bool {
+    match said.code {
+        // Limits on connections and on statements, which have the class of syntax errors.
+        1203 | 1226 | 1461 => false,
+        // A variable that the server lacks, and a table or a statement that it cannot replicate.
+        1193 | 1665 | 3098 => true,
+        // The classes of SQLSTATE for a missing feature, wrong data, and syntax or access.
+        _ => {
+            ["0A", "22", "42"].into_iter().any(|class| said.state.starts_with(class))
+                || (said.state == "HY000" && names_missing_feature(&said.message))
+        }
+    }
+}
+
+pub(super) fn read_only(config: &Config) -> Trouble {
+    let detail = if config.galera_member.is_some() {
+        "the server is read-only, or not the member in `galera_member`; give the address of that \
+         member"
+    } else {
+        "the server is read-only; name the primary, let a proxy send SELECT to it too, or wait for \
+         the end of the failover"
+    };
     Failure::new(ErrorKind::Full, detail).with(Refusal::ReadOnly)
 }
 
@@ -112,6 +136,8 @@ pub(super) fn of_login(error: Error, config: &Config) -> Trouble {
             ErrorKind::Invalid,
             "the database does not exist; correct the URL, or run CREATE DATABASE",
         ),
+        1251 | 1524 => denied(LOGIN_METHOD),
+        _ if will_repeat(&said) => Failure::new(ErrorKind::Unsupported, DIFFERS),
         _ => Failure::new(ErrorKind::Unavailable, "the server refused the connection"),
     };
     let failure = failure.because(said);

@@ -130,7 +130,7 @@ impl Wire {
             |rows: &[Row]| rows.first().and_then(|row| row.first()).is_none_or(Vec::is_empty);
         let outcome = match connection.query(sql).await {
             Ok(rows) if access == Access::ReadAtPrimary && is_null(&rows) => {
-                Err(failure::read_only())
+                Err(failure::read_only(&self.config))
             }
             Ok(rows) => answer(&connection.conn, rows),
             Err(error) => Err(failure::of_statement(error, &mut connection, &self.config).await),
