@@ -104,3 +104,19 @@ async fn a_dropped_collection_ends_its_holds() {
     let line = bob.store().inspect(second.key()).await.unwrap();
     assert!(line.holders.iter().map(|holder| holder.fence).eq([Some(second.fence())]), "{line:?}");
 }
+
+/// FerretDB, Cosmos DB and DocumentDB lack operators, and were asked again without end.
+#[tokio::test]
+async fn an_error_that_will_repeat_ends_a_wait() {
+    let server = Mongodb::start();
+    // The last two are an internal error and a shutdown.
+    for (code, is_transient) in [(238, false), (115, false), (2, false), (1, true), (91, true)] {
+        let data = format!(r#"{{"failCommands": ["findAndModify"], "errorCode": {code}}}"#);
+        let mode = format!(r#""mode": "alwaysOn", "data": {data}"#);
+        server.command("admin", &format!(r#"{{"configureFailPoint": "failCommand", {mode}}}"#));
+        let collection = Collection::new(&format!("{}?timeout=30s", server.url())).unwrap();
+        let (key, value) = (Key::new("k").unwrap(), Value::new("{}", ServerTime(1)));
+        let failure = collection.swap(&key, None, value).await.unwrap_err();
+        assert_eq!(failure.kind.is_transient(), is_transient, "{code}: {failure:?}");
+    }
+}

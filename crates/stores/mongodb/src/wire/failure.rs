@@ -3,13 +3,19 @@
 //! The text of the driver's error is a dump of its fields, so a failure gets only its kind.
 
 use leasehold_register::throttled;
-use leasehold_store::failure::{Failure, NO_CONNECTION};
+use leasehold_store::failure::{Failure, NO_CONNECTION, names_missing_feature};
 use leasehold_store::{ErrorKind, tls};
 use mongodb::error::{Error, ErrorKind as Kind};
 
 use crate::config::{Config, Mechanism};
 
 pub(crate) const COLLECTION: &str = "leasehold_locks";
+
+/// The codes for a command that the server refuses in any state: a bad value, type, option or name,
+/// an unknown command, operator, field or variable, a validator, a view, and a missing feature.
+/// DocumentDB has the code 303.
+const WILL_REPEAT: [i32; 16] =
+    [2, 9, 14, 59, 72, 73, 115, 121, 148, 166, 168, 238, 303, 17276, 40324, 40415];
 
 /// The code of the server, if the server refused the command.
 pub(super) fn code(error: &Error) -> Option<i32> {
@@ -61,6 +67,12 @@ pub(super) fn explain(
                  transaction or `fsyncLock` may block the document; see `db.currentOp()`",
             )),
             14031 => after_sending(Failure::new(ErrorKind::Full, "the server has no space left")),
+            code if WILL_REPEAT.contains(&code) || names_missing_feature(&said.message) => {
+                let detail = "the server refuses a command that leasehold needs; if it only \
+                              imitates MongoDB, as FerretDB does, use MongoDB or another store";
+                after_sending(Failure::new(ErrorKind::Unsupported, detail))
+                    .because(said.message.clone())
+            }
             _ => after_sending(unavailable("the server failed").because(said.message.clone())),
         },
         Kind::DnsResolve { message, .. } => {
