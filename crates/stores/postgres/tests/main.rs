@@ -23,6 +23,7 @@ mod quarantine;
 mod races;
 mod reclaim;
 mod records;
+mod relatives;
 mod resource;
 mod schema;
 mod standby;

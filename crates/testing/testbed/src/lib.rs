@@ -5,7 +5,7 @@
 //! - [`RedisQuorum`]: several independent Redis servers.
 //! - [`RedisSentinel`]: two Redis servers, and the sentinels that change their roles.
 //! - [`RedisCluster`]: six Redis servers, of which three primaries share the keys.
-//! - [`Postgres`]: a PostgreSQL server, and [`PgBouncer`] in front of it.
+//! - [`Postgres`]: a PostgreSQL server, and [`PgBouncer`] or [`Pgpool`] in front of it.
 //! - [`Mysql`]: a MySQL or MariaDB server.
 //! - [`Mongodb`]: a MongoDB server or replica set.
 //! - [`ZooKeeper`]: one or three ZooKeeper servers, with TLS.
@@ -41,6 +41,7 @@ mod mongodb;
 mod mysql;
 pub mod peer;
 pub mod pgbouncer;
+mod pgpool;
 mod port;
 pub mod postgres;
 mod process;
@@ -63,6 +64,7 @@ pub use mongodb::Mongodb;
 pub use mysql::{Mysql, MysqlOptions};
 pub use peer::Peer;
 pub use pgbouncer::PgBouncer;
+pub use pgpool::Pgpool;
 pub use port::Port;
 pub use postgres::{Postgres, PostgresOptions};
 pub use process::{Output, Process, is_alive};

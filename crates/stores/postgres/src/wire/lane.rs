@@ -25,6 +25,12 @@ use super::turns::{Answer, Unanswered, at_read_committed, send};
 /// a lock there, new requests use another connection. Otherwise they might wait for a dead peer.
 const SUSPICION: Duration = Duration::from_millis(450);
 
+/// Pgpool-II sends a `SELECT` to a standby unless it knows that the statement writes, or the
+/// statement begins with this comment. A standby cannot even read the unlogged tables.
+fn for_primary(sql: &str) -> String {
+    format!("/*NO LOAD BALANCE*/{sql}")
+}
+
 /// Makes the connections of one link, all to the same server.
 pub(super) struct Dialer {
     pub(super) config: Arc<Config>,
@@ -170,7 +176,7 @@ impl Lane {
         &self,
         Shortcut { call, sql, types }: Shortcut,
     ) -> Result<(), Failure> {
-        let statement = self.watch(self.client.prepare_typed(&sql, &types)).await?;
+        let statement = self.watch(self.client.prepare_typed(&for_primary(&sql), &types)).await?;
         self.prepared.lock().push((call, statement));
         Ok(())
     }
@@ -181,7 +187,7 @@ impl Lane {
         for Shortcut { call, sql, types } in shortcuts {
             let (client, prepared) = (Arc::clone(&self.client), Arc::clone(&self.prepared));
             tokio::spawn(tokio::time::timeout(self.config.request_timeout, async move {
-                if let Ok(statement) = client.prepare_typed(&sql, &types).await {
+                if let Ok(statement) = client.prepare_typed(&for_primary(&sql), &types).await {
                     prepared.lock().push((call, statement));
                 }
             }));
@@ -208,14 +214,15 @@ impl Lane {
                 answer => return answer,
             }
         }
+        let sql = for_primary(sql);
         // The statement is parsed, bound and executed in one message, which takes one round trip.
         if !self.pooled {
             let params: Vec<_> = params.iter().map(|param| param.typed()).collect();
-            return self.watch(self.client.query_typed(sql, &params)).await;
+            return self.watch(self.client.query_typed(&sql, &params)).await;
         }
         loop {
             let sets_isolation = self.sets_isolation.load(Ordering::Relaxed);
-            let (client, sql) = (Arc::clone(&self.client), sql.to_owned());
+            let (client, sql) = (Arc::clone(&self.client), sql.clone());
             let params = params.iter().map(Encoded::of).collect::<Result<Vec<_>, _>>()?;
             let request = async move {
                 let asking = async { Answer::of(client.query_typed_raw(&sql, params).await).await };

@@ -18,7 +18,8 @@ const OLDEST: i32 = 120_000;
 const SERVER: &str = "SELECT current_setting('server_encoding'), pg_is_in_recovery(), \
      current_setting('server_version_num')::int, \
      coalesce(current_setting('lh.own', true) = 'yes', false), \
-     current_setting('default_transaction_read_only')";
+     current_setting('default_transaction_read_only'), \
+     (SELECT min(extname::text) FROM pg_extension WHERE extname IN ('bdr', 'pgactive', 'spock'))";
 
 /// Connects to one server, and checks that it can keep the promises of the store. Returns the
 /// connection for sessions and notifications, and the life of the server.
@@ -60,9 +61,9 @@ async fn in_one_request(lane: &Lane, channel: &str) -> Result<Option<LifeReading
     // An `EXCEPTION` clause would give the row of a new life the id of a subtransaction.
     let sql = format!(
         "DO $$ BEGIN PERFORM set_config('lh.life', '', true); \
-         IF NOT EXISTS (SELECT FROM ({SERVER}) s(charset, is_standby, number, is_own, read_only) \
+         IF NOT EXISTS (SELECT FROM ({SERVER}) s(charset, is_standby, number, is_own, read_only, mesh) \
              WHERE charset = 'UTF8' AND NOT is_standby AND number >= {OLDEST} AND is_own \
-                 AND read_only = 'off') THEN RETURN; END IF; \
+                 AND read_only = 'off' AND mesh IS NULL) THEN RETURN; END IF; \
          {tables} LISTEN {channel}; PERFORM set_config('lh.life', ({life}), true); \
          END $$; SELECT current_setting('lh.life', true)"
     );
@@ -100,6 +101,14 @@ async fn check_server(lane: &Lane) -> Result<bool, Failure> {
     let version: i32 = column(2)?.parse().map_err(|_| Failure::not_postgres())?;
     if version < OLDEST {
         let detail = format!("the server is PostgreSQL {}; use 12 or newer", version / 10_000);
+        return Err(Failure::new(ErrorKind::Unsupported, detail));
+    }
+    if let Some(extension) = row.get(5) {
+        let detail = format!(
+            "the database has the extension {extension}, so other servers may take writes too, and \
+             grant the same lock; run CREATE DATABASE locks on one server, without this extension, \
+             and name that server and database in the URL of all clients"
+        );
         return Err(Failure::new(ErrorKind::Unsupported, detail));
     }
     if column(1)? == "t" {
