@@ -4,8 +4,9 @@
 use std::collections::HashMap;
 use std::path::Path;
 use std::process::Stdio;
+use std::time::Duration;
 
-use leasehold_testbed::{Etcd, Postgres, Redis};
+use leasehold_testbed::{Etcd, Postgres, Redis, ZooKeeper};
 use serde_json::Value;
 
 use crate::lab::{Finished, LEASEHOLD, Lab, PATIENCE, Process, eventually, within};
@@ -153,6 +154,19 @@ fn several_shards_are_tested_one_by_one() {
     let lab = Lab::new();
     let done = torture(&lab, &["--store", "shard:redis://127.0.0.1:1,redis://127.0.0.1:2"]);
     assert_eq!((done.code, done.stdout.as_str()), (Some(64), ""), "{done:?}");
+}
+
+/// The servers refused the TTL of the workers, and the result was that locks are not safe.
+#[test]
+fn zookeeper_gets_a_ttl_that_suits_its_tick() {
+    let server = ZooKeeper::options().tick(Duration::from_secs(2)).start();
+    let lab = Lab::at(server.url());
+    for ttl in ["2s", "1d"] {
+        let done = torture(&lab, &["--ttl", ttl]);
+        assert_eq!((done.code, done.stdout.as_str()), (Some(64), ""), "{done:?}");
+    }
+    let done = torture(&lab, &["--for", "1s", "--workers", "3", "--faults", "break"]);
+    assert_eq!((done.code, done.json()["ttl_ms"].as_u64()), (Some(0), Some(10_000)), "{done:?}");
 }
 
 #[test]

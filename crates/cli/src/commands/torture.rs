@@ -5,9 +5,11 @@ mod bench;
 mod picture;
 
 use std::fmt::Write as _;
+use std::sync::Arc;
 use std::time::Duration;
 
-use leasehold::{Properties, Property};
+use leasehold::store::{Guarantees, Store};
+use leasehold::{Client, Properties, Property};
 use leasehold_contract::Bench as _;
 use leasehold_contract::turmoil::{self, Fault, Faults, Plan, Report, Verdict, Writes};
 use serde::Serialize;
@@ -71,9 +73,10 @@ pub(crate) async fn torture(args: &TortureArgs, common: &Common, output: Output)
     let client = settings.client(|client| client.detached(true).history(false))?;
     // The first request shows whether there is a store at all.
     client.store().keys("leasehold-torture/").await?;
-    let (store, guarantees) = (client.store().to_string(), client.store().guarantees());
-    let (shortest, missing) = (guarantees.min_ttl, ENDURANCE - guarantees.properties);
     let seed = args.seed.unwrap_or_else(turmoil::any_seed);
+    let bench = UserStore::new(&settings.store.value, seed, args.disturb.clone());
+    let (store, guarantees) = (client.store().to_string(), learn_guarantees(&bench).await);
+    let (shortest, missing) = (guarantees.min_ttl, ENDURANCE - guarantees.properties);
     let plan = Plan {
         seed,
         ttl: args.ttl.unwrap_or_else(|| turmoil::usual_ttl(&guarantees)),
@@ -93,13 +96,13 @@ pub(crate) async fn torture(args: &TortureArgs, common: &Common, output: Output)
     if let Some(file) = &args.svg {
         file::check("--svg", file)?;
     }
+    try_once(bench.handle(), plan.ttl).await?;
     output.note(format_args!(
         "torturing {store} for {} with {} processes, TTL {}, --seed {seed}",
         show(plan.time),
         plan.processes,
         show(plan.ttl),
     ));
-    let bench = UserStore::new(&settings.store.value, seed, args.disturb.clone());
     if only(FaultKind::Network) && bench.link().is_none() {
         let message = "--faults network: there is no network that this program could disturb; \
                        its proxy works with plain servers, and not with files, TLS, clusters and \
@@ -126,6 +129,23 @@ pub(crate) async fn torture(args: &TortureArgs, common: &Common, output: Output)
     // A broken rule is worse than a full disk.
     written.map_err(|failure| Failure { code: exit::UNSAFE, ..failure })?;
     Ok(Outcome::Code(exit::UNSAFE))
+}
+
+/// Some guarantees depend on the settings of the server, which a store learns with its first
+/// session, even if it refuses that session.
+async fn learn_guarantees(bench: &UserStore) -> Guarantees {
+    let store = bench.handle();
+    let _ = try_once(Arc::clone(&store), turmoil::usual_ttl(&store.guarantees())).await;
+    store.guarantees()
+}
+
+/// Fails if the store would refuse each worker. This is no broken rule.
+async fn try_once(store: Arc<dyn Store>, ttl: Duration) -> leasehold::Result<()> {
+    let client = Client::builder().shared_store(store).ttl(ttl).history(false).build()?;
+    let tried = client.mutex("trial")?.try_lock().await.map(drop);
+    // The TTL ends the hold otherwise.
+    let _ = client.close().await;
+    tried.or_else(|error| if error.is_transient() { Ok(()) } else { Err(error) })
 }
 
 /// Refuses a TTL below the `shortest` of the store, and a linger that the workers would refuse.

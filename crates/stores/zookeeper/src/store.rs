@@ -15,7 +15,7 @@ use leasehold_store::store::{Guarantees, Store};
 use super::enter::Entered;
 use super::nodes::LinkResult;
 use super::wire::{EnsembleLink, Failure, Sign};
-use super::{GUARANTEES, USUAL_TICK, ZooKeeper, browse};
+use super::{GUARANTEES, TICKS_MIN, USUAL_TICK, ZooKeeper, browse};
 
 impl ZooKeeper {
     fn failed_on(&self, attempt: &'static str, key: &Key) -> impl FnOnce(Failure) -> Error {
@@ -40,6 +40,8 @@ impl Store for ZooKeeper {
         // A session ends at a full tick.
         let mut guarantees = GUARANTEES;
         guarantees.lapse_delay = self.known_tick().unwrap_or(USUAL_TICK);
+        let in_ticks = self.known_tick().unwrap_or_default() * TICKS_MIN;
+        guarantees.min_ttl = guarantees.min_ttl.max(in_ticks);
         guarantees
     }
 
