@@ -106,7 +106,7 @@ struct LockFile {
     path: PathBuf,
     writer: Writer,
     mailbox: Arc<Mailbox>,
-    watches: Arc<PeerWatches>,
+    watches: PeerWatches,
     /// The sessions that this handle opened. Each has the descriptor that lets other processes see
     /// the session alive. The descriptor is gone once they see it dead.
     lifelines: Mutex<HashMap<SessionId, Weak<OwnedFd>>>,
@@ -122,7 +122,7 @@ impl LockFile {
             writer: Writer::new(path.clone(), Arc::clone(&mailbox)),
             path,
             mailbox,
-            watches: Arc::default(),
+            watches: PeerWatches::default(),
             lifelines: Mutex::default(),
             sole: Mutex::default(),
             tidy_until: Mutex::new(Moment::ORIGIN),

@@ -14,6 +14,9 @@
 //! Only the users that may write to the database may enter the directory. So its files are open to
 //! everybody. Otherwise a user could not see when a process of root or of another user ends.
 //!
+//! A wait for that lock cannot be cancelled. So a handle that lives for longer also keeps a FIFO
+//! open, whose end others wait for (`watch.rs`). The FIFO is only a hint.
+//!
 //! The lock of `flock(2)` belongs to the open file description. A child that was forked without
 //! `exec` shares it, and so keeps the holds of its dead parent until their TTL ends. The
 //! descriptors are close-on-exec.
@@ -29,7 +32,9 @@ use std::sync::{Arc, Weak};
 use leasehold_store::error::ErrorKind;
 use leasehold_store::mailbox::Mailbox;
 use leasehold_store::random;
-use rustix::fs::{AtFlags, FlockOperation, Mode, OFlags, fchmod, flock, fstat, openat, unlinkat};
+use rustix::fs::{
+    AtFlags, FlockOperation, Mode, OFlags, fchmod, flock, fstat, mkfifoat, openat, unlinkat,
+};
 use rustix::io::Errno;
 
 use super::beside::{self, DatabaseUsers, FileIdentity};
@@ -39,6 +44,10 @@ use super::wake::WakeListener;
 
 const LOCK: &str = ".lock";
 const SOCKET: &str = ".wake";
+const FIFO: &str = ".life";
+
+/// With these flags `open` never waits, whatever type of file has the name.
+const LOOK: OFlags = OFlags::CLOEXEC.union(OFlags::NOFOLLOW).union(OFlags::NONBLOCK);
 
 /// How many files one sweep checks, so that opening stays fast with many files.
 const SWEEP: usize = 32;
@@ -170,13 +179,21 @@ impl Directory {
     /// The end of a peer, to wait for. `None` if its file is gone. Then either the peer ended in an
     /// orderly way and told everybody concerned, or its state is unknown.
     pub(super) fn end_of(&self, peer: &str) -> Option<PeerEnd> {
-        self.open_lock(peer).ok().map(PeerEnd)
+        let fifo = self.path.join(format!("{peer}{FIFO}"));
+        self.open_lock(peer).ok().map(|lock| PeerEnd { lock, fifo })
     }
 
     fn open_lock(&self, peer: &str) -> Result<OwnedFd, Errno> {
-        // With these flags the call never waits, whatever type of file has this name.
-        let flags = OFlags::RDONLY | OFlags::CLOEXEC | OFlags::NOFOLLOW | OFlags::NONBLOCK;
-        openat(&self.handle, format!("{peer}{LOCK}"), flags, Mode::empty())
+        openat(&self.handle, format!("{peer}{LOCK}"), LOOK, Mode::empty())
+    }
+
+    /// Makes the FIFO of a peer, and opens it as its writer.
+    fn make_fifo(&self, peer: &str) -> Result<OwnedFd, Errno> {
+        let (name, everybody) = (format!("{peer}{FIFO}"), Mode::from_raw_mode(0o666));
+        mkfifoat(&self.handle, &name, everybody)?;
+        let fifo = openat(&self.handle, &name, LOOK | OFlags::RDWR, Mode::empty())?;
+        fchmod(&fifo, everybody)?;
+        Ok(fifo)
     }
 
     /// The dead peers whose files still exist. Each result keeps the lock on its file. So other
@@ -213,7 +230,7 @@ impl Directory {
 
     /// Removes the files of a peer. Its sessions must have ended before.
     pub(super) fn remove(&self, peer: &str) {
-        for suffix in [SOCKET, LOCK] {
+        for suffix in [SOCKET, FIFO, LOCK] {
             // If this fails, a later opener removes the files.
             let _ = unlinkat(&self.handle, format!("{peer}{suffix}"), AtFlags::empty());
         }
@@ -237,17 +254,22 @@ fn is_free(lock: &OwnedFd) -> bool {
 
 /// The end of a peer.
 #[derive(Debug)]
-pub(super) struct PeerEnd(OwnedFd);
+pub(super) struct PeerEnd {
+    lock: OwnedFd,
+    fifo: PathBuf,
+}
 
 impl PeerEnd {
-    /// Blocks until the peer ends. Returns `false` if the kernel does not allow the wait.
-    pub(super) fn wait(self) -> bool {
-        loop {
-            match flock(&self.0, FlockOperation::LockShared) {
-                Err(Errno::INTR) => {}
-                ended => return ended.is_ok(),
-            }
-        }
+    pub(super) fn has_come(&self) -> bool {
+        is_free(&self.lock)
+    }
+
+    /// A descriptor that becomes ready when the peer's process closes its FIFO. `None` if it has no
+    /// open FIFO now.
+    pub(super) fn sign(&self) -> Option<OwnedFd> {
+        let fifo = rustix::fs::open(&self.fifo, LOOK, Mode::empty()).ok()?;
+        // Only an empty FIFO with a writer would block.
+        (rustix::io::read(&fifo, &mut [0; 1]) == Err(Errno::AGAIN)).then_some(fifo)
     }
 }
 
@@ -265,6 +287,8 @@ pub(super) struct OwnPeer {
     directory: Arc<Directory>,
     lock: Arc<OwnedFd>,
     listener: Option<WakeListener>,
+    /// It comes after `lock`, so that the lock is free when others see the FIFO close.
+    fifo: Option<OwnedFd>,
 }
 
 impl OwnPeer {
@@ -289,7 +313,13 @@ impl OwnPeer {
             match flock(&lock, FlockOperation::NonBlockingLockExclusive) {
                 Ok(()) if fstat(&lock).map_err(failed)?.st_nlink > 0 => {
                     let directory = Arc::clone(directory);
-                    return Ok(Self { name, directory, lock: Arc::new(lock), listener: None });
+                    return Ok(Self {
+                        name,
+                        directory,
+                        lock: Arc::new(lock),
+                        listener: None,
+                        fifo: None,
+                    });
                 }
                 Ok(()) | Err(Errno::WOULDBLOCK | Errno::INTR) => {}
                 Err(error) => return Err(failed(error)),
@@ -319,6 +349,9 @@ impl OwnPeer {
     /// Begins to receive wake-ups, if it has not begun yet. Without wake-ups, waiters ask again and
     /// again.
     pub(super) fn listen(&mut self, mailbox: &Arc<Mailbox>) -> io::Result<()> {
+        if self.fifo.is_none() {
+            self.fifo = self.directory.make_fifo(&self.name).ok();
+        }
         if self.listener.is_none() {
             let address = self.directory.socket(&self.name);
             self.listener = Some(WakeListener::start(address, mailbox)?);

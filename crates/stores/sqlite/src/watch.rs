@@ -1,30 +1,43 @@
-//! Notices the end of the processes that a claim waits for, without asking again and again. For
-//! each such process there is a thread, which sleeps in the kernel until the process ends.
+//! Notices the end of the processes that a claim waits for. For each such process there is a
+//! thread, which sleeps until the FIFO of that process closes, or until this handle is dropped.
 
 use std::collections::{HashMap, HashSet};
+use std::io::{self, PipeReader, PipeWriter, Write as _};
 use std::sync::Arc;
 use std::thread;
+use std::time::Duration;
 
 use leasehold_core::ClaimId;
 use leasehold_store::mailbox::Mailbox;
 use parking_lot::Mutex;
+use rustix::event::{PollFd, PollFlags, Timespec, poll};
+use rustix::io::Errno;
 
-use super::peers::Directory;
+use super::keeper::refuse_fork;
+use super::peers::{Directory, PeerEnd};
 
 /// If there are more processes than this, the waiters of the others ask again by themselves.
 const MOST: usize = 64;
 
-/// The claims that wait for the end of each process. If no claim needs a thread any more, the
-/// thread still sleeps until its process ends, because the kernel cannot wake it earlier.
+/// The first and the longest pause between two looks at a process without an open FIFO. It is
+/// young, or of an earlier release, or its guardian is still ending its command.
+const PAUSES: (Duration, Duration) = (Duration::from_micros(250), Duration::from_millis(16));
+
+/// The claims that wait for the end of each process.
+type Waiting = Arc<Mutex<HashMap<String, HashSet<ClaimId>>>>;
+
+/// The threads of a handle. They end with this value.
 #[derive(Debug, Default)]
 pub(super) struct PeerWatches {
-    waiting: Mutex<HashMap<String, HashSet<ClaimId>>>,
+    waiting: Waiting,
+    /// A byte in this pipe ends all threads.
+    stop: Mutex<Option<(Arc<PipeReader>, PipeWriter)>>,
 }
 
 impl PeerWatches {
     /// Tells `claim` when one of `peers` ends.
     pub(super) fn watch(
-        self: &Arc<Self>,
+        &self,
         claim: ClaimId,
         peers: Vec<String>,
         directory: &Directory,
@@ -44,24 +57,25 @@ impl PeerWatches {
             };
             waiting.insert(peer.clone(), HashSet::from([claim]));
             drop(waiting);
-            let (watches, mailbox, name) = (Arc::clone(self), Arc::clone(mailbox), peer.clone());
-            let spawned = thread::Builder::new()
-                .name("leasehold-peer".into())
-                .stack_size(128 * 1024)
-                .spawn(move || {
-                    let ended = end.wait();
-                    let claims = watches.waiting.lock().remove(&name).unwrap_or_default();
-                    if ended {
-                        for claim in claims {
-                            mailbox.tell(claim, None);
-                        }
-                    }
-                });
-            if let Err(error) = spawned {
+            if let Err(error) = self.spawn(peer.clone(), end, Arc::clone(mailbox)) {
                 tracing::warn!(%error, "no thread to watch a process with; waiters poll");
                 self.waiting.lock().remove(&peer);
             }
         }
+    }
+
+    fn spawn(&self, peer: String, end: PeerEnd, mailbox: Arc<Mailbox>) -> io::Result<()> {
+        let stop = match &mut *self.stop.lock() {
+            Some((reader, _)) => Arc::clone(reader),
+            none => {
+                let (reader, writer) = io::pipe()?;
+                Arc::clone(&none.insert((Arc::new(reader), writer)).0)
+            }
+        };
+        let watch = PeerWatch { peer, end, stop, waiting: Arc::clone(&self.waiting) };
+        let thread = thread::Builder::new().name("leasehold-peer".into()).stack_size(128 * 1024);
+        let tell = move || watch.run().into_iter().for_each(|claim| mailbox.tell(claim, None));
+        thread.spawn(tell).map(drop)
     }
 
     /// Sends no more messages to a claim.
@@ -72,10 +86,51 @@ impl PeerWatches {
     }
 }
 
+impl Drop for PeerWatches {
+    fn drop(&mut self) {
+        // A forked child shares the pipe. So closing it is not enough, and the child must not write.
+        if let Some((_, writer)) = self.stop.get_mut()
+            && refuse_fork().is_ok()
+        {
+            let _ = writer.write(&[0]);
+        }
+    }
+}
+
+/// The work of one thread.
+struct PeerWatch {
+    peer: String,
+    end: PeerEnd,
+    stop: Arc<PipeReader>,
+    waiting: Waiting,
+}
+
+impl PeerWatch {
+    /// Waits for the end of the peer, and returns the claims that must be told.
+    fn run(self) -> HashSet<ClaimId> {
+        let mut pause = PAUSES.0;
+        loop {
+            let sign = self.end.sign();
+            if self.end.has_come() {
+                return self.waiting.lock().remove(&self.peer).unwrap_or_default();
+            }
+            let mut awaited = vec![PollFd::new(&*self.stop, PollFlags::IN)];
+            awaited.extend(sign.as_ref().map(|sign| PollFd::new(sign, PollFlags::IN)));
+            let limit = Timespec::try_from(pause).ok().filter(|_| sign.is_none());
+            let has_failed = poll(&mut awaited, limit.as_ref()).is_err_and(|it| it != Errno::INTR);
+            let mut waiting = self.waiting.lock();
+            let is_needless = waiting.get(&self.peer).is_none_or(HashSet::is_empty);
+            if has_failed || is_needless || !awaited[0].revents().is_empty() {
+                waiting.remove(&self.peer);
+                return HashSet::new();
+            }
+            pause = if sign.is_some() { PAUSES.0 } else { (pause * 2).min(PAUSES.1) };
+        }
+    }
+}
+
 #[cfg(test)]
 mod tests {
-    use std::time::Duration;
-
     use super::*;
     use crate::peers::OwnPeer;
     use crate::place::DatabaseFile;
@@ -85,7 +140,7 @@ mod tests {
         let root = tempfile::tempdir().unwrap();
         let place = DatabaseFile::prepare(&root.path().join("l.db")).unwrap();
         let directory = Directory::open(&place).unwrap();
-        let (mailbox, watches) = (Arc::new(Mailbox::default()), Arc::new(PeerWatches::default()));
+        let (mailbox, watches) = (Arc::new(Mailbox::default()), PeerWatches::default());
         let [first, second, gone] = [1, 2, 3].map(|byte| ClaimId::from_random([byte; 16]));
         let peer = OwnPeer::new(&directory).unwrap();
         for claim in [first, second, gone] {

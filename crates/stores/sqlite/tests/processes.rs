@@ -1,6 +1,6 @@
 //! Several processes: kills, pauses, and contention.
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use leasehold::fence::SqliteLedger;
@@ -29,6 +29,47 @@ fn a_killed_holder_is_succeeded_long_before_its_ttl_ends() {
         node.waits(&claim).await;
         other.kill();
         assert!(node.wait(&claim).await.get() > theirs);
+    });
+}
+
+/// The thread that watched the holder slept in the kernel until the holder's process ended.
+#[test]
+fn a_closed_client_that_has_waited_leaves_nothing() {
+    if let Some(file) = worker::task() {
+        // The database stays open while others use it: see `wire/locking.rs`.
+        let kept = [file.clone(), format!("{file}-shm")].map(PathBuf::from);
+        let count = |of| {
+            let all = std::fs::read_dir(format!("/proc/self/{of}")).unwrap().flatten();
+            all.filter(|it| !it.path().read_link().is_ok_and(|to| kept.contains(&to))).count()
+        };
+        return block_on(async {
+            let before = ["task", "fd"].map(count);
+            let node = open(file.as_ref()).await;
+            node.waits(&claim("k")).await;
+            node.store.close(&node.session).await.unwrap();
+            drop(node);
+            soon(async {
+                while ["task", "fd"].map(count) != before {
+                    // sleep: no event tells of the end of a thread.
+                    tokio::time::sleep(Duration::from_millis(5)).await;
+                }
+            })
+            .await;
+            worker::say("nothing");
+        });
+    }
+    let root = tempfile::tempdir().unwrap();
+    let file = root.path().join("l.db");
+    block_on(async {
+        let (holder, other) = (open(&file).await, open(&file).await);
+        other.acquire(&claim("other")).await;
+        holder.acquire(&claim("k")).await;
+        // The holder has a FIFO only after it has waited itself.
+        for _ in 0..2 {
+            let mut waiter = Worker::start(&test_name!(), file.to_str().unwrap());
+            assert_eq!(waiter.line(), "nothing");
+            holder.waits(&claim("other")).await;
+        }
     });
 }
 
