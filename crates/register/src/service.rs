@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::time::Duration;
 
-use futures::future::try_join_all;
+use futures::stream::{self, StreamExt as _, TryStreamExt as _};
 use leasehold_core::register::{Bounds, Foreign, IDLE, Pace, Timestamp, Update, View};
 use leasehold_core::{Key, Moment};
 use leasehold_store::failure::Failure;
@@ -21,8 +21,8 @@ const COARSE: u64 = 600_000_000;
 
 /// How many requests of a handle are under way at the same time.
 pub(crate) const AT_ONCE: usize = 32;
-/// A handle cleans up after its first creation, and then after so many. It deletes up to twice as
-/// many registers each time, so the clean-up keeps pace with any number of new keys.
+/// A handle cleans up at its first new key, and then after so many. It deletes up to twice as many
+/// registers each time, so the clean-up keeps pace with any number of new keys.
 const CREATIONS: usize = 16;
 /// How many registers are deleted at the same time. A short process creates fewer.
 const DELETIONS: usize = 4;
@@ -149,11 +149,11 @@ impl<R: Register> Service<R> {
         Ok((Some(Snapshot { view, version: Some(version), nonces: nonces.clone(), digest }), took))
     }
 
-    /// Notes that this handle created a register, at this time of the server.
+    /// Notes that this handle has written a key that was absent or idle, at this time of the server.
     ///
     /// A short process would end before its clean-up. So the first call waits for the first
     /// deletions, but for no longer than `patience`.
-    pub(crate) async fn created(self: &Arc<Self>, time: Duration, patience: Duration) {
+    pub(crate) async fn takes_up(self: &Arc<Self>, time: Duration, patience: Duration) {
         let earlier = self.creations.fetch_add(1, Ordering::Relaxed);
         if !earlier.is_multiple_of(CREATIONS) {
             return;
@@ -173,24 +173,27 @@ impl<R: Register> Service<R> {
     async fn clean_up(&self, time: Duration, begun: oneshot::Sender<()>) -> Result<(), Failure> {
         let before = time.saturating_sub(IDLE).saturating_sub(self.bounds().skew);
         let keys = self.register.idle(ServerTime::from(before).0, 2 * CREATIONS).await?;
-        let mut begun = Some(begun);
-        for some in keys.chunks(DELETIONS) {
-            try_join_all(some.iter().map(|key| self.delete_if_idle(key))).await?;
-            drop(begun.take());
+        let deletions =
+            stream::iter(keys).map(|key| async move { self.delete_if_idle(&key).await });
+        let mut deletions = deletions.buffer_unordered(DELETIONS);
+        let (mut begun, mut deleted) = (Some(begun), 0);
+        while let Some(is_deleted) = deletions.try_next().await? {
+            deleted += usize::from(is_deleted);
+            begun.take_if(|_| deleted >= DELETIONS);
         }
         Ok(())
     }
 
-    async fn delete_if_idle(&self, key: &Key) -> Result<(), Failure> {
+    async fn delete_if_idle(&self, key: &Key) -> Result<bool, Failure> {
         let Snapshot { view, version, .. } = match self.read(key, &View::default()).await {
-            Err(failure) if failure.kind == ErrorKind::Corrupt => return Ok(()),
+            Err(failure) if failure.kind == ErrorKind::Corrupt => return Ok(false),
             read => read?,
         };
         let is_ours = view.state().is_some_and(|state| !state.written.is_zero());
-        if let Some(version) = version.filter(|_| is_ours && view.is_idle(&self.bounds())) {
-            self.register.delete(key, &version).await?;
+        match version.filter(|_| is_ours && view.is_idle(&self.bounds())) {
+            Some(version) => self.register.delete(key, &version).await,
+            None => Ok(false),
         }
-        Ok(())
     }
 }
 

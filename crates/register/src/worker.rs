@@ -25,6 +25,8 @@ const SHARED: Duration = Duration::from_millis(50);
 /// After so many conflicts in a row, holders pause too, because they compete with each other.
 const HASTY: u32 = 4;
 const LONGEST_PAUSE: Duration = Duration::from_secs(1);
+/// The longest wait for a clean-up. A limiter needs its whole answer within a second.
+const CLEAN_UP: Duration = Duration::from_millis(400);
 /// A service is broken if it refuses the version that it shows so often, and for so long.
 const STANDSTILL: (u32, Duration) = (4, Duration::from_secs(5));
 
@@ -193,19 +195,27 @@ impl<R: Register> Worker<R> {
             let mut proposal = self.propose(&base, update, nonce, &writer);
             proposal.between =
                 presumed.filter(|_| draws).map(|it| (it.start.into(), it.end.into()));
+            let was_idle = base.view.is_idle(&bounds);
             base = match self.write(&base, &proposal, answers.as_deref()).await? {
                 Ok(written) => self.publish(written),
                 Err(Attempt::Outrun) if !is_read => return Ok(Attempt::Over),
                 Err(attempt) => return Ok(attempt),
             };
+            if was_idle || answers.is_none() {
+                self.take_up(&base.view).await;
+            }
             if let Some(answers) = answers {
                 self.conclude(&base.view, answers, proposal.pace).await;
                 return Ok(Attempt::Over);
             }
-            let ttls = self.requests().filter_map(Request::ttl);
-            let patience = ttls.map(|ttl| ttl / 8).fold(LONGEST_PAUSE, Duration::min);
-            self.service.created(base.view.estimate(clock::now()), patience).await;
         }
+    }
+
+    /// Gives the clean-up its turn, because the key was absent or idle.
+    async fn take_up(&self, view: &View) {
+        let ttls = self.requests().filter_map(Request::ttl);
+        let patience = ttls.map(|ttl| ttl / 8).fold(CLEAN_UP, Duration::min);
+        self.service.takes_up(view.estimate(clock::now()), patience).await;
     }
 
     fn requests(&self) -> impl Iterator<Item = &Request> {

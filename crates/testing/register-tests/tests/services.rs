@@ -5,7 +5,8 @@ use std::time::Duration;
 use futures::future::join_all;
 use leasehold::store::{Provided, Record, Store};
 use leasehold::{Begin, Client, ErrorKind, Fence, Job, Schedule};
-use leasehold_register::{Register, RegisterStore, may_have_claims};
+use leasehold_register::{Register, RegisterStore, ServerTime, Value, may_have_claims};
+use leasehold_store::clock;
 
 use crate::process::{Process, claim, key, pass, server, text};
 use crate::remote::{Remote, SECOND};
@@ -168,6 +169,50 @@ async fn a_short_process_cleans_up_before_it_ends() {
     pass(Duration::from_hours(1)).await;
     write("d").await;
     assert_eq!(remote.server.list("").await.unwrap().len(), 1);
+}
+
+/// A process that writes a record, and how long this takes.
+async fn short_process(remote: &Remote, name: &str) -> Duration {
+    let (store, began) = (RegisterStore::new(remote.clone()), clock::now());
+    let record = Record::new(b"x", SECOND).unwrap();
+    assert!(store.write(&key(name), Provided::Unchanged(None), &record).await.unwrap());
+    clock::now().since(began)
+}
+
+/// Only the creation of a key began a clean-up.
+#[tokio::test(start_paused = true)]
+async fn a_short_process_with_an_old_key_cleans_up_too() {
+    let remote = Remote::database().away(SECOND / 100);
+    for name in ["a", "b", "c"] {
+        short_process(&remote, name).await;
+    }
+    pass(Duration::from_hours(1)).await;
+    short_process(&remote, "b").await;
+    let left = remote.server.list("").await.unwrap();
+    assert_eq!(left.iter().map(|it| it.key.as_str()).collect::<Vec<_>>(), ["b"]);
+}
+
+/// A process waited only for the first four keys, even if it deleted none of them.
+#[tokio::test(start_paused = true)]
+async fn keys_that_must_stay_do_not_end_a_short_clean_up() {
+    let remote = Remote::database().away(SECOND / 100);
+    short_process(&remote, "m").await;
+    for name in ["a", "b", "c", "d", "w", "x", "y", "z"] {
+        let damaged = Value::new("damaged", ServerTime(clock::wall_micros()));
+        remote.server.swap(&key(name), None, damaged).await.unwrap();
+    }
+    pass(Duration::from_hours(1)).await;
+    short_process(&remote, "new").await;
+    assert!(remote.server.read(&key("m")).await.unwrap().stored.is_none());
+}
+
+/// A limiter needs its answer within a second.
+#[tokio::test(start_paused = true)]
+async fn a_slow_clean_up_leaves_time_for_the_request() {
+    let remote = Remote::database().away(SECOND / 6);
+    short_process(&remote, "old").await;
+    pass(Duration::from_hours(1)).await;
+    assert!(short_process(&remote, "new").await < SECOND);
 }
 
 /// The lists of the backends depend on this.
