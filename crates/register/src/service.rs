@@ -149,7 +149,7 @@ impl<R: Register> Service<R> {
         Ok((Some(Snapshot { view, version: Some(version), nonces: nonces.clone(), digest }), took))
     }
 
-    /// Notes that this handle has written a key that was absent or idle, at this time of the server.
+    /// Notes that this handle wrote a key that was absent or idle, at this time of the server.
     ///
     /// A short process would end before its clean-up. So the first call waits for the first
     /// deletions, but for no longer than `patience`.

@@ -7,7 +7,7 @@ use leasehold_testbed::Pgpool;
 use super::*;
 
 /// Pgpool-II took some requests for reads, and with a list of writing functions all of them.
-#[tokio::test]
+#[tokio::test(flavor = "multi_thread")]
 async fn pgpool_sends_no_request_to_the_standby() {
     let primary = Server::start();
     let standby = Server::options().standby_of(&primary, "standby").start();

@@ -30,7 +30,7 @@ fn an_unlocked_file_is_a_dead_peer_and_a_missing_file_is_not() {
     std::fs::write(directory.path.join("00ff.lock"), "").unwrap();
     assert!(directory.is_dead("00ff"));
     assert!(!directory.is_dead("00fe"));
-    assert!(directory.end_of("00ff").unwrap().wait());
+    assert!(directory.end_of("00ff").unwrap().has_come());
     assert!(directory.end_of("00fe").is_none());
 
     let dead = directory.dead();

@@ -88,7 +88,7 @@ impl PeerWatches {
 
 impl Drop for PeerWatches {
     fn drop(&mut self) {
-        // A forked child shares the pipe. So closing it is not enough, and the child must not write.
+        // A forked child shares the pipe. So a close is not enough, and the child must not write.
         if let Some((_, writer)) = self.stop.get_mut()
             && refuse_fork().is_ok()
         {
@@ -137,12 +137,22 @@ mod tests {
 
     #[tokio::test]
     async fn the_end_of_a_peer_is_told_to_the_waiting_claim() {
+        for has_fifo in [false, true] {
+            end_is_told(has_fifo).await;
+        }
+    }
+
+    async fn end_is_told(has_fifo: bool) {
         let root = tempfile::tempdir().unwrap();
         let place = DatabaseFile::prepare(&root.path().join("l.db")).unwrap();
         let directory = Directory::open(&place).unwrap();
         let (mailbox, watches) = (Arc::new(Mailbox::default()), PeerWatches::default());
         let [first, second, gone] = [1, 2, 3].map(|byte| ClaimId::from_random([byte; 16]));
-        let peer = OwnPeer::new(&directory).unwrap();
+        let mut peer = OwnPeer::new(&directory).unwrap();
+        if has_fifo {
+            peer.listen(&Arc::default()).unwrap();
+        }
+        assert_eq!(directory.end_of(peer.name()).unwrap().sign().is_some(), has_fifo);
         for claim in [first, second, gone] {
             mailbox.expect(claim);
             watches.watch(claim, vec![peer.name().to_owned()], &directory, &mailbox);

@@ -64,7 +64,10 @@ async fn a_handle_that_cannot_end_its_sessions_is_seen_dead() {
     let (peer, directory) = open_session(&writer).await.unwrap();
     writer.send(Manner::LONG, panic_on_purpose).await.unwrap_err();
     drop(writer);
-    assert!(directory.end_of(&peer).expect("its file stays").wait());
+    let end = directory.end_of(&peer).expect("its file stays");
+    while !end.has_come() {
+        std::thread::yield_now();
+    }
     assert!(directory.is_dead(&peer));
 }
 

@@ -65,7 +65,7 @@ impl Pgpool {
 
 impl Drop for Pgpool {
     fn drop(&mut self) {
-        // A kill would leave its shared memory behind.
+        // A kill would leave its shared memory behind. This waits until its clients have gone.
         self.server.stop();
     }
 }

@@ -61,7 +61,8 @@ async fn in_one_request(lane: &Lane, channel: &str) -> Result<Option<LifeReading
     // An `EXCEPTION` clause would give the row of a new life the id of a subtransaction.
     let sql = format!(
         "DO $$ BEGIN PERFORM set_config('lh.life', '', true); \
-         IF NOT EXISTS (SELECT FROM ({SERVER}) s(charset, is_standby, number, is_own, read_only, mesh) \
+         IF NOT EXISTS (SELECT FROM ({SERVER}) \
+                 s(charset, is_standby, number, is_own, read_only, mesh) \
              WHERE charset = 'UTF8' AND NOT is_standby AND number >= {OLDEST} AND is_own \
                  AND read_only = 'off' AND mesh IS NULL) THEN RETURN; END IF; \
          {tables} LISTEN {channel}; PERFORM set_config('lh.life', ({life}), true); \

@@ -78,8 +78,8 @@ impl Facts {
             found.push(
                 Finding::unknown(
                     "info",
-                    "The server refuses the command INFO. So it is not known whether the server has \
-                     replicas, or runs out of memory.",
+                    "The server refuses the command INFO. So it is not known whether the server \
+                     has replicas, or runs out of memory.",
                 )
                 .change(ALLOW),
             );

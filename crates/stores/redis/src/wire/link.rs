@@ -454,7 +454,7 @@ mod tests {
 
     #[test]
     fn a_node_of_a_cluster_needs_a_known_role() {
-        let node = Location::Node(Member { host: "h".to_owned(), port: 1 });
+        let node = Location::Node(Address::Tcp(Member { host: "h".to_owned(), port: 1 }));
         for (role, is_known) in [("master", true), ("replica", true), ("active-replica", false)] {
             let text = |text: &str| Value::SimpleString(text.to_owned());
             let fields = [("version", "7.0.0"), ("mode", "cluster"), ("role", role)];

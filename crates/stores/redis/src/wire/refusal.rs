@@ -75,8 +75,8 @@ pub(super) fn refused(error: RedisError, place: &Location) -> Failure {
 pub(super) fn lacks_hello() -> Failure {
     let detail = format!(
         "the server refuses `HELLO 3`, the start of the protocol RESP3; if it is a proxy such as \
-         Envoy or twemproxy, connect to the server itself; otherwise it is older than {}.{}, or its \
-         administrator disabled the command",
+         Envoy or twemproxy, connect to the server itself; otherwise it is older than {}.{}, or \
+         its administrator disabled the command",
         OLDEST.0, OLDEST.1
     );
     Failure::new(ErrorKind::Unsupported, detail)
@@ -143,7 +143,8 @@ pub(super) fn failed(error: &RedisError) -> Failure {
                 "a script of leasehold cannot run there: the server differs from Redis, or another \
                  program wrote under `leasehold:`; use Redis or Valkey, and stop such a program"
             } else if is_missing(error) {
-                "it lacks a command that leasehold needs; if it is a proxy, connect to the server itself"
+                "it lacks a command that leasehold needs; if it is a proxy, connect to the \
+                 server itself"
             } else {
                 let detail = format!("the server answered with the error {said}");
                 return none(ErrorKind::Unavailable, &detail).outcome_unknown();
