@@ -68,7 +68,23 @@ class Claim:
     def doubt(self, loop: Any) -> None:
         """The hold is in a future that the program may still read. It ends with that future."""
         self.held._keep_weakly()
+        self.held.__class__ = kept_at_first_use(type(self.held))
         call_soon(loop, functools.partial(collect_later, loop, weakref.ref(self.held), now()))
+
+
+@functools.cache
+def kept_at_first_use(kind: Any) -> Any:
+    """The class of a doubted hold. Nothing shows an `await` of a task that is done, but any use of
+    the hold shows that it has arrived."""
+
+    def get(held: Any, name: str) -> Any:
+        user = str(sys._getframe(1).f_globals.get("__name__"))
+        if not name.startswith("_") and not user.startswith(__name__.removesuffix(".claims")):
+            held.__class__ = kind
+            held._keep()
+        return object.__getattribute__(held, name)
+
+    return type(kind.__name__, (kind,), {"__getattribute__": get})
 
 
 def collect_later(loop: Any, held: weakref.ref[Held], doubted: float) -> None:

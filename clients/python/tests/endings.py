@@ -119,7 +119,7 @@ class EndingsTest(SiteTest):
         self.assertTrue(mutex.acquire(timeout=PATIENCE) and not mutex.release())
 
     def test_a_hold_that_has_reached_the_program_stays(self):
-        take, keys = self.first.acquire_async, [f"stays/{number}" for number in range(7)]
+        take, keys = self.first.acquire_async, [f"stays/{number}" for number in range(8)]
 
         async def work():
             await take(keys[0])
@@ -132,6 +132,12 @@ class EndingsTest(SiteTest):
                 await asyncio.gather(task, take(keys[0], wait=0.1))
             await asyncio.wait([task])
             task.result()
+            task = asyncio.create_task(take(keys[7]))
+            with self.assertRaises(NotAcquired):
+                await asyncio.gather(task, take(keys[0], wait=0.1))
+            await asyncio.wait([task])
+            await asyncio.sleep(0.05)
+            self.assertGreater((await task).fence, 0)
 
         asyncio.run(work())
         asyncio.run(take(keys[6]))
