@@ -1,9 +1,10 @@
 //! Locks and offices: how they are taken.
 
+use std::ops::ControlFlow::{self, Break, Continue};
 use std::sync::Arc;
 use std::time::Duration;
 
-use leasehold::{Ahead, Attempt, AttemptAll, Client, ErrorKind, Grant, Guard, Key, Lock};
+use leasehold::{Ahead, Attempt, AttemptAll, Client, Error, ErrorKind, Grant, Guard, Key, Lock};
 use leasehold::{OuterHold, Party};
 use leasehold_operations::LockRequest;
 
@@ -53,15 +54,7 @@ impl Engine {
         let locks = request.locks(&client, &named)?;
         let guards = match wait {
             None => inside(outer, client.lock_all(locks)).await?,
-            Some(Duration::ZERO) => {
-                let keys: Vec<_> = locks.iter().map(|lock| lock.key().clone()).collect();
-                let trying = client.attempt_all(locks);
-                match client.with_response_timeout(&keys, self.response_timeout, trying).await? {
-                    AttemptAll::Held(guards) => guards,
-                    AttemptAll::Refused(key, ahead) => return Err(Problem::held(&key, &ahead)),
-                }
-            }
-            Some(wait) => inside(outer, client.lock_all_within(locks, wait)).await?,
+            Some(wait) => inside(outer, self.lock_all_within(&client, locks, wait)).await?,
         };
         Ok(guards.into_iter().map(|guard| self.hold(guard, &client, options)).collect())
     }
@@ -104,14 +97,10 @@ impl Engine {
     /// Ends with a try. It names the holder, and gets a free key if the wait was too short for the
     /// first connection, or for the requests ahead in this process.
     async fn lock_within(&self, client: &Client, lock: &Lock, wait: Duration) -> Result<Guard> {
-        let mut trouble = None;
-        if !wait.is_zero() {
-            match lock.lock_within(wait).await {
-                Err(error) if error.kind() == ErrorKind::TimedOut => {}
-                Err(error) if error.kind() == ErrorKind::Unavailable => trouble = Some(error),
-                locked => return Ok(locked?),
-            }
-        }
+        let trouble = match wait_first(wait, lock.lock_within(wait)).await? {
+            Break(guard) => return Ok(guard),
+            Continue(trouble) => trouble,
+        };
         let attempt = async {
             // A try at a register may wait seconds for its turn to write, and a look does not.
             if !wait.is_zero() && client.store().guarantees().answers_slowly {
@@ -126,8 +115,27 @@ impl Engine {
         match self.promptly(client, lock, attempt).await {
             Ok(Attempt::Held(guard)) => Ok(guard),
             Ok(Attempt::Refused(ahead)) => Err(Problem::held(lock.key(), &ahead)),
-            // The error of the wait has the first cause.
-            Err(error) => Err(trouble.filter(|_| error.is_transient()).unwrap_or(error).into()),
+            Err(error) => Err(first_cause(trouble, error)),
+        }
+    }
+
+    /// The same for several keys.
+    async fn lock_all_within(
+        &self,
+        client: &Client,
+        locks: Vec<Lock>,
+        wait: Duration,
+    ) -> Result<Vec<Guard>> {
+        let trouble = match wait_first(wait, client.lock_all_within(locks.clone(), wait)).await? {
+            Break(guards) => return Ok(guards),
+            Continue(trouble) => trouble,
+        };
+        let keys: Vec<_> = locks.iter().map(|lock| lock.key().clone()).collect();
+        let attempt = client.attempt_all(locks);
+        match client.with_response_timeout(&keys, self.response_timeout, attempt).await {
+            Ok(AttemptAll::Held(guards)) => Ok(guards),
+            Ok(AttemptAll::Refused(key, ahead)) => Err(Problem::held(&key, &ahead)),
+            Err(error) => Err(first_cause(trouble, error)),
         }
     }
 
@@ -157,6 +165,25 @@ impl Engine {
 /// without it stay small.
 fn inside<F: Future>(outer: Vec<OuterHold>, waiting: F) -> impl Future<Output = F::Output> {
     leasehold::inside(outer, Box::pin(waiting))
+}
+
+/// The wait before a last try. If the call goes on, this returns the trouble that ended the wait.
+async fn wait_first<T>(
+    wait: Duration,
+    waiting: impl Future<Output = leasehold::Result<T>>,
+) -> Result<ControlFlow<T, Option<Error>>> {
+    if wait.is_zero() {
+        return Ok(Continue(None));
+    }
+    match waiting.await {
+        Err(error) if error.kind() == ErrorKind::TimedOut => Ok(Continue(None)),
+        Err(error) if error.kind() == ErrorKind::Unavailable => Ok(Continue(Some(error))),
+        locked => Ok(Break(locked?)),
+    }
+}
+
+fn first_cause(of_the_wait: Option<Error>, of_the_try: Error) -> Problem {
+    of_the_wait.filter(|_| of_the_try.is_transient()).unwrap_or(of_the_try).into()
 }
 
 pub(crate) fn valid(key: &str) -> Result<Key> {
