@@ -5,7 +5,7 @@ use std::sync::Mutex;
 use std::thread;
 use std::time::Duration;
 
-use crate::cases::{Case, NAMES};
+use crate::cases::{Case, NAMES, progress_time};
 use crate::{Bench, CASES, turmoil};
 
 /// A case that takes longer hangs. With the rounds of the turmoil, the case ends a minute before a
@@ -54,12 +54,6 @@ pub fn run<B: Bench>(name: &str, bench: impl AsyncFnOnce() -> B) {
 fn case_named(name: &str) -> &'static Case {
     let case = CASES.iter().find(|case| case.name == name);
     case.unwrap_or_else(|| panic!("the suite has no case called {name}"))
-}
-
-/// How long the long form of the case about a far holder lasts.
-pub(crate) fn progress_time() -> Option<Duration> {
-    let seconds = std::env::var("LEASEHOLD_PROGRESS_SECONDS").ok()?;
-    Some(Duration::from_secs(seconds.parse().expect("LEASEHOLD_PROGRESS_SECONDS is a number")))
 }
 
 /// Runs many cases in one test, for a server that is slow to start. `bench` gives each case an

@@ -308,7 +308,7 @@ async fn many_holds_are_released_while_the_store_answers() {
     clock::simulate();
     for answers in [true, false] {
         let store = Chaos::new(Arc::new(Memory::new()));
-        let alice = over(&store).ttl(Duration::from_secs(600)).build().unwrap();
+        let alice = over(&store).ttl(Duration::from_mins(10)).build().unwrap();
         let locks: Vec<_> = (0..100).map(|n| alice.mutex(n.to_string()).unwrap()).collect();
         let _guards = join_all(locks.iter().map(Lock::lock)).await;
         store.once(Call::Close, Fault::HoldReply);
@@ -317,7 +317,7 @@ async fn many_holds_are_released_while_the_store_answers() {
         }
         let closing = tokio::spawn(alice.close());
         // sleep: the clock is simulated, and this takes no time.
-        tokio::time::sleep(Duration::from_secs(60)).await;
+        tokio::time::sleep(Duration::from_mins(1)).await;
         store.let_go();
         assert_eq!(closing.await.unwrap().is_ok(), answers);
     }

@@ -161,9 +161,7 @@ pub struct Claim {
     limit: NonZeroU32,
     /// A text for others to read.
     pub note: Note,
-    /// The name of the holder, if it is not that of the session. Clients set it only at a store
-    /// whose sessions each need a connection, so that one session serves all names.
-    pub owner: Option<Note>,
+    owner: Option<Note>,
 }
 
 impl Claim {
@@ -189,6 +187,19 @@ impl Claim {
             return Err(ClaimError::NeverFits { units: units.get(), limit: limit.get() });
         }
         Ok(Self { id, key, units, limit, note, owner: None })
+    }
+
+    /// The same claim with the name of its holder, in place of the name in its session. Clients do
+    /// this only at a store whose sessions each need a connection, so that one serves all names.
+    #[must_use]
+    pub fn with_owner(self, owner: Option<Note>) -> Self {
+        Self { owner, ..self }
+    }
+
+    /// The name of the holder, if it is not that of the session.
+    #[must_use]
+    pub const fn owner(&self) -> Option<&Note> {
+        self.owner.as_ref()
     }
 
     /// How many units it asks for: from 1 to [`Claim::limit`].

@@ -6,7 +6,7 @@
 
 use crate::schedule::Due;
 
-/// What a caller does after it got no turn and no error.
+/// The next step of a caller that got no turn and no error.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 #[non_exhaustive]
 pub enum Purpose {
@@ -77,7 +77,7 @@ impl Reason {
     }
 }
 
-/// What happened to the work of a run.
+/// The way in which the work of a run ended.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub enum WorkEnd {
     /// It came to its end.

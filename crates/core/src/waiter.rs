@@ -78,7 +78,7 @@ pub const fn collect(found: Option<WaiterState>) -> WaiterStep {
 #[must_use]
 pub fn expire(found: Option<WaiterState>, ttl: Duration, now: Duration) -> WaiterStep {
     match found {
-        Some(WaiterState::Waiting(until)) if until < now && now - until < ttl => {
+        Some(WaiterState::Waiting(until)) if until < now && now.saturating_sub(until) < ttl => {
             WaiterStep::Write(WaiterState::Expired)
         }
         _ => WaiterStep::Keep,

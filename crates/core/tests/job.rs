@@ -58,7 +58,7 @@ struct Model {
 type Steps = Result<Vec<World>, &'static str>;
 
 impl Model {
-    /// What the records say to a host, if nobody else runs the job.
+    /// The verdict of the records for a host, if nobody else runs the job.
     fn reason(&self, world: &World) -> Option<Reason> {
         let (period, started) = (Period::version(VERSION), Duration::ZERO);
         let (name, ok) = world.last.map_or(("v1", Some(true)), |ok| (VERSION, ok));

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use leasehold_core::waiter::{self, WaiterState, WaiterStep};
 
-const TTL: Duration = Duration::from_secs(60);
+const TTL: Duration = Duration::from_mins(1);
 /// The lengths of a step in time: past the short lease, and past the life of a record.
 const STEPS: [u64; 2] = [21, 121];
 

@@ -23,6 +23,7 @@ const ASSUMED_TTL: Duration = Duration::from_secs(30);
 /// can renew, check and release it. [`Client::claim`](crate::Client::claim) also gives the right to
 /// a place in line in this form.
 #[derive(Debug, Clone)]
+#[expect(clippy::struct_excessive_bools, reason = "each is a fact of its own")]
 pub struct Grant {
     pub(crate) session: SessionId,
     pub(crate) claim: Claim,

@@ -343,7 +343,8 @@ pub struct Guarantees {
     /// Whether it can [reserve](Store::reserve) fences for a hold that passes from task to task.
     pub reserves: bool,
     /// Whether each session has a connection of its own. A request without a session then needs a
-    /// new connection, unless the handle has a session that is not detached.
+    /// new connection, unless the handle has a session that is not detached. Such a store shows
+    /// [`Claim::owner`] as the holder, if a claim has one.
     pub connects_sessions: bool,
     /// Whether it [enters several lines](Store::enter_all) in one step, at least for keys that are
     /// at one server.

@@ -5,6 +5,7 @@ use std::fmt;
 
 use futures::future::BoxFuture;
 
+pub(crate) use self::progress::progress_time;
 use crate::{Bench, needs};
 
 /// One promise of the contract, and its test.

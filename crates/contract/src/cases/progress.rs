@@ -10,7 +10,6 @@ use leasehold_proxy::Direction;
 
 use crate::Bench;
 use crate::actor::{claim, client, key, lease};
-use crate::run::progress_time;
 
 const ONE_WAY: Duration = Duration::from_millis(150);
 
@@ -87,4 +86,10 @@ async fn outlasts(
     assert!(was_awaited, "no waiter stood in line");
     assert_ne!(guard.release().await.ok(), Some(Released::Lost));
     Ok(())
+}
+
+/// How long the long form of the case about a far holder lasts.
+pub(crate) fn progress_time() -> Option<Duration> {
+    let seconds = std::env::var("LEASEHOLD_PROGRESS_SECONDS").ok()?;
+    Some(Duration::from_secs(seconds.parse().expect("LEASEHOLD_PROGRESS_SECONDS is a number")))
 }

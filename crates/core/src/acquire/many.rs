@@ -34,18 +34,18 @@ pub struct Rank<'a> {
 }
 
 /// How long a caller keeps `held` while it waits for `wanted`. `None` means until the end of the
-/// wait. The caller has had `waits` grants after a wait, in the time `waited`.
+/// wait. The caller has had `waits` grants after a wait, in the time `spent`.
 #[must_use]
-pub fn keep(held: Rank<'_>, wanted: Rank<'_>, waits: u32, waited: Duration) -> Option<Duration> {
+pub fn keep(held: Rank<'_>, wanted: Rank<'_>, waits: u32, spent: Duration) -> Option<Duration> {
     let (is_smaller, is_earlier) = (held.key < wanted.key, held < wanted);
     match waits {
         0 => Some(Duration::ZERO),
         BY_KEYS.. if is_smaller => None,
         YIELDS..BY_KEYS if is_earlier && is_smaller => None,
         YIELDS..BY_KEYS if is_earlier => {
-            Some(waited.min(PATIENCE.1).min(PATIENCE.0 * (1 << (waits - YIELDS))))
+            Some(spent.min(PATIENCE.1).min(PATIENCE.0 * (1 << (waits - YIELDS))))
         }
-        _ => Some(MOMENT.min(waited / 8)),
+        _ => Some(MOMENT.min(spent / 8)),
     }
 }
 

@@ -5,9 +5,10 @@ use std::time::Duration;
 use leasehold_core::Key;
 use leasehold_core::duration::exact;
 use leasehold_store::error::{Error, ErrorKind, Result};
-use tokio::time::{Instant, sleep};
+use tokio::time::sleep;
 
 use super::Client;
+use crate::clock;
 use crate::session::Handle;
 
 /// The silence is counted in so many steps.
@@ -111,9 +112,9 @@ fn silent(handle: &Handle, timeout: Duration) -> Error {
 /// that the process was busy or stopped.
 async fn step(length: Duration) {
     for _ in 0..REPEATS {
-        let began = Instant::now();
+        let began = clock::now();
         sleep(length).await;
-        if began.elapsed() < length + LATE {
+        if clock::now().since(began) < length + LATE {
             return;
         }
     }
@@ -128,5 +129,5 @@ async fn probe(handle: &Handle, key: &Key, timeout: Duration) {
             return;
         }
     }
-    std::future::pending().await
+    std::future::pending::<()>().await;
 }

@@ -392,9 +392,8 @@ impl Handle {
             return Err(invalid("the units and the limit of a request must be at least 1".into()));
         };
         let claim = Claim::counting(id, key, note, units, limit);
-        let mut claim = claim.map_err(|error| invalid(error.to_string()))?;
-        claim.owner = self.guest.as_ref().map(|guest| guest.1.terms.owner.clone());
-        Ok(claim)
+        let owner = self.guest.as_ref().map(|guest| guest.1.terms.owner.clone());
+        Ok(claim.map_err(|error| invalid(error.to_string()))?.with_owner(owner))
     }
 
     /// Fails if a quarantine keeps a claim out, and no holder does. Call this before a caller

@@ -22,7 +22,7 @@ async fn galera_grants_only_at_the_member_in_the_url() {
         ),
     ]
     .into_iter()
-    .fold(Mysql::mariadb(), |options, arg| options.arg(arg))
+    .fold(Mysql::mariadb(), leasehold_testbed::MysqlOptions::arg)
     .start();
     let url = server.url();
     refusal(&url, ErrorKind::Unsupported, "galera_member=first").await;

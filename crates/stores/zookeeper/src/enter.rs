@@ -209,7 +209,7 @@ impl Session {
                           release some, or use several clients";
             return Err(Failure::new(ErrorKind::Full, detail));
         }
-        let owner = claim.owner.as_ref().unwrap_or(&self.owner);
+        let owner = claim.owner().unwrap_or(&self.owner);
         let data = label::write(owner, &claim.note, self.ttl);
         let missing = self.parents.missing(parent).into_iter().map(Request::container).collect();
         let parents = || ancestors(parent).map(Request::container).collect();
