@@ -61,7 +61,9 @@ pub(crate) async fn pause(
 pub(crate) async fn resume(handle: &Handle, job: &Key) -> Result<Option<Pause>> {
     let state = known(handle, job, "resume the job").await?;
     let ended = |last: Option<Pause>, now: Duration| {
-        last.filter(|last| last.lasts_at(now)).map(|last| Pause { until: Some(now), ..last })
+        // The next caller may read an earlier time from a store with a coarse clock.
+        let until = Some(now.saturating_sub(handle.store().guarantees().clock_uncertainty));
+        last.filter(|last| last.lasts_at(now)).map(|last| Pause { until, ..last })
     };
     let ended = pause::change(handle, job, ended).await?;
     if ended.is_some() && !state.has_run() {
