@@ -409,9 +409,15 @@ async fn a_long_wait_for_many_keys_ends_none_of_their_holds() {
     let max_hold = Duration::from_millis(300);
     let alice = over(&store).max_hold(max_hold).build().unwrap();
     let bob = over(&store).build().unwrap();
-    let last = bob.mutex("b").unwrap().lock().await.unwrap();
+    let mut last = bob.mutex("b").unwrap().lock().await.unwrap();
     let locks = ["a", "b"].map(|key| alice.mutex(key).unwrap());
     let locking = tokio::spawn(async move { alice.lock_all(locks).await });
+    // The call is passed over until it keeps the first key while it waits.
+    for key in ["a", "b", "a", "b"] {
+        // sleep: the clock is simulated.
+        tokio::time::sleep(max_hold * 2).await;
+        drop(std::mem::replace(&mut last, bob.mutex(key).unwrap().lock().await.unwrap()));
+    }
     let line = async |key: &str| {
         let key = leasehold::Key::new(key).unwrap();
         bob.store().inspect(&key).await.unwrap()

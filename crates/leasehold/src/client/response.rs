@@ -5,6 +5,7 @@ use std::time::Duration;
 use leasehold_core::Key;
 use leasehold_core::duration::exact;
 use leasehold_store::error::{Error, ErrorKind, Result};
+use tokio::task::coop::unconstrained;
 use tokio::time::sleep;
 
 use super::Client;
@@ -47,14 +48,17 @@ impl Client {
     ) -> Result<T> {
         let Some(first) = keys.first() else { return request.await };
         let handle = self.handle_of(first);
-        let Some(_admitted) = handle.shared.admission.admit().await else {
+        // Tokio's budget would make one task with thousands of these poll them again and again.
+        let Some(_admitted) = unconstrained(handle.shared.admission.admit()).await else {
             return Err(silent(handle, timeout.unwrap_or(default_timeout(handle.answers()))));
         };
         tokio::select! {
             biased;
             answer = request => answer,
             // This is on the heap, and only a request that has to wait pays for it.
-            error = async { Box::pin(self.silence(first, keys, timeout)).await } => Err(error),
+            error = async { Box::pin(unconstrained(self.silence(first, keys, timeout))).await } => {
+                Err(error)
+            }
         }
     }
 

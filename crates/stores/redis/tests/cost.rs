@@ -142,8 +142,9 @@ async fn a_place_in_line_goes_on_elsewhere_without_a_look_at_the_line() {
     assert!(matches!(waits, Claimed::Waiting(..)), "{waits:?}");
     let spent = counted(&server);
     assert!(spent["hget"] < 50, "{spent:?}");
-    // The second request comes after the gateway has begun to listen for the grant.
-    assert!(spent["evalsha"] <= 2, "{spent:?}");
+    // The second request comes after the gateway has begun to listen for the grant. Two more renew
+    // the short lease, because the TTL is long.
+    assert!(spent["evalsha"] <= 4, "{spent:?}");
 }
 
 #[tokio::test]
