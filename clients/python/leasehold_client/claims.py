@@ -68,7 +68,7 @@ class Claim:
     def doubt(self, loop: Any) -> None:
         """The hold is in a future that the program may still read. It ends with that future."""
         self.held._keep_weakly()
-        self.held.__class__ = kept_at_first_use(type(self.held))
+        self.held.__class__ = kept_at_first_use(self.held.__class__)
         call_soon(loop, functools.partial(collect_later, loop, weakref.ref(self.held), now()))
 
 

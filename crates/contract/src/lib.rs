@@ -130,9 +130,8 @@ pub mod worker;
 
 pub use bench::{Bench, Link, Reach, Server, Weather};
 #[cfg(feature = "suite")]
-pub use cases::CASES;
-#[cfg(feature = "suite")]
-pub use cases::Case;
+pub use cases::{CASES, Case};
 pub use chaos::Chaos;
 pub use links::Proxied;
+#[cfg(feature = "suite")]
 pub use run::{essential_cases, run, run_each, store_cases};
