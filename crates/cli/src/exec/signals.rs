@@ -37,8 +37,8 @@ const FORWARDED: [Signal; 9] = [
 /// the command often arrives here a little later.
 const PROMPT: Duration = Duration::from_millis(500);
 
-/// The same signal within this time counts once. `timeout` signals its child and then its group,
-/// and a second signal means "abort" here and to many commands.
+/// Two TERMs within this time count as one. `timeout` signals its child and then its group, and a
+/// second signal means "abort" here and to many commands.
 const ECHO: Duration = Duration::from_millis(50);
 
 /// Whether nobody listens to signals. A signal then ends this process at once.
@@ -142,7 +142,9 @@ impl Signals {
                 let received = ready!(poll_any(&mut self.streams, context));
                 if ENDING.contains(&received) {
                     let now = clock::now();
-                    if self.ending.is_some_and(|(last, at)| last == received && now < at + ECHO) {
+                    let is_echo =
+                        |(last, at): (Signal, Moment)| last == Signal::TERM && now < at + ECHO;
+                    if received == Signal::TERM && self.ending.is_some_and(is_echo) {
                         continue;
                     }
                     self.ending = Some((received, now));
