@@ -78,7 +78,7 @@ impl Stored {
     }
 }
 
-/// Who knows a claim.
+/// The party that knows a claim.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum KnownBy {
     /// A session of this process renews the claim.
