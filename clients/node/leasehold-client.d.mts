@@ -316,8 +316,8 @@ export class Client {
   settings(): [string[], ClientOptions];
   /**
    * Ends all holds of this client. They are lost first, so their signals abort, and their blocks
-   * throw Lost. The blocks have three seconds to end. Then the holds are released. The client can
-   * be used again.
+   * throw Lost. The blocks have three seconds to end. Then the holds are released. A call that still
+   * waits throws Lost, and holds nothing. The client can be used again.
    */
   close(): Promise<void>;
   /**

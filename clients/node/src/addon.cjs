@@ -67,6 +67,7 @@ function valueOf({ value, problem, reason }) {
  * @property {boolean} [isAwaited] Whether it keeps the program alive.
  * @property {boolean} [isBrief]
  * @property {() => void} [unlisten]
+ * @property {object} [owner] `abortAll` finds the call by it.
  */
 
 class Calls {
@@ -121,15 +122,16 @@ class Calls {
   /**
    * Returns the answer, or a promise of it. It has a `value`, a `problem`, or the signal's `reason`.
    * @param {Answer} call @param {AbortSignal} [signal] @param {boolean} isBrief
+   * @param {object} [owner]
    * @returns {Answer | Promise<Answer>}
    */
-  ask(call, signal, isBrief = true) {
+  ask(call, signal, isBrief = true, owner) {
     signal?.throwIfAborted();
     const id = (this.#last += 1);
     if (isBrief && this.#waiting >= CROWD && this.#streak >= CROWD) {
       this.#sendAfterTurn();
       const said = this.bridge.call(id, JSON.stringify(call), GATHERED);
-      return said === null ? this.#later(id, signal, isBrief) : read(said);
+      return said === null ? this.#later(id, signal, isBrief, owner) : read(said);
     }
     // Only a lone caller waits in place.
     const lingers = isBrief && this.#waiting === 0 && this.#rest-- <= 0;
@@ -141,9 +143,16 @@ class Calls {
       this.#nextRest = took > NEAR ? Math.min(2 * this.#nextRest + 1, 1_000) : 0;
     }
     this.#streak = said === null ? this.#streak + 1 : 0;
-    if (said === null) return this.#later(id, signal, isBrief);
+    if (said === null) return this.#later(id, signal, isBrief, owner);
     this.#spent += took;
     return this.#spent < TURN ? read(said) : this.#afterTurn(read(said));
+  }
+
+  /** Ends the calls of an owner as a signal does. @param {object} owner @param {() => Error} why */
+  abortAll(owner, why) {
+    for (const [id, listener] of this.#listeners) {
+      if (listener.owner === owner) this.#cancel(id)?.hear({ reason: why() });
+    }
   }
 
   /** @param {string} path @param {number} fence @param {Uint8Array} contents */
@@ -165,14 +174,15 @@ class Calls {
 
   /**
    * @param {number} id @param {AbortSignal | undefined} signal @param {boolean} isBrief
+   * @param {object} [owner]
    * @returns {Promise<Answer>}
    */
-  #later(id, signal, isBrief) {
+  #later(id, signal, isBrief, owner) {
     this.#waiting += Number(isBrief);
     keepAlive(1);
     const unlisten = signal && this.#abortBy(signal, id);
     return new Promise((hear) => {
-      this.#listeners.set(id, { hear, isAwaited: true, isBrief, unlisten });
+      this.#listeners.set(id, { hear, isAwaited: true, isBrief, unlisten, owner });
     });
   }
 

@@ -3,7 +3,7 @@
 
 const { holdsAround, holdsKey, inside, isBlocked, isInside, watchHandlers } = require("./blocks.cjs");
 const {
-  JobFailed, JobMissed, Nested, NotAcquired, Unavailable, Unsupported, anyOf, skipOf,
+  JobFailed, JobMissed, Nested, NotAcquired, Unavailable, Unsupported, anyOf, closedDuringWait, skipOf,
 } = require("./errors.cjs");
 const { Gateways } = require("./http/gateways.cjs");
 const { Held, HeldAll, Leader, Partition, Processing, Turn } = require("./held.cjs");
@@ -108,12 +108,14 @@ class Client {
 
   async close() {
     this.#closings += 1;
+    // The waits end first, or they would get the keys that are released here.
+    const leaving = this.#way.endWaits();
     const [holds, until] = [[...this.#open], now() + STOPPING];
     for (const held of holds) held._recall();
     for (const held of holds) {
       while (held._isAtWork && !isInside(held) && now() < until) await sleep(5);
     }
-    await Promise.all(holds.map((held) => held.release()));
+    await Promise.all([leaving, ...holds.map((held) => held.release())]);
     await this.#way.close();
   }
 
@@ -122,8 +124,10 @@ class Client {
     checkOptions(options, OPTIONS.lock);
     checkKey(key);
     if (this.#isNested(key, options)) await this.#refuseNested(key, options);
-    const lease = this.#way.acquire(key, this.#claiming(options));
-    return new Held("then" in lease ? await lease : lease, this.#open, options.detached);
+    const closings = this.#closings;
+    const taking = this.#way.acquire(key, this.#claiming(options));
+    const lease = "then" in taking ? await taking : taking;
+    return this.#deliver(new Held(lease, this.#open, options.detached), closings);
   }
 
   /** @param {string} key @param {LockOptions} options */
@@ -150,7 +154,9 @@ class Client {
     checkKeys(keys);
     const own = [...keys];
     for (const key of own) if (this.#isNested(key, options)) await this.#refuseNested(key, options);
-    return new HeldAll(await this.#way.acquireAll(own, this.#claiming(options)), this.#open);
+    const closings = this.#closings;
+    const leases = await this.#way.acquireAll(own, this.#claiming(options));
+    return this.#deliver(new HeldAll(leases, this.#open), closings);
   }
 
   /** @param {string[]} keys @param {Work} work @param {LockOptions} options */
@@ -165,7 +171,9 @@ class Client {
     const own = [...keys];
     const isNested = () => own.every((key) => this.#isNested(key, options));
     if (isNested()) await this.#refuseNested(anyOf(own), options, isNested);
-    return new Held(await this.#way.acquireAny(own, options), this.#open, options.detached);
+    const closings = this.#closings;
+    const lease = await this.#way.acquireAny(own, options);
+    return this.#deliver(new Held(lease, this.#open, options.detached), closings);
   }
 
   /** @param {string[]} keys @param {Work} work @param {LockOptions} options */
@@ -188,7 +196,10 @@ class Client {
       isClosed: () => this.#closings > closings,
       join: (note) => this.acquire(key, { ...options, shared: true, note }),
       rebalance: (member, owned) => way.rebalance(key, { ...all, member, owned }, options.signal),
-      tryLock: async (name) => new Partition(await way.acquire(`${key}/${name}`, once), this.#open, name),
+      tryLock: async (name) => {
+        const lease = await way.acquire(`${key}/${name}`, once);
+        return this.#deliver(new Partition(lease, this.#open, name), closings);
+      },
       run: (partition) => this.#holding(Promise.resolve(partition), work, options),
     }, options.signal).run();
   }
@@ -201,9 +212,10 @@ class Client {
     const { payload, ...others } = options;
     const once = { ...others, fingerprint: fingerprintOf(payload) };
     if (this.#isNested(key, once)) await this.#refuseNested(key, once);
+    const closings = this.#closings;
     const answer = await this.#way.idempotent(key, once);
     if (!answer.lease) return decode(key, answer.result);
-    const held = new Processing(answer.lease, this.#open);
+    const held = await this.#deliver(new Processing(answer.lease, this.#open), closings);
     try {
       const result = finished(await this.#inside(held, work, once));
       const stored = encode(result);
@@ -244,7 +256,8 @@ class Client {
   async adopt(key, token) {
     checkKey(key);
     if (typeof token !== "string") throw new TypeError("give the token that `detach` returned");
-    return new Held(await this.#way.adopt(key, token), this.#open, true);
+    const closings = this.#closings;
+    return this.#deliver(new Held(await this.#way.adopt(key, token), this.#open, true), closings);
   }
 
   /** @param {string} key @param {string} note @param {LockOptions} options */
@@ -252,7 +265,9 @@ class Client {
     checkOptions(options, OPTIONS.office);
     checkKey(key);
     if (this.#isNested(key, options)) await this.#refuseNested(key, options);
-    return new Leader(await this.#way.campaign(key, note, this.#claiming(options)), this.#open);
+    const closings = this.#closings;
+    const lease = await this.#way.campaign(key, note, this.#claiming(options));
+    return this.#deliver(new Leader(lease, this.#open), closings);
   }
 
   /**
@@ -361,8 +376,9 @@ class Client {
       throw new Nested(`the job ${key} is nested in a block that holds its key, so it would never ` +
         "run: give the job another key");
     }
+    const closings = this.#closings;
     const answer = await this.#way.begin(key, options);
-    if (answer.lease) return new Turn(answer.lease, this.#open);
+    if (answer.lease) return this.#deliver(new Turn(answer.lease, this.#open), closings);
     const skip = skipOf(key, answer);
     onSkip?.(skip);
     return null;
@@ -372,6 +388,7 @@ class Client {
   async #runJob(key, work, options) {
     /** @type {unknown} */
     let failure;
+    const closings = this.#closings;
     // Each period begins with no failures, and the work may fail in one period after the other.
     for (let left = options.retries ?? 0; ; left -= 1) {
       const turn = await this.#begin(key, options).catch((error) => {
@@ -382,7 +399,7 @@ class Client {
       try {
         const failed = await this.#run(turn, work, options);
         if (!failed) return true;
-        if (left === 0) throw failed.error;
+        if (left === 0 || closings !== this.#closings) throw failed.error;
         failure = failed.error;
       } finally {
         turn._isInBlock = false;
@@ -430,6 +447,17 @@ class Client {
     return /** @type {import("./way.js").Gateways} */ (this.#gateways).ask(...request);
   }
 
+  /**
+   * Returns a new hold, unless the client was closed during its call. The way cannot end a wait
+   * whose grant has arrived already.
+   * @template {Holding} T @param {T} held @param {number} closings The count before the call.
+   * @returns {T | Promise<never>}
+   */
+  #deliver(held, closings) {
+    if (closings === this.#closings) return held;
+    return held.release().then(() => Promise.reject(closedDuringWait()));
+  }
+
   /** @param {Holding} held @param {Work} work @param {LockOptions} options */
   #inside(held, work, options, isJob = false) {
     if (held._isRecalled) throw held._loss;
@@ -465,8 +493,10 @@ class Client {
 
   /** @param {() => boolean} isNested @param {AbortSignal} [signal] */
   async #lasts(isNested, signal) {
+    const closings = this.#closings;
     for (let waited = 0; waited < NESTED; waited += NESTED / 50) {
       await sleep(NESTED / 50, signal);
+      if (closings !== this.#closings) throw closedDuringWait();
       if (!isNested()) return false;
     }
     return true;

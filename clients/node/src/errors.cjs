@@ -89,6 +89,9 @@ function ours(error, signal) {
 /** @param {string} key */
 const lost = (key) => new Lost(`the lock on ${key} is lost: stop what you do under it`);
 
+const closedDuringWait = () =>
+  new Lost("the wait has ended, because its client was closed: the call holds nothing");
+
 /**
  * Says that a lock was not granted, and names its holder if the answer has it.
  * @param {string} key @param {number} wait @param {Answer} answer
@@ -128,5 +131,5 @@ function skipOf(key, answer) {
 module.exports = {
   Deadlock, Denied, Disagrees, InProgress, Invalid, JobFailed, JobMissed, LeaseholdError, Lost,
   Nested, NotAcquired, PayloadMismatch, Stale, Superseded, Unavailable, Unsupported,
-  AWAY, anyOf, errorOf, isCount, lost, notAcquired, ours, problemOf, skipOf,
+  AWAY, anyOf, closedDuringWait, errorOf, isCount, lost, notAcquired, ours, problemOf, skipOf,
 };

@@ -2,7 +2,7 @@
 "use strict";
 
 const { Claims, checkMaxHold } = require("./http/claims.cjs");
-const { Deadlock, Invalid, NotAcquired, lost, notAcquired } = require("./errors.cjs");
+const { Deadlock, Invalid, NotAcquired, closedDuringWait, lost, notAcquired } = require("./errors.cjs");
 const { Endings } = require("./http/endings.cjs");
 const { ANSWER, pathOf } = require("./http/gateways.cjs");
 const { byBytes, plainFields } = require("./input.cjs");
@@ -21,6 +21,8 @@ class HttpWay {
   #link;
   #claims;
   #rates;
+  /** @type {Map<AbortController, Promise<unknown>>} The calls that `endWaits` ends. */
+  #waits = new Map();
 
   /** @param {import("./way.js").Gateways} gateways @param {import("./way.js").Ask} ask */
   constructor(gateways, ask) {
@@ -30,8 +32,45 @@ class HttpWay {
     this.#rates = new Rates(this.#link);
   }
 
-  /** @param {string} key @param {Claiming} options */
+  /**
+   * Gives a call a signal that `endWaits` aborts, too. Each call has its own signal, because Node
+   * searches all listeners of a signal when it adds one.
+   * @template {{ signal?: AbortSignal }} Options @template T
+   * @param {Options} options @param {(options: Options) => Promise<T>} call
+   */
+  async #untilClose(options, call) {
+    const [{ signal }, stop] = [options, new AbortController()];
+    const abort = () => stop.abort(signal?.reason);
+    if (signal?.aborted) abort();
+    signal?.addEventListener("abort", abort);
+    try {
+      const waiting = call({ ...options, signal: stop.signal });
+      this.#waits.set(stop, waiting);
+      return await waiting;
+    } finally {
+      this.#waits.delete(stop);
+      signal?.removeEventListener("abort", abort);
+    }
+  }
+
+  /** The promise settles when the calls have given up their places. */
+  endWaits() {
+    for (const stop of this.#waits.keys()) stop.abort(closedDuringWait());
+    return Promise.allSettled(this.#waits.values());
+  }
+
+  /** @type {Way["acquire"]} */
   acquire(key, options) {
+    return this.#untilClose(options, (own) => this.#acquire(key, own));
+  }
+
+  /** @type {Way["acquireAll"]} */
+  acquireAll(keys, options) {
+    return this.#untilClose(options, (own) => this.#acquireAll(keys, own));
+  }
+
+  /** @param {string} key @param {Claiming} options */
+  #acquire(key, options) {
     const fields = plainFields("acquire", options);
     fields.shared ||= undefined;
     return this.#claims.claim("locks", key, fields, options);
@@ -41,7 +80,7 @@ class HttpWay {
    * All clients take keys in the order of their bytes, so no two wait for each other.
    * @param {string[]} keys @param {Claiming} options
    */
-  async acquireAll(keys, { wait = Infinity, maxHold, ...options }) {
+  async #acquireAll(keys, { wait = Infinity, maxHold, ...options }) {
     checkMaxHold({ maxHold, ttl: options.ttl });
     const until = now() + wait;
     const ordered = [...keys].sort(byBytes);
@@ -54,7 +93,7 @@ class HttpWay {
         const left = Math.max(0, until - now());
         const within = taken.size > 0 ? outer : options.within;
         try {
-          taken.set(key, await this.acquire(key, { ...options, wait: left, within }));
+          taken.set(key, await this.#acquire(key, { ...options, wait: left, within }));
         } catch (error) {
           await this.#link.gateways.tidyUp(giveBack(), error);
           const isRefusal = error instanceof NotAcquired && error !== options.signal?.reason;
@@ -74,17 +113,18 @@ class HttpWay {
 
   /** @param {string} key @param {string} note @param {Claiming} options */
   campaign(key, note, options) {
-    return this.#claims.claim("elections", key, { ...plainFields("campaign", options), note }, options);
+    const fields = { ...plainFields("campaign", options), note };
+    return this.#untilClose(options, (own) => this.#claims.claim("elections", key, fields, own));
   }
 
   /** @type {Way["acquireAny"]} */
   acquireAny(keys, options) {
-    return this.#claims.claimAny(keys, options);
+    return this.#untilClose(options, (own) => this.#claims.claimAny(keys, own));
   }
 
   /** @type {Way["idempotent"]} */
   idempotent(key, options) {
-    return this.#claims.beginOnce(key, options);
+    return this.#untilClose(options, (own) => this.#claims.beginOnce(key, own));
   }
 
   /** @type {Way["rebalance"]} */
@@ -118,12 +158,13 @@ class HttpWay {
 
   /** @type {Way["begin"]} */
   begin(key, options) {
-    return this.#claims.begin(key, options);
+    return this.#untilClose(options, (own) => this.#claims.begin(key, own));
   }
 
   /** @type {Way["take"]} */
   take(key, rate, options) {
-    return this.#rates.take(key, rate, options);
+    if (!options.wait) return this.#rates.take(key, rate, options);
+    return this.#untilClose(options, (own) => this.#rates.take(key, rate, own));
   }
 
   /** @param {string} key */

@@ -3,7 +3,7 @@
 
 const { Calls, load, valueOf } = require("./addon.cjs");
 const { atExit } = require("./blocks.cjs");
-const { Invalid, anyOf, lost, notAcquired, ours, problemOf } = require("./errors.cjs");
+const { Invalid, anyOf, closedDuringWait, lost, notAcquired, ours, problemOf } = require("./errors.cjs");
 const { builtin } = require("./host.cjs");
 const { checkOptions, setField } = require("./input.cjs");
 const { now, setImmediate } = require("./time.cjs");
@@ -14,6 +14,8 @@ const path = builtin("path");
 /** @typedef {import("./way.js").Answer} Answer */
 /** @typedef {import("./way.js").Lease} Lease */
 /** @typedef {import("./way.js").Way} Way */
+
+const CLAIMS = new Set(["acquire", "acquire_all", "acquire_any", "campaign", "begin", "idempotent"]);
 
 /** @type {InstanceType<typeof Calls>} */
 let calls;
@@ -104,6 +106,7 @@ class NativeLease {
 class NativeWay {
   #engine;
   #lingers;
+  #closings = 0;
 
   /** @param {string} url @param {import("./way.js").StoreOptions} options */
   constructor(url, { demand, history = false, linger = 0, responseTimeout }) {
@@ -133,7 +136,8 @@ class NativeWay {
       else if (name !== "signal" && name !== "wait") setField(call, name, options[name]);
     }
     if (wait <= Number.MAX_SAFE_INTEGER) call.wait_ms = Math.max(0, Math.ceil(wait));
-    return calls.ask(call, signal);
+    const endsAtClose = CLAIMS.has(op) || (op === "take" && wait > 0);
+    return calls.ask(call, signal, true, endsAtClose ? this : undefined);
   }
 
   /**
@@ -148,10 +152,12 @@ class NativeWay {
   /** @param {string} op @param {Answer} fields @param {import("./way.js").Claiming} options */
   async #claimInside(op, fields, { within, wait = Infinity, ...options }) {
     const until = now() + wait;
+    const closings = this.#closings;
     const tried = await this.#ask(op, { ...fields }, { ...options, wait: 0 });
     if (wait <= 0 || !["held", "store-away"].includes(problemOf(tried.problem ?? {}))) return tried;
     // The answer may have come before the callers began to await this call.
     await new Promise((resolve) => setImmediate(resolve));
+    if (closings !== this.#closings) throw closedDuringWait();
     const numbers = within?.().map((lease) => /** @type {NativeLease} */ (lease).number);
     return this.#ask(op, { ...fields, within: numbers }, { ...options, wait: until - now() });
   }
@@ -247,6 +253,11 @@ class NativeWay {
   /** @type {Way["breakLock"]} */
   async breakLock(key, fence, reason) {
     return valueOf(await this.#ask("break", { key, fence, reason }));
+  }
+
+  endWaits() {
+    this.#closings += 1;
+    calls.abortAll(this, closedDuringWait);
   }
 
   async close() {

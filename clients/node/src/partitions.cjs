@@ -58,6 +58,7 @@ class Worker {
     this.#checkOpen();
     if (!this.#membership?.remaining()) {
       await this.#membership?.release();
+      this.#checkOpen();
       this.#membership = await this.#group.join(this.#member);
     }
     const owned = [...this.#running.keys()].filter((it) => it.remaining() && !it.revoked.aborted);

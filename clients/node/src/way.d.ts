@@ -84,6 +84,8 @@ export interface Way {
   inspect(key: string): Promise<Answer>;
   history(key: string, at?: number, since?: number): Promise<Answer>;
   breakLock(key: string, fence?: number, reason?: string): Promise<any[]>;
+  /** Ends the open claims, and the waits for permits, with `closedDuringWait`. Later calls work. */
+  endWaits(): Soon<unknown>;
   /** Ends what the holds of a client have left: holds that linger, or connections. */
   close(): Soon<void>;
   follow(kind: "locks" | "elections", key: string, signal?: AbortSignal): AsyncGenerator<any>;

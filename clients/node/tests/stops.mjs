@@ -6,9 +6,40 @@ import { test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 
 import { Lost } from "../leasehold-client.mjs";
-import { first, gateways, loss, second } from "./site.mjs";
+import { addresses, first, gateways, isNative, loss, patient, second } from "./site.mjs";
 
 const isHeld = async (key) => (await second.inspect(key)).holders.length > 0;
+const waiters = async (key) => (await second.inspect(key)).waiters.length;
+const never = () => assert.fail("the work runs");
+
+async function until(isSo) {
+  for (let left = 3_000; !(await isSo()); left -= 1) {
+    assert.ok(left > 0, "it does not happen");
+    await sleep(20);
+  }
+}
+
+/** Expects that `close` ends a call. */
+const endsByClose = (call) => assert.rejects(
+  Promise.race([call, sleep(30_000, 0, { ref: false })]),
+  (error) => error instanceof Lost && /client was closed/.test(error.message));
+
+/** Each call waits while another client holds `key`. Those in `QUEUED` wait in the store. */
+const QUEUED = {
+  lock: (key) => first.withLock(key, never),
+  signal: (key) => first.acquire(key, { signal: new AbortController().signal, wait: 600_000 }),
+  several: (key) => first.acquireAll([`free/${key}`, key]),
+  semaphore: (key) => first.acquire(key, { slots: 2 }),
+  pool: (key) => first.acquireAny([key]),
+  election: (key) => first.campaign(key),
+  partitions: (key) => first.withPartitions(key, 1, never),
+};
+const WAITS = {
+  ...QUEUED,
+  job: (key) => first.withJob(key, never, { version: "1", wait: Infinity }),
+  idempotency: (key) => first.withIdempotencyKey(key, never),
+  rate: (key) => first.take(key, "1/h", { wait: Infinity }),
+};
 
 test("no listener of warnings runs between trouble and the signal of the loss", async () => {
   const held = await first.acquire("logged", { ttl: 6_000 });
@@ -44,6 +75,55 @@ test("close inside a block, or beside `await using`, is a loss", async () => {
   await first.close();
   assert.ok(held.signal.aborted);
   await assert.rejects(held[Symbol.asyncDispose ?? Symbol.for("nodejs.asyncDispose")](), Lost);
+});
+
+for (const [kind, wait] of Object.entries(WAITS)) {
+  test(`close ends the waits of the kind ${kind}`, async () => {
+    const key = `wait/${kind}`;
+    const held = await second.acquire(key, kind === "semaphore" ? { slots: 2, units: 2 } : {});
+    if (kind === "rate") await second.take(key, "1/h");
+    const ended = Promise.all([wait(key), wait(key)].map(endsByClose));
+    await until(async () => (await waiters(key)) > 0 || !(kind in QUEUED));
+    await first.close();
+    await ended;
+    await until(async () => (await waiters(key)) === 0 && !(await isHeld(`free/${key}`)));
+    await held.release();
+    assert.equal(await isHeld(key), false);
+  });
+}
+
+test("close ends no wait of another client, and no later one", async () => {
+  // Clients of one URL share the engine.
+  const [one, other] = [patient(addresses), patient(addresses)];
+  await one.acquire("own");
+  const ended = endsByClose(one.acquire("own"));
+  await until(async () => (await waiters("own")) > 0);
+  const others = other.withLock("own", () => "other");
+  const closed = one.close();
+  const later = one.withLock("own", () => "later");
+  await Promise.all([closed, ended]);
+  assert.deepEqual(await Promise.all([others, later]), ["other", "later"]);
+});
+
+test("close ends a wait whose grant is on its way", async () => {
+  // The engine answers at once over memory, but a call with a signal returns later.
+  const client = isNative ? patient("memory:") : first;
+  const ended = endsByClose(client.acquire("granted", { signal: new AbortController().signal }));
+  await client.close();
+  await ended;
+  assert.equal(await (await client.acquire("granted", { wait: 30_000 })).release(), true);
+});
+
+test("close ends the waits inside of a block", async () => {
+  // Over memory, `close` comes between the engine's first try and its wait.
+  const client = isNative ? patient("memory:") : first;
+  await client.freeze("inner", { reason: "it stays taken after `close`" });
+  let ended;
+  await assert.rejects(client.withLock("outer", () => {
+    ended = Promise.all([client.acquire("inner"), client.acquire("outer")].map(endsByClose));
+    return client.close();
+  }), Lost);
+  await ended;
 });
 
 test("a generator is refused, and is no run of its job", async () => {

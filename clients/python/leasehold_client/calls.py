@@ -271,6 +271,7 @@ class Calls:
     def close(self, is_blocking: bool) -> Steps[None]:
         """A blocking caller does the work itself, because the hub of gevent can start no thread."""
         way = self.way()
+        way.end_waits()  # first, or a waiter would get a key that is released here
         holds = [it for it in list(this_process().holds.values()) if it._way is way]
         closers: list[Closer] = []
         rest = Errand(end_client(way, holds, closers), lasts=True)

@@ -17,7 +17,7 @@ from types import FrameType
 from typing import Any, TypeVar
 
 from .drivers import need_asyncio, run, run_async
-from .errors import Cancelled
+from .errors import Cancelled, closed_during_wait
 from .holds import Held
 from .statements import begins_statement
 from .steps import Cancel, Pending, Steps, call_soon
@@ -50,6 +50,7 @@ class Claim:
             if cancel is not None and cancel.is_set():
                 held.release()
                 raise Cancelled("the wait was cancelled")
+            self._refuse_after_close()
         return held
 
     async def take_async(self, steps: Steps[Taken], task: Any) -> Taken:
@@ -58,7 +59,14 @@ class Claim:
         self.held = held
         if held is not None:
             held._keep()
+            self._refuse_after_close()
         return held
+
+    def _refuse_after_close(self) -> None:
+        """A way cannot end a wait whose grant has arrived. `close` counts before it lists the
+        holds, and this follows `_keep`. So one of them finds the hold, also between threads."""
+        if self.held._way.closings != self._pending.closings:
+            raise closed_during_wait()
 
     def abandon(self, _statement: object = None) -> None:
         if self.held is None:

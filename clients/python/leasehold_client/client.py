@@ -103,7 +103,8 @@ class Client(Recipes):
         vars(self).update(state, _calls=calls)
 
     def close(self) -> None:
-        """Ends the holds of this client. A later call connects again.
+        """Ends the holds of this client. A call that still waits raises Invalid, and holds nothing.
+        A later call connects again.
 
         The holds are lost first, so their blocks are cancelled or get Lost. Blocks of other threads
         and tasks have three seconds to end, and a job that finishes in this time is recorded. Then

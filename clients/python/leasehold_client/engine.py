@@ -21,6 +21,7 @@ from .errors import (
     Lost,
     NotAcquired,
     Unsupported,
+    closed_during_wait,
     error_of,
     logger,
     not_acquired,
@@ -28,7 +29,7 @@ from .errors import (
 from .green import SPAWNERS, Hub, green_hub
 from .logs import log_writer
 from .process import may_be_terminated, this_process
-from .steps import LOOK, PIECE, Cancel, Pending, Steps, raise_if
+from .steps import LOOK, PIECE, Cancel, Pending, Steps, call_soon, raise_if
 from .system import now, process_id
 from .version import __version__
 from .way import Feed, Grip
@@ -42,6 +43,8 @@ CENTURY = 100 * 365 * 86_400  # seconds
 #: An event loop is busy if one ring has woken so many calls. It then leaves its locks and releases
 #: to the thread of the engine, which begins those of one turn together.
 CROWD = 4
+#: The requests in JSON whose answer may be a hold.
+CLAIMING = ("acquire_any", "adopt", "begin", "idempotent")
 
 
 def native_module() -> Any:
@@ -170,6 +173,9 @@ class Ringing:
         self._sends = False
         self.bell.send()
 
+    def wake_all(self) -> None:
+        self._wake(self.waiting)
+
     def _wake(self, numbers: Iterable[int]) -> None:
         for number in list(numbers):
             woken = self.waiting.pop(number, None)
@@ -220,9 +226,16 @@ RINGING: weakref.WeakKeyDictionary[Any, dict[Any, Ringing]] = weakref.WeakKeyDic
 class EngineCall(Pending):
     """A request to the engine. The thread that waits for it also polls it."""
 
-    def __init__(self, module: Any, call: _native.Call) -> None:
-        self._module, self._call = module, call
+    def __init__(self, module: Any, call: _native.Call, ends_with: EngineWay | None) -> None:
+        self._module, self._call, self._ends_with = module, call, ends_with
         self._result: Any = None
+        if ends_with is not None:
+            self.closings = ends_with.closings
+
+    def raise_if_closed(self) -> None:
+        if self._ends_with is not None and self._ends_with.closings != self.closings:
+            self.abandon()
+            raise closed_during_wait() from None
 
     def abandon(self) -> None:
         """A hold that an exception cuts off before `_result` is dropped, and so released."""
@@ -233,6 +246,7 @@ class EngineCall(Pending):
                 hold.release().abandon()
 
     def _poll(self, ringing: Ringing, number: int, delegates: bool = False) -> bool:
+        self.raise_if_closed()
         self._result = self._call.poll(ringing.bell, number, delegates)
         return self._result is not ...
 
@@ -245,6 +259,7 @@ class EngineCall(Pending):
             if self._result is not ...:
                 return self._result
             raise_if(cancel)
+            self.raise_if_closed()
             # Only the main thread handles signals, and thousands of others may wait.
             if cancel is None and threading.current_thread() is not threading.main_thread():
                 piece = LOOK
@@ -333,6 +348,7 @@ class EngineWay:
     """A store that this process has opened."""
 
     has_ended = False
+    closings = 0
 
     def __init__(self, url: str, options: StoreOptions) -> None:
         self.module = native_module()
@@ -356,17 +372,22 @@ class EngineWay:
             engine = self._engines.setdefault("open", opened)
         return engine
 
-    def call(self, make: Callable[..., _native.Call], *arguments: Any) -> Steps[Any]:
+    def call(
+        self, make: Callable[..., _native.Call], *arguments: Any, waits: bool = False
+    ) -> Steps[Any]:
+        """`end_waits` ends a call that `waits`."""
         if self.relay is not None:
             self.relay.start()
         try:
             call = make(*arguments)
         except (OverflowError, TypeError) as error:
             raise bad_option(error) from None
+        pending = EngineCall(self.module, call, self if waits else None)
         try:
-            result = yield EngineCall(self.module, call)
+            result = yield pending
         except Error as error:
             this_process().stop_if_ending()
+            pending.raise_if_closed()  # the library's error would ask for a new client
             if type(error) is NotAcquired and isinstance(arguments[0], str):
                 # A claim has its key first, and its wait last.
                 raise not_acquired(arguments[0], arguments[-1], error.answer) from None
@@ -380,7 +401,7 @@ class EngineWay:
             request = {"op": op, "keys" if isinstance(key, list) else "key": key, "wait_ms": wait}
             return self.engine.ask(as_json(in_millis({**request, **fields}, whole_ms)))
 
-        return self.call(make, key, wait)
+        return self.call(make, key, wait, waits=op in CLAIMING)
 
     def _claim(
         self, op: str, key: Any, wish: Fields, terms: Terms, wait: float | None
@@ -389,16 +410,17 @@ class EngineWay:
         return self._ask(op, key, wait, owner=terms.owner, detached=terms.detached, **times, **wish)
 
     def acquire(self, key: str, wish: LockWish, terms: Terms, wait: float | None) -> Steps[Grip]:
-        return self.call(self.engine.acquire, key, for_engine(wish), terms, wait)
+        return self.call(self.engine.acquire, key, for_engine(wish), terms, wait, waits=True)
 
     def acquire_all(
         self, keys: list[str], wish: LockWish, terms: Terms, wait: float | None
     ) -> Steps[list[Grip]]:
-        holds = yield from self.call(self.engine.acquire_all, keys, for_engine(wish), terms, wait)
+        make = self.engine.acquire_all
+        holds = yield from self.call(make, keys, for_engine(wish), terms, wait, waits=True)
         return [EngineGrip(self, hold) for hold in holds]
 
     def campaign(self, key: str, wish: LockWish, terms: Terms, wait: float | None) -> Steps[Grip]:
-        return self.call(self.engine.campaign, key, for_engine(wish), terms, wait)
+        return self.call(self.engine.campaign, key, for_engine(wish), terms, wait, waits=True)
 
     def begin(
         self, key: str, wish: Fields, terms: Terms, wait: float | None
@@ -419,7 +441,7 @@ class EngineWay:
         return self._ask("adopt", key, token=token)
 
     def take(self, key: str, wish: RateWish, wait: float | None) -> Steps[Answer]:
-        return self.call(self.engine.take, key, wish, wait)
+        return self.call(self.engine.take, key, wish, wait, waits=wait != 0)
 
     def leader(self, key: str) -> Steps[Any]:
         return self._ask("leader", key)
@@ -448,6 +470,16 @@ class EngineWay:
 
     def follow(self, key: str, is_office: bool) -> Feed:
         return EngineFeed(self, self.engine.follow(key, is_office))
+
+    def end_waits(self) -> None:
+        """A thread sees the count after its piece, or when `close` ends its session. A task has
+        no pieces, so all tasks poll again."""
+        self.closings += 1
+        for reference in RINGING.keyrefs():  # a copy, because other threads add their loops
+            loop = reference()
+            if hasattr(loop, "call_soon_threadsafe"):
+                if (ringing := RINGING.get(loop, {}).get(self.module)) is not None:
+                    call_soon(loop, ringing.wake_all)
 
     def refuse_claims(self) -> None:
         self.has_ended = True

@@ -131,6 +131,10 @@ def error_of(answer: Answer, status: int | None = None) -> Error:
     return kind(answer.get("detail") or f"the gateway answered with {status}", status, answer)
 
 
+def closed_during_wait() -> Invalid:
+    return Invalid("the client was closed during the wait; the call holds nothing", 422)
+
+
 def holder_in(answer: Answer) -> Answer:
     holder = answer.get("holder")
     return holder if isinstance(holder, dict) else {}

@@ -12,11 +12,13 @@ from typing import Any, cast
 from .calls import Calls
 from .claims import Awaited, Claim
 from .drivers import run
+from .errors import closed_during_wait
 from .holds import Held
 from .outer import caller
 from .statements import statement_of, watched
-from .steps import PIECE, misses_signals
+from .steps import LOOK, PIECE, misses_signals
 from .system import now, process_id
+from .way import Way
 
 
 class MutexClaim(Claim):
@@ -34,14 +36,17 @@ class MutexClaim(Claim):
         self._got: list[bool] = []
         self._unlock = map(operator.methodcaller("release"), itertools.compress([lock], self._got))
 
-    def lock(self, blocking: bool, timeout: float) -> bool:
-        if not (blocking and misses_signals() and (timeout == -1 or timeout > PIECE)):
-            return self._lock_once(blocking, timeout)
-        until = math.inf if timeout == -1 else now() + timeout
-        while (left := until - now()) > 0.0:
-            if self._lock_once(True, min(left, PIECE)):
-                return True
-        return False
+    def lock(self, blocking: bool, timeout: float, way: Way) -> bool:
+        """Waits in pieces, because the thread ahead may keep the lock after `close`."""
+        closings, piece = way.closings, PIECE if misses_signals() else LOOK
+        left = math.inf if blocking and timeout == -1 else timeout
+        until = now() + left
+        while True:
+            is_locked = self._lock_once(blocking, min(left, piece))
+            if way.closings != closings:
+                raise closed_during_wait()
+            if is_locked or (left := until - now()) <= 0.0:
+                return is_locked
 
     def _lock_once(self, blocking: bool, timeout: float) -> bool:
         self._got.extend(filter(None, map(self._lock.acquire, [blocking], [timeout])))
@@ -148,7 +153,7 @@ class Mutex:
 
     def _take(self, claim: MutexClaim, blocking: bool, timeout: float) -> bool:
         begun = now()
-        if not claim.lock(blocking, timeout):
+        if not claim.lock(blocking, timeout, self._calls.way()):
             return False
         wait = None if blocking and timeout < 0 else max(0.0, begun + timeout - now())
         if claim.take(self._calls.try_acquire(self.key, wait=wait, **self._options), None) is None:

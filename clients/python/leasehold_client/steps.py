@@ -56,6 +56,8 @@ class Pending:
 
     sock: socket.socket | None = None
     writes = False
+    #: For a wait that `close` ends: the `closings` of its way when it began.
+    closings = 0
 
     def block(self, cancel: Cancel | None) -> Any:
         return None

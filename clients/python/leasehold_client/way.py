@@ -52,6 +52,8 @@ class Way(Protocol):
     name: str
     #: Whether it refuses claims, because the program ends.
     has_ended: bool
+    #: How often `end_waits` was called.
+    closings: int
 
     def acquire(
         self, key: str, wish: LockWish, terms: Terms, wait: float | None
@@ -82,5 +84,9 @@ class Way(Protocol):
     def freeze(self, key: str, wish: Fields) -> Steps[Any]: ...
     def unfreeze(self, key: str) -> Steps[bool]: ...
     def follow(self, key: str, is_office: bool) -> Feed: ...
+    def end_waits(self) -> None:
+        """Ends the open claims, and the waits for permits, with `closed_during_wait`. Later calls
+        work. This never blocks."""
+
     def refuse_claims(self) -> None: ...
     def close(self) -> Steps[None]: ...

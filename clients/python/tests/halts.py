@@ -3,11 +3,14 @@
 import asyncio
 import contextlib
 import logging
+import sys
 import threading
+import traceback
+from unittest import mock
 
-from leasehold_client import Lost
+from leasehold_client import Held, Invalid, Lost
 
-from tests.site import PATIENCE, SiteTest
+from tests.site import PATIENCE, SiteTest, in_thread, until
 
 
 class Stuck(logging.Handler):
@@ -17,6 +20,112 @@ class Stuck(logging.Handler):
 
     def emit(self, record):
         self.has_given_up |= not self.goes_on.wait(PATIENCE / 4)
+
+
+def blocked_threads(function="block"):
+    """How many threads wait in this function of the client."""
+    stacks = map(traceback.walk_stack, sys._current_frames().values())
+    return sum(any(frame.f_code.co_name == function for frame, _ in it) for it in stacks)
+
+
+class CloseEndsWaitsTest(SiteTest):
+    #: These kinds wait in the queue of the store.
+    QUEUED = ("lock", "several", "semaphore", "pool", "election", "partitions")
+
+    def setUp(self):
+        super().setUp()
+        self.addCleanup(self.second.close)
+
+    def waits(self, prefix):
+        """Yields each kind of wait with a key that is taken: the method, and its arguments."""
+        for kind, method, arguments, options in (
+            ("lock", "acquire", (), {}),
+            ("several", "acquire_all", (), {}),
+            ("semaphore", "acquire", (), {"slots": 2}),
+            ("pool", "acquire_any", (), {}),
+            ("election", "campaign", (), {"wait": 600}),
+            ("partitions", "run_partitions", (1, self.fail), {}),
+            ("job", "begin", (), {"version": "1", "wait": None}),
+            ("idempotency", "run_idempotent", (self.fail,), {}),
+            ("rate", "take", ("1/h",), {"wait": None}),
+        ):
+            key = f"{prefix}/{kind}"
+            all_slots = {"slots": 2, "units": 2} if kind == "semaphore" else {}
+            held = self.second.acquire(key, **all_slots)
+            if kind == "rate":
+                self.second.take(key, "1/h")
+            keys = {"several": [f"free/{key}", key], "pool": [key]}.get(kind, key)
+            yield kind, held, method, (keys, *arguments), options
+
+    def waiters(self, key):
+        return len(self.second.inspect(key)["waiters"])
+
+    def assert_ended(self, kind, held, errors):
+        for error in errors:
+            self.assertIsInstance(error, Lost if kind == "partitions" else Invalid)
+            self.assertIn("client was closed", str(error))
+        until(lambda: not self.waiters(held.key) and not self.second.is_locked(f"free/{held.key}"))
+        held.release()
+        self.assertFalse(self.second.is_locked(held.key))
+
+    def test_close_ends_each_kind_of_wait_of_a_thread(self):
+        for kind, held, method, arguments, options in self.waits("thread"):
+            with self.subTest(kind):
+                before, call = blocked_threads(), getattr(self.first, method)
+                calls = [in_thread(call, *arguments, **options) for _ in range(2)]
+                until(lambda before=before: blocked_threads() == before + 2)
+                until(lambda kind=kind, key=held.key: kind not in self.QUEUED or self.waiters(key))
+                self.first.close()
+                self.assert_ended(kind, held, [it.exception(PATIENCE / 4) for it in calls])
+
+    def test_close_ends_each_kind_of_wait_of_a_task(self):
+        async def scene(kind, held, method, arguments, options):
+            call = getattr(self.first, f"{method}_async")
+            tasks = [asyncio.ensure_future(call(*arguments, **options)) for _ in range(2)]
+            await asyncio.sleep(0)
+            if kind in self.QUEUED:
+                await asyncio.to_thread(until, lambda: self.waiters(held.key))
+            await self.first.close_async()
+            _, waiting = await asyncio.wait(tasks, timeout=PATIENCE / 4)
+            self.assertFalse(waiting)
+            return [task.exception() for task in tasks]
+
+        for kind, held, *call in self.waits("task"):
+            with self.subTest(kind):
+                self.assert_ended(kind, held, asyncio.run(scene(kind, held, *call)))
+
+    def test_no_waiter_gets_a_key_that_close_releases(self):
+        async def main():
+            await self.first.acquire_async("own")
+            waiter = asyncio.ensure_future(self.first.acquire_async("own"))
+            await asyncio.to_thread(until, lambda: self.waiters("own"))
+            await asyncio.to_thread(self.first.close)
+            with self.assertRaisesRegex(Invalid, "client was closed"):
+                await asyncio.wait_for(waiter, PATIENCE)
+
+        asyncio.run(main())
+        self.assertTrue(self.first.acquire("own", wait=PATIENCE).release())
+
+    def test_close_refuses_a_grant_that_it_cannot_see_yet(self):
+        def close_and_keep(held, keep=Held._keep):
+            self.first.close()
+            keep(held)
+
+        for take in (self.first.acquire, lambda key: asyncio.run(self.first.acquire_async(key))):
+            with mock.patch.object(Held, "_keep", close_and_keep):
+                self.assertRaisesRegex(Invalid, "client was closed", take, "granted")
+            self.assertTrue(self.second.acquire("granted", wait=PATIENCE).release())
+
+    def test_close_ends_the_wait_behind_a_thread_of_a_mutex(self):
+        mutex = self.first.mutex("shared")
+        mutex.acquire()
+        waiter = in_thread(mutex.acquire)
+        until(lambda: blocked_threads("_lock_once"))
+        self.first.close()
+        self.assertRaisesRegex(Invalid, "client was closed", waiter.result, PATIENCE / 4)
+        self.assertRaises(Lost, mutex.release)
+        with mutex:
+            self.assertTrue(self.second.is_locked("shared"))
 
 
 class StopsTest(SiteTest):

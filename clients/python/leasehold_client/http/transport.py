@@ -9,7 +9,7 @@ import socket
 import urllib.parse
 from typing import TYPE_CHECKING, Any
 
-from ..background import Errand, background
+from ..background import SETTLING, Errand, background
 from ..errors import (
     AWAY,
     Answer,
@@ -18,6 +18,7 @@ from ..errors import (
     Lost,
     NotAcquired,
     Unavailable,
+    closed_during_wait,
     holder_in,
     not_acquired,
 )
@@ -109,6 +110,7 @@ class GatewayWay:
     """Its methods hand errands to the background, where all private methods with steps run."""
 
     has_ended = False
+    closings = 0
 
     def __init__(
         self,
@@ -129,15 +131,18 @@ class GatewayWay:
         def listed() -> Steps[Any]:
             self._claims.add(errand)
             try:
-                if self.has_ended:
+                if self.has_ended or errand.closings != self.closings:
                     raise Abandoned
                 return (yield from steps)
             except Abandoned:
+                if not self.has_ended:
+                    raise closed_during_wait() from None
                 raise Invalid("the program ends, and takes no more locks") from None
             finally:
                 self._claims.discard(errand)
 
         errand = Errand(listed(), give_back)
+        errand.closings = self.closings
         try:
             return (yield errand)
         except Error:
@@ -417,7 +422,10 @@ class GatewayWay:
         return lease
 
     def take(self, key: str, wish: RateWish, wait: float | None) -> Steps[Answer]:
-        decision: Answer = yield Errand(self._permits.take(key, wish, wait))
+        taking = self._permits.take(key, wish, wait)
+        decision: Answer = (
+            (yield Errand(taking)) if wait == 0 else (yield from self._claiming(taking))
+        )
         return decision
 
     def _ask(self, path: str, body: Answer | None) -> Steps[tuple[float, Answer]]:
@@ -462,6 +470,14 @@ class GatewayWay:
         kind = "elections" if is_office else "locks"
         return GatewayFeed(self.gateways, f"v1/{kind}/{quoted(key)}/events")
 
+    def end_waits(self) -> None:
+        self.closings += 1
+        for errand in self._claims_before_close():
+            errand.abandon()
+
+    def _claims_before_close(self) -> list[Errand]:
+        return [it for it in list(self._claims) if it.closings != self.closings]
+
     def refuse_claims(self) -> None:
         self.has_ended = True
         for errand in list(self._claims):
@@ -471,6 +487,9 @@ class GatewayWay:
         yield Errand(self._close(), lasts=True)
 
     def _close(self) -> Steps[None]:
+        until = now() + SETTLING
+        for errand in self._claims_before_close():  # they give up their places
+            yield Wait(until, signal=errand.done)
         if self.has_ended:  # the grants that no daemon thread has taken
             yield from release_all(list(self._renewals.leases))
         yield from self._renewals.finish()

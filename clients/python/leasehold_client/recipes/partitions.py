@@ -99,15 +99,30 @@ class PartitionWorker:
         self._terms: dict[str, Any] = {"ttl": ttl, "owner": owner}
         self._joined: Held | None = None
         self._running: list[Partition] = []
+        self._way = calls.way()
+        self._closings = self._way.closings
 
     def keep_share(self, start: Callable[[Partition], None]) -> Steps[None]:
         """Ends only with an exception. `leave` has to follow."""
+        try:
+            yield from self._keep_share(start)
+        except Error:
+            self._raise_if_closed()
+            raise
+
+    def _raise_if_closed(self) -> None:
+        if self._way.closings != self._closings:
+            said = f"the worker has left the group {self._group!r}, because its client was closed"
+            raise Lost(said) from None
+
+    def _keep_share(self, start: Callable[[Partition], None]) -> Steps[None]:
         trouble: Pause | None = None
         while True:
             yield from self._join()
             try:
                 pause, trouble = (yield from self._rebalance(start)), None
             except Error as error:
+                self._raise_if_closed()
                 if not isinstance(error, (Unavailable, Lost)) and error.status != 429:
                     raise
                 if trouble is None:
@@ -123,9 +138,11 @@ class PartitionWorker:
             if joined.remaining() > 0.0:
                 return
             yield from joined._release()
+        self._raise_if_closed()
         joining = self._calls.acquire(self._group, shared=True, note=self._member, **self._terms)
         self._joined = yield from joining
         self._joined._keep()
+        self._raise_if_closed()
 
     def _rebalance(self, start: Callable[[Partition], None]) -> Steps[float]:
         """Returns the pause before the next time."""
@@ -146,6 +163,7 @@ class PartitionWorker:
                 partition._grip.watch(partition._lose)
                 # An interrupt abandons the last wait. That must not be the claim of running work.
                 yield Pending()
+                self._raise_if_closed()
                 start(partition)
                 wanted -= 1
         return float(plan["again_ms"] / 1000)
