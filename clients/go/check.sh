@@ -53,6 +53,7 @@ awk '/^```/ && inside { exit } inside; /^```go/ { inside = 1 }' README.md >"$wor
 } >"$work/service/readme/main_test.go"
 cd "$work/service"
 go mod edit -replace "${paths[0]}=$module" -replace "${paths[1]}=$module/embedded"
+go mod download
 GOPROXY=off go get "${paths[1]}"
 go vet ./...
 go test -vet=off -count=1 -v ./readme | grep '^--- PASS'
