@@ -6,6 +6,10 @@
 //!
 //! A batch waits for no timer. It is sent when the other ready tasks have run. It is a separate
 //! task, so that a caller that is not polled holds up no other caller.
+//!
+//! The answers of several batches often arrive together. If all their callers ran next, the server
+//! would be idle until the last of them had made its next request. So the batches wake their callers
+//! one after the other, and the server works on the next requests of one batch meanwhile.
 
 use std::fmt;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
@@ -14,6 +18,7 @@ use std::sync::{Arc, OnceLock, Weak};
 use leasehold_core::ClaimId;
 use parking_lot::Mutex;
 use tokio::runtime::{Handle, Id};
+use tokio::task::yield_now;
 use tokio_util::sync::{CancellationToken, DropGuard};
 use tokio_util::task::AbortOnDropHandle;
 
@@ -35,6 +40,8 @@ pub struct Batches<Q, A, S> {
     /// The most requests in a batch.
     most: usize,
     under_way: AtomicUsize,
+    /// Each batch that has its answers keeps a weak reference to this, until its callers have run.
+    answered: Arc<()>,
     /// Whether the last batch that ended was sent. Many callers often get their answers
     /// together, and the first of them would then find no other request under way.
     was_worth_it: AtomicBool,
@@ -88,7 +95,7 @@ where
     /// Batches of at most `most` requests.
     pub fn of_at_most(most: usize) -> Self {
         let (under_way, was_worth_it) = (AtomicUsize::new(0), AtomicBool::new(false));
-        Self { most, under_way, was_worth_it, begun: Mutex::default() }
+        Self { most, under_way, answered: Arc::default(), was_worth_it, begun: Mutex::default() }
     }
 
     /// Counts a request. Call this for each request of this kind.
@@ -163,7 +170,7 @@ where
             last.claims.push(claim);
             return (Arc::clone(&task), requests.len() - 1);
         }
-        let task = Arc::new(BatchTask::begin(request, self.most, send));
+        let task = Arc::new(BatchTask::begin(request, self.most, Arc::clone(&self.answered), send));
         let (mut claims, ended) = (Vec::with_capacity(self.most), task.ended.clone());
         claims.push(claim);
         begun.retain(|batch| !batch.ended.is_cancelled());
@@ -173,7 +180,12 @@ where
 }
 
 impl<Q: Send + 'static, A: Send + Sync + 'static, S: Send + Sync + 'static> BatchTask<Q, A, S> {
-    fn begin<F>(first: Q, most: usize, send: impl FnOnce(Vec<Q>) -> F + Send + 'static) -> Self
+    fn begin<F>(
+        first: Q,
+        most: usize,
+        answered: Arc<()>,
+        send: impl FnOnce(Vec<Q>) -> F + Send + 'static,
+    ) -> Self
     where
         F: Future<Output = BatchAnswers<A, S>> + Send + 'static,
     {
@@ -184,9 +196,8 @@ impl<Q: Send + 'static, A: Send + Sync + 'static, S: Send + Sync + 'static> Batc
         let ended = CancellationToken::new();
         let (own, ends) = (Arc::clone(&content), ended.clone().drop_guard());
         let task = tokio::spawn(async move {
-            let _ends = ends;
             // Tokio runs a new task before the other ready tasks, which may have requests too.
-            tokio::task::yield_now().await;
+            yield_now().await;
             let requests = own.requests.lock().take().unwrap_or_default();
             let answers = if requests.len() < FEWEST {
                 Ok(Vec::new())
@@ -194,7 +205,15 @@ impl<Q: Send + 'static, A: Send + Sync + 'static, S: Send + Sync + 'static> Batc
                 // Tokio copies the future of a new task several times.
                 Box::pin(send(requests)).await
             };
+            // A queue of the batches would let a runtime that stands still hold up the others.
+            let (ahead, _counted) = (Arc::weak_count(&answered), Arc::downgrade(&answered));
+            for _ in 0..ahead {
+                yield_now().await;
+            }
             own.answers.get_or_init(|| answers);
+            drop(ends);
+            // The batch counts until its callers have run.
+            yield_now().await;
         });
         // A runtime that stands still does not drop an aborted task. So there is a second guard.
         Self { content, _ends: (AbortOnDropHandle::new(task), ended.clone().drop_guard()), ended }
@@ -213,6 +232,7 @@ mod tests {
     use futures::poll;
     use tokio::runtime::Builder;
     use tokio::sync::Semaphore;
+    use tokio::task::JoinSet;
 
     use super::*;
 
@@ -266,6 +286,36 @@ mod tests {
     }
 
     #[tokio::test]
+    async fn the_server_gets_work_before_all_answered_callers_have_run() {
+        const SIZE: u8 = 8;
+        let batches = Arc::new(Numbers::of_at_most(SIZE.into()));
+        let (answer, events) = (Arc::new(Semaphore::new(0)), Arc::new(Mutex::new(String::new())));
+        let mut callers = JoinSet::new();
+        for number in 0..4 * SIZE {
+            let (batches, answer) = (Arc::clone(&batches), Arc::clone(&answer));
+            let (events, own) = (Arc::clone(&events), Arc::clone(&events));
+            let send = async move |numbers: Vec<u8>| {
+                own.lock().push('S');
+                drop(answer.acquire().await);
+                Ok(serve(&numbers))
+            };
+            callers.spawn(async move {
+                batches.ask(id(number), number, send.clone()).await.unwrap();
+                events.lock().push('c');
+                batches.ask(id(number), number, send).await.unwrap();
+            });
+        }
+        while events.lock().len() < 4 {
+            yield_now().await;
+        }
+        events.lock().clear();
+        answer.add_permits(4);
+        callers.join_all().await;
+        let events = events.lock();
+        assert!(events.find('S').unwrap() <= 2 * usize::from(SIZE), "sends and callers: {events}");
+    }
+
+    #[tokio::test]
     async fn all_requests_of_a_batch_get_its_failure() {
         let batches = Numbers::of_at_most(MOST);
         let fail = async |_| Err(Failure::new(ErrorKind::Full, "").outcome_unknown());
@@ -289,7 +339,7 @@ mod tests {
         let mut outwaiting = Box::pin(batches.outwait(id(1)));
         for _ in 0..4 {
             assert!(poll!(&mut outwaiting).is_pending());
-            tokio::task::yield_now().await;
+            yield_now().await;
         }
         answer.add_permits(1);
         // Nobody polls the first caller meanwhile.
