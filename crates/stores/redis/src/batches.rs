@@ -21,7 +21,7 @@ const MOST: usize = 16;
 /// A claim, with its session and the number of its request.
 type EnteringClaim = (SessionTerms, Claim, u64);
 
-/// The keys and the arguments of a script, in one buffer. A batch has more than a hundred.
+/// The keys and the arguments of a script, in one buffer. A batch has about a hundred.
 struct Texts {
     all: String,
     ends: Vec<usize>,
@@ -104,18 +104,21 @@ impl RedisBatches {
 
     async fn enter_each(self: Arc<Self>, claims: Vec<EnteringClaim>) -> BatchAnswers<Fence, Sign> {
         let each = || claims.iter().map(|(_, claim, _)| &claim.key);
-        let mut texts = Texts::with_room_for(8 * claims.len());
+        let mut texts = Texts::with_room_for(6 * claims.len());
         texts.add_each(each(), None);
         texts.add_each(each(), Some("meta"));
         for (_, claim, request) in &claims {
             texts.add(|text| keys::write_tombstone(text, &claim.key, *request));
         }
         texts.add_each(each(), Some("line"));
-        for (terms, claim, _) in &claims {
+        for (_, claim, _) in &claims {
             texts.add(|text| claim.id.write_hex(text));
-            for time in [terms.ttl(), terms.memory()] {
-                let millis = u64::try_from(time.as_millis()).unwrap_or(u64::MAX);
-                texts.add(|text| write!(text, "{millis}").unwrap_or_default());
+        }
+        for alike in claims.chunk_by(|one, next| one.0 == next.0 && one.1.note == next.1.note) {
+            let (terms, claim, _) = &alike[0];
+            for number in [alike.len() as u128, terms.ttl().as_millis(), terms.memory().as_millis()]
+            {
+                texts.add(|text| write!(text, "{number}").unwrap_or_default());
             }
             texts.add(|text| keys::write_tail(text, terms.channel(), terms.owner(), &claim.note));
         }

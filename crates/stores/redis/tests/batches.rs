@@ -1,8 +1,11 @@
 //! The rules of the fast path also hold in a batch.
 
+use std::sync::Arc;
+
 use leasehold::ErrorKind;
-use leasehold_core::{Enter, Place};
+use leasehold_core::{Claim, Enter, Note, Place};
 use leasehold_scenes::batches::BATCHED;
+use leasehold_scenes::node::terms;
 use leasehold_testbed::{Memory, Redis};
 
 use crate::raw::Raw;
@@ -21,6 +24,28 @@ async fn a_batch_saves_all_but_three_of_eighteen_requests() {
         futures::future::join_all(claims.iter().map(|claim| node.leave(claim))).await;
         assert_eq!(counted(&server)["evalsha"], 6);
         assert_eq!(node.store.keys("").await.unwrap(), []);
+    }
+}
+
+#[tokio::test]
+async fn each_claim_of_a_batch_keeps_its_own_ttl_and_note() {
+    let server = Redis::start();
+    let long = Node::new(&server.url()).await;
+    let session = long.store.open(&terms(BATCHED)).await.unwrap();
+    let short = Node { store: Arc::clone(&long.store), session };
+    let asked = [(&long, ""), (&long, "a b"), (&long, "a b"), (&short, "a b"), (&long, "c")];
+    let asked = asked.repeat(3).into_iter().enumerate().map(|(number, (node, note))| {
+        let (plain, note) = (claim(&number.to_string()), Note::new(note).unwrap());
+        (node, Claim::exclusive(plain.id, plain.key, note))
+    });
+    let asked: Vec<_> = asked.collect();
+    server.cli(&["CONFIG", "RESETSTAT"]);
+    futures::future::join_all(asked.iter().map(|(node, claim)| node.acquire(claim))).await;
+    assert_eq!(counted(&server)["evalsha"], 3);
+    for (node, claim) in &asked {
+        let holder = long.store.inspect(&claim.key).await.unwrap().holders.remove(0);
+        assert_eq!((holder.claim, &holder.note), (Some(claim.id), &claim.note));
+        assert_eq!(holder.left.unwrap() <= BATCHED, node.session == short.session);
     }
 }
 

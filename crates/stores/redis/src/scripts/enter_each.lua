@@ -1,6 +1,7 @@
 -- The fast path of enter.lua for a batch of mutexes, each by itself.
 -- KEYS: K of each claim, then M of each, then the tombstone of each, then L of each.
--- ARGV: for each claim: claim, ttl, how long M lasts, tail.
+-- ARGV: each claim. Then, for each row of claims with the same terms: their number, ttl, how long M
+--   lasts, tail. The server needs time for each argument, and most batches are one row.
 -- Returns a text: the fence of all grants, then a 1 for each claim that holds and a 0 for each
 -- other claim.
 local count, time = #KEYS / 4, redis.call('TIME')
@@ -15,15 +16,21 @@ for i = 1, count do
 end
 local are_new = #unknown > 0 and redis.call('EXISTS', unpack(unknown)) == 0
 local head, outcome = '1- ' .. fence .. ' ' .. fence .. ' ' .. fence .. ' ', {fence}
-for i = 1, count do
-  local meta, claim, ttl, alone = metas[i], ARGV[4 * i - 3], ARGV[4 * i - 2], are_new
-  if meta then alone = string.sub(meta, 1, 3) == '1- ' and string.sub(meta, 4, 19) < fence end
-  local is_late = metas[count + i]
-  if GRANTS and alone and not is_late and redis.call('SET', KEYS[i], claim, 'NX', 'PX', ttl) then
-    redis.call('SET', KEYS[count + i], head .. ttl .. ' ' .. claim .. ' ' .. ARGV[4 * i], 'PX', ARGV[4 * i - 1])
-    outcome[i + 1] = '1'
-  else
-    outcome[i + 1] = '0'
+local first = 1
+for at = count + 1, #ARGV, 4 do
+  local last, ttl, memory = first + ARGV[at] - 1, ARGV[at + 1], ARGV[at + 2]
+  local before, after = head .. ttl .. ' ', ' ' .. ARGV[at + 3]
+  for i = first, last do
+    local meta, claim, alone = metas[i], ARGV[i], are_new
+    if meta then alone = string.sub(meta, 1, 3) == '1- ' and string.sub(meta, 4, 19) < fence end
+    local is_late = metas[count + i]
+    if GRANTS and alone and not is_late and redis.call('SET', KEYS[i], claim, 'NX', 'PX', ttl) then
+      redis.call('SET', KEYS[count + i], before .. claim .. after, 'PX', memory)
+      outcome[i + 1] = '1'
+    else
+      outcome[i + 1] = '0'
+    end
   end
+  first = last + 1
 end
 return table.concat(outcome)
