@@ -29,10 +29,12 @@ use crate::problem::{Problem, Result};
 const PROTOCOL: u32 = 1;
 /// How long the last answers wait for a parent that has closed the input and does not read.
 const FLUSH: Duration = Duration::from_millis(200);
-/// A parent takes a silent child for a stopped child. So it gets a heartbeat after so many requests
-/// of a flood, and this often during the end.
-const HEARTBEAT_REQUESTS: usize = 32;
+/// A parent takes a silent child for a stopped child. So it gets a heartbeat this often during a
+/// flood of requests, and during the end.
+const HEARTBEAT_IN_FLOOD: Duration = Duration::from_millis(20);
 const HEARTBEAT: Duration = Duration::from_millis(500);
+/// After so many requests of a flood, the other tasks run.
+const IN_A_ROW: usize = 16;
 
 /// The part that all requests have.
 #[derive(Debug, Deserialize)]
@@ -98,6 +100,7 @@ pub async fn serve(
     let mut finished = Ok(());
     let reading = async {
         let (mut input, mut line, mut flood) = (BufReader::new(input), Vec::new(), 0);
+        let mut next_heartbeat = Moment::ORIGIN;
         while let Ok(read @ (Read::Line | Read::TooLong)) = lines::read(&mut input, &mut line).await
         {
             let taken = if read == Read::Line {
@@ -109,9 +112,12 @@ pub async fn serve(
                 pipe.outbox.send(&json!({ "id": id_of(&line), "problem": problem.answer() }));
             }
             flood += usize::from(!input.buffer().is_empty());
-            if flood == HEARTBEAT_REQUESTS {
+            if flood == IN_A_ROW {
                 flood = 0;
-                pipe.outbox.offer(&json!({ "busy": "reading" }));
+                if clock::now() >= next_heartbeat {
+                    next_heartbeat = clock::now() + HEARTBEAT_IN_FLOOD;
+                    pipe.outbox.offer(&json!({ "busy": "reading" }));
+                }
                 // The connection to the store must not wait for the end of the flood.
                 tokio::task::yield_now().await;
             }
