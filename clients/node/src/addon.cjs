@@ -71,8 +71,12 @@ function valueOf({ value, problem, reason }) {
  */
 
 class Calls {
-  /** @type {Map<number, Listener>} */
-  #listeners = new Map();
+  /**
+   * This is no `Map`. V8 links each outgrown table of a `Map` or `Set` to the next one. So one old
+   * table keeps all later entries alive until a full garbage collection.
+   * @type {Record<number, Listener>}
+   */
+  #listeners = {};
   #last = 0;
   /** How many callers wait for an answer. */
   #waiting = 0;
@@ -114,7 +118,7 @@ class Calls {
   listen(call, listener) {
     const id = (this.#last += 1);
     const said = this.bridge.call(id, JSON.stringify(call), NOW);
-    if (said === null) this.#listeners.set(id, { hear: listener });
+    if (said === null) this.#listeners[id] = { hear: listener };
     else listener(read(said));
     return () => this.#cancel(id);
   }
@@ -150,8 +154,8 @@ class Calls {
 
   /** Ends the calls of an owner as a signal does. @param {object} owner @param {() => Error} why */
   abortAll(owner, why) {
-    for (const [id, listener] of this.#listeners) {
-      if (listener.owner === owner) this.#cancel(id)?.hear({ reason: why() });
+    for (const [id, listener] of Object.entries(this.#listeners)) {
+      if (listener.owner === owner) this.#cancel(Number(id))?.hear({ reason: why() });
     }
   }
 
@@ -182,7 +186,7 @@ class Calls {
     keepAlive(1);
     const unlisten = signal && this.#abortBy(signal, id);
     return new Promise((hear) => {
-      this.#listeners.set(id, { hear, isAwaited: true, isBrief, unlisten, owner });
+      this.#listeners[id] = { hear, isAwaited: true, isBrief, unlisten, owner };
     });
   }
 
@@ -211,10 +215,10 @@ class Calls {
     return listener;
   }
 
-  /** @param {number} id */
+  /** @param {number} id @returns {Listener | undefined} */
   #end(id) {
-    const listener = this.#listeners.get(id);
-    this.#listeners.delete(id);
+    const listener = this.#listeners[id];
+    delete this.#listeners[id];
     if (listener?.isAwaited) keepAlive(-1);
     if (listener?.isBrief) this.#waiting -= 1;
     listener?.unlisten?.();

@@ -62,8 +62,8 @@ class Client {
   /** @type {import("./way.js").Gateways | undefined} */
   #gateways;
   #settings;
-  /** @type {Set<Holding>} */
-  #open = new Set();
+  /** @type {import("./held.cjs").OpenHolds} */
+  #open = [];
   #closings = 0;
 
   /**

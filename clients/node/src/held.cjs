@@ -7,6 +7,10 @@ const { share } = require("./input.cjs");
 const { unwatch, watch } = require("./warnings.cjs");
 
 /** @typedef {import("./way.js").Lease} Lease */
+/**
+ * The holds of a client, in any order. This is no `Set`, for the reason in `Calls` of `addon.cjs`.
+ * @typedef {Holding[]} OpenHolds
+ */
 
 const DISPOSE = Symbol.asyncDispose ?? Symbol.for("nodejs.asyncDispose");
 
@@ -18,6 +22,8 @@ const releaseAll = async (leases) =>
 class Holding {
   #leases;
   #open;
+  /** Its index in `#open`, until it is over. */
+  #index;
   /** @type {AbortController | undefined} Most holds end before anybody asks for their signal. */
   #loss;
   /** @type {Error | undefined} */
@@ -31,10 +37,11 @@ class Holding {
   /** Whether a block has the hold, and has not ended it yet. */
   _isInBlock = false;
 
-  /** @param {Lease[]} leases @param {Set<Holding>} open The holds of the client. */
+  /** @param {Lease[]} leases @param {OpenHolds} open */
   constructor(leases, open) {
     this.#leases = leases;
-    this.#open = open.add(this);
+    this.#open = open;
+    this.#index = open.push(this) - 1;
   }
 
   get signal() {
@@ -123,8 +130,12 @@ class Holding {
   /** Ends the right to act. Returns whether there still was one. */
   _stop() {
     const isOurs = this.remaining() > 0;
+    const last = this.#isOver ? undefined : this.#open.pop();
+    if (last && last !== this) {
+      last.#index = this.#index;
+      this.#open[last.#index] = last;
+    }
     this.#isOver = true;
-    this.#open.delete(this);
     unwatch(this);
     return isOurs;
   }
@@ -146,7 +157,7 @@ class Holding {
 class Held extends Holding {
   #isDetached;
 
-  /** @param {Lease} lease @param {Set<Holding>} open @param {boolean} isDetached */
+  /** @param {Lease} lease @param {OpenHolds} open @param {boolean} isDetached */
   constructor(lease, open, isDetached = false) {
     super([lease], open);
     this.key = lease.key;
@@ -166,7 +177,7 @@ class Held extends Holding {
 }
 
 class HeldAll extends Holding {
-  /** @param {Lease[]} leases @param {Set<Holding>} open */
+  /** @param {Lease[]} leases @param {OpenHolds} open */
   constructor(leases, open) {
     super(leases, open);
     this.key = leases[0].key;
@@ -186,7 +197,7 @@ class Leader extends Held {
 class Partition extends Held {
   #revoked = new AbortController();
 
-  /** @param {Lease} lease @param {Set<Holding>} open @param {string} name */
+  /** @param {Lease} lease @param {OpenHolds} open @param {string} name */
   constructor(lease, open, name) {
     super(lease, open);
     this.name = name;
