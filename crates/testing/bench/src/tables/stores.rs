@@ -26,8 +26,10 @@ pub(crate) const TABLE: Table = Table {
 
 async fn rows(subject: &Subject, effort: Effort) -> Vec<Row> {
     let (client, mut row) = (Client::open(&subject.url).unwrap(), Row::new());
-    // The first lock connects. A server in Java also has to compile its code.
-    let warm_up = effort.turn() * if subject.name == "ZooKeeper" { 15 } else { 1 };
+    // The first lock connects. ZooKeeper also has to compile its code. In new tables of PostgreSQL,
+    // each of the 4,096 rows for locks takes the fast path only after its first release.
+    let is_slow_at_first = matches!(subject.name, "ZooKeeper" | "PostgreSQL");
+    let warm_up = effort.turn() * if is_slow_at_first { 20 } else { 1 };
     Turn::of(&mut vec![client.clone(); 4], warm_up).await;
     for callers in [1, 64] {
         let turn = Turn::typical_of(vec![client.clone(); callers], effort).await;
