@@ -57,10 +57,12 @@ final class Key {
             Expression template = PARSER.parseExpression(source, ParserContext.TEMPLATE_EXPRESSION);
             (template instanceof CompositeStringExpression all ? Arrays.asList(all.getExpressions())
                     : List.of(template)).forEach(this::add);
+        } else if (source.matches("[\\w./:-]+[/:-]#\\w.*")) {
+            throw new IllegalArgumentException("its key has an expression in a text; write it as in orders/#{#id}");
         } else if (source.matches("(?s)\\s*['@].*|.*[#(].*")) {
             add(PARSER.parseRaw(source));
         } else {
-            parts.add(source);
+            addText(source);
         }
     }
 
@@ -108,12 +110,23 @@ final class Key {
 
     private void add(Expression expression) {
         if (expression instanceof LiteralExpression text) {
-            parts.add(text.getValue());
+            addText(text.getValue());
         } else {
             SpelNode node = ((SpelExpression) expression).getAST();
             checkVariables(node);
             split(node);
         }
+    }
+
+    /** The form of a route, {@code orders/{id}}, would give all orders one lock. */
+    private void addText(String text) {
+        for (String name : Objects.requireNonNullElse(NAMES.getParameterNames(method), new String[0])) {
+            if (text.contains("{" + name + "}")) {
+                throw new IllegalArgumentException("its key has {" + name + "} as a text; write #{#" + name
+                        + "} for the parameter, or #{'{" + name + "}'} for the text");
+            }
+        }
+        parts.add(text);
     }
 
     private void split(SpelNode node) {

@@ -21,6 +21,12 @@ public @interface OncePerPeriod {
     /** How often a run that failed is repeated in its period. */
     int retries() default 0;
 
+    /**
+     * How long a trigger waits for a store that is away, and for the run of another instance. It takes the job over if
+     * that instance dies. The wait keeps the thread of the scheduler. The text is as for {@link Locked#waitAtMost}.
+     */
+    String waitAtMost() default "0";
+
     /** As {@link Locked#ttl}. */
     String ttl() default "";
 

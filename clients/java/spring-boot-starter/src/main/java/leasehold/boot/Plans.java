@@ -127,9 +127,7 @@ final class Plans implements BeanPostProcessor, PriorityOrdered, BeanFactoryAwar
     }
 
     private Lock readLock(Method method, Locked locked) {
-        String wait = resolve(locked.waitAtMost());
-        LockOptions options = options(locked.ttl(), locked.maxHold());
-        options = wait.equals("forever") ? options.waitForever() : options.waitAtMost(time("waitAtMost", wait));
+        LockOptions options = options(locked.waitAtMost(), locked.ttl(), locked.maxHold());
         return new Lock(new Key(method, locked.key(), environment), locked.shared() ? options.shared() : options);
     }
 
@@ -148,11 +146,13 @@ final class Plans implements BeanPostProcessor, PriorityOrdered, BeanFactoryAwar
             throw new IllegalArgumentException("`retries` is negative; give 0 or more");
         }
         return new Job(key, Periods.of(method, this::resolve).map(schedule -> schedule.retries(job.retries())),
-                options(job.ttl(), job.maxHold()));
+                options(job.waitAtMost(), job.ttl(), job.maxHold()));
     }
 
-    private LockOptions options(String ttl, String maxHold) {
+    private LockOptions options(String waitAtMost, String ttl, String maxHold) {
+        String wait = resolve(waitAtMost);
         LockOptions options = LockOptions.defaults();
+        options = wait.equals("forever") ? options.waitForever() : options.waitAtMost(time("waitAtMost", wait));
         options = resolve(ttl).isEmpty() ? options : options.ttl(time("ttl", resolve(ttl)));
         return resolve(maxHold).isEmpty() ? options : options.maxHold(time("maxHold", resolve(maxHold)));
     }

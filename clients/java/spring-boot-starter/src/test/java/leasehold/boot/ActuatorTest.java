@@ -50,9 +50,7 @@ class ActuatorTest {
                 + "/actuator/health/leasehold");
         assertThat(health()).contains("DOWN", "store-away").doesNotContain(PASSWORD);
 
-        Process redis = new ProcessBuilder("redis-server", "--port", "0", "--unixsocket", socket.toString(),
-                "--requirepass", PASSWORD, "--save", "").redirectOutput(ProcessBuilder.Redirect.DISCARD).start();
-        site.keep(() -> redis.destroyForcibly().waitFor());
+        Process redis = site.startRedis(socket, "--requirepass", PASSWORD);
         Site.until("the health is UP", () -> health().contains("UP"));
         assertMeters(context.getBean(Application.class), context.getBean(MeterRegistry.class));
 

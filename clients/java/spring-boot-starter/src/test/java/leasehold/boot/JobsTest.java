@@ -3,15 +3,21 @@ package leasehold.boot;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import java.nio.file.Path;
 import java.time.Instant;
 import java.time.ZoneId;
 import java.time.ZonedDateTime;
 import java.util.List;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
+import leasehold.UnavailableException;
 import net.javacrumbs.shedlock.spring.annotation.EnableSchedulerLock;
 import net.javacrumbs.shedlock.spring.annotation.SchedulerLock;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.springframework.core.env.StandardEnvironment;
 import org.springframework.scheduling.annotation.EnableScheduling;
 import org.springframework.scheduling.annotation.Scheduled;
@@ -57,6 +63,12 @@ class JobsTest {
             }
         }
 
+        @Scheduled(fixedRateString = AGES)
+        @OncePerPeriod(key = "patient", waitAtMost = "5m")
+        public void patient() {
+            runs.incrementAndGet();
+        }
+
         @Scheduled(cron = "${cron:-}", zone = "Asia/Tokyo")
         @OncePerPeriod(key = "${name:cron}")
         public void byCron() {
@@ -99,6 +111,18 @@ class JobsTest {
         instances.forEach(Jobs::report);
         assertThat(instances).extracting(Jobs::runs).containsExactly(1, 0);
         assertThat(site.stateOf("report")).isEqualTo("succeeded");
+    }
+
+    @Test
+    void aTriggerWithAWaitOutlastsAnOutage(@TempDir Path folder) throws Exception {
+        Path socket = folder.resolve("redis");
+        Jobs jobs = site.start(Jobs.class, "leasehold.store=redis+unix://" + socket);
+        Future<?> trigger = Site.later(jobs::patient);
+        assertThatThrownBy(jobs::report).isInstanceOf(UnavailableException.class);
+        assertThatThrownBy(() -> trigger.get(1, TimeUnit.SECONDS)).isInstanceOf(TimeoutException.class);
+        site.startRedis(socket);
+        Site.await(trigger);
+        assertThat(jobs.runs()).isEqualTo(1);
     }
 
     @Test

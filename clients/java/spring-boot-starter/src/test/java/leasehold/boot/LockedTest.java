@@ -94,6 +94,12 @@ class LockedTest {
         @Locked(key = "'orders/' + #di")
         abstract void misspelt(long id);
 
+        @Locked(key = "orders/{id}")
+        abstract void likeARoute(long id);
+
+        @Locked(key = "orders/#id")
+        abstract void withoutBraces(long id);
+
         @Locked(key = "a")
         abstract CompletableFuture<String> future();
 
@@ -193,6 +199,8 @@ class LockedTest {
         assertThatThrownBy(() -> site.start(TooEarly.class)).hasStackTraceContaining("has no proxy");
         assertRefused("empty", "its key is empty");
         assertRefused("misspelt", "names #di, but its parameters are [id]", long.class);
+        assertRefused("likeARoute", "write #{#id} for the parameter", long.class);
+        assertRefused("withoutBraces", "as in orders/#{#id}", long.class);
         assertRefused("future", "returns a CompletableFuture");
         assertRefused("reactive", "returns a Mono");
         assertRefused("suspend", "suspend function", Continuation.class);

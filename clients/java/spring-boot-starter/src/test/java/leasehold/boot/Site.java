@@ -94,6 +94,15 @@ final class Site implements AutoCloseable {
         return start(List.of(bean), properties).getBean(bean);
     }
 
+    Process startRedis(Path socket, String... options) throws IOException {
+        ProcessBuilder server = new ProcessBuilder("redis-server", "--port", "0", "--unixsocket", socket.toString(),
+                "--save", "");
+        server.command().addAll(List.of(options));
+        Process redis = server.redirectOutput(ProcessBuilder.Redirect.DISCARD).start();
+        keep(() -> redis.destroyForcibly().waitFor());
+        return redis;
+    }
+
     synchronized Leasehold other() {
         if (other == null) {
             other = keep(Leasehold.builder().store(url()).responseTimeout(Duration.ofMinutes(1)).open());
