@@ -4,7 +4,7 @@ use std::fmt::{self, Write as _};
 use std::time::Duration;
 
 use leasehold_core::recipes::idempotency::{Answer, Found, answer};
-use leasehold_core::{Ahead, Fence, Key, Party, Provided, Record};
+use leasehold_core::{Ahead, Fence, Key, Provided, Record};
 use leasehold_store::error::{Error, ErrorKind, Result};
 use leasehold_store::random;
 use serde::{Deserialize, Serialize};
@@ -216,7 +216,7 @@ impl IdempotencyKey {
         }
         match attempt {
             Attempt::Held(hold) => Ok(Delivery::First(hold)),
-            Attempt::Refused(Ahead { holder, .. }) => Err(self.held_by(holder.as_ref())),
+            Attempt::Refused(ahead) => Err(self.held_by(&ahead)),
         }
     }
 
@@ -296,7 +296,13 @@ impl IdempotencyKey {
         self.error(ErrorKind::Invalid, detail)
     }
 
-    fn held_by(&self, holder: Option<&Party>) -> Error {
+    fn held_by(&self, ahead: &Ahead) -> Error {
+        if ahead.foreign {
+            let detail = "another program holds this key, or has its own data under this name; wait \
+                          for it, or give the ids a prefix that nothing else in the store has";
+            return self.error(ErrorKind::InProgress, detail);
+        }
+        let holder = ahead.holder.as_ref();
         let other = holder.and_then(|holder| holder.note.as_str().strip_prefix(NOTE));
         if answer(Found::Held(other.unwrap_or_default()), &self.fingerprint) == Answer::Mismatch {
             return self.mismatch();

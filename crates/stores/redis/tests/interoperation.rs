@@ -30,6 +30,15 @@ async fn our_hold_refuses_theirs_and_outlives_their_release() {
 }
 
 #[tokio::test]
+async fn an_idempotency_key_names_the_data_that_is_in_its_way() {
+    let server = Redis::start();
+    Raw::new(&server).run::<u32>(&["HSET", "webhooks/7", "state", "new"]);
+    let client = leasehold::Client::open(&server.url()).unwrap();
+    let refusal = client.idempotency_key("webhooks/7").unwrap().attempt().await.unwrap_err();
+    assert!(refusal.to_string().contains("has its own data under this name"), "{refusal}");
+}
+
+#[tokio::test]
 async fn shares_of_ours_refuse_theirs_until_the_last_of_them_ends() {
     let server = Redis::start();
     let (node, mut raw) = (Node::new(&server.url()).await, Raw::new(&server));
