@@ -122,7 +122,10 @@ impl Attendance {
         let Some(hold) = self.handles.take_hold(number) else { return };
         if !is_lost {
             let key = hold.key();
-            tracing::warn!(key, "the program has not asked about a lock for a TTL; releasing it");
+            tracing::warn!(
+                key,
+                "the application has not asked about a lock for a TTL; releasing it"
+            );
         }
         hold.abandon_run();
         hold.release().await;
