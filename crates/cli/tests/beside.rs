@@ -81,8 +81,10 @@ fn fill(lab: &Lab, store: Store) -> Value {
         // The log of incidents came with the same release as pauses.
         if has_pauses {
             let log = exits(0, lab, "history --json", None).json();
-            let kinds: Vec<_> = owed::list(&log["incidents"]).map(|it| &it["kind"]).collect();
-            assert_eq!(kinds, ["failed", "broken"], "{log}");
+            let mut kinds: Vec<_> = owed::list(&log["incidents"]).map(|it| &it["kind"]).collect();
+            // A bucket tells its time in whole seconds, so close incidents come in any order.
+            kinds.sort_by_key(|kind| kind.as_str());
+            assert_eq!(kinds, ["broken", "failed"], "{log}");
             expected["incidents"] = log;
         }
     }
