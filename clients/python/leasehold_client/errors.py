@@ -143,9 +143,10 @@ def holder_in(answer: Answer) -> Answer:
 def not_acquired(key: str | list[str], wait: float | None, answer: Answer) -> NotAcquired:
     """Says that a lock was not granted, and names its holder if the store knows the holder."""
     by, note = holder_in(answer).get("owner"), holder_in(answer).get("note")
-    by = f": {by} holds it" + (f" ({note})" if note else "") if by else ""
+    what = repr(key[0]) if isinstance(key, list) else "it"
+    by = f": {by} holds {what}" + (f" ({note})" if note else "") if by else ""
     within = f"was not granted within {wait:g} s" if wait and wait > 0 else "is not free"
     if isinstance(key, list):
         free = f"was free within {wait:g} s" if wait and wait > 0 else "is free"
-        return NotAcquired(f"none of the {len(key)} members of the pool {free}", 409, answer)
+        return NotAcquired(f"none of the {len(key)} members of the pool {free}{by}", 409, answer)
     return NotAcquired(f"the lock on {key!r} {within}{by}", 409, answer)

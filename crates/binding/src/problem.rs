@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use leasehold::{Ahead, Error, ErrorKind, Key};
+use leasehold::{Ahead, Error, ErrorKind, Key, Lock};
 use leasehold_json::Party;
 pub(crate) use leasehold_operations::ANSWER;
 use leasehold_operations::{ErrorCodes, ForeignHolder, Kind};
@@ -61,8 +61,12 @@ impl Problem {
         Self { holder, ..Self::new(Kind::Held, format!("{key:?} is not free")) }
     }
 
-    pub(crate) fn none_is_free(members: usize) -> Self {
-        Self::new(Kind::Held, format!("none of the {members} members of the pool is free"))
+    /// `ahead` is about the first member.
+    pub(crate) fn none_is_free(members: &[Lock], ahead: &Ahead) -> Self {
+        let (count, first) = (members.len(), members[0].key());
+        let detail =
+            format!("none of the {count} members of the pool is free, and the first is {first:?}");
+        Self { detail, ..Self::held(first, ahead) }
     }
 
     pub(crate) fn lost(key: &Key) -> Self {

@@ -52,7 +52,12 @@ fn a_script_that_waited_for_a_pool_leaves_no_other_place() {
     for key in ["a", "b"] {
         lab.wait_for_line(key, 1, 0);
     }
-    assert_eq!(lab.run(&["run", "--any", "a,b", "--try", "--", "true"]).code, Some(75));
+    let refused = lab.run(&["run", "--any", "a,b", "--try", "--", "true"]);
+    assert_eq!(refused.code, Some(75));
+    assert!(
+        refused.stderr.contains(r#"none of the 2 keys is free: "a" is held by"#),
+        "{refused:?}"
+    );
     let waiter = lab.start(&["acquire", "--any", "a,b", "--ttl", "10m", "--shell"]);
     lab.wait_for_line("a", 1, 1);
     std::fs::write(lab.path("go"), "").unwrap();

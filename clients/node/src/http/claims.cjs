@@ -265,7 +265,9 @@ class Claims {
           await leave();
           if (await this.#isUsable(lease, until, signal)) return lease.limit(maxHold);
         }
-        if (now() >= until) throw isDoubtful ? doubt(anyOf(keys)) : notAcquired(anyOf(keys), wait, {});
+        if (now() >= until) {
+          throw isDoubtful ? doubt(anyOf(keys)) : notAcquired(anyOf(keys), wait, { holder: answer.holder });
+        }
         if (body.places.length === 0) await sleep(Math.min(pause.next(), until - now()), signal);
       }
     } catch (error) {

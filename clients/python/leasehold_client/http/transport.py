@@ -287,7 +287,8 @@ class GatewayWay:
         self, key: str | list[str], wait: float | None, answer: Answer, body: Answer, doubtful: bool
     ) -> Error:
         """NotAcquired would say that another client works under the lock."""
-        if not (doubtful and self._may_be_own(answer, body)):
+        # The answer for a pool names only the holder of its first member.
+        if not (doubtful and (isinstance(key, list) or self._may_be_own(answer, body))):
             return not_acquired(key, wait, answer)
         said = f"an answer was lost, and its request may hold the lock on {key!r} for one TTL"
         return Unavailable(f"{said}: ask again, or give a longer `wait`", answer={"doubtful": True})

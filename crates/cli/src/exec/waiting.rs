@@ -138,9 +138,16 @@ async fn lock_any(pool: &Pool, patience: Patience, output: Output) -> Result<Gua
     match patience {
         Patience::Forever => Ok(pool.lock().await?),
         Patience::For(wait) => Ok(pool.lock_within(wait).await?),
-        Patience::None => past_quarantine(output, || pool.try_lock()).await?.ok_or_else(|| {
-            Failure::busy(format!("none of the {} keys is free", pool.members().len()))
-        }),
+        Patience::None => match past_quarantine(output, || pool.attempt()).await? {
+            Attempt::Held(guard) => Ok(guard),
+            Attempt::Refused(ahead) => {
+                let (count, first) = (pool.members().len(), pool.members()[0].key().as_str());
+                let holder = ahead.holder.as_ref().map(describe);
+                let holder = holder.map(|holder| format!(": {first:?} is held by {holder}"));
+                let holder = holder.unwrap_or_default();
+                Err(Failure::busy(format!("none of the {count} keys is free{holder}")))
+            }
+        },
     }
 }
 

@@ -9,7 +9,7 @@ use axum::http::StatusCode;
 use axum::response::{IntoResponse, Response};
 use futures::future::join_all;
 use leasehold::{Claimed, Grant, Lock, clock};
-use leasehold_json::millis;
+use leasehold_json::{Party, millis};
 use leasehold_operations::{Granted, LockRequest, Rebalance, RebalanceRequest};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
@@ -44,6 +44,8 @@ pub(crate) struct WaitingForAny {
     places: Vec<KeyedHold>,
     /// How long the places are kept.
     left_ms: u64,
+    /// The holder of the first member, if the store knows it.
+    holder: Option<Party>,
 }
 
 /// The member that a caller has got.
@@ -74,7 +76,7 @@ pub(crate) struct GrantedAny {
     responses(
         (status = 200, description = "A member is held", body = GrantedAny),
         (status = 202, description = "The request still waits", body = WaitingForAny),
-        (status = 409, description = "No member is free, and nothing is left"),
+        (status = 409, description = "No member is free, and nothing is left. `holder` has the first member"),
         (status = 410, description = "A place has lapsed: begin without `places`"),
     ),
 )]
@@ -101,14 +103,16 @@ pub(crate) async fn acquire_any(
         Ok(Json(GrantedAny { key, fence, token, left_ms, waited_ms, places }).into_response())
     };
     if places.is_empty() {
+        let mut refusals = Vec::new();
         for member in pool.members() {
             let claimed = gateway.try_claim(&client, member).await?;
             if let Claimed::Held(grant, deadline) = &claimed {
                 return answer(&claimed, grant, *deadline);
             }
+            refusals.push(claimed);
         }
         if request.wait_ms.unwrap_or_default() == 0 {
-            return Err(none_is_free());
+            return Err(none_is_free().held_by(first_holder(&caller, pool.members(), &refusals)));
         }
     }
     let _seat = gateway.admission.join(&caller.name)?;
@@ -134,11 +138,24 @@ pub(crate) async fn acquire_any(
         let Claimed::Held(grant, deadline) = &claimed else { return Err(none_is_free()) };
         return answer(&claimed, grant, *deadline);
     }
-    still_waiting(outcomes.into_iter().flatten())
+    still_waiting(&caller, pool.members(), outcomes.into_iter().flatten().collect())
 }
 
-fn still_waiting(claims: impl Iterator<Item = Claimed>) -> Result<Response, Problem> {
-    let waits = claims.filter_map(|claimed| match claimed {
+/// The holder that a refusal names. There is one claim for each member.
+fn first_holder(caller: &Caller, members: &[Lock], claims: &[Claimed]) -> Option<Party> {
+    let (Claimed::Waiting(.., ahead) | Claimed::Refused(ahead)) = claims.first()? else {
+        return None;
+    };
+    locks::holder_ahead(caller, members.first()?.key(), ahead)
+}
+
+fn still_waiting(
+    caller: &Caller,
+    members: &[Lock],
+    claims: Vec<Claimed>,
+) -> Result<Response, Problem> {
+    let holder = first_holder(caller, members, &claims);
+    let waits = claims.into_iter().filter_map(|claimed| match claimed {
         Claimed::Waiting(place, until, _) => {
             Some((KeyedHold { key: place.key().to_string(), token: place.token() }, until))
         }
@@ -146,7 +163,7 @@ fn still_waiting(claims: impl Iterator<Item = Claimed>) -> Result<Response, Prob
     });
     let (places, ends): (Vec<_>, Vec<_>) = waits.unzip();
     let left_ms = millis(ends.into_iter().min().ok_or_else(none_is_free)?.since(clock::now()));
-    Ok((StatusCode::ACCEPTED, Json(WaitingForAny { places, left_ms })).into_response())
+    Ok((StatusCode::ACCEPTED, Json(WaitingForAny { places, left_ms, holder })).into_response())
 }
 
 fn none_is_free() -> Problem {

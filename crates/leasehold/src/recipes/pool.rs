@@ -8,7 +8,7 @@ use futures::future::{join_all, select_all};
 use leasehold_store::error::{Error, ErrorKind, Result};
 
 use crate::guard::Guard;
-use crate::lock::Lock;
+use crate::lock::{Attempt, Lock};
 
 const ATTEMPT: &str = "lock a member of a pool";
 
@@ -75,12 +75,23 @@ impl Pool {
     ///
     /// As for [`Lock::try_lock`].
     pub async fn try_lock(&self) -> Result<Option<Guard>> {
-        for member in &self.members {
-            if let Some(guard) = member.try_lock().await? {
-                return Ok(Some(guard));
+        Ok(match self.attempt().await? {
+            Attempt::Held(guard) => Some(guard),
+            Attempt::Refused(_) => None,
+        })
+    }
+
+    /// Like [`Pool::try_lock`], but also returns the holder of the first member if none is free.
+    pub async fn attempt(&self) -> Result<Attempt> {
+        let first = self.members[0].attempt().await?;
+        if matches!(first, Attempt::Refused(_)) {
+            for member in &self.members[1..] {
+                if let Some(guard) = member.try_lock().await? {
+                    return Ok(Attempt::Held(guard));
+                }
             }
         }
-        Ok(None)
+        Ok(first)
     }
 
     /// Waits for any member. It fails and is cancel safe like [`Lock::lock`].
