@@ -35,6 +35,7 @@ pub enum Call {
     Read,
     Write,
     Take,
+    /// Also `revoke_waiter`.
     Revoke,
     Inspect,
     Keys,
@@ -428,6 +429,13 @@ impl Store for Chaos {
         let (key, claim) = (key.clone(), *claim);
         self.through(Call::Revoke, move |store| async move { store.revoke(&key, &claim).await })
             .await
+    }
+
+    async fn revoke_waiter(&self, key: &Key, claim: &ClaimId) -> Result<bool> {
+        let (key, claim) = (key.clone(), *claim);
+        let revoke =
+            move |store: Arc<dyn Store>| async move { store.revoke_waiter(&key, &claim).await };
+        self.through(Call::Revoke, revoke).await
     }
 
     async fn inspect(&self, key: &Key) -> Result<Line> {

@@ -332,6 +332,13 @@ impl Table {
         Some(owner)
     }
 
+    /// Like [`Table::revoke`], but leaves a claim that holds.
+    pub fn revoke_waiter(&mut self, now: Moment, key: &Key, claim: ClaimId) -> Option<SessionId> {
+        self.settle(now, key);
+        let entry = self.lines.get(key)?.iter().find(|entry| entry.claim.id == claim)?;
+        if entry.grant.is_some() { None } else { self.revoke(now, key, claim) }
+    }
+
     /// The holders and the waiters.
     pub fn inspect(&mut self, now: Moment, key: &Key) -> Line {
         self.settle(now, key);

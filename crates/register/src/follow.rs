@@ -9,7 +9,7 @@ use leasehold_core::{ClaimId, Moment};
 use leasehold_store::clock;
 use leasehold_store::failure::Failure;
 
-use crate::lane::Lane;
+use crate::lane::{About, Lane};
 use crate::register::Register;
 use crate::service::{Service, Snapshot};
 use crate::worker::submit;
@@ -104,5 +104,5 @@ async fn newer_than<R: Register>(
         () = clock::sleep_until(next.latest) => {}
         () = hinted => {}
     }
-    submit(service, lane, None, true).await.map(drop)
+    submit(service, lane, None, About::LocalClaim).await.map(drop)
 }

@@ -26,11 +26,26 @@ const MEASURED: Duration = Duration::from_secs(10);
 /// The answer to a request. A request for a new snapshot has none.
 pub(crate) type Reply = Result<Option<Response>, Failure>;
 
+/// The claim of a request.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum About {
+    /// No other handle uses the claim. Only this handle can then tell the owner of a grant.
+    LocalClaim,
+    AnyClaim,
+    /// The request leaves the claim alone if it holds.
+    Waiter,
+}
+
+impl About {
+    pub(crate) const fn claim(is_local: bool) -> Self {
+        if is_local { Self::LocalClaim } else { Self::AnyClaim }
+    }
+}
+
 pub(crate) struct Request {
     /// `None` asks only for a snapshot that is newer than the request.
     pub(crate) operation: Option<Operation>,
-    /// Whether no other handle uses its claim. Only this handle can then tell the owner of a grant.
-    pub(crate) is_local: bool,
+    pub(crate) about: About,
     pub(crate) made: Moment,
     pub(crate) reply: oneshot::Sender<Reply>,
 }

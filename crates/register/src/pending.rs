@@ -9,7 +9,7 @@ use leasehold_store::failure::Failure;
 use tokio::sync::oneshot;
 
 use crate::format::Nonces;
-use crate::lane::{Reply, Request};
+use crate::lane::{About, Reply, Request};
 
 /// No request yields for longer, however many holders are late.
 const LONGEST_YIELD: Duration = Duration::from_secs(4);
@@ -34,7 +34,7 @@ impl Pending {
     /// A request of the task itself.
     pub(crate) fn in_background(operation: Operation, made: Moment) -> Self {
         let (reply, replied) = oneshot::channel();
-        let request = Request { operation: Some(operation), is_local: true, made, reply };
+        let request = Request { operation: Some(operation), about: About::LocalClaim, made, reply };
         Self { unheard: Some(replied), ..Self::new(request) }
     }
 
@@ -63,6 +63,10 @@ impl Pending {
 }
 
 impl Request {
+    pub(crate) fn is_local(&self) -> bool {
+        self.about == About::LocalClaim
+    }
+
     /// The claim, if the request extends its lease.
     pub(crate) const fn leased(&self) -> Option<&ClaimTicket> {
         match &self.operation {
@@ -140,6 +144,6 @@ impl Request {
             }
             _ => matches!(answer, Response::Done(false) | Response::Reserved(None)),
         };
-        !self.is_local && is_about_a_claim && denies
+        !self.is_local() && is_about_a_claim && denies
     }
 }

@@ -141,6 +141,7 @@ impl Profile {
         // Each key has its own request, and its failure must not cost the holds of other keys.
         guarantees.renew_batch = 1;
         guarantees.reserves = true;
+        guarantees.freezes = true;
         guarantees.answers_slowly = true;
         guarantees.tells_time_left = self.bounds().is_exact();
         guarantees

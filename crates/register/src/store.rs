@@ -19,7 +19,7 @@ use leasehold_store::store::{
 use leasehold_store::{Error, ErrorKind, Result, clock, random};
 use parking_lot::Mutex;
 
-use crate::lane::{Lane, Lanes};
+use crate::lane::{About, Lane, Lanes};
 use crate::register::{Listed, Register};
 use crate::service::{AT_ONCE, Service};
 use crate::sessions::{Sessions, ticket};
@@ -75,18 +75,17 @@ impl<R: Register> RegisterStore<R> {
         key: &'a Key,
         operation: Operation,
     ) -> impl Future<Output = Result<Response>> + 'a {
-        self.ask_as(false, attempt, key, operation)
+        self.ask_as(About::AnyClaim, attempt, key, operation)
     }
 
-    /// The same for a claim that may be [local](crate::lane::Request::is_local).
     fn ask_as<'a>(
         &'a self,
-        is_local: bool,
+        about: About,
         attempt: &'static str,
         key: &'a Key,
         operation: Operation,
     ) -> impl Future<Output = Result<Response>> + 'a {
-        let reply = worker::submit(&self.service, &self.lane(key), Some(operation), is_local);
+        let reply = worker::submit(&self.service, &self.lane(key), Some(operation), about);
         async move {
             let answer = reply.await.map_err(|failure| failure.during(attempt, self, Some(key)))?;
             Ok(answer.expect("an operation has an answer"))
@@ -112,8 +111,8 @@ impl<R: Register> RegisterStore<R> {
         // After a failover, the service may have a hold in line again.
         let is_hold = self.sessions.lock().renews(session, claim.id) || is_hold;
         let renew = if is_hold { Operation::RenewHold } else { Operation::Renew };
-        let is_local = self.sessions.lock().is_local(session);
-        let renewing = self.ask_as(is_local, "renew", &claim.key, renew(ticket(session, claim)));
+        let about = About::claim(self.sessions.lock().is_local(session));
+        let renewing = self.ask_as(about, "renew", &claim.key, renew(ticket(session, claim)));
         let is_renewed = answer!(Done, renewing.await?);
         if !is_renewed {
             self.sessions.lock().set_held(session, claim.id, false);
@@ -220,7 +219,8 @@ impl<R: Register> Store for RegisterStore<R> {
             let mut sessions = self.sessions.lock();
             let terms = sessions.enters(session, claim);
             let operation = Operation::Enter(ticket(session, claim), enter, terms);
-            self.ask_as(sessions.is_local(session), "request the lock on", &claim.key, operation)
+            let about = About::claim(sessions.is_local(session));
+            self.ask_as(about, "request the lock on", &claim.key, operation)
         };
         let place = match entering.await? {
             Response::Outside(ahead) => {
@@ -316,6 +316,11 @@ impl<R: Register> Store for RegisterStore<R> {
 
     async fn revoke(&self, key: &Key, claim: &ClaimId) -> Result<bool> {
         Ok(answer!(Done, self.ask("break the lock on", key, Operation::Revoke(*claim)).await?))
+    }
+
+    async fn revoke_waiter(&self, key: &Key, claim: &ClaimId) -> Result<bool> {
+        let ending = self.ask_as(About::Waiter, "end a waiter for", key, Operation::Revoke(*claim));
+        Ok(answer!(Done, ending.await?))
     }
 
     async fn inspect(&self, key: &Key) -> Result<Line> {

@@ -11,7 +11,7 @@ use leasehold_store::{ErrorKind, clock, random};
 use tokio::sync::oneshot;
 
 use crate::flight::{Landed, SLOW, fly};
-use crate::lane::{Lane, Reply, Request, Standstill};
+use crate::lane::{About, Lane, Reply, Request, Standstill};
 use crate::overtaken::{self, Overtaken};
 use crate::pending::Pending;
 use crate::register::Register;
@@ -35,11 +35,11 @@ pub(crate) fn submit<R: Register>(
     service: &Arc<Service<R>>,
     lane: &Arc<Lane<R::Version>>,
     operation: Option<Operation>,
-    is_local: bool,
+    about: About,
 ) -> impl Future<Output = Reply> + use<R> {
     let (reply, replied) = oneshot::channel();
     let mut state = lane.state.lock();
-    state.queue.push(Request { operation, is_local, made: clock::now(), reply });
+    state.queue.push(Request { operation, about, made: clock::now(), reply });
     let has_worker = std::mem::replace(&mut state.has_worker, true);
     drop(state);
     if has_worker {
@@ -228,7 +228,11 @@ impl<R: Register> Worker<R> {
 
     fn writer(&self) -> Writer {
         let profile = self.service.register.profile();
-        self.lane.state.lock().writer(&profile)
+        let mut writer = self.lane.state.lock().writer(&profile);
+        let asked = self.requests().filter(|request| request.operation.is_some()).enumerate();
+        writer.only_for_waiters =
+            asked.filter(|(_, request)| request.about == About::Waiter).map(|(at, _)| at).collect();
+        writer
     }
 
     fn only_waits(&self) -> bool {
@@ -434,7 +438,7 @@ impl<R: Register> Worker<R> {
         // If the write was much slower, the others must learn this before they write. A write that
         // is sent at once is ahead of theirs.
         let took = self.lane.state.lock().trip.0;
-        let again = self.requests().filter(|request| request.is_local).find_map(|request| {
+        let again = self.requests().filter(|request| request.is_local()).find_map(|request| {
             let hold = request.entry(view).filter(|entry| entry.fence.is_some())?;
             let is_slow = took > (hold.ttl / 10).max(announced.trip * 2).max(LONGEST_PAUSE);
             let renewal = Operation::RenewHold(request.leased().filter(|_| is_slow)?.clone());
@@ -507,7 +511,7 @@ impl<R: Register> Worker<R> {
     /// Keeps the place of a claim in this handle, if it is local and waits in the line.
     fn keeps_place(&self, request: &Request, view: &View) -> bool {
         let entry = request.entry(view).filter(|entry| entry.fence.is_none());
-        let waiter = entry.zip(view.state()).filter(|_| request.is_local && !view.is_behind());
+        let waiter = entry.zip(view.state()).filter(|_| request.is_local() && !view.is_behind());
         let Some((entry, state)) = waiter else { return false };
         self.lane.state.lock().outside.keep_place(entry.id, state);
         true

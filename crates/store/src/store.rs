@@ -266,6 +266,12 @@ pub trait Store: Examine + fmt::Debug + fmt::Display + Send + Sync + 'static {
     /// [`Store::disturbed`] or by its next renewal. Returns `false` if the claim was already gone.
     async fn revoke(&self, key: &Key, claim: &ClaimId) -> Result<bool>;
 
+    /// Like [`Store::revoke`], but only if the claim waits. The check and the end are one step, so
+    /// no hold is ended. Returns `false` if the claim holds or is gone.
+    async fn revoke_waiter(&self, key: &Key, _claim: &ClaimId) -> Result<bool> {
+        lacking(self, "end a waiter for", "this store cannot do it in one step", key)
+    }
+
     /// The holders of a key and its waiters.
     ///
     /// Some stores grant a hold only when the client of the next claim asks for it. If such a claim
@@ -378,6 +384,9 @@ pub struct Guarantees {
     /// Whether it has [`Store::seal`]. Such a store also refuses the try of a claim that is
     /// [of no use](Claim::unless_recorded), in the step that would grant it.
     pub seals: bool,
+    /// Whether it has [`Store::revoke_waiter`], and keeps a claim in line without a living process.
+    /// A freeze needs both.
+    pub freezes: bool,
     /// Whether [`Store::inspect`] tells how long each hold of leasehold lasts without a renewal. A
     /// store with a coarse clock tells it only for some holds.
     pub tells_time_left: bool,
@@ -409,6 +418,7 @@ impl Guarantees {
             enters_together: false,
             takes_permits: false,
             seals: false,
+            freezes: false,
             tells_time_left: false,
             longest_line: usize::MAX,
             clock_uncertainty: Duration::ZERO,

@@ -89,6 +89,7 @@ macro_rules! each_case {
                 a_renewal_of_what_was_left_says_lost,
                 a_revoked_hold_is_free_and_its_owner_learns_it,
                 a_revoked_waiter_is_out_of_the_line,
+                revoke_waiter_leaves_each_holder,
                 revoking_takes_the_right_claim_on_the_right_key,
                 a_hold_ended_behind_our_back_is_lost,
                 a_waiter_gets_what_was_ended_behind_our_back;
@@ -168,6 +169,7 @@ macro_rules! each_case {
                 only_the_newest_waiter_is_granted;
             recipes needs nothing:
                 a_pool_serves_its_waiters_in_order,
+                a_freeze_ends_no_waiter_that_was_just_granted,
                 a_freeze_goes_ahead_of_waiters_and_needs_no_process;
             recipes needs counting:
                 a_freeze_keeps_the_order_and_holds_up_a_semaphore,

@@ -1,10 +1,10 @@
 //! Nobody ends or extends another client's claim, except an operator.
 
-use leasehold::Property;
-use leasehold_core::{Left, Place};
+use leasehold::{ErrorKind, Property};
+use leasehold_core::{Claim, Left, Place};
 
 use crate::Bench;
-use crate::actor::{Actor, claim, is_lost, key, soon};
+use crate::actor::{Actor, claim, is_lost, key, share, soon};
 
 pub(crate) async fn rule_1_nobody_leaves_for_another(bench: &dyn Bench) {
     let [alice, bob] = [Actor::patient(bench).await, Actor::patient(bench).await];
@@ -80,6 +80,30 @@ pub(crate) async fn a_revoked_waiter_is_out_of_the_line(bench: &dyn Bench) {
     assert_eq!(alice.line("k").await, (vec![hold.id], vec![]));
     assert_eq!(alice.leave(&hold).await, Left::Released);
     assert_eq!(alice.line("k").await, (vec![], vec![]), "and it is not granted");
+}
+
+pub(crate) async fn revoke_waiter_leaves_each_holder(bench: &dyn Bench) {
+    let [alice, bob] = [Actor::patient(bench).await, Actor::patient(bench).await];
+    let end = async |claim: &Claim| alice.store.revoke_waiter(&claim.key, &claim.id).await;
+    if !alice.store.guarantees().freezes {
+        let refusal = end(&claim("k")).await.expect_err("`freezes` is not set");
+        return assert_eq!(refusal.kind(), ErrorKind::Unsupported);
+    }
+    for (name, units) in [("mutex", [1, 1, 1, 1]), ("semaphore", [2, 1, 2, 1])] {
+        let limit = units[0];
+        let [hold, first, second, third] = units.map(|units| share(name, units, limit));
+        alice.holds(&hold).await;
+        assert!(!end(&hold).await.expect("answers"), "it holds alone");
+        for waiter in [&first, &second, &third] {
+            bob.waits(waiter).await;
+        }
+        assert_eq!(alice.leave(&hold).await, Left::Released);
+        bob.until_held(&first).await;
+        assert!(!end(&first).await.expect("answers"), "it holds now");
+        assert!(end(&third).await.expect("answers"), "it waits, even if a unit is free");
+        assert!(!end(&third).await.expect("answers"), "it is gone");
+        assert_eq!(alice.line(name).await, (vec![first.id], vec![second.id]));
+    }
 }
 
 pub(crate) async fn revoking_takes_the_right_claim_on_the_right_key(bench: &dyn Bench) {

@@ -98,8 +98,10 @@ impl Writer {
     ) -> Plan {
         let mut step = Transaction::begin(self, view, bounds, now, beat);
         let (mut answers, mut needs_line, mut leaves) = (Vec::new(), false, false);
-        for operation in operations {
-            answers.push(step.apply(operation));
+        for (index, operation) in operations.into_iter().enumerate() {
+            let holds = matches!(operation, Operation::Revoke(id) if step.state.is_granted(*id));
+            let is_spared = holds && self.only_for_waiters.contains(&index);
+            answers.push(if is_spared { Response::Done(false) } else { step.apply(operation) });
             step.grant();
             needs_line |= !matches!(operation, Operation::Read);
             // A request to enter may still be on its way.

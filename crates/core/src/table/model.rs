@@ -23,6 +23,7 @@ enum Step {
     Renew { session: usize },
     Close { session: usize },
     Revoke { claim: usize },
+    RevokeWaiter { claim: usize },
     Pass { seconds: u64 },
 }
 
@@ -48,6 +49,7 @@ fn step() -> impl Strategy<Value = Step> {
         3 => (0..SESSIONS).prop_map(|session| Step::Renew { session }),
         1 => (0..SESSIONS).prop_map(|session| Step::Close { session }),
         1 => any::<usize>().prop_map(|claim| Step::Revoke { claim }),
+        1 => any::<usize>().prop_map(|claim| Step::RevokeWaiter { claim }),
         3 => (1_u64..7).prop_map(|seconds| Step::Pass { seconds }),
     ]
 }
@@ -183,6 +185,7 @@ impl Run {
                 self.open(session);
             }
             Step::Revoke { claim } => self.revoke(claim),
+            Step::RevokeWaiter { claim } => self.revoke_waiter(claim, &before),
         }
         self.check(&before);
     }
@@ -322,6 +325,16 @@ impl Run {
         let owner = self.table.revoke(self.now, &claim.key, claim.id);
         assert_eq!(owner, self.model.stands(claim.id).map(|standing| standing.session.clone()));
         self.model.line.retain(|standing| standing.claim.id != claim.id);
+    }
+
+    fn revoke_waiter(&mut self, claim: usize, granted: &BTreeSet<ClaimId>) {
+        let Some((_, claim)) = self.pick(claim) else {
+            return;
+        };
+        let owner = self.table.revoke_waiter(self.now, &claim.key, claim.id);
+        let waiter = self.model.stands(claim.id).filter(|_| !granted.contains(&claim.id));
+        assert_eq!(owner, waiter.map(|standing| standing.session.clone()));
+        self.model.line.retain(|standing| owner.is_none() || standing.claim.id != claim.id);
     }
 
     /// Checks the rule, and that the table and the model have the same lines. `before` are the

@@ -245,6 +245,19 @@ fn only_a_change_or_a_doubt_needs_a_write() {
 }
 
 #[test]
+fn a_waiter_that_is_granted_in_the_same_write_is_not_revoked() {
+    let (view, mut writer) = (view([entry(1), entry(2), entry(3)]), Writer::default());
+    writer.only_for_waiters = vec![1, 2];
+    let operations = [Operation::Revoke(id(1)), Operation::Revoke(id(2)), Operation::Revoke(id(3))];
+    let Plan::Write(update, answers) = writer.decide(&view, &operations, &COARSE, at(1200), 99)
+    else {
+        panic!("two claims end")
+    };
+    assert_eq!(answers, [true, false, true].map(Response::Done));
+    assert_eq!(update.state.line.iter().map(|entry| entry.id).collect::<Vec<_>>(), [id(2)]);
+}
+
+#[test]
 fn a_request_changes_only_its_own_claim() {
     let view = view([entry(1), entry(2), entry(3)]);
     let ids = |operation| written(&view, operation).line.iter().map(|it| it.id).collect::<Vec<_>>();

@@ -10,7 +10,6 @@ use leasehold_core::duration::exact;
 use leasehold_core::line::Share;
 use leasehold_core::{Claim, Enter, Key, Line, Party, Place, SessionId, Terms, Timing};
 use leasehold_store::error::{ErrorKind, Result};
-use leasehold_store::property::Property;
 
 use crate::client::Client;
 use crate::clock;
@@ -50,7 +49,7 @@ impl Client {
     ) -> Result<Frozen> {
         let lock = self.mutex(key)?.note(&[Party::FREEZE_NOTE, reason].concat())?;
         let (handle, guarantees) = (lock.handle(), self.store().guarantees());
-        if !guarantees.has(Property::Line) || guarantees.connects_sessions {
+        if !guarantees.freezes {
             let detail = "this store cannot keep a request in its queue without a living process; \
                           use another store";
             return Err(lock.error(ErrorKind::Unsupported, ATTEMPT, detail));
@@ -76,12 +75,18 @@ impl Client {
         let claim = handle.claim(&lock.sharing(Share { units: limit, limit }).wanted())?;
         let terms = Terms { ttl: length, owner, detached: true };
         let session = handle.shared.answered(ATTEMPT, handle.store().open(&terms)).await?;
-        if let Err(error) = join(&lock, &session, &claim).await {
-            // If this fails too, `unfreeze` finds the claim.
-            let _ = handle.shared.answered(ATTEMPT, handle.store().leave(&session, &claim)).await;
-            return Err(error.about(lock.key()));
-        }
-        go_ahead(&lock, &claim).await
+        let ahead = match go_ahead(&lock, &session, &claim).await {
+            Ok(ahead) => ahead,
+            Err(error) => {
+                // If this fails too, `unfreeze` finds the claim.
+                let leaving = handle.store().leave(&session, &claim);
+                let _ = handle.shared.answered(ATTEMPT, leaving).await;
+                return Err(error.about(lock.key()));
+            }
+        };
+        let holders = replace_older(&lock, &claim).await?;
+        restore_order(&lock, &claim, ahead).await?;
+        Ok(Frozen { holders })
     }
 
     /// Ends the freeze of `key`. Returns whether it had one.
@@ -100,32 +105,36 @@ impl Client {
     }
 }
 
-async fn join(lock: &Lock, session: &SessionId, claim: &Claim) -> Result<()> {
-    let entering = lock.handle().store().enter(session, claim, Enter::Wait);
-    match lock.handle().shared.answered(ATTEMPT, entering).await? {
-        Place::Refused(_) => Err(not_kept(lock)),
-        Place::Held(_) | Place::Waiting(_) => Ok(()),
+/// Joins the queue, and ends the waiters ahead. Their clients join again. Returns these waiters.
+///
+/// The last waiter is ended first, because its end lets nobody else in. A waiter that is granted the
+/// key meanwhile is a holder like any other.
+async fn go_ahead(lock: &Lock, session: &SessionId, freeze: &Claim) -> Result<Vec<Party>> {
+    let entering = lock.handle().store().enter(session, freeze, Enter::Wait);
+    if let Place::Refused(_) = lock.handle().shared.answered(ATTEMPT, entering).await? {
+        return Err(not_kept(lock));
     }
+    let (ahead, _) = around(lock, freeze, line_of(lock).await?)?;
+    let mut ended = Vec::new();
+    for waiter in ahead.into_iter().rev().filter(|waiter| !waiter.is_freeze()) {
+        if revoke_waiter(lock, &waiter).await? {
+            ended.push(waiter);
+        }
+    }
+    ended.reverse();
+    Ok(ended)
 }
 
-/// Sends the waiters ahead of a freeze behind it, and ends older freezes.
-///
-/// The client of a waiter that is ended joins the queue again. A waiter may be granted the key just
-/// before it is ended. So the last waiter is ended first, and the key can then go only to the freeze.
-async fn go_ahead(lock: &Lock, freeze: &Claim) -> Result<Frozen> {
+/// Ends the freezes ahead of this one, and returns the other holders.
+async fn replace_older(lock: &Lock, freeze: &Claim) -> Result<Vec<Party>> {
     let line = line_of(lock).await?;
-    let (mut ahead, _) = around(lock, freeze, line)?;
-    for waiter in ahead.iter().rev() {
-        revoke(lock, waiter).await?;
-    }
-    let others = line_of(lock).await?.holders.into_iter().filter(|it| it.claim != Some(freeze.id));
-    let (older, holders): (Vec<_>, Vec<_>) = others.partition(Party::is_freeze);
-    for replaced in &older {
+    let others = line.holders.iter().filter(|holder| holder.claim != Some(freeze.id));
+    let (older, holders): (Vec<_>, Vec<_>) = others.cloned().partition(Party::is_freeze);
+    let (ahead, _) = around(lock, freeze, line)?;
+    for replaced in ahead.iter().filter(|waiter| waiter.is_freeze()).chain(&older) {
         revoke(lock, replaced).await?;
     }
-    ahead.retain(|waiter| waiter.claim.is_some() && !waiter.is_freeze());
-    restore_order(lock, freeze, ahead).await?;
-    Ok(Frozen { holders })
+    Ok(holders)
 }
 
 /// The waiters ahead of a freeze, and those behind it.
@@ -157,7 +166,7 @@ async fn restore_order(lock: &Lock, freeze: &Claim, mut order: Vec<Party>) -> Re
         calm = if sorted == order.len() { calm + 1 } else { 0 };
         let Some(next) = order.get(sorted) else { continue };
         if let Some(misplaced) = others.into_iter().find(|waiter| is_same(next, waiter)) {
-            revoke(lock, misplaced).await?;
+            revoke_waiter(lock, misplaced).await?;
             changed = clock::now();
         } else if clock::now().since(changed) > REJOINING.0 {
             order.remove(sorted);
@@ -181,4 +190,10 @@ async fn line_of(lock: &Lock) -> Result<Line> {
 async fn revoke(lock: &Lock, party: &Party) -> Result<bool> {
     let Some(claim) = &party.claim else { return Ok(false) };
     lock.handle().shared.answered(ATTEMPT, lock.handle().store().revoke(lock.key(), claim)).await
+}
+
+async fn revoke_waiter(lock: &Lock, party: &Party) -> Result<bool> {
+    let Some(claim) = &party.claim else { return Ok(false) };
+    let ending = lock.handle().store().revoke_waiter(lock.key(), claim);
+    lock.handle().shared.answered(ATTEMPT, ending).await
 }

@@ -200,6 +200,10 @@ impl Store for Hosted {
         self.there(self.store.revoke(key, claim)).await
     }
 
+    async fn revoke_waiter(&self, key: &Key, claim: &ClaimId) -> Result<bool> {
+        self.there(self.store.revoke_waiter(key, claim)).await
+    }
+
     async fn inspect(&self, key: &Key) -> Result<Line> {
         self.there(self.store.inspect(key)).await
     }

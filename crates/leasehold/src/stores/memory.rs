@@ -71,6 +71,14 @@ impl Memory {
         self.table().forget(leasehold_store::clock::wall_micros());
     }
 
+    /// Returns whether the claim had an owner.
+    fn tell_revoked(&self, claim: ClaimId, owner: Option<SessionId>) -> bool {
+        let Some(session) = owner else { return false };
+        self.shared.mailbox.disturb(&session);
+        self.shared.mailbox.tell(claim, None);
+        true
+    }
+
     /// Runs one step of the rule, and then wakes the claims that it granted.
     fn step<T>(&self, step: impl FnOnce(&mut Table) -> T) -> T {
         let mut table = self.table();
@@ -99,6 +107,7 @@ impl Store for Memory {
         guarantees.properties = PROPERTIES;
         guarantees.reserves = true;
         guarantees.enters_together = true;
+        guarantees.freezes = true;
         guarantees.takes_permits = true;
         guarantees.tells_time_left = true;
         guarantees
@@ -183,12 +192,12 @@ impl Store for Memory {
     }
 
     async fn revoke(&self, key: &Key, claim: &ClaimId) -> Result<bool> {
-        let owner = self.step(|table| table.revoke(clock::now(), key, *claim));
-        if let Some(session) = &owner {
-            self.shared.mailbox.disturb(session);
-            self.shared.mailbox.tell(*claim, None);
-        }
-        Ok(owner.is_some())
+        Ok(self.tell_revoked(*claim, self.step(|table| table.revoke(clock::now(), key, *claim))))
+    }
+
+    async fn revoke_waiter(&self, key: &Key, claim: &ClaimId) -> Result<bool> {
+        let owner = self.step(|table| table.revoke_waiter(clock::now(), key, *claim));
+        Ok(self.tell_revoked(*claim, owner))
     }
 
     async fn inspect(&self, key: &Key) -> Result<Line> {

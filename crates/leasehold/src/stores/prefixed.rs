@@ -199,6 +199,10 @@ impl Store for Prefixed {
         self.told(self.store.revoke(&self.key(key)?, claim).await)
     }
 
+    async fn revoke_waiter(&self, key: &Key, claim: &ClaimId) -> Result<bool> {
+        self.told(self.store.revoke_waiter(&self.key(key)?, claim).await)
+    }
+
     async fn inspect(&self, key: &Key) -> Result<Line> {
         self.told(self.store.inspect(&self.key(key)?).await)
     }

@@ -63,6 +63,7 @@ const GUARANTEES: Guarantees = {
     guarantees.lapse_delay = Duration::from_secs(1);
     guarantees.reserves = true;
     guarantees.enters_together = true;
+    guarantees.freezes = true;
     guarantees.tells_time_left = true;
     guarantees
 };

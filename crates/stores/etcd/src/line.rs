@@ -149,6 +149,21 @@ pub(super) fn judge(ahead: &[Contender], own: Share) -> Judgement {
     Judgement::Behind(place, watch(ahead, own))
 }
 
+/// Few contenders `ahead` that are enough to keep a claim of `own` waiting. `None` if it holds.
+pub(super) fn blockers(ahead: &[Contender], own: Share) -> Option<Vec<&Contender>> {
+    // The nearest ones stay longest, and one that needs all its units is enough.
+    let mut candidates: Vec<_> = ahead.iter().rev().collect();
+    candidates.sort_by_key(|contender| contender.share().units < contender.share().limit);
+    let (mut units, mut limit) = (u64::from(own.units), own.limit);
+    let last = candidates.iter().position(|contender| {
+        units += u64::from(contender.share().units);
+        limit = limit.min(contender.share().limit);
+        units > u64::from(limit)
+    })?;
+    candidates.truncate(last + 1);
+    Some(candidates)
+}
+
 /// The limit of the line, if a new claim of `limit` disagrees with it. This is the limit of the
 /// first claim of leasehold. A claim that disagrees with it is about to withdraw. A foreign
 /// contender has no limit.

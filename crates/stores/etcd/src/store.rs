@@ -147,6 +147,10 @@ impl Store for Etcd {
         self.cluster.revoke(key, *claim).await.map_err(about(key))
     }
 
+    async fn revoke_waiter(&self, key: &Key, claim: &ClaimId) -> Result<bool> {
+        self.cluster.revoke_waiter(key, *claim).await.map_err(about(key))
+    }
+
     async fn inspect(&self, key: &Key) -> Result<Line> {
         Ok(self.head(key, usize::MAX).await?.line)
     }

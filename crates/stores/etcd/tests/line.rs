@@ -256,6 +256,23 @@ async fn a_revoked_waiter_of_another_handle_is_not_granted() {
     }
 }
 
+/// The server limits the conditions of a transaction.
+#[tokio::test]
+async fn a_waiter_is_ended_only_if_one_step_can_check_the_holders() {
+    let etcd = Etcd::start();
+    let node = Node::new(&etcd.url()).await;
+    for (slots, outcome) in [(120, Ok(true)), (121, Err(leasehold::ErrorKind::Unsupported))] {
+        let slot = || share(&slots.to_string(), 1, slots);
+        for _ in 0..slots {
+            node.acquire(&slot()).await;
+        }
+        let waiter = slot();
+        node.waits(&waiter).await;
+        let ended = node.store.revoke_waiter(&waiter.key, &waiter.id).await;
+        assert_eq!(ended.map_err(|error| error.kind()), outcome);
+    }
+}
+
 /// The client remembers when its claim came into line. The claim has ended since, and another claim
 /// has come.
 #[tokio::test]

@@ -51,6 +51,7 @@ const GUARANTEES: Guarantees = {
     guarantees.renew_batch = RENEW_BATCH;
     guarantees.reserves = true;
     guarantees.enters_together = true;
+    guarantees.freezes = true;
     guarantees.takes_permits = true;
     guarantees.tells_time_left = true;
     guarantees

@@ -330,6 +330,10 @@ impl Store for Postgres {
         self.wire.revoke(key, *claim).await.map_err(self.failed_on("break the lock on", key))
     }
 
+    async fn revoke_waiter(&self, key: &Key, claim: &ClaimId) -> Result<bool> {
+        self.wire.revoke_waiter(key, *claim).await.map_err(self.failed_on("end a waiter for", key))
+    }
+
     async fn inspect(&self, key: &Key) -> Result<Line> {
         Ok(self.head(key, usize::MAX).await?.line)
     }

@@ -119,6 +119,22 @@ async fn a_wait_that_ends_during_a_release_gets_its_grant() {
 }
 
 #[tokio::test]
+async fn a_waiter_is_not_ended_if_its_grant_commits_during_the_request() {
+    let server = Server::start();
+    let [holder, next, operator] = line(&server).await;
+    holder.backend.batch_execute("BEGIN").await.unwrap();
+    holder.call("hand_over").await.unwrap();
+    let releasing = async {
+        until(&server, "SELECT EXISTS (SELECT FROM pg_locks WHERE NOT granted)").await;
+        commit(&holder.backend).await;
+    };
+    let ending = operator.node.store.revoke_waiter(&next.claim.key, &next.claim.id);
+    assert!(!tokio::join!(ending, releasing).0.unwrap());
+    fence(&next.node.enter(&next.claim).await);
+    assert_eq!(operator.node.waits(&operator.claim).await.rank, Some(0));
+}
+
+#[tokio::test]
 async fn a_bell_that_rings_without_a_release_grants_nothing() {
     let server = Server::start();
     let [holder, next] = line(&server).await;

@@ -69,6 +69,7 @@ const GUARANTEES: Guarantees = {
     guarantees.renew_batch = servers::RENEW_BATCH;
     guarantees.reserves = true;
     guarantees.enters_together = true;
+    guarantees.freezes = true;
     guarantees.takes_permits = true;
     guarantees.seals = true;
     guarantees.tells_time_left = true;

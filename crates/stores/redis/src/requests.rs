@@ -223,9 +223,15 @@ impl Redis {
         answers::awaited(answer.await?)
     }
 
-    pub(super) async fn ask_to_revoke(&self, key: &Key, claim: ClaimId) -> Result<bool, Failure> {
+    /// `whom` is `any` or `waiter`.
+    pub(super) async fn ask_to_revoke(
+        &self,
+        key: &Key,
+        claim: ClaimId,
+        whom: &str,
+    ) -> Result<bool, Failure> {
         let token = claim.to_hex();
-        let session = self.ask_until_settled(&scripts::REVOKE, key, &[&token]).await?;
+        let session = self.ask_until_settled(&scripts::REVOKE, key, &[&token, whom]).await?;
         if session.is_empty() {
             return Ok(false);
         }

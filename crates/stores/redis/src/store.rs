@@ -228,7 +228,11 @@ impl Store for Redis {
     }
 
     async fn revoke(&self, key: &Key, claim: &ClaimId) -> Result<bool> {
-        self.about(key, "break the lock on", || self.ask_to_revoke(key, *claim)).await
+        self.about(key, "break the lock on", || self.ask_to_revoke(key, *claim, "any")).await
+    }
+
+    async fn revoke_waiter(&self, key: &Key, claim: &ClaimId) -> Result<bool> {
+        self.about(key, "end a waiter for", || self.ask_to_revoke(key, *claim, "waiter")).await
     }
 
     async fn inspect(&self, key: &Key) -> Result<Line> {

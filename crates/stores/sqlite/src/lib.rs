@@ -64,6 +64,7 @@ const GUARANTEES: Guarantees = {
     guarantees.renew_batch = 1000;
     guarantees.reserves = true;
     guarantees.enters_together = true;
+    guarantees.freezes = true;
     guarantees.takes_permits = true;
     guarantees.tells_time_left = true;
     guarantees

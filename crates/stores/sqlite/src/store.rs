@@ -308,6 +308,12 @@ impl Store for Sqlite {
         self.run(Manner::LONG, "break the lock on", Some(key), work).await
     }
 
+    async fn revoke_waiter(&self, key: &Key, claim: &ClaimId) -> Result<bool> {
+        let (name, id) = (key.clone(), *claim);
+        let work = move |wire: &mut Wire, now| wire.revoke_waiter(now, &name, &id);
+        self.run(Manner::LONG, "end a waiter for", Some(key), work).await
+    }
+
     async fn inspect(&self, key: &Key) -> Result<Line> {
         let name = key.clone();
         let work = move |wire: &mut Wire, now| wire.inspect(now, &name);

@@ -222,7 +222,7 @@ pub(crate) async fn a_freeze_goes_ahead_of_waiters_and_needs_no_process(bench: &
     let held = lock.lock().await.expect("is free");
     let guarantees = owner.store().guarantees();
     let freeze = async |reason, length| patient(bench).freeze("k", "ops", reason, length).await;
-    if !guarantees.has(Property::Line) || guarantees.connects_sessions {
+    if !guarantees.freezes {
         assert_eq!(freeze("no", DAY).await.expect_err("cannot").kind(), ErrorKind::Unsupported);
         return;
     }
@@ -251,11 +251,33 @@ pub(crate) async fn a_freeze_goes_ahead_of_waiters_and_needs_no_process(bench: &
     drop(soon("the end of the freeze", lock.lock()).await.expect("is granted"));
 }
 
+pub(crate) async fn a_freeze_ends_no_waiter_that_was_just_granted(bench: &dyn Bench) {
+    let (chaos, operator) = troubled(bench, PATIENT);
+    if !operator.store().guarantees().freezes {
+        return;
+    }
+    let (owner, other) = (patient(bench), patient(bench));
+    let held = owner.mutex("k").expect("a key").lock().await.expect("is free");
+    let waiting = other.mutex("k").expect("a key");
+    let waiter = spawn(async move { waiting.lock().await });
+    until_waiters(&owner, "k", 1).await;
+    chaos.once(Call::Revoke, Fault::HoldRequest);
+    let freezing = spawn(async move { operator.freeze("k", "ops", "an audit", DAY).await });
+    soon("the end of the waiter", chaos.arrived(Call::Revoke, 1)).await;
+    held.release().await.expect("answers");
+    let granted = soon("the waiter", waiter).await.expect("ends").expect("is granted");
+    chaos.let_go();
+    let frozen = soon("the freeze", freezing).await.expect("ends").expect("freezes");
+    assert_eq!(frozen.holders.len(), 1, "the new holder goes on");
+    assert!(owner.unfreeze("k").await.expect("answers"));
+    let second = owner.mutex("k").expect("a key").try_lock().await.expect("answers");
+    assert!(second.is_none() && granted.check().is_ok(), "{second:?}");
+}
+
 pub(crate) async fn a_freeze_keeps_the_order_and_holds_up_a_semaphore(bench: &dyn Bench) {
     let owner = patient(bench);
     let guarantees = owner.store().guarantees();
-    if guarantees.connects_sessions || guarantees.answers_slowly || !guarantees.has(Property::Line)
-    {
+    if !guarantees.freezes || guarantees.answers_slowly {
         return;
     }
     let _held = owner.mutex("k").expect("a key").lock().await.expect("is free");

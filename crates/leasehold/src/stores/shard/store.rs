@@ -215,6 +215,10 @@ impl Store for Shards {
         self.member(key).agreed().await?.revoke(key, claim).await
     }
 
+    async fn revoke_waiter(&self, key: &Key, claim: &ClaimId) -> Result<bool> {
+        self.member(key).agreed().await?.revoke_waiter(key, claim).await
+    }
+
     async fn inspect(&self, key: &Key) -> Result<Line> {
         self.member(key).agreed().await?.inspect(key).await
     }

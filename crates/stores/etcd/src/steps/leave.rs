@@ -9,13 +9,16 @@ use crate::cluster::EtcdCluster;
 use crate::layout::{self, Contender, LeaseId};
 use crate::line::{self, Judgement};
 use crate::procedure::{DELETE, TXN};
-use crate::proto::Operand::Create;
+use crate::proto::Operand::{Create, Mod};
 use crate::proto::{Operation, Relation, TxnRequest, TxnResponse};
 use crate::txn;
 use crate::wire::Reply;
 
 const LEAVE: &str = "release";
 const REVOKE: &str = "break the lock on";
+const END_WAITER: &str = "end a waiter for";
+/// A server allows 128 conditions in a transaction by default, together with the nested ones.
+const MOST_BLOCKERS: usize = 120;
 
 impl EtcdCluster {
     /// See [`Store::leave`](leasehold_store::store::Store::leave).
@@ -100,38 +103,74 @@ impl EtcdCluster {
         txn::txn(vec![txn::present(&session)], bump, end)
     }
 
-    /// Ends another client's claim and changes the key of its session in the same step. This tells
-    /// the session, and keeps its late requests from entering again.
+    /// See [`Store::revoke`](leasehold_store::store::Store::revoke).
     pub(crate) async fn revoke(&self, key: &Key, claim: ClaimId) -> Result<bool> {
         let line = line::read(&self.wire, REVOKE, key).await?;
-        let Some(found) = line.into_iter().find(|contender| contender.claim == Some(claim)) else {
+        let Some(found) = line.iter().find(|contender| contender.claim == Some(claim)) else {
             return Ok(false);
         };
+        self.end_by_force(REVOKE, found, &[]).await
+    }
+
+    /// A claim holds as soon as it fits, and no key says so. So it is ended only while the
+    /// contenders that keep it out are unchanged. Each repetition follows a change of the line.
+    pub(crate) async fn revoke_waiter(&self, key: &Key, claim: ClaimId) -> Result<bool> {
+        loop {
+            let line = line::read(&self.wire, END_WAITER, key).await?;
+            let Some(at) = line.iter().position(|contender| contender.claim == Some(claim)) else {
+                return Ok(false);
+            };
+            let Some(blockers) = line::blockers(&line[..at], line[at].share()) else {
+                return Ok(false);
+            };
+            if blockers.len() > MOST_BLOCKERS {
+                let detail = format!(
+                    "etcd cannot check more than {MOST_BLOCKERS} holders of a semaphore in one \
+                     step; freeze the key when nobody waits for it"
+                );
+                return Err(self.wire.error(ErrorKind::Unsupported, END_WAITER, detail));
+            }
+            if self.end_by_force(END_WAITER, &line[at], &blockers).await? {
+                return Ok(true);
+            }
+        }
+    }
+
+    /// Ends another client's claim and changes the key of its session in the same step. This tells
+    /// the session, and keeps its late requests from entering again.
+    async fn end_by_force(
+        &self,
+        attempt: &'static str,
+        found: &Contender,
+        if_unchanged: &[&Contender],
+    ) -> Result<bool> {
         let session = found.lease.session_key();
-        let there = txn::compare(&found.key, Relation::Equal, Create(found.created));
+        let unchanged = |it: &&Contender| txn::compare(&it.key, Relation::Equal, Mod(it.changed));
+        let mut there: Vec<_> = if_unchanged.iter().map(unchanged).collect();
+        there.push(txn::compare(&found.key, Relation::Equal, Create(found.created)));
         let end = Operation::Delete(txn::delete(&found.key));
-        let alone = txn::txn(vec![there.clone()], vec![end.clone()], Vec::new());
         let told = txn::txn(
-            vec![there, txn::present(&session)],
-            vec![end, txn::rewrite(&session, self.signature())],
-            vec![Operation::Txn(alone.clone())],
+            vec![txn::present(&session)],
+            vec![end.clone(), txn::rewrite(&session, self.signature())],
+            vec![end.clone()],
         );
-        let mut answer = self.wire.call(REVOKE, &TXN, told).await;
+        let alone = txn::txn(there.clone(), vec![end], Vec::new());
+        let told = txn::txn(there, vec![Operation::Txn(told)], Vec::new());
+        let mut answer = self.wire.call(attempt, &TXN, told).await;
         if is_full(&answer) {
             // Then the claim ends alone, and its session hears of this by a later renewal.
-            answer = self.wire.call(REVOKE, &TXN, alone).await;
+            answer = self.wire.call(attempt, &TXN, alone).await;
         }
         let Reply { body, copies } = answer?;
-        let ended = body.succeeded || body.inner().is_some_and(|alone| alone.succeeded);
         if self.sessions.is_known(found.lease) {
             // The watch does not report our own change of the session's key, so this session is
             // marked here.
             self.suspect(found.lease);
         }
-        if copies && !ended {
-            return Err(self.ended_by_a_copy(REVOKE));
+        if copies && !body.succeeded {
+            return Err(self.ended_by_a_copy(attempt));
         }
-        Ok(ended)
+        Ok(body.succeeded)
     }
 }
 

@@ -279,6 +279,11 @@ impl Wire {
         get(&self.row(key.as_str(), "SELECT leasehold.revoke($1, $2)", &params).await?, 0)
     }
 
+    pub(super) async fn revoke_waiter(&self, key: &Key, claim: ClaimId) -> Result<bool, Failure> {
+        let params: [&dyn Param; 2] = [&key.as_str(), &Id(claim)];
+        get(&self.row(key.as_str(), include_str!("../revoke_waiter.sql"), &params).await?, 0)
+    }
+
     /// The first `most` holders and the first `most` waiters of a key, and how many others there
     /// are.
     pub(super) async fn inspect(&self, key: &Key, most: usize) -> Result<LineHead, Failure> {

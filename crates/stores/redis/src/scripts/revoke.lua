@@ -1,4 +1,4 @@
--- KEYS: K M L W H.  ARGV: claim.
+-- KEYS: K M L W H.  ARGV: claim, then 'any', or 'waiter' to leave a claim that holds.
 -- Returns the session of the claim, or '' if the claim was not there, as settled() gives it.
 -- Deletes K only if M says that K belongs to leasehold. Other data may look like a claim.
 local claim = ARGV[1]
@@ -6,11 +6,12 @@ now = micros()
 look(value_of(K))
 local holder, _, _, session = holder_in(read_meta())
 local there = value == claim and holder == claim
+local entry = not there and standing(claim) or nil
+if ARGV[2] == 'waiter' and not (entry and entry.fence == 0) then return settled('') end
 if there then
   redis.call('DEL', K)
   value = false
 else
-  local entry = standing(claim)
   drop(claim, entry)
   there = entry ~= nil
   session = entry and session_in(entry.tail)

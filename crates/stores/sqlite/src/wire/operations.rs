@@ -305,9 +305,27 @@ impl Wire {
         claim: &ClaimId,
     ) -> Result<bool, Failure> {
         let (line, _) = self.first_claims(now, key, usize::MAX)?;
-        let Some(entry) = line.into_iter().find(|entry| entry.id == *claim) else {
-            return Ok(false);
-        };
+        self.end_by_force(now, key, line.into_iter().find(|entry| entry.id == *claim))
+    }
+
+    pub(in super::super) fn revoke_waiter(
+        &mut self,
+        now: i64,
+        key: &Key,
+        claim: &ClaimId,
+    ) -> Result<bool, Failure> {
+        let (line, _) = self.first_claims(now, key, usize::MAX)?;
+        let waiter = line.into_iter().find(|entry| entry.id == *claim && entry.fence.is_none());
+        self.end_by_force(now, key, waiter)
+    }
+
+    fn end_by_force(
+        &mut self,
+        now: i64,
+        key: &Key,
+        entry: Option<ClaimRow>,
+    ) -> Result<bool, Failure> {
+        let Some(entry) = entry else { return Ok(false) };
         self.drop_claim(now, key, entry.ticket, entry.fence.is_some())?;
         self.tell(&entry.peer, WakeMessage::Disturbed(entry.session));
         self.tell(&entry.peer, WakeMessage::Moved(entry.id));

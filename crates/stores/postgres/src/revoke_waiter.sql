@@ -1,0 +1,16 @@
+-- Ends a claim only if it waits, and tells its owner. All revisions of the functions must be able to
+-- do this, so it is no function.
+--
+-- The statement has its snapshot before it gets the lock of the key. But DELETE checks the newest
+-- version of its row, so it misses no grant. leasehold.revoke then finds no row, and settles the line.
+WITH ended AS (
+    DELETE FROM leasehold.claims
+    WHERE (SELECT leasehold.ready() IS NOT NULL AND leasehold.lock_key($1) IS NOT NULL)
+        AND key OPERATOR(pg_catalog.=) $1 COLLATE pg_catalog."C"
+        AND id OPERATOR(pg_catalog.=) $2 AND fence IS NULL
+    RETURNING id, session
+)
+SELECT pg_catalog.count(*) OPERATOR(pg_catalog.>) 0,
+    pg_catalog.count(leasehold.revoke($1, $2)),
+    pg_catalog.count(leasehold.tell(s.channel, pg_catalog.concat_ws(' ', 'revoked', e.id, e.session)))
+FROM ended e LEFT JOIN leasehold.sessions s ON s.id OPERATOR(pg_catalog.=) e.session
