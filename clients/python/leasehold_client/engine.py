@@ -23,6 +23,7 @@ from .errors import (
     Unsupported,
     closed_during_wait,
     error_of,
+    held_by,
     logger,
     not_acquired,
 )
@@ -388,10 +389,13 @@ class EngineWay:
         except Error as error:
             this_process().stop_if_ending()
             pending.raise_if_closed()  # the library's error would ask for a new client
-            if type(error) is NotAcquired and isinstance(arguments[0], str):
+            if type(error) is not NotAcquired:
+                raise
+            if isinstance(arguments[0], str):
                 # A claim has its key first, and its wait last.
                 raise not_acquired(arguments[0], arguments[-1], error.answer) from None
-            raise
+            # Only the engine knows which of several keys the holder has.
+            raise NotAcquired(f"{error}{held_by(error.answer)}", 409, error.answer) from None
         return EngineGrip(self, result) if type(result) is self.module.Hold else result
 
     def _ask(self, op: str, key: Any, wait: float | None = None, **fields: Any) -> Steps[Any]:

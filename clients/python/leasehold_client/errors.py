@@ -140,11 +140,15 @@ def holder_in(answer: Answer) -> Answer:
     return holder if isinstance(holder, dict) else {}
 
 
-def not_acquired(key: str | list[str], wait: float | None, answer: Answer) -> NotAcquired:
-    """Says that a lock was not granted, and names its holder if the store knows the holder."""
+def held_by(answer: Answer, what: str = "it") -> str:
+    """The end of a message, which names the holder if the store knows the holder."""
     by, note = holder_in(answer).get("owner"), holder_in(answer).get("note")
-    what = repr(key[0]) if isinstance(key, list) else "it"
-    by = f": {by} holds {what}" + (f" ({note})" if note else "") if by else ""
+    return f": {by} holds {what}" + (f" ({note})" if note else "") if by else ""
+
+
+def not_acquired(key: str | list[str], wait: float | None, answer: Answer) -> NotAcquired:
+    """Says that a lock, or any member of a pool, was not granted."""
+    by = held_by(answer, repr(key[0]) if isinstance(key, list) else "it")
     within = f"was not granted within {wait:g} s" if wait and wait > 0 else "is not free"
     if isinstance(key, list):
         free = f"was free within {wait:g} s" if wait and wait > 0 else "is free"

@@ -121,7 +121,7 @@ class LocksTest(SiteTest):
     def test_several_keys_are_held_together_or_not_at_all(self):
         with self.first.lock_all(["all/b", "all/a"]) as held:
             self.assertEqual(list(held.fences), ["all/b", "all/a"])
-            with self.assertRaises(NotAcquired):
+            with self.assertRaisesRegex(NotAcquired, "all/b.* holds it"):
                 self.second.acquire_all(["all/0", "all/b"], wait=0)
             self.both.acquire("all/0", wait=10).release()
             holder = self.second.inspect("all/a")["holders"][0]
