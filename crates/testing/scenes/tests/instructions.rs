@@ -68,7 +68,7 @@ fn a_passed_hold_costs_no_more_instructions_than_before() {
 /// The rule of the line alone, without the client. The core is optimised in this profile.
 #[test]
 fn the_core_costs_no_more_instructions_than_before() {
-    costs_at_most(6_000, 3, |pairs| {
+    costs_at_most(6_000, 1, |pairs| {
         let (mut table, session, now) = (Table::new(0), SessionId::new("s"), Moment::ORIGIN);
         let terms = Terms { ttl: LONG, owner: Note::default(), detached: false };
         table.open(now, session.clone(), terms);
