@@ -17,7 +17,7 @@ use leasehold_core::{Ahead, Enter, Key, Moment, Note};
 use leasehold_store::error::{Error, ErrorKind, Result};
 use leasehold_store::random;
 
-use self::newest::Contender;
+use self::newest::{Contender, unless_superseded};
 use self::within::Polled;
 use crate::clock;
 use crate::guard::{Guard, Released};
@@ -452,11 +452,12 @@ impl Lock {
         let contender = Contender::of(self, &random::claim_id()?);
         let Some(contender) = contender else { return Err(self.bug("the key has no contest")) };
         if enter != Enter::Wait {
-            let attempt = plain.acquire(enter, taken).await?;
-            if matches!(attempt, Attempt::Held(_)) {
-                contender.start(true).await?;
-            }
-            return Ok(attempt);
+            return match plain.acquire(enter, taken).await? {
+                Attempt::Held(guard) => {
+                    Ok(Attempt::Held(unless_superseded(guard, contender.start(true).await).await?))
+                }
+                refused @ Attempt::Refused(_) => Ok(refused),
+            };
         }
         contender.insist(|| contender.announce()).await?;
         loop {
@@ -464,7 +465,8 @@ impl Lock {
                 guard = plain.lock_after(taken) => guard?,
                 superseded = contender.superseded() => return Err(superseded),
             };
-            contender.insist(|| contender.start(false)).await?;
+            let started = contender.insist(|| contender.start(false)).await;
+            let guard = unless_superseded(guard, started).await?;
             if guard.check().is_ok() {
                 return Ok(Attempt::Held(guard));
             }

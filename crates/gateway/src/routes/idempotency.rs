@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use axum::Json;
 use axum::extract::State;
-use leasehold::{Attempt, Claimed, Delivery, Fence, IdempotencyKey, clock};
+use leasehold::{Attempt, Claimed, Delivery, Fence, Grant, IdempotencyKey, clock};
 use leasehold_operations::{Ended, Granted, IdempotentRequest};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
@@ -91,7 +91,14 @@ pub(crate) async fn begin(
             Claimed::Waiting(.., ahead) | Claimed::Refused(ahead) => Attempt::Refused(ahead),
         })
     };
-    let attempt = || gateway.ask(Box::pin(id.attempt_by(claim())));
+    let needless = |(unanswered, grant, _)| {
+        let gateway = &gateway;
+        async move {
+            release(gateway, &grant).await;
+            drop(unanswered);
+        }
+    };
+    let attempt = || gateway.ask(Box::pin(id.attempt_by(claim(), needless)));
     let delivery = tokio::select! {
         biased;
         delivery = IdempotencyKey::repeat(Some(wait), attempt) => delivery?,
@@ -147,10 +154,8 @@ pub(crate) async fn finish(
     let id = IdempotentRequest { keep_ms, fingerprint }.key(&gateway.client, key.clone())?;
     let finishing = id.finish_detached(&grant, Fence::new(fence), result.as_deref());
     let is_stored = gateway.ask(finishing).await?;
-    if !gateway.client.store().guarantees().seals
-        && let Err(error) = gateway.ask(gateway.client.release(&grant)).await
-    {
-        tracing::debug!(%error, "the lock of an idempotency key was not released; its TTL ends it");
+    if !gateway.client.store().guarantees().seals {
+        release(&gateway, &grant).await;
     }
     gateway.sessions.log.released(HoldKind::Lock, &caller.name, &key, grant.claim_id());
     gateway.sessions.end(grant.claim_id());
@@ -158,4 +163,10 @@ pub(crate) async fn finish(
         return Err(id.without_result().into());
     }
     Ok(Json(Ended { key: key.to_string(), held: true }))
+}
+
+async fn release(gateway: &Gateway, grant: &Grant) {
+    if let Err(error) = gateway.ask(gateway.client.release(grant)).await {
+        tracing::debug!(%error, "the lock of an idempotency key was not released; its TTL ends it");
+    }
 }

@@ -9,6 +9,7 @@ use serde::{Deserialize, Serialize};
 use sha2::{Digest as _, Sha256};
 
 use super::Lock;
+use crate::guard::Guard;
 use crate::records::{self, NEWEST_OF};
 use crate::session;
 
@@ -146,5 +147,18 @@ impl<'a> Contender<'a> {
         let note = if note.is_empty() { String::new() } else { format!(" ({note})") };
         let detail = format!("it is superseded by a newer request{number}, of {owner}{note}");
         self.lock.error(ErrorKind::Superseded, "lock", detail)
+    }
+}
+
+/// The guard of a request that has `started`. A superseded request releases before it fails, so that
+/// it does not keep the newer one out.
+pub(super) async fn unless_superseded(guard: Guard, started: Result<()>) -> Result<Guard> {
+    match started {
+        Err(error) if error.kind() == ErrorKind::Superseded => {
+            // If the release fails, the TTL ends the hold.
+            guard.release().await.ok();
+            Err(error)
+        }
+        started => started.map(|()| guard),
     }
 }

@@ -192,31 +192,41 @@ impl IdempotencyKey {
 
     /// [`IdempotencyKey::begin`] without a wait.
     pub async fn attempt(&self) -> Result<Delivery> {
-        Ok(match self.attempt_by(self.lock.attempt()).await? {
+        // If the release fails, the TTL ends the hold.
+        let release = |guard: Guard| async { drop(guard.release().await) };
+        Ok(match self.attempt_by(self.lock.attempt(), release).await? {
             Delivery::First(guard) => Delivery::First(Processing { key: self.clone(), guard }),
             Delivery::Done(result) => Delivery::Done(result),
         })
     }
 
     /// Like [`IdempotencyKey::attempt`], for a caller that takes [the lock](IdempotencyKey::lock)
-    /// in its own way. `claim` is awaited at most once. Dropping its hold must release the lock.
-    pub async fn attempt_by<T>(
+    /// in its own way. `claim` is awaited at most once. If its hold is not needed, `release` is
+    /// awaited before the answer. Dropping the hold must release the lock too.
+    pub async fn attempt_by<T, F: Future<Output = ()>>(
         &self,
         claim: impl Future<Output = Result<Attempt<T>>>,
+        release: impl FnOnce(T) -> F,
     ) -> Result<Delivery<T>> {
         if let Some(done) = self.done().await? {
             return Ok(done);
         }
-        let attempt = claim.await?;
-        let is_certain = self.lock.handle().store().guarantees().seals;
-        if !(is_certain && matches!(attempt, Attempt::Held(_)))
-            && let Some(done) = self.done().await?
-        {
-            return Ok(done);
+        let hold = match claim.await? {
+            Attempt::Held(hold) => hold,
+            Attempt::Refused(ahead) => {
+                return self.done().await?.ok_or_else(|| self.held_by(&ahead));
+            }
+        };
+        if self.lock.handle().store().guarantees().seals {
+            return Ok(Delivery::First(hold));
         }
-        match attempt {
-            Attempt::Held(hold) => Ok(Delivery::First(hold)),
-            Attempt::Refused(ahead) => Err(self.held_by(&ahead)),
+        match self.done().await.transpose() {
+            None => Ok(Delivery::First(hold)),
+            Some(Err(error)) if error.is_transient() => Err(error),
+            Some(answer) => {
+                release(hold).await;
+                answer
+            }
         }
     }
 

@@ -92,17 +92,21 @@ pub(crate) async fn an_id_is_in_progress_until_it_fails_or_is_lost(bench: &dyn B
 
 /// Another caller does all of its work between the read and the claim of this one.
 pub(crate) async fn an_id_that_is_finished_after_the_read_is_done(bench: &dyn Bench) {
-    let (late, (chaos, other)) = (id(&patient(bench)), troubled(bench, PATIENT));
+    let [(delay, late), (chaos, other)] = [troubled(bench, PATIENT), troubled(bench, PATIENT)];
     let largest = "\"".repeat(IdempotencyKey::MAX_RESULT);
-    let claim = async {
-        let work = first(&id(&other)).await;
-        chaos.once(Call::Write, Fault::DropReply);
-        work.finish(Some(&largest)).await?;
-        late.lock().attempt().await
-    };
-    let delivery =
-        soon("the result", Box::pin(late.attempt_by(Box::pin(claim)))).await.expect("answers");
-    assert!(matches!(&delivery, Delivery::Done(Some(it)) if *it == largest), "{delivery:?}");
+    let work = first(&id(&other)).await;
+    delay.once(Call::Enter, Fault::HoldRequest);
+    let delivery = spawn(async move {
+        let result = stored(&id(&late)).await;
+        (result, late.store().inspect(&key("id")).await.expect("answers").holders)
+    });
+    soon("the claim", delay.arrived(Call::Enter, 1)).await;
+    chaos.once(Call::Write, Fault::DropReply);
+    work.finish(Some(&largest)).await.expect("is recorded");
+    delay.let_go();
+    let (result, holders) = soon("the result", delivery).await.expect("ends");
+    assert_eq!(result, Some(largest));
+    assert_eq!(holders, [], "a caller that got the result holds nothing");
 }
 
 pub(crate) async fn records_are_listed_with_their_time(bench: &dyn Bench) {
@@ -212,6 +216,10 @@ pub(crate) async fn only_the_newest_waiter_is_granted(bench: &dyn Bench) {
     let granted = soon("the last waiter", wait(12)).await.expect("ends");
     granted.expect("13 has never run").release().await.expect("answers");
     assert_superseded(newest(&owner, Some(11)).lock().await, "12");
+    let tried = newest(&owner, Some(11)).try_lock().await;
+    assert_superseded(tried.map(|guard| guard.expect("the key is free")), "12");
+    let holders = owner.store().inspect(&key("k")).await.expect("answers").holders;
+    assert_eq!(holders, [], "a caller that is superseded holds nothing");
     let again = soon("the same number", newest(&owner, Some(12)).lock()).await;
     again.expect("may run again").release().await.expect("answers");
 }
