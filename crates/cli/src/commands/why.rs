@@ -33,7 +33,7 @@ pub(crate) async fn why(args: &WhyArgs, common: &Common, output: Output) -> exit
         if let Some(freeze) = next.filter(Party::is_freeze) {
             let (key, freeze) =
                 (name(args.key.as_str()), describe(&freeze) + &facts(&freeze, "for"));
-            output.print(&format!("{key}\n  goes next to {freeze}\n"))?;
+            output.print(&format!("{key} goes next to {freeze}\n"))?;
         }
     }
     Ok(if why.deadlock().is_empty() { Outcome::OK } else { Outcome::Code(exit::DOUBTFUL) })

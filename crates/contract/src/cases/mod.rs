@@ -170,6 +170,7 @@ macro_rules! each_case {
             recipes needs nothing:
                 a_pool_serves_its_waiters_in_order,
                 a_freeze_ends_no_waiter_that_was_just_granted,
+                a_freeze_that_is_replaced_at_once_succeeds,
                 a_freeze_goes_ahead_of_waiters_and_needs_no_process;
             recipes needs counting:
                 a_freeze_keeps_the_order_and_holds_up_a_semaphore,

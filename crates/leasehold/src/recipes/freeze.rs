@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use leasehold_core::duration::exact;
 use leasehold_core::line::Share;
-use leasehold_core::{Claim, Enter, Key, Line, Party, Place, SessionId, Terms, Timing};
+use leasehold_core::{Claim, Enter, Key, Line, Note, Party, Place, SessionId, Terms, Timing};
 use leasehold_store::error::{ErrorKind, Result};
 
 use crate::client::Client;
@@ -16,6 +16,9 @@ use crate::clock;
 use crate::lock::Lock;
 
 const ATTEMPT: &str = "freeze";
+
+/// The size of the longest reason, in bytes. It is a part of a note.
+const MAX_REASON: usize = 1000;
 
 /// How long a freeze waits for one waiter to join the queue again, and for all of them.
 const REJOINING: (Duration, Duration) = (Duration::from_secs(2), Duration::from_secs(6));
@@ -47,7 +50,13 @@ impl Client {
         reason: &str,
         length: Duration,
     ) -> Result<Frozen> {
-        let lock = self.mutex(key)?.note(&[Party::FREEZE_NOTE, reason].concat())?;
+        let lock = self.mutex(key)?;
+        if reason.trim().is_empty() || reason.len() > MAX_REASON {
+            let detail =
+                format!("give a reason of at most {MAX_REASON} bytes, for waiters to read");
+            return Err(lock.error(ErrorKind::Invalid, ATTEMPT, detail));
+        }
+        let lock = lock.note(&[Party::FREEZE_NOTE, reason].concat())?;
         let (handle, guarantees) = (lock.handle(), self.store().guarantees());
         if !guarantees.freezes {
             let detail = "this store cannot keep a request in its queue without a living process; \
@@ -59,14 +68,7 @@ impl Client {
             let detail = format!("a freeze lasts for {least} to {most}, not {}", exact(length));
             return Err(lock.error(ErrorKind::Invalid, ATTEMPT, detail));
         }
-        if reason.trim().is_empty() {
-            return Err(lock.error(
-                ErrorKind::Invalid,
-                ATTEMPT,
-                "give a reason, for waiters to read",
-            ));
-        }
-        let owner = leasehold_core::Note::new(&[Party::FREEZE_OWNER, by].concat())
+        let owner = Note::new(&[Party::FREEZE_OWNER, by].concat())
             .map_err(|error| lock.error(ErrorKind::Invalid, ATTEMPT, error.to_string()))?;
         self.release_idle(lock.key().clone()).await?;
         // All claims of a key must agree on its limit.
@@ -114,7 +116,7 @@ async fn go_ahead(lock: &Lock, session: &SessionId, freeze: &Claim) -> Result<Ve
     if let Place::Refused(_) = lock.handle().shared.answered(ATTEMPT, entering).await? {
         return Err(not_kept(lock));
     }
-    let (ahead, _) = around(lock, freeze, line_of(lock).await?)?;
+    let (ahead, _) = around(lock, freeze, line_of(lock).await?)?.unwrap_or_default();
     let mut ended = Vec::new();
     for waiter in ahead.into_iter().rev().filter(|waiter| !waiter.is_freeze()) {
         if revoke_waiter(lock, &waiter).await? {
@@ -130,21 +132,24 @@ async fn replace_older(lock: &Lock, freeze: &Claim) -> Result<Vec<Party>> {
     let line = line_of(lock).await?;
     let others = line.holders.iter().filter(|holder| holder.claim != Some(freeze.id));
     let (older, holders): (Vec<_>, Vec<_>) = others.cloned().partition(Party::is_freeze);
-    let (ahead, _) = around(lock, freeze, line)?;
+    let Some((ahead, _)) = around(lock, freeze, line)? else { return Ok(holders) };
     for replaced in ahead.iter().filter(|waiter| waiter.is_freeze()).chain(&older) {
         revoke(lock, replaced).await?;
     }
     Ok(holders)
 }
 
-/// The waiters ahead of a freeze, and those behind it.
-fn around(lock: &Lock, freeze: &Claim, line: Line) -> Result<(Vec<Party>, Vec<Party>)> {
+/// The waiters ahead of a freeze, and those behind it. `None` if a newer freeze has replaced it.
+fn around(lock: &Lock, freeze: &Claim, line: Line) -> Result<Option<(Vec<Party>, Vec<Party>)>> {
     let is_own = |party: &Party| party.claim == Some(freeze.id);
     if line.holders.iter().any(is_own) {
-        return Ok((Vec::new(), line.waiters));
+        return Ok(Some((Vec::new(), line.waiters)));
     }
-    let own = line.waiters.iter().position(is_own).ok_or_else(|| not_kept(lock))?;
-    Ok((line.waiters[..own].to_vec(), line.waiters[own + 1..].to_vec()))
+    match line.waiters.iter().position(is_own) {
+        Some(own) => Ok(Some((line.waiters[..own].to_vec(), line.waiters[own + 1..].to_vec()))),
+        None if line.holders.iter().chain(&line.waiters).any(Party::is_freeze) => Ok(None),
+        None => Err(not_kept(lock)),
+    }
 }
 
 /// Sends the waiters behind a freeze to the end of the queue, one by one, until they have this order.
@@ -154,7 +159,7 @@ async fn restore_order(lock: &Lock, freeze: &Claim, mut order: Vec<Party>) -> Re
     let is_same = |one: &Party, other: &Party| one.owner == other.owner && one.note == other.note;
     while order.len() > 1 && calm < CALM_LOOKS && clock::now() < until {
         tokio::time::sleep(LOOK).await;
-        let (_, behind) = around(lock, freeze, line_of(lock).await?)?;
+        let Some((_, behind)) = around(lock, freeze, line_of(lock).await?)? else { break };
         let (mut sorted, mut others) = (0, Vec::new());
         for waiter in &behind {
             if order.get(sorted).is_some_and(|next| is_same(next, waiter)) {

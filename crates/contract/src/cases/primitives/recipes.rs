@@ -234,6 +234,9 @@ pub(crate) async fn a_freeze_goes_ahead_of_waiters_and_needs_no_process(bench: &
         assert_eq!(freeze("no", DAY).await.expect_err("cannot").kind(), ErrorKind::Unsupported);
         return;
     }
+    let long = "x".repeat(1001);
+    let refused = owner.freeze("k", "ops", &long, DAY).await.expect_err("is too long");
+    assert!(refused.to_string().contains("a reason of at most 1000 bytes"), "{refused}");
     let waiting = patient(bench).mutex("k").expect("a key");
     let waiter = spawn(async move { waiting.lock().await });
     until_waiters(&owner, "k", 1).await;
@@ -280,6 +283,24 @@ pub(crate) async fn a_freeze_ends_no_waiter_that_was_just_granted(bench: &dyn Be
     assert!(owner.unfreeze("k").await.expect("answers"));
     let second = owner.mutex("k").expect("a key").try_lock().await.expect("answers");
     assert!(second.is_none() && granted.check().is_ok(), "{second:?}");
+}
+
+pub(crate) async fn a_freeze_that_is_replaced_at_once_succeeds(bench: &dyn Bench) {
+    let ((chaos, slow), quick) = (troubled(bench, PATIENT), patient(bench));
+    if !quick.store().guarantees().freezes {
+        return;
+    }
+    chaos.once(Call::Enter, Fault::HoldReply);
+    let freezing = spawn(async move { slow.freeze("k", "ops", "older", DAY).await });
+    let holders = async || quick.store().inspect(&key("k")).await.expect("answers").holders;
+    until("the older freeze", async || !holders().await.is_empty()).await;
+    quick.freeze("k", "ops", "newer", DAY).await.expect("freezes");
+    chaos.let_go();
+    soon("the older freeze", freezing).await.expect("ends").expect("the key is frozen");
+    until("the newer freeze", async || {
+        holders().await.iter().any(|holder| holder.note.as_str() == "frozen: newer")
+    })
+    .await;
 }
 
 pub(crate) async fn a_freeze_keeps_the_order_and_holds_up_a_semaphore(bench: &dyn Bench) {
