@@ -123,3 +123,34 @@ fn a_close_ends_though_the_first_runtime_stands_still() {
     let closed = second.block_on(soon(client.close()));
     assert_eq!(closed.expect_err("nobody releases it").kind(), ErrorKind::Unavailable);
 }
+
+/// A freeze ends a waiter, which joins again with its claim. A renewal has missed it in between.
+#[tokio::test(start_paused = true)]
+async fn a_late_answer_about_an_ended_waiter_ends_no_hold() {
+    clock::simulate();
+    let (memory, holder) = idle().await;
+    let store = Chaos::new(Arc::new(memory));
+    let client = Client::builder().store(store.clone()).ttl(SOON * 10).build().unwrap();
+    let held = holder.mutex("k").unwrap().lock().await.unwrap();
+    let settle = || tokio::time::sleep(std::time::Duration::from_millis(1));
+    let lock = client.mutex("k").unwrap();
+    let waiter = tokio::spawn(async move { lock.lock().await });
+    settle().await;
+    let waiters = async || holder.store().inspect(held.key()).await.unwrap().waiters;
+    let claim = waiters().await[0].claim.unwrap();
+    store.once(Call::Renew, Fault::HoldReply);
+    store.once(Call::Enter, Fault::Fail);
+    assert!(holder.store().revoke_waiter(held.key(), &claim).await.unwrap());
+    settle().await;
+    assert_eq!((store.count(Call::Renew), waiters().await.len()), (1, 0));
+    while waiters().await.is_empty() {
+        settle().await;
+    }
+    assert_eq!(waiters().await[0].claim, Some(claim));
+    held.release().await.unwrap();
+    settle().await;
+    store.let_go();
+    let guard = soon(waiter).await.unwrap().unwrap();
+    settle().await;
+    guard.check().expect("nobody has ended the hold");
+}

@@ -26,8 +26,7 @@ pub(crate) struct Entry {
     suspect: AtomicBool,
     /// Whether the store may have the record of a short lease for the claim.
     pub(super) has_record: AtomicBool,
-    /// When the first request for the claim was sent, in nanoseconds. Only the first answer is
-    /// compared with this.
+    /// When the first request for the claim was sent, in nanoseconds.
     asked: AtomicU64,
     /// When the last acknowledged request that extends the lease was sent, in nanoseconds.
     sent: AtomicU64,
@@ -134,6 +133,11 @@ impl Entry {
         self.asked.fetch_min(now.as_nanos(), Ordering::AcqRel);
     }
 
+    /// When the first request for the claim was sent.
+    pub(super) fn asked(&self) -> Moment {
+        Moment::from_nanos(self.asked.load(Ordering::Acquire))
+    }
+
     /// Records that the store answered at `now` and knows the claim. With `sent`, the request that
     /// was sent then extended the lease.
     ///
@@ -141,8 +145,7 @@ impl Entry {
     /// granted the claim and let it lapse. It may then have put the claim in line again, while the
     /// message about the old grant is still on its way. So such messages are only hints then.
     pub(super) fn set_entered(&self, now: Moment, sent: Option<Moment>) {
-        let since = if self.is_entered() { &self.sent } else { &self.asked };
-        let since = Moment::from_nanos(since.load(Ordering::Acquire));
+        let since = if self.is_entered() { self.lease().sent() } else { self.asked() };
         let is_late = Lease::new(since, *self.timing).lost_at() <= now;
         // Another thread may look for overdue claims. It must not see an entered claim without its
         // lease.

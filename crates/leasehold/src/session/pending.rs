@@ -206,13 +206,6 @@ impl Pending {
             Ok(Event::Answered(End::Refused(_) | End::Apart)) => self.asked = suspect,
             _ => {}
         }
-        if matches!(answer, Ok(Event::Answered(End::Held(_))))
-            && self.handle.shared.is_disturbed_since(sent)
-        {
-            // The message may have been about this hold. The renewal after the message did not
-            // contain it, because its answer had not been read yet.
-            self.handle.renew_now().await;
-        }
         answer
     }
 
@@ -261,7 +254,13 @@ impl Pending {
         let timing = *self.handle.settings().timing;
         let mut now = clock::now();
         let soon = now + timing.renew_every();
-        if self.are_good(now) && self.entries.iter().any(|entry| entry.lost_at() < soon) {
+        // A message of a loss may be about this claim. The renewal after it has missed a claim whose
+        // answer was not read yet. And it may still report the loss of a place that the claim has
+        // taken again, which must not end the hold.
+        let needs_renewal = |entry: &Arc<Entry>| {
+            entry.lost_at() < soon || self.handle.shared.is_disturbed_since(entry.asked())
+        };
+        if self.are_good(now) && self.entries.iter().any(needs_renewal) {
             self.handle.renew_now().await;
             now = clock::now();
         }

@@ -256,7 +256,8 @@ pub(crate) async fn a_freeze_goes_ahead_of_waiters_and_needs_no_process(bench: &
     assert!(!waiter.is_finished());
     assert!(owner.unfreeze("k").await.expect("answers"));
     let held = soon("the waiter", waiter).await.expect("ends").expect("is granted");
-    assert!(!owner.unfreeze("k").await.expect("answers") && held.check().is_ok());
+    assert!(!owner.unfreeze("k").await.expect("answers"), "no freeze is left");
+    held.check().expect("an unfreeze ends no hold");
     freeze("brief", guarantees.min_ttl.max(Duration::from_secs(3))).await.expect("freezes");
     held.release().await.expect("answers");
     drop(soon("the end of the freeze", lock.lock()).await.expect("is granted"));
