@@ -132,6 +132,7 @@ async fn a_late_answer_about_an_ended_waiter_ends_no_hold() {
     let store = Chaos::new(Arc::new(memory));
     let client = Client::builder().store(store.clone()).ttl(SOON * 10).build().unwrap();
     let held = holder.mutex("k").unwrap().lock().await.unwrap();
+    // sleep: the paused clock moves only when every task is idle.
     let settle = || tokio::time::sleep(std::time::Duration::from_millis(1));
     let lock = client.mutex("k").unwrap();
     let waiter = tokio::spawn(async move { lock.lock().await });
