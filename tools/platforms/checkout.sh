@@ -15,8 +15,8 @@ check_names() {
         LC_ALL=C grep -iE '[<>:"|?*\\]|[^ -~]|[. ]$|(^|/)(con|prn|aux|nul|com[0-9]|lpt[0-9])(\.|$)' <<<"$names"
         # Both systems ignore case.
         tr '[:upper:]' '[:lower:]' <<<"$names" | sort | uniq -d
-        # Of the 260 characters of a path, this leaves half for the folder of the checkout.
-        awk 'length > 130' <<<"$names"
+        # Of the 260 characters of a path, this leaves 125 for the folder of the checkout.
+        awk 'length > 135' <<<"$names"
     )
     [[ -n $unfit ]] || return 0
     printf 'Windows or macOS cannot check these out:\n%s\n' "$unfit"
