@@ -293,13 +293,13 @@ pub(crate) async fn a_freeze_that_is_replaced_at_once_succeeds(bench: &dyn Bench
     }
     chaos.once(Call::Enter, Fault::HoldReply);
     let freezing = spawn(async move { slow.freeze("k", "ops", "older", DAY).await });
-    let holders = async || quick.store().inspect(&key("k")).await.expect("answers").holders;
-    until("the older freeze", async || !holders().await.is_empty()).await;
+    soon("the older freeze", chaos.landed(1)).await;
     quick.freeze("k", "ops", "newer", DAY).await.expect("freezes");
     chaos.let_go();
     soon("the older freeze", freezing).await.expect("ends").expect("the key is frozen");
     until("the newer freeze", async || {
-        holders().await.iter().any(|holder| holder.note.as_str() == "frozen: newer")
+        let holders = quick.store().inspect(&key("k")).await.expect("answers").holders;
+        holders.iter().any(|holder| holder.note.as_str() == "frozen: newer")
     })
     .await;
 }
