@@ -77,6 +77,8 @@ pub(crate) async fn pursue<C: Claimant>(
         if let (Ok(ControlFlow::Break(End::Held(_))), Some(waiter)) = (&after, waiter)
             && waiter.has_record()
         {
+            // Its request would not be polled meanwhile, and may have a turn that this one needs.
+            attending = None;
             match Box::pin(waiter.collect()).await {
                 Ok(true) => {}
                 Ok(false) => return Err(claimant.expired()),

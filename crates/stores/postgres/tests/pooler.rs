@@ -279,6 +279,29 @@ async fn behind_a_pooler_a_request_waits_for_the_answer_before() {
     assert!(began.elapsed() >= 8 * LATE, "{:?}", began.elapsed());
 }
 
+/// A task may wait for something else while it has the futures of other requests, and an event loop
+/// may be blocked.
+#[tokio::test]
+async fn requests_that_are_not_polled_hold_up_no_others() {
+    const SOON: Duration = Duration::from_secs(20);
+    let server = Server::start();
+    let pooler = PgBouncer::with(&server, "session", "default_pool_size = 1");
+    let node = Node::new(&server.url_on(pooler.port())).await;
+    let held = claim("k");
+    node.acquire(&held).await;
+    let keys: Vec<Key> = (0..6).map(|n| claim(&format!("k{n}")).key).collect();
+    let mut reads: Vec<_> = keys.iter().map(|key| node.store.read(key)).collect();
+    for read in &mut reads {
+        assert!(futures::poll!(read).is_pending());
+    }
+    assert!(tokio::time::timeout(SOON, node.extends(&held)).await.expect("the renewal ends"));
+    let left = tokio::time::timeout(SOON, node.leave(&held)).await.expect("the release ends");
+    assert_eq!(left, Left::Released);
+    for reading in futures::future::join_all(reads).await {
+        assert!(reading.unwrap().written.is_none());
+    }
+}
+
 /// Once, each process kept one backend of such a pool and waited for a second one.
 #[tokio::test]
 async fn one_backend_of_a_pool_in_session_mode_is_enough() {

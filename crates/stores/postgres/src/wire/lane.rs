@@ -10,6 +10,8 @@ use futures::stream::TryStreamExt as _;
 use leasehold_core::Moment;
 use leasehold_store::clock;
 use parking_lot::Mutex;
+use tokio::runtime::Handle;
+use tokio::sync::oneshot;
 use tokio_postgres::{Client, Row, SimpleQueryMessage, SimpleQueryRow, Statement};
 use tokio_util::sync::CancellationToken;
 
@@ -52,7 +54,10 @@ pub(super) struct Lane {
     ends: Ends,
     suspicion: Duration,
     owed: Arc<Mutex<OwedAnswers>>,
+    /// Only tasks of `runtime` wait for it. A caller that is not polled would block the renewals.
     turn: Arc<tokio::sync::Mutex<()>>,
+    /// The runtime that drives the connection.
+    runtime: Handle,
     /// Whether the server behind the pooler has another default than READ COMMITTED.
     sets_isolation: AtomicBool,
 }
@@ -137,6 +142,7 @@ impl Dialer {
             suspicion: SUSPICION + lock_wait,
             owed: Arc::default(),
             turn: Arc::default(),
+            runtime: Handle::current(),
             sets_isolation: AtomicBool::new(false),
         })
     }
@@ -149,26 +155,32 @@ impl Lane {
         &self,
         request: impl Future<Output = Answer<T>> + Send + 'static,
     ) -> Result<Vec<T>, Failure> {
-        let turn = Arc::clone(&self.turn).lock_owned().await;
+        let (turn, ends) = (Arc::clone(&self.turn), self.ends.clone());
         let (owed, limit) = (Arc::clone(&self.owed), self.config.request_timeout * 2);
-        let unanswered = Unanswered::new(self.ends.clone(), turn);
-        let sending = async move {
-            let task = tokio::spawn(async move {
-                let Answer { outcome, has_ended } =
-                    tokio::time::timeout(limit, request).await.ok()?;
-                if has_ended {
-                    owed.lock().answer_all(clock::now());
-                    unanswered.ended();
-                }
-                Some(outcome)
-            });
+        let (begins, begun) = oneshot::channel();
+        let task = self.runtime.spawn(async move {
+            let turn = turn.lock_owned().await;
+            // If the caller has given up, the release of its claim may have been sent already.
+            if begins.is_closed() {
+                return None;
+            }
+            let _ = begins.send(owed.lock().begin(clock::now()));
+            let unanswered = Unanswered::new(ends, turn);
+            let Answer { outcome, has_ended } = tokio::time::timeout(limit, request).await.ok()?;
+            if has_ended {
+                owed.lock().answer_all(clock::now());
+                unanswered.ended();
+            }
+            Some(outcome)
+        });
+        let answer = async {
             match task.await {
                 Ok(Some(outcome)) => outcome,
                 // No answer came, or the runtime was shut down. The connection is dead.
                 _ => std::future::pending().await,
             }
         };
-        self.watch(sending).await
+        self.watch_as(begun.await.ok(), answer).await
     }
 
     /// Prepares a statement. From now on, `ask` uses it in place of `call`.
@@ -269,12 +281,21 @@ impl Lane {
     }
 
     /// Waits for an answer as long as other answers arrive on the connection.
-    async fn watch<T>(
+    fn watch<T>(
         &self,
+        request: impl Future<Output = Result<T, tokio_postgres::Error>>,
+    ) -> impl Future<Output = Result<T, Failure>> {
+        self.watch_as(None, request)
+    }
+
+    /// `number` is that of a request which is counted already.
+    async fn watch_as<T>(
+        &self,
+        number: Option<u64>,
         request: impl Future<Output = Result<T, tokio_postgres::Error>>,
     ) -> Result<T, Failure> {
         let (sent, timeout) = (clock::now(), self.config.request_timeout);
-        let number = self.owed.lock().begin(sent);
+        let number = number.unwrap_or_else(|| self.owed.lock().begin(sent));
         let suspect = Suspect(self);
         let mut request = pin!(request);
         loop {
@@ -318,7 +339,8 @@ impl Lane {
 
     /// Waits until the requests that are queued now have had their turns.
     pub(super) async fn drained(&self) {
-        drop(self.turn.lock().await);
+        let turn = Arc::clone(&self.turn);
+        let _ = self.runtime.spawn(async move { drop(turn.lock_owned().await) }).await;
     }
 
     /// Resolves when the connection has owed an answer for too long.

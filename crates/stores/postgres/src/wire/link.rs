@@ -10,6 +10,7 @@
 //! Processes that keep one connection and wait for a second one would block each other. So behind a
 //! pooler, no request waits for another connection.
 
+use std::pin::pin;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::time::Duration;
@@ -43,6 +44,9 @@ const SECOND_LOOK: Duration = Duration::from_millis(500);
 /// With so many unanswered requests on the first connection, the next claim gets another one. Each
 /// of them may wait for a lock for 50 ms, and a renewal would wait for all of them.
 const FEW: usize = 2;
+
+/// How often a claim that waits behind a pooler looks whether the connection has room for it.
+const STALLED: Duration = Duration::from_millis(250);
 
 /// How long requests wait for another connection before they share the first one.
 const LOGIN: Duration = Duration::from_secs(3);
@@ -173,7 +177,14 @@ impl ServerLink {
     }
 
     async fn claims_behind_pooler(&self) -> Arc<Lane> {
-        let _turn = self.sharing.lock().await;
+        let mut waiting = pin!(self.sharing.lock());
+        let _turn = loop {
+            let turn = tokio::time::timeout(STALLED, &mut waiting).await.ok();
+            // If the connection has room, the caller ahead may not be polled.
+            if turn.is_some() || self.control.queued() < FEW {
+                break turn;
+            }
+        };
         while self.control.queued() >= FEW {
             if let Some(lane) = self.claims.later(|| self.another(SHORT_WAIT)) {
                 return lane;
