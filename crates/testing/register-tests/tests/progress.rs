@@ -57,9 +57,10 @@ async fn a_far_holder_outlasts_200_waiters(time: Duration) {
     }
 }
 
-/// The claims that give up before they have entered must yield, too.
+/// The claims that give up before they have entered must yield, too. On a bucket, such a holder can
+/// lose its lock after some minutes: see the limits in the README of `leasehold-register`.
 async fn a_holder_300_ms_away_each_way_outlasts_200_waiters(time: Duration) {
-    for remote in [Remote::database(), Remote::bucket()] {
+    for (remote, time) in [(Remote::database(), time), (Remote::bucket(), SECOND * 60)] {
         let guard = holder(&remote.away(600 * MILLISECOND), 10).await;
         outlasts(guard, waiters(&remote, 200, 10), time).await;
     }
