@@ -403,8 +403,7 @@ pub(crate) async fn limiters_that_disagree_on_the_rate_count_the_same_permits(be
 
 async fn different_rates_count_together(bench: &dyn Bench, on: &str) -> Result<()> {
     let [old, new] = [another(bench), another(bench)];
-    let [by_burst, raised, lowered] =
-        ["burst", "raised", "lowered"].map(|what| format!("{on}/{what}"));
+    let [by_burst, raised] = ["burst", "raised"].map(|what| format!("{on}/{what}"));
     // Both limiters count the same permits. The one with the smaller burst is refused first.
     let [wide, narrow] = [(&old, 8), (&new, 3)]
         .map(|(client, burst)| limiter(client, &by_burst, "1/h", burst, Away::Closed));
@@ -423,15 +422,20 @@ async fn different_rates_count_together(bench: &dyn Bench, on: &str) -> Result<(
     assert!(passed >= Duration::from_millis(90), "what was taken counts");
 
     // A lowered rate counts at once. Permits that were taken before block nobody.
-    let [fast, slow] = [(&old, "100/s", 100), (&new, "1/h", 1)]
-        .map(|(client, rate, burst)| limiter(client, &lowered, rate, burst, Away::Closed));
-    let begun = clock::now();
-    assert!(allowed(&fast, 100).await?);
-    if allowed(&slow, 1).await? {
+    let mut lowered = (0..20).map(|round| format!("{on}/lowered{round}"));
+    let slow = loop {
+        let lowered = lowered.next().expect("the permits are back each time");
+        let [fast, slow] = [(&old, "100/s", 100), (&new, "1/h", 1)]
+            .map(|(client, rate, burst)| limiter(client, &lowered, rate, burst, Away::Closed));
+        let begun = clock::now();
+        assert!(allowed(&fast, 100).await?);
+        if !allowed(&slow, 1).await? {
+            break slow;
+        }
+        // A clock that tells only seconds may tick between two prompt answers.
         let passed = passed_at_most(&**new.store(), begun);
         assert!(passed >= Duration::from_millis(900), "what was taken counts");
-        return too_late("the permits are back");
-    }
+    };
     // The permit comes as soon as by the old rate. After a late answer, the next one takes an hour.
     match slow.acquire_within(1, SOON / 4).await {
         Err(error) if error.kind() == ErrorKind::TimedOut => return too_late("the permit is lost"),
