@@ -145,8 +145,9 @@ fn costs_at_most_with(store: &str, instructions: u64, allocations: u64, work: fn
     ];
     let costs = counts.map(|(what, most, tool, before_count)| {
         let count = |pairs| count(tool, before_count, store, pairs);
-        // The difference is free of the costs of the start.
-        let cost = (count(6 * CALLERS) - count(2 * CALLERS)).div_ceil(u64::from(4 * CALLERS));
+        // The difference is free of the costs of the start. These vary a little, so it is rounded.
+        let pairs = u64::from(4 * CALLERS);
+        let cost = (count(6 * CALLERS) - count(2 * CALLERS) + pairs / 2) / pairs;
         println!("{cost} {what} a pair");
         (what, most, cost)
     });
