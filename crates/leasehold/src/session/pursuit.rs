@@ -77,9 +77,13 @@ pub(crate) async fn pursue<C: Claimant>(
         if let (Ok(ControlFlow::Break(End::Held(_))), Some(waiter)) = (&after, waiter)
             && waiter.has_record()
         {
-            // Its request would not be polled meanwhile, and may have a turn that this one needs.
-            attending = None;
-            match Box::pin(waiter.collect()).await {
+            // A request that is not polled may keep a turn that this one needs.
+            let collected = tokio::select! {
+                biased;
+                collected = Box::pin(waiter.collect()) => collected,
+                Some(never) = OptionFuture::from(attending.as_mut()) => match never {},
+            };
+            match collected {
                 Ok(true) => {}
                 Ok(false) => return Err(claimant.expired()),
                 Err(error) => after = Err(error),
@@ -113,6 +117,7 @@ pub(crate) async fn pursue<C: Claimant>(
             }
         };
     };
+    drop(attending);
     if let (End::InLine(_), Some(waiter)) = (&end, waiter) {
         Box::pin(waiter.end_in_line()).await;
     }

@@ -6,11 +6,11 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
+use futures::future::FutureExt as _;
 use futures::stream::TryStreamExt as _;
 use leasehold_core::Moment;
 use leasehold_store::clock;
 use parking_lot::Mutex;
-use tokio::runtime::Handle;
 use tokio::sync::oneshot;
 use tokio_postgres::{Client, Row, SimpleQueryMessage, SimpleQueryRow, Statement};
 use tokio_util::sync::CancellationToken;
@@ -54,10 +54,8 @@ pub(super) struct Lane {
     ends: Ends,
     suspicion: Duration,
     owed: Arc<Mutex<OwedAnswers>>,
-    /// Only tasks of `runtime` wait for it. A caller that is not polled would block the renewals.
+    /// Only spawned tasks wait for it. A caller that is not polled would block the renewals.
     turn: Arc<tokio::sync::Mutex<()>>,
-    /// The runtime that drives the connection.
-    runtime: Handle,
     /// Whether the server behind the pooler has another default than READ COMMITTED.
     sets_isolation: AtomicBool,
 }
@@ -142,7 +140,6 @@ impl Dialer {
             suspicion: SUSPICION + lock_wait,
             owed: Arc::default(),
             turn: Arc::default(),
-            runtime: Handle::current(),
             sets_isolation: AtomicBool::new(false),
         })
     }
@@ -155,11 +152,13 @@ impl Lane {
         &self,
         request: impl Future<Output = Answer<T>> + Send + 'static,
     ) -> Result<Vec<T>, Failure> {
-        let (turn, ends) = (Arc::clone(&self.turn), self.ends.clone());
+        let mut waiting = Box::pin(Arc::clone(&self.turn).lock_owned());
+        // This takes the place in the queue, because tasks begin in any order.
+        let (at_once, ends) = ((&mut waiting).now_or_never(), self.ends.clone());
         let (owed, limit) = (Arc::clone(&self.owed), self.config.request_timeout * 2);
         let (begins, begun) = oneshot::channel();
-        let task = self.runtime.spawn(async move {
-            let turn = turn.lock_owned().await;
+        let task = tokio::spawn(async move {
+            let turn = if let Some(turn) = at_once { turn } else { waiting.await };
             // If the caller has given up, the release of its claim may have been sent already.
             if begins.is_closed() {
                 return None;
@@ -340,7 +339,7 @@ impl Lane {
     /// Waits until the requests that are queued now have had their turns.
     pub(super) async fn drained(&self) {
         let turn = Arc::clone(&self.turn);
-        let _ = self.runtime.spawn(async move { drop(turn.lock_owned().await) }).await;
+        let _ = tokio::spawn(async move { drop(turn.lock_owned().await) }).await;
     }
 
     /// Resolves when the connection has owed an answer for too long.
