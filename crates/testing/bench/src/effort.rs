@@ -19,9 +19,10 @@ impl Effort {
         }
     }
 
-    /// The rounds that count in a comparison. One more round before them warms up.
+    /// The rounds that count in a comparison. One more round before them warms up. On a shared
+    /// machine, the ratio of a single round can be wrong by half.
     pub(crate) const fn rounds(self) -> usize {
-        self.choose(5, 1)
+        self.choose(15, 1)
     }
 
     /// The same for a figure that is compared with nothing.

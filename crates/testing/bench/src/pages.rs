@@ -10,8 +10,8 @@ use crate::tables;
 
 const HEAD: &str = "\
 [Performance](README.md) explains the figures, and has the command that writes this page. A *pair*
-is a lock and its release. Each figure is the median of several rounds, and `≈` marks a ratio that
-differs more from round to round than from 1.
+is a lock and its release. Each figure is the median of several rounds, and `≈` marks a ratio whose
+interquartile range is larger than its distance from 1.
 ";
 
 /// A relative folder begins at the root of the repository. The tables without a sheet stay as they

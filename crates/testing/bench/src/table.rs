@@ -8,7 +8,6 @@ use tokio::time::timeout;
 
 use crate::effort::Effort;
 use crate::subject::Subject;
-use crate::turn::median;
 
 /// How long the rows of one store or one language may take.
 const LIMIT: Duration = Duration::from_mins(5);
@@ -85,14 +84,13 @@ pub(crate) fn markdown(columns: &[&str], rows: &[Row]) -> String {
     lines.join("\n") + "\n"
 }
 
-/// The median of our rate divided by theirs in each round. It has the mark `≈` if it differs more
-/// from round to round than from 1.
+/// The median of our rate divided by theirs in each round. It has the mark `≈` if its interquartile
+/// range is larger than its distance from 1.
 pub(crate) fn ratio(ours: &[f64], theirs: &[f64]) -> String {
-    let each: Vec<f64> = ours.iter().zip(theirs).map(|(ours, theirs)| ours / theirs).collect();
-    let least = each.iter().copied().fold(f64::INFINITY, f64::min);
-    let most = each.iter().copied().fold(0.0, f64::max);
-    let ratio = median(each);
-    let mark = if most - least > (ratio - 1.0).abs() { "≈" } else { "" };
+    let mut each: Vec<f64> = ours.iter().zip(theirs).map(|(ours, theirs)| ours / theirs).collect();
+    each.sort_unstable_by(f64::total_cmp);
+    let [low, ratio, high] = [1, 2, 3].map(|quarters| each[each.len() * quarters / 4]);
+    let mark = if high - low > (ratio - 1.0).abs() { "≈" } else { "" };
     format!("{mark}{}", show(ratio))
 }
 
