@@ -77,13 +77,7 @@ pub(crate) async fn pursue<C: Claimant>(
         if let (Ok(ControlFlow::Break(End::Held(_))), Some(waiter)) = (&after, waiter)
             && waiter.has_record()
         {
-            // A request that is not polled may keep a turn that this one needs.
-            let collected = tokio::select! {
-                biased;
-                collected = Box::pin(waiter.collect()) => collected,
-                Some(never) = OptionFuture::from(attending.as_mut()) => match never {},
-            };
-            match collected {
+            match Box::pin(collect(waiter, attending.as_mut())).await {
                 Ok(true) => {}
                 Ok(false) => return Err(claimant.expired()),
                 Err(error) => after = Err(error),
@@ -125,6 +119,19 @@ pub(crate) async fn pursue<C: Claimant>(
         claimant.handle().check_quarantine(C::ATTEMPT, ahead)?;
     }
     Ok(end)
+}
+
+/// Collects the grant while `attending` goes on. A request that is not polled may keep a turn that
+/// this one needs.
+async fn collect(
+    waiter: Waiter<'_>,
+    attending: Option<&mut BoxFuture<'_, Infallible>>,
+) -> Result<bool> {
+    tokio::select! {
+        biased;
+        collected = waiter.collect() => collected,
+        Some(never) = OptionFuture::from(attending) => match never {},
+    }
 }
 
 pub(super) fn setback(error: &Error) -> Setback {
