@@ -19,7 +19,7 @@ use std::path::PathBuf;
 
 use serde_json::{Value, json};
 
-use lab::{Finished, Lab};
+use lab::{Finished, Lab, eventually};
 use owed::{Hold, exits, fence_of, run};
 use site::{Site, Store};
 
@@ -80,7 +80,11 @@ fn fill(lab: &Lab, store: Store) -> Value {
         }
         // The log of incidents came with the same release as pauses.
         if has_pauses {
-            let log = exits(0, lab, "history --json", None).json();
+            // On a bucket, the log is incomplete during the second in which it began.
+            let log = eventually("a complete log of incidents", || {
+                let ended = run(lab, "history --json", None);
+                (ended.code == Some(0)).then(|| ended.json())
+            });
             let mut kinds: Vec<_> = owed::list(&log["incidents"]).map(|it| &it["kind"]).collect();
             // A bucket tells its time in whole seconds, so close incidents come in any order.
             kinds.sort_by_key(|kind| kind.as_str());
