@@ -10,9 +10,9 @@ from .claims import Claim
 from .drivers import eager, need_asyncio, run, run_async
 from .errors import Cancelled
 from .holds import Held
+from .introspection import statement_of, watched
 from .outer import caller
 from .shapes import KeyEvent
-from .statements import statement_of, watched
 from .steps import Cancel, Steps, raise_if, running_task
 from .way import Feed
 

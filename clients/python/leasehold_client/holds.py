@@ -7,13 +7,14 @@ import threading
 import weakref
 from collections.abc import Callable
 from types import TracebackType
-from typing import Any, TypeVar
+from typing import Any, TypeVar, cast
 
 from .drivers import eager, need_asyncio, run, run_async
 from .errors import Cancelled, Error, Invalid, Lost
+from .introspection import Statement, statement_of, watched
+from .logs import warn
 from .outer import caller, note_block, open_blocks
 from .process import this_process
-from .statements import Statement, statement_of, watched
 from .steps import Result, Steps, call_soon, running_task, started
 from .system import process_id
 from .way import Grip, Way, release_all
@@ -21,8 +22,21 @@ from .way import Grip, Way, release_all
 Hold = TypeVar("Hold", bound="Held")
 
 
+class FenceAttribute:
+    """Reading the fencing token is a use of the hold. Unlike a property, this can be assigned."""
+
+    def __get__(self, held: Held | None, owner: type | None = None) -> int:
+        if held is None:
+            return 0
+        held._note_use()
+        return held._grip.fence
+
+
 class Held:
     """A lock that is held. It is renewed until it is released or lost, or the program ends."""
+
+    #: The fencing token: greater for each later holder. Send it to what the lock protects.
+    fence = cast("int", FenceAttribute())
 
     _lost: threading.Event | None = None
     _is_released = False
@@ -36,19 +50,17 @@ class Held:
     _runner: weakref.ref[Any] | None = None
     #: Calls back if the `with` statement ends before the hold.
     _statement: object = None
-    _is_weak = False
+    _is_unused = False
     _is_detached = False
     _interruption: Interruption | None = None
 
     def __init__(self, way: Way, key: str, grip: Grip) -> None:
         self.key: str = key
-        #: The fencing token: greater for each later holder. Send it to what the lock protects.
-        self.fence: int = grip.fence
         keeper = self._keeper = this_process()
         self._way, self._grip, self._process = way, grip, keeper.id
 
     def __repr__(self) -> str:
-        return f"<{type(self).__name__} {self.key!r}, fence {self.fence}>"
+        return f"<{type(self).__name__} {self.key!r}, fence {self._grip.fence}>"
 
     def __reduce__(self) -> str:
         raise TypeError("a hold belongs to its process: pass on the token of `detach()`")
@@ -105,6 +117,7 @@ class Held:
     def remaining(self) -> float:
         """The seconds until the loss, if no renewal succeeds; 0 if the lock is lost or released,
         and in a forked child."""
+        self._note_use()
         if self._is_recalled:
             self._may_have_heard = True
             return 0.0
@@ -115,6 +128,7 @@ class Held:
 
         In a forked child it always raises Lost, because the child learns of no loss or release.
         """
+        self._note_use()
         if process_id() != self._process:
             raise Lost(f"the lock on {self.key!r} belongs to the parent of this process")
         if self._is_recalled:
@@ -164,26 +178,28 @@ class Held:
 
     def _keep(self) -> None:
         """Lets the process keep the hold, whether or not the program refers to it."""
-        self._is_weak = False
         if not self._is_over():
             self._keeper.keep(self)
             self._keeper.stop_if_ending()
 
-    def _keep_weakly(self) -> None:
-        """Lets the hold end with this object, because it may never reach the program's code."""
+    def _warn_if_dropped(self) -> None:
         if not self._is_over():
-            self._is_weak = True
-            self._keeper.keep(WeakHold(self))
+            self._is_unused = True
+            self._keeper.keep(UnusedHold(self))
+
+    def _note_use(self) -> None:
+        if self._is_unused:
+            self._is_unused = False
+            self._keeper.holds[self._grip] = self
 
     def _forget(self) -> None:
-        self._is_released, self._statement, self._is_weak = True, None, False
+        self._is_released, self._statement, self._is_unused = True, None, False
         self._keeper.holds.pop(self._grip, None)
 
     def _end_with(self, statement: Statement | None) -> None:
         if statement is not None and not self._is_released:
             self._statement = statement(self._abandon)
-        if self._is_weak:
-            self._keep()
+        self._note_use()
 
     def _end_by(self, steps: Steps[Result]) -> Steps[Result]:
         """Each end of the hold passes here, so that an exception cannot leave it half done."""
@@ -286,26 +302,36 @@ def current_hold() -> Held:
     return held
 
 
-class WeakHold:
-    """Stands for a hold in its process, and releases the hold when the program drops it."""
+class UnusedHold:
+    """Stands for a hold in its process, and warns when the program drops the hold. The lock stays,
+    because a program need not keep the result of `acquire` while it works."""
 
     def __init__(self, held: Held) -> None:
-        self._way, self._grip, self._runner = held._way, held._grip, held._runner
-        grip, keeper = held._grip, held._keeper
+        self._way, self._grip, self._keeper = held._way, held._grip, held._keeper
+        keys, process = getattr(held, "fences", (held.key,)), held._process
 
-        def release(_reference: object) -> None:
-            if process_id() == keeper.id and not sys.is_finalizing():
-                keeper.holds.pop(grip, None)
-                started(grip.release())
+        def dropped(_reference: object) -> None:
+            if process_id() == process and not sys.is_finalizing():
+                warn(
+                    "the hold of %s was dropped unused, and is not released before its client or "
+                    "the program ends: take the lock in a `with` block, or keep the hold",
+                    ", ".join(map(repr, keys)),
+                )
 
-        self._held = weakref.ref(held, release)
+        self._held: Callable[[], Held | None] = weakref.ref(held, dropped)
+
+    @property
+    def _runner(self) -> weakref.ref[Any] | None:
+        return None if (held := self._held()) is None else held._runner
 
     def _recall(self) -> None:
         if (held := self._held()) is not None:
             held._recall()
 
     def _release(self) -> Steps[bool]:
-        return self._grip.release() if (held := self._held()) is None else held._release()
+        held, self._held = self._held(), lambda: None  # this ends the watch
+        self._keeper.holds.pop(self._grip, None)
+        return (yield from self._grip.release() if held is None else held._release())
 
 
 class LossEvent(threading.Event):

@@ -10,13 +10,13 @@ from types import TracebackType
 from typing import Any, cast
 
 from .calls import Calls
-from .claims import Awaited, Claim
+from .claims import Claim
 from .drivers import run
 from .errors import closed_during_wait
 from .holds import Held
+from .introspection import cancel_of_call, statement_of, watched
 from .outer import caller
-from .statements import statement_of, watched
-from .steps import LOOK, PIECE, misses_signals
+from .steps import LOOK, PIECE, Cancel, misses_signals, raise_if
 from .system import now, process_id
 from .way import Way
 
@@ -36,7 +36,7 @@ class MutexClaim(Claim):
         self._got: list[bool] = []
         self._unlock = map(operator.methodcaller("release"), itertools.compress([lock], self._got))
 
-    def lock(self, blocking: bool, timeout: float, way: Way) -> bool:
+    def lock(self, blocking: bool, timeout: float, way: Way, cancel: Cancel | None) -> bool:
         """Waits in pieces, because the thread ahead may keep the lock after `close`."""
         closings, piece = way.closings, PIECE if misses_signals() else LOOK
         left = math.inf if blocking and timeout == -1 else timeout
@@ -45,6 +45,7 @@ class MutexClaim(Claim):
             is_locked = self._lock_once(blocking, min(left, piece))
             if way.closings != closings:
                 raise closed_during_wait()
+            raise_if(cancel)
             if is_locked or (left := until - now()) <= 0.0:
                 return is_locked
 
@@ -70,9 +71,6 @@ class MutexClaim(Claim):
         super().abandon()
         self.unlock()
 
-    def doubt(self, loop: Any) -> None:
-        """The mutex has the hold, and any thread may release it."""
-
 
 class Mutex:
     """A key, for code that expects a `threading.Lock`. Threads may share it, any of them may
@@ -93,10 +91,7 @@ class Mutex:
         """Returns whether the lock was taken. Trouble with the store is an exception."""
         claim = self._new_claim()
         try:
-            awaited = Awaited.of_this_thread(None)
-            if (is_taken := self._take(claim, blocking, timeout)) and awaited is not None:
-                awaited.follow(claim, True)
-            return is_taken
+            return self._take(claim, blocking, timeout, cancel_of_call(1, None))
         except BaseException:
             claim.abandon()
             raise
@@ -121,7 +116,7 @@ class Mutex:
     def __enter__(self) -> Held:
         statement, claim = statement_of(self), self._new_claim()
         try:
-            self._take(claim, True, -1)
+            self._take(claim, True, -1, None)
             claim.statement = statement and statement(claim.abandon)
             held: Held = claim.held
             held._enter(caller(), None)
@@ -151,12 +146,15 @@ class Mutex:
     def _not_taken(self) -> RuntimeError:
         return RuntimeError(f"the lock on {self.key!r} is not taken by this object")
 
-    def _take(self, claim: MutexClaim, blocking: bool, timeout: float) -> bool:
+    def _take(
+        self, claim: MutexClaim, blocking: bool, timeout: float, cancel: Cancel | None
+    ) -> bool:
         begun = now()
-        if not claim.lock(blocking, timeout, self._calls.way()):
+        if not claim.lock(blocking, timeout, self._calls.way(), cancel):
             return False
         wait = None if blocking and timeout < 0 else max(0.0, begun + timeout - now())
-        if claim.take(self._calls.try_acquire(self.key, wait=wait, **self._options), None) is None:
+        steps = self._calls.try_acquire(self.key, wait=wait, **self._options)
+        if claim.take(steps, cancel) is None:
             claim.unlock()
             return False
         self._claims[process_id()] = claim

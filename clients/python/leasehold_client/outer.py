@@ -8,6 +8,7 @@ import weakref
 from typing import Any, NamedTuple
 
 from .errors import Nested
+from .introspection import waits_for
 from .steps import running_task
 from .way import Way
 from .wishes import MOST_OUTER, LockWish, OuterHold
@@ -64,20 +65,6 @@ def refuse_nested_job(way: Way, key: str) -> None:
                 f"the job {key!r} is nested in a block that holds its key, so it would never run: "
                 "give the job another key"
             )
-
-
-def waits_for(outer: Any, inner: Any) -> bool:
-    """Whether a thread or task is `inner`, or awaits it: directly, by `gather`, or through other
-    tasks. asyncio has no public way to tell, and without its fields the answer is no."""
-    following, seen = [outer], set()
-    while following:
-        each = following.pop()
-        if each is inner:
-            return True
-        if each is not None and id(each) not in seen:
-            seen.add(id(each))
-            following += [getattr(each, "_fut_waiter", None), *getattr(each, "_children", ())]
-    return False
 
 
 class Closer(NamedTuple):

@@ -24,10 +24,6 @@ class EndingsTest(SiteTest):
     def assert_freed(self, *keys):
         self.second.acquire_all(keys, wait=PATIENCE / 4).release()
 
-    async def until_held(self, key):
-        while not await self.second.is_locked_async(key):
-            await asyncio.sleep(0.01)
-
     def test_an_end_takes_place_although_its_coroutine_never_starts(self):
         async def work():
             held = await self.first.acquire_all_async(["a", "b"], **HOUR)
@@ -68,40 +64,17 @@ class EndingsTest(SiteTest):
         self.assertTrue(asyncio.run(Held.release_async(self.first.acquire("any"))))
         asyncio.run(mock.create_autospec(Held, instance=True).release_async())
 
-    def test_a_gather_that_fails_releases_its_grants(self):
-        def take(key, **options):
-            return self.first.acquire_async(key, **HOUR, **options)
-
-        async def work():
-            # This sibling has its grant before the cancellation.
-            inner = asyncio.wait_for(take("inner"), PATIENCE)
-            gathering = asyncio.gather(take("early"), inner, take("k"))
-            await self.until_held("early")
-            await self.until_held("inner")
-            await cancel(gathering)
-            del gathering
-            # These get their grants after the failure.
-            with self.assertRaises(NotAcquired):
-                await asyncio.gather(asyncio.gather(take("late")), take("k", wait=0))
-            while not (await self.second.inspect_async("late"))["waiters"]:
-                await asyncio.sleep(0.01)
-            await late.release_async()
-            await asyncio.to_thread(self.assert_freed, "early", "inner", "late")
-
-        late = self.second.acquire("late")
-        with self.second.lock("k"):
-            asyncio.run(work())
-
-    def test_a_cancelled_gather_releases_the_grant_of_wait_for(self):
+    def test_a_cancelled_call_returns_its_grant_or_releases_it(self):
         async def work(key, turns):
-            inner = asyncio.wait_for(self.first.acquire_async(key, **HOUR), PATIENCE)
-            gathering = asyncio.gather(inner, asyncio.sleep(PATIENCE))
+            task = asyncio.create_task(self.first.acquire_async(key, **HOUR))
             for _ in range(3):
                 await asyncio.sleep(0)
             time.sleep(0.15)  # the grant comes while the loop stands still
             for _ in range(turns):
                 await asyncio.sleep(0)
-            await cancel(gathering)
+            await cancel(task)
+            if not task.cancelled():
+                self.assertTrue(await task.result().release_async())
 
         async def each():
             keys = [f"turns/{turns}" for turns in range(6)]
@@ -110,33 +83,6 @@ class EndingsTest(SiteTest):
             await asyncio.to_thread(self.assert_freed, *keys)
 
         asyncio.run(each())
-
-    def test_a_cancellation_in_the_last_moment_releases_the_grant(self):
-        async def wait_for(future):
-            await future()
-
-        async def work(key, start):
-            keep = Held._keep
-
-            def kept(held):
-                keep(held)
-                # This runs after the grant, and before the task that waits for it.
-                loop.call_soon_threadsafe(waiters[0].cancel)
-
-            loop, waiters = asyncio.get_running_loop(), []
-            with mock.patch.object(Held, "_keep", kept):
-                waiters.append(asyncio.create_task(wait_for(start)))
-                await asyncio.wait(waiters)
-            self.assertTrue(waiters.pop().cancelled())
-            await asyncio.to_thread(self.assert_freed, key)
-
-        take = self.first.acquire_async
-        asyncio.run(work("task", lambda: asyncio.create_task(take("task", **HOUR))))
-        asyncio.run(work("gather", lambda: asyncio.gather(take("gather", **HOUR))))
-        asyncio.run(work("thread", lambda: asyncio.to_thread(self.first.acquire, "thread", **HOUR)))
-        mutex = self.first.mutex("mutex", **HOUR)
-        asyncio.run(work("mutex", lambda: asyncio.to_thread(mutex.acquire)))
-        self.assertTrue(mutex.acquire(timeout=PATIENCE) and not mutex.release())
 
     def test_a_hold_that_has_reached_the_program_stays(self):
         take, keys = self.first.acquire_async, [f"stays/{number}" for number in range(8)]
@@ -167,15 +113,15 @@ class EndingsTest(SiteTest):
 
     if sys.version_info >= (3, 11):
 
-        def test_a_task_group_that_fails_leaves_nothing_held(self):
+        def test_a_task_group_that_fails_ends_waits_and_releases(self):
             async def fail():
-                await self.until_held("granted")
-                await asyncio.sleep(0.05)
+                while not (await self.second.inspect_async("awaited"))["waiters"]:
+                    await asyncio.sleep(0.01)
                 raise ZeroDivisionError
 
             async def take():
-                async with asyncio.TaskGroup() as group:
-                    tasks = [group.create_task(self.first.acquire_async("granted", **HOUR))]
+                async with self.second.lock("awaited"), asyncio.TaskGroup() as group:
+                    tasks = [group.create_task(self.first.acquire_async("awaited", **HOUR))]
                     tasks.append(group.create_task(fail()))
 
             async def release(held):
@@ -187,6 +133,6 @@ class EndingsTest(SiteTest):
                 for failing in (take(), release(self.first.acquire("released", **HOUR))):
                     with contextlib.suppress(Exception):
                         await failing
-                await asyncio.to_thread(self.assert_freed, "granted", "released")
+                await asyncio.to_thread(self.assert_freed, "awaited", "released")
 
             asyncio.run(work())

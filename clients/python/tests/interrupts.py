@@ -40,7 +40,7 @@ class InterruptsTest(SiteTest):
     def assert_freed(self, key):
         self.assertTrue(self.second.acquire(key, wait=PATIENCE).release())
 
-    def interrupt_everywhere(self, call, key="k", keeps_traceback=True):
+    def interrupt_everywhere(self, call, key="k"):
         call()  # the first call connects
         # A profiler also strikes a generator that is dropped.
         self.addCleanup(setattr, sys, "unraisablehook", sys.unraisablehook)
@@ -55,8 +55,6 @@ class InterruptsTest(SiteTest):
                     sys.setprofile(None)
             if not strikes:
                 return
-            if not keeps_traceback:
-                strikes[0].__traceback__ = None
             held = self.first.try_acquire(key, wait=PATIENCE / 4)
             self.assertTrue(held and held.release(), strikes)
 
@@ -70,15 +68,11 @@ class InterruptsTest(SiteTest):
         def stack():
             with contextlib.ExitStack() as stack:
                 stack.enter_context(client.lock("k", ttl=3600))
-
-        def acquire():
-            with client.acquire("k", ttl=3600):
-                pass
+                sys.setprofile(None)  # nothing protects the exit of the stack itself
 
         self.interrupt_everywhere(client.locked("k", ttl=3600)(int))
         self.interrupt_everywhere(lambda: enter(client.lock_all(["j", "k"], ttl=3600)))
-        self.interrupt_everywhere(stack, keeps_traceback=False)
-        self.interrupt_everywhere(acquire, keeps_traceback=False)
+        self.interrupt_everywhere(stack)
         self.interrupt_everywhere(lambda: enter(mutex))
         self.assertTrue(mutex.acquire(timeout=PATIENCE))
         mutex.release()

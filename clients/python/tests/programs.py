@@ -66,11 +66,11 @@ class ProgramsTest(SiteTest):
 
     def test_a_child_of_multiprocessing_releases_at_its_end(self):
         self.play("""
-            take = lambda: client.acquire("left", ttl=3600.0)
+            take = lambda: client.acquire("left", ttl=3600.0).check()
             child = multiprocessing.get_context("fork").Process(target=take)
             child.start()
             child.join()
-            client.acquire("left", wait=0)
+            client.acquire("left", wait=0).check()
         """)
 
     def test_a_detached_hold_is_a_pause_between_two_runs(self):
