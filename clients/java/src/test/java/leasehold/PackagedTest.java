@@ -117,6 +117,16 @@ class PackagedTest {
         assertFalse(Files.exists(top.resolve("home/.cache")));
     }
 
+    /** Kubernetes mounts an emptyDir without the sticky bit, so no name in it is safe. */
+    @Test
+    void anEmptyDirServesAPodWithoutAHome() throws Exception {
+        variables.put("HOME", "/dev/null");
+        assertSays(lock("chmod 00777 tmp;", "plain"), "started /proc/", LOCKED);
+        assertEquals("", run("ls -A tmp"));
+        Files.writeString(resource, SCRIPT + "# damaged");
+        assertSays(lock("", "plain"), "has the mode 777", "does not have its SHA-256");
+    }
+
     @Test
     void aDeletedProgramIsUnpackedForTheNextChild() throws Exception {
         assertSays(lock("", "clean"), LOCKED);

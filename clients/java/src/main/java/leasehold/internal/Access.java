@@ -16,10 +16,10 @@ import java.util.Set;
 /** The owners and modes of files on Unix. On Windows, a file has the rights of its folder, and all checks pass. */
 final class Access {
     static final boolean UNIX = FileSystems.getDefault().supportedFileAttributeViews().contains("unix");
+    static final Set<PosixFilePermission> CLOSED = PosixFilePermissions.fromString("rwx------");
 
     private static final int OTHERS_WRITE = 0022;
     private static final int STICKY = 01000;
-    private static final Set<PosixFilePermission> CLOSED = PosixFilePermissions.fromString("rwx------");
     private static final Set<PosixFilePermission> READABLE = PosixFilePermissions.fromString("rwxr-xr-x");
     private static volatile String user;
 
@@ -75,6 +75,12 @@ final class Access {
         if (UNIX) {
             Files.setPosixFilePermissions(path, READABLE);
         }
+    }
+
+    /** Whether only this user can use the file to which a link leads. */
+    static boolean isOwnAndClosed(Path link) throws IOException {
+        return Integer.toUnsignedString((Integer) Files.getAttribute(link, "unix:uid")).equals(user())
+                && Files.getPosixFilePermissions(link).equals(CLOSED);
     }
 
     /** Throws unless the file, folder or link belongs to this user or to root. */

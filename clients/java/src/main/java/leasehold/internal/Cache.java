@@ -23,6 +23,8 @@ import java.util.List;
 
 /** A folder into which the packaged program is unpacked. "The packaged program" in docs/pipe.md has the rules. */
 public final class Cache {
+    private static final String VARIABLE = "LEASEHOLD_CACHE_DIR";
+
     private final Path folder;
     /** The user answers for the folders above a folder that they have named. */
     private final boolean isNamed;
@@ -43,10 +45,9 @@ public final class Cache {
 
     /** The folders to try, in their order. {@code named} is the setting of the builder, or null. */
     static List<Cache> candidates(Path named) throws IOException {
-        String variable = variable("LEASEHOLD_CACHE_DIR");
-        if (named != null || !variable.isEmpty()) {
+        if (isChosen(named)) {
             try {
-                return List.of(new Cache(named != null ? named : Path.of(variable), true));
+                return List.of(new Cache(named != null ? named : Path.of(variable(VARIABLE)), true));
             } catch (InvalidPathException e) {
                 throw new IOException("LEASEHOLD_CACHE_DIR is not a path: " + e.getMessage(), e);
             }
@@ -63,6 +64,11 @@ public final class Cache {
         }
         all.add(new Cache(Path.of(System.getProperty("java.io.tmpdir"), Program.NAME + "-" + Access.user()), false));
         return all;
+    }
+
+    /** Whether the user has chosen the folder, so that no other place may be used. */
+    static boolean isChosen(Path named) {
+        return named != null || !variable(VARIABLE).isEmpty();
     }
 
     private static Path usersCache() {
@@ -158,15 +164,7 @@ public final class Cache {
         Path part = Files.createTempFile(file.getParent(), "part-", null);
         try {
             Access.openToReaders(part);
-            if (Access.UNIX && !Files.isExecutable(part)) {
-                throw new IOException("programs may not run there; it may be mounted with noexec");
-            }
-            try (InputStream from = content.source().open(); OutputStream to = new FileOutputStream(part.toFile())) {
-                if (!copy(from, to).equals(content.sha256())) {
-                    throw new IOException("the program in the jar does not have its SHA-256; download the jar again,"
-                            + " and let the build copy its resources unchanged");
-                }
-            }
+            fill(part, content);
             Files.move(part, file, StandardCopyOption.ATOMIC_MOVE);
         } catch (IOException e) {
             // Another start may have been faster, and Windows does not replace a file that is in use.
@@ -175,6 +173,19 @@ public final class Cache {
             }
         } finally {
             Files.deleteIfExists(part);
+        }
+    }
+
+    /** Writes the program into an empty file that has the mode of a program. */
+    static void fill(Path file, Content content) throws IOException {
+        if (Access.UNIX && !Files.isExecutable(file)) {
+            throw new IOException("programs may not run there; it may be mounted with noexec");
+        }
+        try (InputStream from = content.source().open(); OutputStream to = new FileOutputStream(file.toFile())) {
+            if (!copy(from, to).equals(content.sha256())) {
+                throw new IOException("the program in the jar does not have its SHA-256; download the jar again,"
+                        + " and let the build copy its resources unchanged");
+            }
         }
     }
 

@@ -47,6 +47,10 @@ public final class Program {
         T of(Cache cache, Cache.Content content) throws IOException;
     }
 
+    private interface Unpacker {
+        Path provide() throws IOException;
+    }
+
     private Program(List<String> command, Path cacheDir, String cure) {
         this.command = command;
         this.cacheDir = cacheDir;
@@ -82,8 +86,23 @@ public final class Program {
 
     /** Starts {@code PROGRAM pipe}. The packaged program is checked for each child, and unpacked again if need be. */
     public Process start(Redirect errors) throws IOException {
-        return command != null ? start(command, errors)
-                : inFirstCache(cacheDir, (cache, content) -> startIn(cache, content, errors));
+        if (command != null) {
+            return start(command, errors);
+        }
+        try {
+            return inFirstCache(cacheDir, (cache, content) -> startFrom(() -> cache.provide(content), errors));
+        } catch (IOException noCache) {
+            if (Cache.isChosen(cacheDir) || !PLATFORM.startsWith("linux")) {
+                throw noCache;
+            }
+            Path folder = Path.of(System.getProperty("java.io.tmpdir"));
+            try {
+                return startFrom(() -> UnlinkedFile.provide(folder, content()), errors);
+            } catch (IOException e) {
+                throw new IOException(noCache.getMessage() + "; a file without a name in " + folder + " ("
+                        + Cache.reason(e) + ")", e);
+            }
+        }
     }
 
     /** Returns the message for a program that is of no use. */
@@ -108,8 +127,8 @@ public final class Program {
         return new ProcessBuilder(whole).redirectError(errors).start();
     }
 
-    private static Process startIn(Cache cache, Cache.Content content, Redirect errors) throws IOException {
-        Path file = cache.provide(content);
+    private static Process startFrom(Unpacker unpacker, Redirect errors) throws IOException {
+        Path file = unpacker.provide();
         long end = System.nanoTime() + LONGEST_BUSY.toNanos();
         while (true) {
             try {
@@ -125,16 +144,19 @@ public final class Program {
                 TimeUnit.NANOSECONDS.sleep(nanos);
                 return true;
             });
-            file = cache.provide(content);
+            file = unpacker.provide();
+        }
+    }
+
+    private static Cache.Content content() throws IOException {
+        try (InputStream hash = open(RESOURCE + ".sha256")) {
+            return new Cache.Content(RESOURCE.substring(RESOURCE.lastIndexOf('/') + 1),
+                    new String(hash.readAllBytes(), US_ASCII).strip(), () -> open(RESOURCE));
         }
     }
 
     private static <T> T inFirstCache(Path cacheDir, Use<T> use) throws IOException {
-        Cache.Content content;
-        try (InputStream hash = open(RESOURCE + ".sha256")) {
-            content = new Cache.Content(RESOURCE.substring(RESOURCE.lastIndexOf('/') + 1),
-                    new String(hash.readAllBytes(), US_ASCII).strip(), () -> open(RESOURCE));
-        }
+        Cache.Content content = content();
         List<String> reasons = new ArrayList<>();
         for (Cache cache : Cache.candidates(cacheDir)) {
             try {
