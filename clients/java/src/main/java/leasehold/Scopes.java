@@ -1,7 +1,10 @@
 package leasehold;
 
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
+import java.util.Map;
+import java.util.WeakHashMap;
 import leasehold.internal.Fields;
 
 /**
@@ -9,8 +12,8 @@ import leasehold.internal.Fields;
  * {@code acquire} belongs to no thread, because any thread may release it.
  */
 final class Scopes {
-    /** An empty list may stay in a pooled thread, because it refers to no class of the client. */
-    private final ThreadLocal<List<Scope>> scopes = ThreadLocal.withInitial(ArrayList::new);
+    /** A {@code ThreadLocal} would let a pooled thread keep the class loader of an application that has ended. */
+    private final Map<Thread, List<Scope>> scopes = Collections.synchronizedMap(new WeakHashMap<>());
 
     /** A hold of this thread. A {@link FencedLock} counts its entries here. */
     static final class Scope {
@@ -59,14 +62,18 @@ final class Scopes {
 
     /** The scopes of this thread, the innermost last. */
     List<Scope> all() {
-        List<Scope> own = scopes.get();
+        List<Scope> own = ofThisThread();
         own.removeIf(scope -> scope.isBound && scope.hold.lease().hasEnded());
         return own;
     }
 
+    private List<Scope> ofThisThread() {
+        return scopes.computeIfAbsent(Thread.currentThread(), thread -> new ArrayList<>());
+    }
+
     Scope enter(Hold hold, LockOptions options) {
         Scope scope = new Scope(hold, options);
-        scopes.get().add(scope);
+        ofThisThread().add(scope);
         return scope;
     }
 
@@ -85,7 +92,7 @@ final class Scopes {
     }
 
     void leave(Scope scope) {
-        scopes.get().remove(scope);
+        ofThisThread().remove(scope);
     }
 
     /** Otherwise {@code if (lock.isHeldByCurrentThread()) lock.unlock()} would leave a lost hold in a pooled thread. */

@@ -8,6 +8,10 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import java.lang.ref.Reference;
+import java.lang.ref.WeakReference;
+import java.net.URL;
+import java.net.URLClassLoader;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -15,9 +19,11 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.Callable;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import leasehold.shedlock.LeaseholdLockProvider;
 import leasehold.spring.LeaseholdLockRegistry;
 import net.javacrumbs.shedlock.core.DefaultLockingTaskExecutor;
@@ -225,5 +231,59 @@ class AdaptersTest {
 
     private static LockConfiguration task(Duration atMost, Duration atLeast) {
         return new LockConfiguration(Instant.now(), "task", atMost, atLeast);
+    }
+
+    /** Leaves a lock without its unlock, and lets another thread end a task. */
+    public static final class Application implements Callable<Void> {
+        private static final Leasehold CLIENT = Leasehold.builder().store("memory:")
+                .responseTimeout(Duration.ofMinutes(1)).open();
+
+        @Override
+        public Void call() throws InterruptedException {
+            try (CLIENT) {
+                CLIENT.lock("left").lock();
+                CLIENT.lock("left").hold().release();
+                SimpleLock task = new LeaseholdLockProvider(CLIENT).lock(
+                        new LockConfiguration(Instant.now(), "task", Duration.ofHours(1), Duration.ZERO)).orElseThrow();
+                Thread other = new Thread(task::unlock);
+                other.start();
+                other.join();
+            }
+            return null;
+        }
+    }
+
+    @Test
+    void noThreadKeepsTheLoaderOfAClosedClient() throws Exception {
+        assertEquals(0, site.end(site.start(Site.java("-cp", System.getProperty("java.class.path"),
+                Container.class.getName()))));
+    }
+
+    /** Its thread outlives the application, as the threads of Tomcat do. */
+    static final class Container {
+        public static void main(String[] arguments) throws Exception {
+            // On Java 17, a new reaper thread would keep the loader of its creator (JDK-8279488).
+            new ProcessBuilder("true").start().waitFor();
+            Site.until("a reaper is idle", () -> Thread.getAllStackTraces().keySet().stream().anyMatch(thread ->
+                    thread.getName().startsWith("process reaper") && thread.getState() == Thread.State.TIMED_WAITING));
+            Reference<ClassLoader> loader = deploy();
+            Site.until("the class loader is collected", () -> {
+                System.gc();
+                return loader.refersTo(null);
+            });
+        }
+    }
+
+    private static Reference<ClassLoader> deploy() throws Exception {
+        URL[] path = Stream.of(Leasehold.class, Site.class, SimpleLock.class)
+                .map(type -> type.getProtectionDomain().getCodeSource().getLocation()).toArray(URL[]::new);
+        ClassLoader usual = Thread.currentThread().getContextClassLoader();
+        try (URLClassLoader loader = new URLClassLoader(path, null)) {
+            Thread.currentThread().setContextClassLoader(loader);
+            ((Callable<?>) loader.loadClass(Application.class.getName()).getConstructor().newInstance()).call();
+            return new WeakReference<>(loader);
+        } finally {
+            Thread.currentThread().setContextClassLoader(usual);
+        }
     }
 }

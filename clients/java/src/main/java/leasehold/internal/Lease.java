@@ -25,6 +25,7 @@ public final class Lease {
     private boolean hasEnded;
     private boolean isRecalled;
     private boolean mayBeKnown;
+    /** Null after the loss or the end, because the thread is the weak key of a map that has this lease. */
     private Thread owner;
 
     public Lease(long number, long fence, boolean isRun, Supplier<Moment> clock,
@@ -97,6 +98,7 @@ public final class Lease {
     public synchronized void lose(String why) {
         if (whyLost == null && !hasEnded) {
             whyLost = why;
+            owner = null;
             listeners.forEach(signal);
             listeners.clear();
         }
@@ -143,6 +145,7 @@ public final class Lease {
         left();
         boolean isFirst = !hasEnded;
         hasEnded = true;
+        owner = null;
         listeners.clear();
         return isFirst;
     }

@@ -2,10 +2,13 @@ package leasehold.shedlock;
 
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.WeakHashMap;
 import leasehold.Hold;
 import leasehold.Leasehold;
 import leasehold.LockOptions;
@@ -27,7 +30,8 @@ import net.javacrumbs.shedlock.core.SimpleLock;
 public final class LeaseholdLockProvider implements LockProvider {
     /** The loss comes a twentieth of the TTL before {@code maxHold}, and a task must have all of its time. */
     private static final Duration MARGIN = Duration.ofSeconds(2);
-    private static final ThreadLocal<List<TaskLock>> LOCKS = ThreadLocal.withInitial(ArrayList::new);
+    /** A {@code ThreadLocal} would let a pooled thread keep the class loader of an application that has ended. */
+    private static final Map<Thread, List<TaskLock>> LOCKS = Collections.synchronizedMap(new WeakHashMap<>());
 
     private final Leasehold client;
     private final boolean keepsAlive;
@@ -105,7 +109,7 @@ public final class LeaseholdLockProvider implements LockProvider {
 
     /** Another thread may unlock, so each thread removes its own closed locks. */
     private static List<TaskLock> openLocks() {
-        List<TaskLock> locks = LOCKS.get();
+        List<TaskLock> locks = LOCKS.computeIfAbsent(Thread.currentThread(), thread -> new ArrayList<>());
         locks.removeIf(lock -> lock.isUnlocked);
         return locks;
     }
@@ -125,7 +129,7 @@ public final class LeaseholdLockProvider implements LockProvider {
         public void unlock() {
             isUnlocked = true;
             if (openLocks().isEmpty()) {
-                LOCKS.remove();
+                LOCKS.remove(Thread.currentThread());
             }
             if (hasFailed) {
                 run.fail();
