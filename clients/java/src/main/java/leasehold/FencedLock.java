@@ -1,6 +1,8 @@
 package leasehold;
 
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.Lock;
@@ -103,19 +105,36 @@ public final class FencedLock implements Lock {
     }
 
     private <E extends Exception> void enter(LockOptions timed, Connection.Waiter<E> waiter) throws E {
+        enterAll(connection, List.of(this), timed, waiter);
+    }
+
+    /** Enters locks with different keys, all or none. One request takes the keys that this thread lacks. */
+    static <E extends Exception> void enterAll(Connection connection, List<FencedLock> locks, LockOptions options,
+            Connection.Waiter<E> waiter) throws E {
         connection.scopes().forgetKnownLosses();
-        Scopes.Scope scope = scope();
-        if (scope == null) {
-            Hold hold = connection.acquire(key, timed, waiter);
-            hold.lease().belongTo(Thread.currentThread());
-            scope = connection.scopes().enter(hold, options);
-        } else if (scope.options().covers(options)) {
-            scope.hold().check();
-        } else {
-            throw new NotAcquiredException("nested", "the lock on \"" + key + "\" is nested: a reader cannot become a"
-                    + " writer, and a holder of slots cannot take more. Unlock it first");
+        List<Scopes.Scope> scopes = new ArrayList<>();
+        List<String> keys = new ArrayList<>();
+        for (FencedLock lock : locks) {
+            Scopes.Scope scope = lock.scope();
+            if (scope == null) {
+                keys.add(lock.key);
+            } else if (scope.options().covers(options)) {
+                scope.hold().check();
+                scopes.add(scope);
+            } else {
+                throw new NotAcquiredException("nested", "the lock on \"" + lock.key + "\" is nested: a reader cannot"
+                        + " become a writer, and a holder of slots cannot take more. Unlock it first");
+            }
         }
-        scope.count(options.isExclusive(), 1);
+        if (!keys.isEmpty()) {
+            Fields request = keys.size() == 1 ? Fields.op("acquire", keys.get(0))
+                    : Fields.op("acquire_all").with("keys", keys);
+            for (Hold hold : connection.lock(request, keys, options, Hold::new, waiter)) {
+                hold.lease().belongTo(Thread.currentThread());
+                scopes.add(connection.scopes().enter(hold, options));
+            }
+        }
+        scopes.forEach(scope -> scope.count(options.isExclusive(), 1));
     }
 
     private Scopes.Scope scope() {

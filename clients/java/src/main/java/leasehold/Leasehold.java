@@ -232,6 +232,14 @@ public final class Leasehold implements AutoCloseable {
         return new FencedLock(connection, Objects.requireNonNull(key, "key"), options);
     }
 
+    /** As {@link #acquireAll}, but re-entrant. Returns one lock for each different key. Unlock each of them. */
+    public List<FencedLock> lockAll(Collection<String> keys, LockOptions options) throws InterruptedException {
+        Threads.checkInterrupt();
+        List<FencedLock> locks = keys.stream().distinct().map(key -> lock(key, options)).toList();
+        FencedLock.enterAll(connection, locks, options, Call::get);
+        return locks;
+    }
+
     /** Returns the locks for the readers and the writer of a key. Both are a {@link FencedLock}. */
     public ReadWriteLock readWriteLock(String key) {
         return new ReadersAndWriter(lock(key, LockOptions.defaults().shared()), lock(key));

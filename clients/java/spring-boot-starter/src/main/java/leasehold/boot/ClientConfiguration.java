@@ -2,9 +2,19 @@ package leasehold.boot;
 
 import java.nio.file.Path;
 import leasehold.Leasehold;
+import org.apache.commons.logging.LogFactory;
+import org.springframework.aot.hint.RuntimeHints;
+import org.springframework.aot.hint.RuntimeHintsRegistrar;
 import org.springframework.beans.factory.config.BeanDefinition;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
+import org.springframework.boot.context.properties.bind.BindException;
+import org.springframework.boot.context.properties.bind.BindHandler;
+import org.springframework.boot.context.properties.bind.Bindable;
 import org.springframework.boot.context.properties.bind.Binder;
+import org.springframework.boot.context.properties.bind.UnboundConfigurationPropertiesException;
+import org.springframework.boot.context.properties.bind.handler.NoUnboundElementsBindHandler;
+import org.springframework.boot.context.properties.source.ConfigurationProperty;
+import org.springframework.boot.context.properties.source.UnboundElementsSourceFilter;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Lazy;
@@ -15,6 +25,9 @@ import org.springframework.util.StringUtils;
 /** The client, and the order of its shutdown. */
 @Configuration(proxyBeanMethods = false)
 class ClientConfiguration {
+    /** These names stay unbound only if another source, such as a profile, replaces them. */
+    private static final String OVERRIDDEN_DEMAND = "leasehold\\.demand(\\[\\d+])?";
+
     @Bean
     @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
     static ShutdownOrder leaseholdShutdownOrder(Environment environment) {
@@ -26,7 +39,8 @@ class ClientConfiguration {
     @Bean
     @Lazy(false)
     @ConditionalOnMissingBean
-    Leasehold leasehold(LeaseholdProperties properties) {
+    Leasehold leasehold(LeaseholdProperties properties, Environment environment) {
+        reportUnbound(environment);
         // The default store of the client is a file of this machine, so each replica would lock only for itself.
         if (!StringUtils.hasText(properties.store())) {
             throw new IllegalStateException("the property leasehold.store is not set, and locks need a store that all"
@@ -49,5 +63,36 @@ class ClientConfiguration {
             builder.cacheDir(Path.of(properties.cacheDir()));
         }
         return builder.open();
+    }
+
+    /** An application may keep properties of its own below the prefix, so only a dropped demand stops the start. */
+    private static void reportUnbound(Environment environment) {
+        try {
+            Binder.get(environment).bind("leasehold", Bindable.of(LeaseholdProperties.class),
+                    new NoUnboundElementsBindHandler(BindHandler.DEFAULT, new UnboundElementsSourceFilter()));
+        } catch (BindException e) {
+            if (!(e.getCause() instanceof UnboundConfigurationPropertiesException unbound)) {
+                throw e;
+            }
+            for (ConfigurationProperty property : unbound.getUnboundProperties()) {
+                String name = property.getName().toString();
+                if (!name.startsWith("leasehold.demand")) {
+                    LogFactory.getLog(LeaseholdProperties.class).warn("The starter ignores the property " + name
+                            + "; check its name, and give it a single value");
+                } else if (!name.matches(OVERRIDDEN_DEMAND)) {
+                    throw new IllegalStateException("the property " + name + " would be ignored; set leasehold.demand"
+                            + " to a text or a list, such as survives-failover");
+                }
+            }
+        }
+    }
+
+    /** Keeps the packaged program and its SHA-256 in a native image. */
+    static final class ProgramHints implements RuntimeHintsRegistrar {
+        /** The pattern has all platforms, because a build on macOS may make an image for Linux. */
+        @Override
+        public void registerHints(RuntimeHints hints, ClassLoader loader) {
+            hints.resources().registerPattern("META-INF/leasehold/*/*");
+        }
     }
 }

@@ -2,19 +2,28 @@ package leasehold.boot;
 
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.List;
 import leasehold.Hold;
 import org.aopalliance.intercept.Joinpoint;
 
 /** The hold of the {@link Locked} or {@link OncePerPeriod} method that runs in this thread. */
 public final class CurrentHold {
-    private static final ThreadLocal<Deque<Hold>> HOLDS = new ThreadLocal<>();
+    private static final ThreadLocal<Deque<List<Hold>>> HOLDS = new ThreadLocal<>();
 
     private CurrentHold() {
     }
 
-    /** The hold of the innermost such method, with its fencing token and the signal of its loss. Do not release it. */
+    /**
+     * The hold of the innermost such method, with its fencing token and the signal of its loss. Do not release it. If
+     * the method has several keys, this is the hold of the first key.
+     */
     public static Hold get() {
-        Deque<Hold> holds = HOLDS.get();
+        return all().get(0);
+    }
+
+    /** The holds of the innermost such method, in the order of its keys. Each key has its own fencing token. */
+    public static List<Hold> all() {
+        Deque<List<Hold>> holds = HOLDS.get();
         if (holds == null) {
             throw new IllegalStateException("this thread runs no @Locked or @OncePerPeriod method; call such a method"
                     + " on its bean, and not through `this`");
@@ -24,18 +33,18 @@ public final class CurrentHold {
 
     /** Throws if a hold of this thread's methods is lost. */
     static void checkAll() {
-        Deque<Hold> holds = HOLDS.get();
+        Deque<List<Hold>> holds = HOLDS.get();
         if (holds != null) {
-            holds.forEach(Hold::check);
+            holds.forEach(ofMethod -> ofMethod.forEach(Hold::check));
         }
     }
 
-    static Object proceedUnder(Hold hold, Joinpoint call) throws Throwable {
+    static Object proceedUnder(List<Hold> ofMethod, Joinpoint call) throws Throwable {
         if (HOLDS.get() == null) {
             HOLDS.set(new ArrayDeque<>());
         }
-        Deque<Hold> holds = HOLDS.get();
-        holds.push(hold);
+        Deque<List<Hold>> holds = HOLDS.get();
+        holds.push(ofMethod);
         try {
             return call.proceed();
         } finally {

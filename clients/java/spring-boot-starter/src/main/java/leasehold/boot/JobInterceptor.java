@@ -2,6 +2,7 @@ package leasehold.boot;
 
 import java.lang.reflect.Method;
 import java.lang.reflect.UndeclaredThrowableException;
+import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
 import leasehold.Hold;
 import leasehold.LeaseholdException;
@@ -40,11 +41,11 @@ final class JobInterceptor extends Interceptor {
         } catch (InterruptedException e) {
             throw forCaller(e, method, plan.key());
         } catch (LeaseholdException e) {
-            // The instance whose run has failed reports the failure.
+            // The call whose run has failed throws. A retry around that call ends here, so this must not be silent.
             if (hasBegun.get() || !e.problem().equals("job-failed")) {
                 throw e;
             }
-            LOG.debug(e.getMessage());
+            LOG.warn(e.getMessage());
             outcome = "skipped";
         } finally {
             meters().record(Meters.JOB, method, outcome != null ? outcome : hasBegun.get() ? "failed" : "error", start);
@@ -55,7 +56,7 @@ final class JobInterceptor extends Interceptor {
     /** A retry needs a copy of the invocation, or it would pass over the inner advice. */
     private static void proceed(Hold hold, MethodInvocation call) throws Exception {
         try {
-            CurrentHold.proceedUnder(hold, ((ProxyMethodInvocation) call).invocableClone());
+            CurrentHold.proceedUnder(List.of(hold), ((ProxyMethodInvocation) call).invocableClone());
         } catch (Exception | Error e) {
             throw e;
         } catch (Throwable e) {

@@ -6,8 +6,12 @@ import java.util.Arrays;
 import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.context.expression.BeanFactoryResolver;
 import org.springframework.context.expression.MethodBasedEvaluationContext;
@@ -21,12 +25,15 @@ import org.springframework.expression.common.CompositeStringExpression;
 import org.springframework.expression.common.LiteralExpression;
 import org.springframework.expression.spel.ExpressionState;
 import org.springframework.expression.spel.SpelNode;
+import org.springframework.expression.spel.ast.Elvis;
 import org.springframework.expression.spel.ast.OpPlus;
 import org.springframework.expression.spel.ast.StringLiteral;
+import org.springframework.expression.spel.ast.Ternary;
 import org.springframework.expression.spel.ast.VariableReference;
 import org.springframework.expression.spel.standard.SpelExpression;
 import org.springframework.expression.spel.standard.SpelExpressionParser;
 import org.springframework.util.ClassUtils;
+import org.springframework.util.ObjectUtils;
 
 /**
  * The key of a {@link Locked} method. SpEL turns an unknown variable into null, and null into the text "null". Two
@@ -35,12 +42,9 @@ import org.springframework.util.ClassUtils;
 final class Key {
     private static final SpelExpressionParser PARSER = new SpelExpressionParser();
     private static final ParameterNameDiscoverer NAMES = new DefaultParameterNameDiscoverer();
-    private static final ClassValue<Boolean> HAS_OWN_TEXT = new ClassValue<>() {
-        @Override
-        protected Boolean computeValue(Class<?> type) {
-            return ClassUtils.getMethod(type, "toString").getDeclaringClass() != Object.class;
-        }
-    };
+    /** The text of {@link Object#toString} for an array, for a lambda, or for what may be the name of a class. */
+    private static final Pattern IDENTITY = Pattern.compile("(?U)(?:\\[[ZBCSIJFD]|\\[L[\\w.$]++;|\\$\\$Lambda[\\w$/]*+"
+            + "|(?<![\\w.$])(?=[\\w.$]*\\p{Lu})(?<class>[\\w.$]++))@[0-9a-f]{4,8}(?![0-9a-f])");
 
     private final Method method;
     private final String source;
@@ -66,42 +70,92 @@ final class Key {
         }
     }
 
-    /** Returns the key of one call. */
-    String of(Object bean, Object[] arguments, BeanFactory beans) {
-        var context = new MethodBasedEvaluationContext(bean, method, arguments, NAMES);
-        context.setBeanResolver(new BeanFactoryResolver(beans));
-        StringBuilder key = new StringBuilder();
-        for (Object part : parts) {
-            key.append(part instanceof SpelNode node ? textOf(node, new ExpressionState(context)) : part);
-        }
-        if (key.toString().isBlank()) {
-            throw new IllegalArgumentException(refusal("it is empty"));
-        }
-        return key.toString();
+    boolean isAlways(String key) {
+        return parts.equals(List.of(key));
     }
 
-    private String textOf(SpelNode node, ExpressionState state) {
-        Object value;
+    /** Returns the keys of one call: one key, or one for each element of a collection. */
+    List<String> of(Object bean, Object[] arguments, BeanFactory beans) {
+        var context = new MethodBasedEvaluationContext(bean, method, arguments, NAMES);
+        context.setBeanResolver(new BeanFactoryResolver(beans));
+        List<String> keys = List.of("");
+        for (Object part : parts) {
+            List<String> texts = part instanceof SpelNode node ? evaluate(node, new ExpressionState(context))
+                    : List.of((String) part);
+            keys = keys.stream().flatMap(start -> texts.stream().map(start::concat)).toList();
+        }
+        if (keys.stream().anyMatch(String::isBlank)) {
+            throw new IllegalArgumentException(refusal("it is empty"));
+        }
+        return keys;
+    }
+
+    private List<String> evaluate(SpelNode node, ExpressionState state) {
         try {
-            value = node.getValue(state);
+            checkOperands(node, state);
+            return textsOf(node.toStringAST(), node.getValue(state));
         } catch (ExpressionException e) {
             throw new IllegalArgumentException(refusal(e.getMessage()), e);
         }
-        if (value == null) {
-            throw new IllegalArgumentException(refusal(node.toStringAST() + " is null"));
-        }
-        checkText(node, value);
-        return value.toString();
     }
 
-    private void checkText(SpelNode node, Object value) {
-        if (!HAS_OWN_TEXT.get(value.getClass())) {
-            throw new IllegalArgumentException(refusal(node.toStringAST() + " has a " + value.getClass().getSimpleName()
-                    + " without `toString`, so equal things would have different keys; use its id"));
+    /** In {@code #prefix + #id}, SpEL itself makes one text of null or of a collection. */
+    private void checkOperands(SpelNode node, ExpressionState state) {
+        if (node instanceof Ternary && node.getChild(0).getValue(state) instanceof Boolean isFirst) {
+            checkOperands(node.getChild(isFirst ? 1 : 2), state);
+        } else if (node instanceof Elvis) {
+            Object first = node.getChild(0).getValue(state);
+            checkOperands(node.getChild(first == null || first.equals("") ? 1 : 0), state);
         }
-        if (value instanceof Collection<?> all) {
-            all.stream().filter(Objects::nonNull).forEach(each -> checkText(node, each));
+        for (int i = 0; node instanceof OpPlus && i < node.getChildCount(); i++) {
+            SpelNode operand = node.getChild(i);
+            checkOperands(operand, state);
+            textOf(operand.toStringAST(), operand.getValue(state));
         }
+    }
+
+    private List<String> textsOf(String name, Object value) {
+        if (isSeveral(value)) {
+            return Arrays.stream(value instanceof Collection<?> all ? all.toArray() : ObjectUtils.toObjectArray(value))
+                    .flatMap(each -> textsOf("an element of " + name, each).stream()).toList();
+        }
+        return List.of(textOf(name, value));
+    }
+
+    private String textOf(String name, Object value) {
+        if (value == null) {
+            throw new IllegalArgumentException(refusal(name + " is null"));
+        }
+        Object content = value instanceof Optional<?> optional ? optional.orElse(null) : value;
+        if (isSeveral(content) || content instanceof Map) {
+            throw new IllegalArgumentException(refusal(name + " has several values, which would become one key; give a"
+                    + " collection as a part of its own, as in orders/#{#ids} or orders/#{#map.keySet()}"));
+        }
+        String text = value.toString();
+        // A text that the expression only reads is data, whatever it looks like. Calls and operators have brackets.
+        boolean isData = value instanceof CharSequence && !name.contains("(");
+        if (!isData && hasIdentity(value, text)) {
+            throw new IllegalArgumentException(refusal(name + " is or contains an object without `toString`, so equal"
+                    + " things would have different keys; use its id"));
+        }
+        return text;
+    }
+
+    /** Bytes and characters are one value, such as a hash. */
+    private static boolean isSeveral(Object value) {
+        return value instanceof Collection
+                || ObjectUtils.isArray(value) && !(value instanceof byte[] || value instanceof char[]);
+    }
+
+    /** Only the text shows what a record, an {@code Optional} or a generated {@code toString} has included. */
+    private boolean hasIdentity(Object value, String text) {
+        for (Matcher found = IDENTITY.matcher(text); found.find();) {
+            String name = found.group("class");
+            if (name == null || ClassUtils.isPresent(name, method.getDeclaringClass().getClassLoader())) {
+                return true;
+            }
+        }
+        return text.startsWith(value.getClass().getName() + "@");
     }
 
     private String refusal(String why) {

@@ -1,7 +1,9 @@
 package leasehold.boot;
 
 import java.time.Duration;
+import java.util.List;
 import org.springframework.boot.context.properties.ConfigurationProperties;
+import org.springframework.boot.context.properties.bind.ConstructorBinding;
 import org.springframework.boot.context.properties.bind.DefaultValue;
 
 /**
@@ -22,8 +24,17 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  */
 @ConfigurationProperties("leasehold")
 public record LeaseholdProperties(String store, String demand, boolean history, Duration linger,
-        Duration responseTimeout, String program, String cacheDir, @DefaultValue("") String registryPrefix,
-        @DefaultValue("3s") Duration healthTimeout, @DefaultValue("3s") Duration shutdownTimeout) {
+        Duration responseTimeout, String program, String cacheDir, String registryPrefix, Duration healthTimeout,
+        Duration shutdownTimeout) {
+    /** Spring binds both a text and a list of YAML to a {@code List}. For a {@code String}, it would drop the list. */
+    @ConstructorBinding
+    LeaseholdProperties(String store, List<String> demand, boolean history, Duration linger, Duration responseTimeout,
+            String program, String cacheDir, @DefaultValue("") String registryPrefix,
+            @DefaultValue("3s") Duration healthTimeout, @DefaultValue("3s") Duration shutdownTimeout) {
+        this(store, demand == null ? null : String.join(",", demand), history, linger, responseTimeout, program,
+                cacheDir, registryPrefix, healthTimeout, shutdownTimeout);
+    }
+
     /** Leaves out the URL of the store, which may have a password. */
     @Override
     public String toString() {

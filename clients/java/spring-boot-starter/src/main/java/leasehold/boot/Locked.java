@@ -20,9 +20,12 @@ public @interface Locked {
     /**
      * The key: a plain text such as {@code reports}, a template such as <code>orders/#{#order.id}</code>, or SpEL such
      * as {@code 'orders/' + #order.id}. It is SpEL if it contains {@code #} or {@code (}, or begins with {@code '} or
-     * {@code @}.
+     * {@code @}. A collection or an array gives one key for each element, as in <code>orders/#{#ids}</code>.
      */
-    String key();
+    String key() default "";
+
+    /** Several keys in place of {@link #key}, each in one of its forms. The call takes all of them or none. */
+    String[] keys() default {};
 
     /** The longest wait, or {@code forever}. After it, the call throws a {@link leasehold.NotAcquiredException}. */
     String waitAtMost() default "30s";

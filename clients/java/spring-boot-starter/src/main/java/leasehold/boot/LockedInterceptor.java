@@ -1,8 +1,10 @@
 package leasehold.boot;
 
 import java.lang.reflect.Method;
+import java.util.List;
 import leasehold.FencedLock;
 import leasehold.Hold;
+import leasehold.LockOptions;
 import leasehold.LostException;
 import leasehold.NotAcquiredException;
 import org.aopalliance.intercept.MethodInvocation;
@@ -31,22 +33,28 @@ final class LockedInterceptor extends Interceptor {
     @Override
     Object invoke(MethodInvocation call, Method method) throws Throwable {
         Plans.Lock plan = plans.lock(method);
-        String key = plan.key().of(call.getThis(), call.getArguments(), beans);
-        FencedLock lock = client().lock(key, plan.options());
-        if (HAS_HIBERNATE && lock.getHoldCount() == 0) {
+        List<String> keys = plan.keys().stream()
+                .flatMap(key -> key.of(call.getThis(), call.getArguments(), beans).stream()).toList();
+        if (keys.isEmpty()) {
+            throw new IllegalArgumentException(Plans.nameOf(method) + " is not called, because the collection of its"
+                    + " @Locked keys is empty; skip the call if there is nothing to lock");
+        }
+        if (HAS_HIBERNATE && keys.stream().anyMatch(key -> client().lock(key, plan.options()).getHoldCount() == 0)) {
             CachedEntities.refuse(method);
         }
-        acquire(lock, method, key);
+        List<FencedLock> locks = acquire(keys, plan.options(), method);
         long start = System.nanoTime();
-        Hold hold = lock.hold();
-        Runnable release = () -> release(lock, method, start);
+        List<Hold> holds = locks.stream().map(FencedLock::hold).toList();
+        Runnable release = () -> release(locks, method, start);
         boolean isLeftToTransaction = false;
         Object result;
         try {
-            isLeftToTransaction = HAS_TRANSACTIONS && Transactions.releaseAfterCompletion(hold, release);
-            result = CurrentHold.proceedUnder(hold, call);
+            isLeftToTransaction = HAS_TRANSACTIONS && Transactions.releaseAfterCompletion(holds, release);
+            // A key that the thread had already may have been lost during the wait for the others.
+            holds.forEach(Hold::check);
+            result = CurrentHold.proceedUnder(holds, call);
             Results.checkFinished(method, result);
-            hold.check();
+            holds.forEach(Hold::check);
         } catch (Throwable failure) {
             if (!isLeftToTransaction) {
                 releaseAfter(failure, release);
@@ -63,31 +71,38 @@ final class LockedInterceptor extends Interceptor {
         return ClassUtils.isPresent(className, LockedInterceptor.class.getClassLoader());
     }
 
-    private void acquire(FencedLock lock, Method method, String key) throws Exception {
+    private List<FencedLock> acquire(List<String> keys, LockOptions options, Method method) throws Exception {
         Meters meters = meters();
         long start = System.nanoTime();
         String outcome = "error";
         try {
-            lock.lockInterruptibly();
+            List<FencedLock> locks = client().lockAll(keys, options);
             outcome = "acquired";
+            return locks;
         } catch (NotAcquiredException e) {
             outcome = "refused";
             throw e;
         } catch (InterruptedException e) {
-            throw forCaller(e, method, key);
+            throw forCaller(e, method, String.join(", ", keys));
         } finally {
             meters.record(Meters.WAIT, method, outcome, start);
         }
     }
 
-    private void release(FencedLock lock, Method method, long start) {
-        String outcome = "lost";
-        try {
-            boolean wasHeld = lock.hold().isHeld();
-            lock.unlock();
-            outcome = wasHeld ? "released" : outcome;
-        } finally {
-            meters().record(Meters.HELD, method, outcome, start);
+    private void release(List<FencedLock> locks, Method method, long start) {
+        boolean wereHeld = true;
+        RuntimeException failure = null;
+        for (FencedLock lock : locks) {
+            try {
+                wereHeld &= lock.hold().isHeld();
+                lock.unlock();
+            } catch (RuntimeException e) {
+                failure = failure == null ? e : failure;
+            }
+        }
+        meters().record(Meters.HELD, method, wereHeld && failure == null ? "released" : "lost", start);
+        if (failure != null) {
+            throw failure;
         }
     }
 

@@ -1,11 +1,22 @@
 package leasehold.boot;
 
 import java.lang.reflect.Method;
+import java.lang.reflect.Modifier;
+import java.lang.reflect.Type;
 import java.util.Arrays;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
+import java.util.function.Supplier;
+import org.springframework.core.ResolvableType;
 import org.springframework.core.annotation.AnnotatedElementUtils;
+import org.springframework.http.HttpEntity;
 import org.springframework.scheduling.annotation.Async;
+import org.springframework.util.ClassUtils;
+import org.springframework.util.ReflectionUtils;
 
 /** Refuses the results whose work goes on after the method has returned, and so after the release of its lock. */
 final class Results {
@@ -18,7 +29,11 @@ final class Results {
             "io.smallrye.mutiny.Uni", "org.springframework.web.context.request.async.DeferredResult",
             "org.springframework.web.context.request.async.WebAsyncTask",
             "org.springframework.web.servlet.mvc.method.annotation.ResponseBodyEmitter",
-            "org.springframework.web.servlet.mvc.method.annotation.StreamingResponseBody");
+            "org.springframework.web.servlet.mvc.method.annotation.StreamingResponseBody",
+            "org.springframework.web.servlet.function.AsyncServerResponse", "java.util.stream.BaseStream",
+            "java.util.Iterator", "java.util.Spliterator", "kotlin.sequences.Sequence");
+    private static final boolean HAS_WEB = ClassUtils.isPresent("org.springframework.http.HttpEntity",
+            Results.class.getClassLoader());
     private static final ClassValue<Boolean> IS_ASYNCHRONOUS = new ClassValue<>() {
         @Override
         protected Boolean computeValue(Class<?> type) {
@@ -26,7 +41,8 @@ final class Results {
                     || Arrays.stream(type.getInterfaces()).anyMatch(this::get);
         }
     };
-    private static final String CURE = ", so its work would go on without the lock; do the work in a blocking method";
+    private static final String CURE = ", so its work would go on without the lock; do the work in a blocking method,"
+            + " and return a finished value such as a List";
 
     private Results() {
     }
@@ -41,17 +57,48 @@ final class Results {
         boolean isAsync = Future.class.isAssignableFrom(method.getReturnType())
                 && (AnnotatedElementUtils.hasAnnotation(method, Async.class)
                 || AnnotatedElementUtils.hasAnnotation(method.getDeclaringClass(), Async.class));
-        if (!isAsync && IS_ASYNCHRONOUS.get(method.getReturnType())) {
-            throw new IllegalArgumentException("it returns a " + method.getReturnType().getSimpleName() + CURE);
+        ResolvableType result = ResolvableType.forMethodReturnType(method);
+        checkType(isAsync ? result.as(Future.class).getGeneric() : result, new HashSet<>());
+    }
+
+    /** {@code seen} ends the search in a record that contains itself. */
+    private static void checkType(ResolvableType type, Set<Type> seen) {
+        Class<?> raw = type.toClass();
+        // An ordinary value may implement one of these two interfaces.
+        if (IS_ASYNCHRONOUS.get(raw) || raw == Supplier.class || raw == Runnable.class) {
+            throw new IllegalArgumentException("it returns a " + raw.getSimpleName() + CURE);
+        }
+        if (!seen.add(type.getType())) {
+            return;
+        }
+        if (raw.isArray()) {
+            checkType(type.getComponentType(), seen);
+        } else if (raw.isRecord()) {
+            ReflectionUtils.doWithFields(raw, field -> checkType(ResolvableType.forField(field, type), seen),
+                    field -> !Modifier.isStatic(field.getModifiers()));
+        } else if (raw == Optional.class || Iterable.class.isAssignableFrom(raw) || Map.class.isAssignableFrom(raw)
+                || HAS_WEB && HttpEntity.class.isAssignableFrom(raw)) {
+            Arrays.stream(type.getGenerics()).forEach(content -> checkType(content, seen));
         }
     }
 
     /** The declared type may be as general as {@code Object}. */
     static void checkFinished(Method method, Object result) {
-        if (result instanceof Future<?> future ? !future.isDone()
-                : result != null && IS_ASYNCHRONOUS.get(result.getClass())) {
+        if (result instanceof Future<?> future ? !future.isDone() : result != null && isDeferred(result)) {
             throw new IllegalStateException("the @Locked method " + Plans.nameOf(method) + " returned an unfinished "
-                    + result.getClass().getSimpleName() + CURE);
+                    + result.getClass().getName() + CURE);
         }
+        if (result instanceof Optional<?> optional) {
+            checkFinished(method, optional.orElse(null));
+        } else if (result instanceof CompletableFuture<?> done && !done.isCompletedExceptionally()) {
+            checkFinished(method, done.join());
+        } else if (HAS_WEB && result instanceof HttpEntity<?> entity) {
+            checkFinished(method, entity.getBody());
+        }
+    }
+
+    private static boolean isDeferred(Object result) {
+        return IS_ASYNCHRONOUS.get(result.getClass()) || ClassUtils.isLambdaClass(result.getClass())
+                && (result instanceof Iterable || result instanceof Supplier || result instanceof Runnable);
     }
 }

@@ -1,5 +1,6 @@
 package leasehold.boot;
 
+import java.util.List;
 import leasehold.Hold;
 import leasehold.LostException;
 import org.springframework.beans.factory.config.BeanPostProcessor;
@@ -14,7 +15,7 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 /** Lets no transaction commit under a lost lock. Only this class needs spring-tx. */
 final class Transactions implements BeanPostProcessor, PriorityOrdered, TransactionExecutionListener {
     /** Leaves the release to the transaction around the call. Returns false if there is none. */
-    static boolean releaseAfterCompletion(Hold hold, Runnable release) {
+    static boolean releaseAfterCompletion(List<Hold> holds, Runnable release) {
         if (!TransactionSynchronizationManager.isSynchronizationActive()
                 || !TransactionSynchronizationManager.isActualTransactionActive()) {
             return false;
@@ -22,7 +23,7 @@ final class Transactions implements BeanPostProcessor, PriorityOrdered, Transact
         TransactionSynchronizationManager.registerSynchronization(new TransactionSynchronization() {
             @Override
             public void beforeCommit(boolean isReadOnly) {
-                hold.check();
+                holds.forEach(Hold::check);
             }
 
             @Override

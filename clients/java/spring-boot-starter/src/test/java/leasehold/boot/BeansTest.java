@@ -7,16 +7,23 @@ import java.io.File;
 import java.net.URL;
 import java.net.URLClassLoader;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import leasehold.Leasehold;
+import leasehold.internal.Program;
 import leasehold.shedlock.LeaseholdLockProvider;
 import net.javacrumbs.shedlock.core.LockProvider;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.springframework.aot.hint.RuntimeHints;
+import org.springframework.aot.hint.RuntimeHintsRegistrar;
+import org.springframework.aot.hint.predicate.RuntimeHintsPredicates;
+import org.springframework.beans.factory.aot.AotServices;
 import org.springframework.boot.SpringBootVersion;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
@@ -72,6 +79,28 @@ class BeansTest {
     }
 
     @Test
+    void noFormOfADemandIsDropped(@TempDir Path folder) throws Exception {
+        Path yaml = Files.writeString(folder.resolve("list.yaml"), "leasehold.demand: [line, wakes]");
+        assertThat(site.start(List.of(), "spring.config.location=" + yaml, "leasehold.demand=overridden",
+                "leasehold.own-setting=1").getBean(LeaseholdProperties.class).demand()).isEqualTo("line,wakes");
+        for (String form : List.of("demand[0]=survives-crash", "demand.survives-crash=true", "demands=line")) {
+            assertThatThrownBy(() -> site.start(List.of(), "leasehold.store=memory:", "leasehold." + form))
+                    .hasStackTraceContaining(form.startsWith("demands") ? "would be ignored" : "survives-crash");
+        }
+    }
+
+    @Test
+    void theHintsOfAotHaveTheProgram() {
+        RuntimeHints hints = new RuntimeHints();
+        AotServices.factories().load(RuntimeHintsRegistrar.class).stream()
+                .filter(each -> each.getClass().getPackage() == Locked.class.getPackage())
+                .forEach(each -> each.registerHints(hints, getClass().getClassLoader()));
+        for (String resource : List.of(Program.RESOURCE, Program.RESOURCE + ".sha256")) {
+            assertThat(RuntimeHintsPredicates.resource().forResource(resource)).accepts(hints);
+        }
+    }
+
+    @Test
     void theAdaptersUseTheClient() throws Exception {
         ConfigurableApplicationContext context = site.start(List.of(), "leasehold.registry-prefix=orders/");
         assertThat(context.getBean(LockProvider.class)).isInstanceOf(LeaseholdLockProvider.class);
@@ -99,7 +128,9 @@ class BeansTest {
         }
         Thread thread = Thread.currentThread();
         ClassLoader usual = thread.getContextClassLoader();
-        try (var loader = new URLClassLoader(needed.toArray(URL[]::new), ClassLoader.getPlatformClassLoader())) {
+        // Closing the loader would close the jars that the JVM has cached, while other tests read them.
+        var loader = new URLClassLoader(needed.toArray(URL[]::new), ClassLoader.getPlatformClassLoader());
+        try {
             thread.setContextClassLoader(loader);
             Object application = loader.loadClass(Bare.class.getName()).getConstructor().newInstance();
             assertThat(((Callable<?>) application).call()).isEqualTo("bare");

@@ -5,10 +5,15 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.IOException;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import kotlin.coroutines.Continuation;
 import leasehold.Hold;
 import leasehold.LostException;
@@ -19,8 +24,10 @@ import org.springframework.aop.support.AopUtils;
 import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.core.Ordered;
 import org.springframework.core.env.StandardEnvironment;
+import org.springframework.http.ResponseEntity;
 import org.springframework.scheduling.annotation.Async;
 import org.springframework.scheduling.annotation.EnableAsync;
+import org.springframework.web.servlet.mvc.method.annotation.StreamingResponseBody;
 import reactor.core.publisher.Mono;
 
 /** {@link Locked} without transactions. */
@@ -29,6 +36,12 @@ class LockedTest {
     private final Site site = new Site();
 
     record Order(UUID id, String customer) {
+    }
+
+    record Box<T>(T content, List<Box<T>> others) {
+        Box(T content) {
+            this(content, List.of());
+        }
     }
 
     @EnableAsync
@@ -62,9 +75,29 @@ class LockedTest {
             return CurrentHold.get().key();
         }
 
+        @Locked(key = "reports")
+        public ResponseEntity<Box<String>> finished() {
+            return ResponseEntity.ok(new Box<>("done"));
+        }
+
         @Locked(key = "#p0")
         public String whole(Object key) {
             return CurrentHold.get().key();
+        }
+
+        @Locked(key = "#prefix == '' ? 'none' : #prefix + #id")
+        public String joined(String prefix, Object id) {
+            return CurrentHold.get().key();
+        }
+
+        @Locked(key = "orders/#{#ids}", waitAtMost = "0")
+        public <T> T each(Object ids, Supplier<T> work) {
+            return work.get();
+        }
+
+        @Locked(keys = {"orders/#{#from}", "'orders/' + #to"})
+        public List<Hold> both(int from, int to) {
+            return CurrentHold.all();
         }
 
         @Async
@@ -108,6 +141,19 @@ class LockedTest {
 
         @Locked(key = "a")
         abstract Object suspend(Continuation<String> continuation);
+
+        @Locked(key = "a")
+        abstract IntStream lazy();
+
+        @Locked(key = "a")
+        abstract ResponseEntity<StreamingResponseBody> download();
+
+        @Async
+        @Locked(key = "a")
+        abstract CompletableFuture<Optional<Box<Stream<String>>>> wrapped();
+
+        @Locked(key = "a", keys = "b")
+        abstract void ambiguous();
 
         @Locked(key = "a", ttl = "30")
         abstract void unitless();
@@ -187,6 +233,59 @@ class LockedTest {
     }
 
     @Test
+    void aCollectionLocksAllOfItsKeysOrNone() throws Exception {
+        Service service = site.start(Service.class);
+        Supplier<List<Integer>> held = () -> Stream.of(1, 2, 3).filter(id -> site.isHeld("orders/" + id)).toList();
+        for (Object ids : List.of(List.of(2, 1, 2), Set.of("1", "2"), new long[] {1, 2})) {
+            assertThat(service.each(ids, held)).containsExactly(1, 2);
+        }
+        assertThat(service.each(List.of(1, 2), () -> {
+            assertThat(service.both(3, 2)).extracting(Hold::key).containsExactly("orders/3", "orders/2");
+            return held.get();
+        })).containsExactly(1, 2);
+        Hold busy = site.other().acquire("orders/2");
+        assertThatThrownBy(() -> service.each(List.of(1, 2, 3), held)).isInstanceOf(NotAcquiredException.class);
+        busy.close();
+        assertThatThrownBy(() -> service.each(List.of(1, 2, 3), () -> site.other().breakLock("orders/2", "a test")))
+                .isInstanceOf(LostException.class);
+        assertThat(held.get()).isEmpty();
+        assertThatThrownBy(() -> service.each(List.of(), held)).hasMessageContaining("keys is empty");
+        assertThatThrownBy(() -> service.each(new String[1], held)).hasMessageContaining("element of #ids is null");
+        assertThatThrownBy(() -> service.each(Map.of(1, 2), held)).hasMessageContaining("several values");
+        assertThatThrownBy(() -> service.joined("a/", List.of(1, 2))).hasMessageContaining("several values");
+    }
+
+    @Test
+    void aWrapperDoesNotHideAValueWithoutAText() {
+        Service service = site.start(Service.class);
+        for (Object value : List.of(new Harbour(), new byte[1], new String[1], (Runnable) () -> { })) {
+            for (Object key : List.of(new Box<>(value), Optional.of(new Box<>(value)), Map.entry("a", value))) {
+                assertThatThrownBy(() -> service.whole(key)).hasMessageContaining("without `toString`");
+            }
+        }
+        assertThatThrownBy(() -> service.whole(Optional.of(new Object()))).hasMessageContaining("without `toString`");
+        assertThatThrownBy(() -> service.joined("a", new Harbour())).hasMessageContaining("without `toString`");
+        assertThatThrownBy(() -> service.joined("a/", null)).hasMessageContaining("#id is null");
+        assertThat(service.joined("", null)).isEqualTo("none");
+        for (Object key : List.of(new Box<>("ann.Lee@cafe.example"), Optional.of(7), "java.lang.Object@1b6d3586")) {
+            assertThat(service.whole(key)).isEqualTo(key.toString());
+        }
+    }
+
+    @Test
+    void aLazyResultIsRefusedAlsoInAWrapper() throws Exception {
+        assertRefused("lazy", "IntStream");
+        assertRefused("download", "returns a StreamingResponseBody");
+        assertRefused("wrapped", "returns a Stream");
+        Service service = site.start(Service.class);
+        for (Object result : List.of(Optional.of(Stream.of(1)), ResponseEntity.ok((StreamingResponseBody) out -> { }),
+                (Iterable<Integer>) Stream.of(1)::iterator, CompletableFuture.completedFuture(Stream.of(1)))) {
+            assertThatThrownBy(() -> service.plain(() -> result)).hasMessageContaining("unfinished");
+        }
+        assertThat(service.finished().getBody().content()).isEqualTo("done");
+    }
+
+    @Test
     void anInterfaceIsLockedWithoutBootsProxies() {
         Port port = site.start(List.of(Harbour.class), "spring.aop.auto=false").getBean(Port.class);
         assertThat(AopUtils.isAopProxy(port)).isTrue();
@@ -198,6 +297,7 @@ class LockedTest {
         assertThatThrownBy(() -> site.start(Unreachable.class)).hasStackTraceContaining("private, static or final");
         assertThatThrownBy(() -> site.start(TooEarly.class)).hasStackTraceContaining("has no proxy");
         assertRefused("empty", "its key is empty");
+        assertRefused("ambiguous", "both `key` and `keys`");
         assertRefused("misspelt", "names #di, but its parameters are [id]", long.class);
         assertRefused("likeARoute", "write #{#id} for the parameter", long.class);
         assertRefused("withoutBraces", "as in orders/#{#id}", long.class);
