@@ -30,6 +30,7 @@ pub enum Call {
     Changed,
     Disturbed,
     Leave,
+    /// Also `shorten`.
     Amend,
     Reserve,
     Read,
@@ -360,6 +361,12 @@ impl Store for Chaos {
     async fn forget_claim(&self, session: &SessionId, claim: &Claim) -> Result<()> {
         let (session, claim) = (session.clone(), claim.clone());
         self.through(Call::Leave, |store| async move { store.forget_claim(&session, &claim).await })
+            .await
+    }
+
+    async fn shorten(&self, session: &SessionId, claim: &Claim) -> Result<bool> {
+        let (session, claim) = (session.clone(), claim.clone());
+        self.through(Call::Amend, |store| async move { store.shorten(&session, &claim).await })
             .await
     }
 

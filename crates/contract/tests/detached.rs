@@ -147,12 +147,12 @@ async fn a_slow_answer_moves_no_deadline_of_a_detached_hold() {
 async fn an_old_place_is_renewed_before_it_holds() {
     clock::simulate();
     let store = Chaos::new(Arc::new(Memory::new()));
-    let [alice, bob] = [(); 2].map(|()| over(&store).ttl(SOON * 10).build().unwrap());
+    let [alice, bob] = [(); 2].map(|()| over(&store).ttl(Duration::from_secs(30)).build().unwrap());
     let guard = alice.mutex("k").unwrap().lock().await.unwrap();
     let wanted = bob.mutex("k").unwrap();
     let place = place(&bob, &wanted).await;
     // sleep: the clock is simulated, and this takes no time.
-    tokio::time::sleep(SOON * 5).await;
+    tokio::time::sleep(Duration::from_secs(15)).await;
     guard.release().await.unwrap();
     let claimed = bob.claim(&wanted, Some(place), pending()).await.unwrap();
     let Claimed::Held(grant, deadline) = claimed else { panic!("{claimed:?}") };

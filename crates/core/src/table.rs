@@ -11,7 +11,7 @@ use crate::line::{self, Share};
 use crate::place::{Ahead, Left, Line, Party, Place, Renewed, Together, Waiting};
 use crate::rate::{Order, Taken};
 use crate::record::{Provided, Record, Version, Written};
-use crate::{Claim, ClaimId, Enter, Fence, Fences, Key, Moment, SessionId, Terms};
+use crate::{Claim, ClaimId, Enter, Fence, Fences, Key, Moment, SessionId, Terms, waiter};
 
 /// How often a waiting claim asks without a message.
 const RECHECK: Duration = Duration::from_secs(5);
@@ -107,6 +107,25 @@ impl Table {
         let lost =
             roll.iter().copied().filter(|claim| !session.claims.contains_key(claim)).collect();
         Renewed::Extended { lost }
+    }
+
+    /// Lets the session of a waiting claim last for the [short lease](crate::waiter). A session with
+    /// a hold only gains time. Returns whether the session lost time.
+    pub fn shorten(&mut self, now: Moment, id: &SessionId, claim: &Claim) -> bool {
+        let Some(session) = self.sessions.get_mut(id).filter(|it| it.expires > now) else {
+            return false;
+        };
+        let holds = |(id, key): (&ClaimId, &Key)| {
+            let mut line = self.lines.get(key).into_iter().flatten();
+            line.any(|entry| entry.claim.id == *id && entry.grant.is_some())
+        };
+        let (before, short) = (session.expires, now + waiter::LEASE);
+        if session.claims.get_key_value(&claim.id).is_some_and(|it| !holds(it))
+            && (before < short || !session.claims.iter().any(holds))
+        {
+            session.expires = short;
+        }
+        session.expires < before
     }
 
     /// Ends a session and all its claims.

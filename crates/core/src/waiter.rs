@@ -1,19 +1,20 @@
 //! The short lease of a waiter with a long TTL.
 //!
 //! A store hands a key to the next claim without asking whether its client lives. A dead waiter
-//! would then hold the key for the rest of its TTL, and no store can change the TTL of a claim. So
-//! such a waiter renews a record every few seconds, and a client that finds an overdue record of a
-//! holder revokes this claim.
+//! would then hold the key for the rest of its TTL. So such a waiter shortens its own lease every
+//! few seconds (`Store::shorten`), and the store ends a dead one like any other claim that lapses.
 //!
-//! **A waiter uses its grant only after it has written [`WaiterState::Collected`], and a client
-//! revokes a claim only after it has written [`WaiterState::Expired`].** Both writes are a
-//! compare-and-set of the same record, so only one of them succeeds, whatever the clocks say.
+//! - **The store shortens a lease only while no hold depends on it**, and checks this in the same
+//!   step. So a request that arrives late ends no hold.
+//! - **A client uses a grant only when its lease has the whole TTL again.** If each claim has a
+//!   lease, the client asks for its place, and believes no message. If the session has the lease,
+//!   the client renews the session after each grant, for as long as [`ShortLease`] says.
+//!
 //! `tests/waiter.rs` has the model.
 
 use std::time::Duration;
 
-/// A claim with a longer TTL has a short lease while it waits. A lease that ends within this time
-/// is left to the store.
+/// A claim with a longer TTL has a short lease while it waits.
 pub const LONG_TTL: Duration = Duration::from_secs(30);
 
 /// How long the short lease lasts after each heartbeat.
@@ -22,30 +23,59 @@ pub const LEASE: Duration = Duration::from_secs(20);
 /// The time between two heartbeats.
 pub const HEARTBEAT: Duration = Duration::from_secs(5);
 
-/// The record of a waiter.
+/// The knowledge of a client about whether its waiters have shortened the lease of a session.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Hash)]
+pub struct ShortLease {
+    /// The heartbeats without an answer. They may arrive at any time.
+    unanswered: u64,
+    /// The heartbeats that shortened the lease, and how many of them a renewal has followed.
+    shortened: u64,
+    lengthened: u64,
+}
+
+impl ShortLease {
+    /// Call this before a heartbeat is sent.
+    pub const fn sending(&mut self) {
+        self.unanswered += 1;
+    }
+
+    /// Notes the certain outcome of a heartbeat.
+    pub fn answered(&mut self, has_shortened: bool) {
+        self.unanswered -= 1;
+        self.shortened += u64::from(has_shortened);
+    }
+
+    /// Notes an acknowledged renewal. `before` is a copy of this value from before it was sent.
+    pub fn renewed(&mut self, before: Self) {
+        self.lengthened = self.lengthened.max(before.shortened);
+    }
+
+    /// Whether a grant that the client knows by now needs a renewal before it is used.
+    #[must_use]
+    pub const fn needs_renewal(self) -> bool {
+        self.unanswered > 0 || self.shortened > self.lengthened
+    }
+}
+
+// Only released programs use the following names.
+
+#[doc(hidden)]
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub enum WaiterState {
-    /// The waiter has not used a grant. Its short lease ends at this time of the store.
     Waiting(Duration),
-    /// The waiter has its grant, and its TTL alone counts.
     Collected,
-    /// The short lease has ended, and anybody may revoke the claim.
     Expired,
 }
 
-/// The next thing to do with a record that was read.
+#[doc(hidden)]
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum WaiterStep {
-    /// Replace the record, if it is unchanged. Otherwise read it again.
     Write(WaiterState),
-    /// Leave the record as it is.
     Keep,
 }
 
-/// A heartbeat at the store's time `now`, for a claim with this TTL.
-///
-/// Only a caller that `is_alone` with the claim creates the record, or renews a record that
-/// [`expire`] no longer believes. Otherwise another process may have collected the grant long ago.
+#[doc(hidden)]
+#[deprecated(note = "use `Store::shorten`, because a record must not end a claim")]
 #[must_use]
 pub fn heartbeat(
     found: Option<WaiterState>,
@@ -61,8 +91,8 @@ pub fn heartbeat(
     WaiterStep::Write(WaiterState::Waiting(now + LEASE))
 }
 
-/// The waiter has heard of its grant. It also writes a missing record, because its first heartbeat
-/// may still arrive.
+#[doc(hidden)]
+#[deprecated(note = "use `Store::shorten`, because a record must not end a claim")]
 #[must_use]
 pub const fn collect(found: Option<WaiterState>) -> WaiterStep {
     match found {
@@ -71,10 +101,8 @@ pub const fn collect(found: Option<WaiterState>) -> WaiterStep {
     }
 }
 
-/// Another client looks at the record of a holder with this TTL.
-///
-/// The claim of a dead waiter lapses within a TTL. So an older record says nothing about a claim
-/// that still holds: it is a copy of the first heartbeat that arrived late.
+#[doc(hidden)]
+#[deprecated(note = "use `Store::shorten`, because a record must not end a claim")]
 #[must_use]
 pub fn expire(found: Option<WaiterState>, ttl: Duration, now: Duration) -> WaiterStep {
     match found {
@@ -85,8 +113,8 @@ pub fn expire(found: Option<WaiterState>, ttl: Duration, now: Duration) -> Waite
     }
 }
 
-/// How long the store keeps the record of a claim with this TTL. It outlasts the lease that the
-/// claim had at the write, and the time in which [`expire`] believes an earlier heartbeat.
+#[doc(hidden)]
+#[deprecated(note = "use `Store::shorten`, because a record must not end a claim")]
 #[must_use]
 pub fn keep(ttl: Duration) -> Duration {
     ttl + LEASE * 3

@@ -1,138 +1,119 @@
-//! A model of the short lease of a waiter. The waiter sends heartbeats and collects its grant,
-//! another process with its token sends a heartbeat, and a rival tries to expire it. Each write may
-//! arrive at any later time, and the first heartbeat may arrive twice.
+//! A model of the short lease, in the table of the store. Two tasks share a session: one waits and
+//! sends heartbeats, and the other takes a free key. Each request and each answer may arrive at any
+//! later time, or never.
 
-use std::collections::HashSet;
 use std::time::Duration;
 
-use leasehold_core::waiter::{self, WaiterState, WaiterStep};
+use leasehold_core::waiter::{LEASE, ShortLease};
+use leasehold_core::{Claim, ClaimId, Enter, Key, Moment, Note, SessionId, Table, Terms};
 
-const TTL: Duration = Duration::from_mins(1);
-/// The lengths of a step in time: past the short lease, and past the life of a record.
-const STEPS: [u64; 2] = [21, 121];
+const TTL: Duration = Duration::from_mins(10);
+const NOW: Moment = Moment::ORIGIN;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Broken {
     Nothing,
-    RivalWritesBlindly,
-    MissingRecordIsCollected,
-    AnybodyCreates,
-    OldRecordsCount,
+    OnlyTheWaiterRenews,
+    OnlyAnsweredHeartbeatsCount,
+    RenewalCoversLaterHeartbeats,
 }
 
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
-enum Actor {
-    Heartbeat,
-    OtherHeartbeat,
-    Collector,
-    Rival,
+#[derive(Debug, Clone, Copy)]
+enum Step {
+    SendHeartbeat,
+    Shorten,
+    HearHeartbeat,
+    /// A renewal for an earlier hold, which has ended meanwhile.
+    SendRenewal,
+    Renew,
+    HearRenewal,
+    HandOver,
+    TakeFreeKey,
+    /// The task of this key has heard of its grant, and uses it.
+    Use(&'static str),
 }
 
-/// A write, with the version that its sender has read.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
-struct Write(Actor, Option<u32>, WaiterState);
+/// The steps of each sequence have their order, and the sequences interleave in all ways.
+const SEQUENCES: [&[Step]; 4] = [
+    &[Step::SendHeartbeat, Step::Shorten, Step::HearHeartbeat],
+    &[Step::SendRenewal, Step::Renew, Step::HearRenewal],
+    &[Step::HandOver, Step::Use("busy")],
+    &[Step::TakeFreeKey, Step::Use("free")],
+];
 
-#[derive(Debug, Clone, Default, PartialEq, Eq, Hash)]
-struct World {
-    now: Duration,
-    steps: u32,
-    /// The state, its version, and the time at which the store forgets it.
-    record: Option<(WaiterState, u32, Duration)>,
-    versions: u32,
-    have_read: Vec<Actor>,
-    under_way: Vec<Write>,
-    /// Whether the deadline of the waiter has passed.
-    is_late: bool,
-    is_used: bool,
-    is_revoked: bool,
+fn claim(id: u8, key: &str) -> Claim {
+    Claim::exclusive(ClaimId::from_random([id; 16]), Key::new(key).unwrap(), Note::default())
 }
 
-impl World {
-    fn read(mut self, actor: Actor, broken: Broken) -> Option<Self> {
-        let has = |actor| self.have_read.contains(&actor);
-        // The waiter alone sends its first heartbeat before it collects or gives its token away.
-        if has(actor) || (actor != Actor::Heartbeat && !has(Actor::Heartbeat)) {
-            return None;
-        }
-        self.have_read.push(actor);
-        self.have_read.sort_by_key(|actor| *actor as u8);
-        let found = self.record.map(|(state, ..)| state);
-        let step = match actor {
-            Actor::Heartbeat => waiter::heartbeat(found, true, TTL, self.now),
-            Actor::OtherHeartbeat => {
-                waiter::heartbeat(found, broken == Broken::AnybodyCreates, TTL, self.now)
+/// Whether a used grant had a short lease after any step, and whether an unused one had.
+fn play(steps: &[Step], broken: Broken) -> (bool, bool) {
+    let (mut table, [ours, theirs]) = (Table::new(0), ["ours", "theirs"].map(SessionId::new));
+    let (holder, waiter) = (claim(1, "busy"), claim(2, "busy"));
+    for (session, claim) in [(&theirs, &holder), (&ours, &waiter)] {
+        let terms = Terms { ttl: TTL, owner: Note::default(), detached: false };
+        table.open(NOW, session.clone(), terms);
+        table.enter(NOW, session, claim, Enter::Wait).unwrap();
+    }
+    let [mut known, mut before] = [ShortLease::default(); 2];
+    let (mut has_shortened, mut is_used, mut found) = (false, false, (false, false));
+    for step in steps {
+        match (step, broken) {
+            (Step::SendHeartbeat, Broken::OnlyAnsweredHeartbeatsCount) => {}
+            (Step::SendHeartbeat, _) => known.sending(),
+            (Step::Shorten, _) => has_shortened = table.shorten(NOW, &ours, &waiter),
+            (Step::HearHeartbeat, Broken::OnlyAnsweredHeartbeatsCount) => {
+                known.sending();
+                known.answered(has_shortened);
             }
-            Actor::Collector if found.is_none() && broken == Broken::MissingRecordIsCollected => {
-                self.is_used = !self.is_late;
-                WaiterStep::Keep
+            (Step::HearHeartbeat, _) => known.answered(has_shortened),
+            (Step::SendRenewal, _) => before = known,
+            (Step::Renew, _) => _ = table.renew(NOW, &ours, &[]),
+            (Step::HearRenewal, Broken::RenewalCoversLaterHeartbeats) => known.renewed(known),
+            (Step::HearRenewal, _) => known.renewed(before),
+            (Step::HandOver, _) => _ = table.leave(NOW, &theirs, &holder),
+            (Step::TakeFreeKey, _) => _ = table.enter(NOW, &ours, &claim(3, "free"), Enter::Try),
+            (Step::Use("free"), Broken::OnlyTheWaiterRenews) => is_used = true,
+            (Step::Use(_), _) => {
+                if known.needs_renewal() {
+                    table.renew(NOW, &ours, &[]);
+                    known.renewed(known);
+                }
+                is_used = true;
             }
-            Actor::Collector => waiter::collect(found),
-            Actor::Rival if broken == Broken::OldRecordsCount => {
-                waiter::expire(found, Duration::MAX, self.now)
-            }
-            Actor::Rival => waiter::expire(found, TTL, self.now),
-        };
-        if let WaiterStep::Write(state) = step {
-            let write = Write(actor, self.record.map(|(_, version, _)| version), state);
-            let copies = if actor == Actor::Heartbeat { 2 } else { 1 };
-            self.under_way.extend(std::iter::repeat_n(write, copies));
         }
-        Some(self)
+        let line = table.inspect(NOW, &waiter.key);
+        let is_short = line.waiters.last().unwrap_or(&line.holders[0]).left == Some(LEASE);
+        found.0 |= is_short && is_used;
+        found.1 |= is_short && !is_used && line.waiters.is_empty();
     }
-
-    fn arrive(mut self, at: usize, broken: Broken) -> Self {
-        let Write(actor, read, state) = self.under_way.remove(at);
-        let is_blind = actor == Actor::Rival && broken == Broken::RivalWritesBlindly;
-        if is_blind || read == self.record.map(|(_, version, _)| version) {
-            self.versions += 1;
-            self.record = Some((state, self.versions, self.now + waiter::keep(TTL)));
-            self.is_used |= actor == Actor::Collector && !self.is_late;
-            self.is_revoked |= actor == Actor::Rival;
-        }
-        self
-    }
-
-    fn pass(mut self, seconds: u64) -> Self {
-        let step = Duration::from_secs(seconds);
-        (self.now, self.steps) = (self.now + step, self.steps + 1);
-        self.record = self.record.filter(|(.., until)| self.now < *until);
-        // Nothing renews a revoked claim, and the waiter uses no grant after its deadline.
-        self.is_late |= self.is_revoked && step >= TTL;
-        self
-    }
+    found
 }
 
-/// Whether a used grant can be revoked, and whether an unused one can.
-fn explore(broken: Broken) -> (bool, bool) {
-    let (mut seen, mut next) = (HashSet::new(), vec![World::default()]);
-    let (mut used, mut unused) = (false, false);
-    while let Some(world) = next.pop() {
-        if !seen.insert(world.clone()) {
-            continue;
-        }
-        used |= world.is_revoked && world.is_used;
-        unused |= world.is_revoked && !world.is_used;
-        let actors = [Actor::Heartbeat, Actor::OtherHeartbeat, Actor::Collector, Actor::Rival];
-        next.extend(actors.into_iter().filter_map(|actor| world.clone().read(actor, broken)));
-        next.extend((0..world.under_way.len()).map(|at| world.clone().arrive(at, broken)));
-        next.extend(STEPS.iter().filter(|_| world.steps < 4).map(|by| world.clone().pass(*by)));
-    }
-    (used, unused)
+fn explore(taken: &mut Vec<Step>, left: [&[Step]; 4], broken: Broken) -> (bool, bool) {
+    let outcomes = (0..left.len()).filter_map(|at| {
+        let (mut rest, (step, later)) = (left, left[at].split_first()?);
+        rest[at] = later;
+        taken.push(*step);
+        let found = explore(taken, rest, broken);
+        taken.pop();
+        Some(found)
+    });
+    let found = outcomes.reduce(|one, other| (one.0 || other.0, one.1 || other.1));
+    found.unwrap_or_else(|| play(taken, broken))
 }
 
 #[test]
-fn only_a_grant_that_nobody_uses_is_revoked() {
-    assert_eq!(explore(Broken::Nothing), (false, true));
+fn only_a_grant_that_nobody_uses_has_a_short_lease() {
+    assert_eq!(explore(&mut Vec::new(), SEQUENCES, Broken::Nothing), (false, true));
 }
 
 #[test]
 fn each_rule_is_necessary() {
     for broken in [
-        Broken::RivalWritesBlindly,
-        Broken::MissingRecordIsCollected,
-        Broken::AnybodyCreates,
-        Broken::OldRecordsCount,
+        Broken::OnlyTheWaiterRenews,
+        Broken::OnlyAnsweredHeartbeatsCount,
+        Broken::RenewalCoversLaterHeartbeats,
     ] {
-        assert!(explore(broken).0, "{broken:?}");
+        assert!(explore(&mut Vec::new(), SEQUENCES, broken).0, "{broken:?}");
     }
 }

@@ -12,9 +12,28 @@ use leasehold_store::error::{Error, ErrorKind, Result};
 /// for a hold.
 const PLACE: &str = "place.";
 
-/// Follows [`PLACE`] if the place has a short lease. A release that does not know this lease would
-/// use the grant without ending it. It takes this text for a part of the session, and finds none.
-const SHORT_LEASE: &str = "short.";
+/// How the store learns of the death of a waiter, as the token of its place says.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum PlaceLease {
+    /// A request that finds the grant leaves it with its whole TTL.
+    Plain,
+    /// The session may have a short lease, and needs a renewal after the grant.
+    ShortSession,
+    /// A record of the release acfd1079 stands for the waiter.
+    Record,
+}
+
+impl PlaceLease {
+    /// The text after [`PLACE`]. A release that does not know it must not use the grant. It takes
+    /// the text for a part of the session, and finds none.
+    const fn prefix(self) -> &'static str {
+        match self {
+            Self::Plain => "",
+            Self::ShortSession => "brief.",
+            Self::Record => "short.",
+        }
+    }
+}
 
 /// The TTL by which requests are timed if the token does not have one. No deadline counts from it.
 const ASSUMED_TTL: Duration = Duration::from_secs(30);
@@ -23,15 +42,13 @@ const ASSUMED_TTL: Duration = Duration::from_secs(30);
 /// can renew, check and release it. [`Client::claim`](crate::Client::claim) also gives the right to
 /// a place in line in this form.
 #[derive(Debug, Clone)]
-#[expect(clippy::struct_excessive_bools, reason = "each is a fact of its own")]
 pub struct Grant {
     pub(crate) session: SessionId,
     pub(crate) claim: Claim,
     /// `None` for a claim that waits, and for a grant that was read from a token.
     pub(crate) fence: Option<Fence>,
     pub(crate) is_place: bool,
-    /// Whether the store may have the record of a short lease for the place.
-    pub(crate) has_short_lease: bool,
+    pub(crate) lease: PlaceLease,
     /// When a place began to wait, as far as this process knows. A token does not contain it.
     pub(crate) waits_since: Option<Moment>,
     /// The timing of the grant. Another client may have another timing.
@@ -51,7 +68,7 @@ impl Grant {
             claim,
             fence: None,
             is_place: false,
-            has_short_lease: false,
+            lease: PlaceLease::Plain,
             waits_since: None,
             ttl,
             drift,
@@ -148,7 +165,7 @@ impl Grant {
         let drift = self.drift.as_nanos().div_ceil(1_000_000);
         let mark = mark(&self.claim.key);
         let place = if self.is_place { PLACE } else { "" };
-        let short = if self.is_place && self.has_short_lease { SHORT_LEASE } else { "" };
+        let short = if self.is_place { self.lease.prefix() } else { "" };
         format!("{place}{short}{session}.{ttl}.{drift}.{mark}.{claim}{share}")
     }
 }
@@ -165,8 +182,10 @@ fn read(key: Key, token: &str) -> Option<Grant> {
         Some(token) => (token, true),
         None => (token, false),
     };
-    let short = token.strip_prefix(SHORT_LEASE).filter(|_| is_place);
-    let (token, has_short_lease) = (short.unwrap_or(token), short.is_some());
+    let (lease, token) = [PlaceLease::ShortSession, PlaceLease::Record]
+        .into_iter()
+        .find_map(|lease| Some((lease, token.strip_prefix(lease.prefix()).filter(|_| is_place)?)))
+        .unwrap_or((PlaceLease::Plain, token));
     let (rest, claim) = token.rsplit_once('.')?;
     // The token of a mutex does not contain its share.
     let (id, share) = claim.split_once('-').unwrap_or((claim, "1of1"));
@@ -184,7 +203,7 @@ fn read(key: Key, token: &str) -> Option<Grant> {
         claim,
         fence: None,
         is_place,
-        has_short_lease,
+        lease,
         waits_since: None,
         ttl,
         drift,

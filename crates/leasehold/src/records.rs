@@ -11,7 +11,7 @@ use leasehold_store::store::Store;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
-use crate::session::{Handle, WAITER_OF};
+use crate::session::Handle;
 use crate::stores::Shards;
 
 const ATTEMPT: &str = "read the record of";
@@ -32,6 +32,8 @@ pub(crate) const HISTORY_OF: &str = "leasehold:history:";
 pub(crate) const NEWEST_OF: &str = "leasehold:newest:";
 pub(crate) const PAUSE_OF: &str = "leasehold:pause:";
 pub(crate) const EXPERIENCE_OF: &str = "leasehold:experience:";
+/// The id of a claim follows this prefix. Only the release acfd1079 creates such records.
+pub(crate) const WAITER_OF: &str = "leasehold:waiter:";
 
 /// A body and its kind. `election/1` is the first format of an election's record.
 #[derive(Serialize, Deserialize)]

@@ -75,18 +75,16 @@ async fn a_grant_that_was_collected_lasts_for_its_ttl() {
     let (lock, rivals) = (client.mutex("k").unwrap(), rival.mutex("k").unwrap());
     let guard = lock.lock().await.unwrap();
     let place = place(&client, &lock).await;
-    // A late waiter loses nothing while nobody else wants the key.
-    pass(SHORT * 2).await;
     guard.release().await.unwrap();
     for _ in 0..2 {
         let held = client.claim(&lock, Some(place.clone()), ready(())).await.unwrap();
         assert!(matches!(held, Claimed::Held(..)), "also after a lost answer: {held:?}");
     }
-    assert!(timeout(LONG / 2, rivals.lock()).await.is_err(), "the hold was revoked");
+    assert!(timeout(LONG / 2, rivals.lock()).await.is_err(), "the hold has ended");
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_task_that_stood_still_does_not_use_a_revoked_grant() {
+async fn a_task_that_stood_still_does_not_use_a_lapsed_grant() {
     let [client, rival] = clients([LONG, LONG]);
     let (lock, rivals) = (client.mutex("k").unwrap(), rival.mutex("k").unwrap());
     let guard = rivals.lock().await.unwrap();
@@ -112,6 +110,35 @@ async fn a_living_waiter_keeps_its_turn_through_a_long_wait() {
     pass(Duration::from_secs(5)).await;
     assert!(rivals.try_lock().await.unwrap().is_none());
     let guard = waits.await.unwrap();
-    assert!(timeout(LONG * 2, rivals.lock()).await.is_err(), "the hold was revoked");
+    assert!(timeout(LONG * 2, rivals.lock()).await.is_err(), "the hold has ended");
     guard.check().unwrap();
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_waiter_shortens_no_other_hold_of_its_session() {
+    for holds_first in [true, false] {
+        let [client, rival] = clients([LONG, LONG]);
+        let _busy = rival.mutex("busy").unwrap().lock().await.unwrap();
+        let [busy, free] = ["busy", "free"].map(|key| client.mutex(key).unwrap());
+        let early = if holds_first { free.try_lock().await.unwrap() } else { None };
+        assert!(timeout(SHORT, busy.lock()).await.is_err());
+        let guard = early.or(free.try_lock().await.unwrap()).expect("it is free");
+        assert!(timeout(LONG, rival.mutex("free").unwrap().lock()).await.is_err(), "two holders");
+        guard.check().unwrap();
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn the_lease_of_a_waiter_stays_short_through_renewals() {
+    let [client, rival] = clients([Duration::from_secs(40), LONG]);
+    let _busy = rival.mutex("k").unwrap().lock().await.unwrap();
+    let lock = client.mutex("k").unwrap();
+    let mut waits = pin!(lock.lock());
+    for _ in 0..60 {
+        assert!(timeout(Duration::from_secs(1), &mut waits).await.is_err());
+        // A renewal of this very moment may be waiting for its heartbeat.
+        assert!(poll!(&mut waits).is_pending());
+        let line = rival.store().inspect(lock.key()).await.unwrap();
+        assert!(line.waiters[0].left.unwrap() <= Duration::from_secs(20), "{line:?}");
+    }
 }

@@ -32,7 +32,7 @@ pub(crate) enum About {
     /// No other handle uses the claim. Only this handle can then tell the owner of a grant.
     LocalClaim,
     AnyClaim,
-    /// The request leaves the claim alone if it holds.
+    /// The request leaves the claim alone if it holds. A renewal gives the short lease.
     Waiter,
 }
 

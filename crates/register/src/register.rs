@@ -142,6 +142,8 @@ impl Profile {
         guarantees.renew_batch = 1;
         guarantees.reserves = true;
         guarantees.freezes = true;
+        // Only the server's clock ends a short lease, and its heartbeats need many writes.
+        guarantees.shortens = self.resolution.as_secs() == 0 && self.write_interval.is_zero();
         guarantees.answers_slowly = true;
         guarantees.tells_time_left = self.bounds().is_exact();
         guarantees

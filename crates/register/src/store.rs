@@ -199,6 +199,11 @@ impl<R: Register> Store for RegisterStore<R> {
         self.renew_one(session, claim, true).await
     }
 
+    async fn shorten(&self, session: &SessionId, claim: &Claim) -> Result<bool> {
+        let renewal = Operation::Renew(ticket(session, claim));
+        Ok(answer!(Done, self.ask_as(About::Waiter, "wait for", &claim.key, renewal).await?))
+    }
+
     async fn close(&self, session: &SessionId) -> Result<()> {
         let claims = self.sessions.lock().close(session);
         let leaving =

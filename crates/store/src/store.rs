@@ -106,6 +106,18 @@ pub trait Store: Examine + fmt::Debug + fmt::Display + Send + Sync + 'static {
         Ok(renewed == Renewed::Extended { lost: Vec::new() })
     }
 
+    /// Lets the lease of a waiting claim end [a short time](leasehold_core::waiter) from now, until
+    /// it is next extended. Only a store with [`Guarantees::shortens`] has it, and the TTL of the
+    /// session is above [`LONG_TTL`](leasehold_core::waiter::LONG_TTL).
+    ///
+    /// **A lease with a hold never loses time.** So this has no effect if the claim holds or is
+    /// gone. With [`LeaseScope::Session`], a session with another hold can only gain time. The check
+    /// and the change are one step, which is not repeated after its answer. `false` means that the
+    /// lease has lost no time.
+    async fn shorten(&self, _session: &SessionId, _claim: &Claim) -> Result<bool> {
+        Ok(false)
+    }
+
     /// Ends the session and every claim in it, held or waiting. Ending an unknown session is `Ok`.
     async fn close(&self, session: &SessionId) -> Result<()>;
 
@@ -387,6 +399,8 @@ pub struct Guarantees {
     /// Whether it has [`Store::revoke_waiter`], and keeps a claim in line without a living process.
     /// A freeze needs both.
     pub freezes: bool,
+    /// Whether it has [`Store::shorten`]. Otherwise a dead waiter can hold a key for its TTL.
+    pub shortens: bool,
     /// Whether [`Store::inspect`] tells how long each hold of leasehold lasts without a renewal. A
     /// store with a coarse clock tells it only for some holds.
     pub tells_time_left: bool,
@@ -419,6 +433,7 @@ impl Guarantees {
             takes_permits: false,
             seals: false,
             freezes: false,
+            shortens: false,
             tells_time_left: false,
             longest_line: usize::MAX,
             clock_uncertainty: Duration::ZERO,

@@ -1,6 +1,8 @@
 //! The cases, and the one list of them.
 
-use self::primitives::{contention, detached, election, job, limiter, many, recipes, shares};
+use self::primitives::{
+    contention, detached, election, job, limiter, many, recipes, shares, waiters,
+};
 use std::fmt;
 
 use futures::future::BoxFuture;
@@ -237,8 +239,9 @@ macro_rules! each_case {
                 a_place_that_was_given_up_does_not_come_back,
                 a_claim_that_ended_elsewhere_does_not_join_again,
                 a_detached_claim_that_nobody_knows_is_given_up;
-            detached needs records:
-                a_grant_that_nobody_collects_is_revoked;
+            waiters needs nothing:
+                only_a_lease_without_a_hold_is_shortened,
+                no_record_ends_a_holder_that_had_waited;
             queue needs nothing:
                 tasks_of_one_client_hold_one_at_a_time,
                 a_thousand_tasks_that_wait_are_one_to_the_store,

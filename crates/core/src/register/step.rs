@@ -10,6 +10,7 @@ use super::writer::Writer;
 use crate::line::{self, Share};
 use crate::record::{Reading, Record, Version, Written};
 use crate::table::NoEntry;
+use crate::waiter::LEASE;
 use crate::{Ahead, ClaimId, Enter, Fence, Fences, Left, Line, Moment, Place, Terms, Waiting};
 
 /// A waiter learns of its turn by reading. It enters again after this time at the latest.
@@ -99,9 +100,14 @@ impl Writer {
         let mut step = Transaction::begin(self, view, bounds, now, beat);
         let (mut answers, mut needs_line, mut leaves) = (Vec::new(), false, false);
         for (index, operation) in operations.into_iter().enumerate() {
-            let holds = matches!(operation, Operation::Revoke(id) if step.state.is_granted(*id));
-            let is_spared = holds && self.only_for_waiters.contains(&index);
-            answers.push(if is_spared { Response::Done(false) } else { step.apply(operation) });
+            let is_for_waiter = self.only_for_waiters.contains(&index);
+            answers.push(match operation {
+                Operation::Revoke(id) if is_for_waiter && step.state.is_granted(*id) => {
+                    Response::Done(false)
+                }
+                Operation::Renew(ticket) if is_for_waiter => step.shorten(ticket),
+                _ => step.apply(operation),
+            });
             step.grant();
             needs_line |= !matches!(operation, Operation::Read);
             // A request to enter may still be on its way.
@@ -316,6 +322,15 @@ impl<'a> Transaction<'a> {
         entry.until = latest.saturating_add(entry.ttl);
         self.renews = true;
         self.leads |= entry.fence.is_some();
+    }
+
+    /// Renews a claim that waits for the short lease. Its TTL stays, for the next renewal.
+    fn shorten(&mut self, ticket: &ClaimTicket) -> Response {
+        let waits = self.usable(ticket).filter(|at| self.state.line[*at].fence.is_none());
+        self.change(waits, |step, at| {
+            step.renew(at);
+            step.state.line[at].until = step.latest() + LEASE;
+        })
     }
 
     fn leave(&mut self, ticket: &ClaimTicket) -> Left {

@@ -292,9 +292,11 @@ impl View {
     }
 
     pub(super) fn party(&self, entry: &LineEntry, now: Moment, bounds: &Bounds) -> Party {
-        // A watcher may end the claim one TTL after its renewal, which is before `until`.
+        // A watcher may end the claim one TTL after its renewal, which is before `until` unless
+        // the lease is short.
         let latest = self.latest(now, bounds).saturating_add(bounds.skew);
-        let certain = (entry.renewed + entry.ttl).saturating_sub(latest).min(entry.ttl);
+        let certain =
+            (entry.renewed + entry.ttl).min(entry.until).saturating_sub(latest).min(entry.ttl);
         // A coarse clock would call a lease over that has seconds left.
         let is_telling = bounds.is_exact() || certain > bounds.lapse_delay();
         let left = if self.is_usable(entry) {

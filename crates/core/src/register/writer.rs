@@ -23,8 +23,9 @@ pub struct Writer {
     /// The waiters of this client that yielded, each with the claims that were ahead of it. If the
     /// lease of such a waiter has lapsed, the waiter gets its place again.
     pub kept_places: Vec<(ClaimId, Vec<ClaimId>)>,
-    /// The indexes of the operations [`Revoke`](super::Operation::Revoke) that leave a claim that
-    /// holds.
+    /// The indexes of the operations that leave a claim alone if it holds: a
+    /// [`Revoke`](super::Operation::Revoke), or a [`Renew`](super::Operation::Renew) that gives the
+    /// [short lease](crate::waiter).
     pub only_for_waiters: Vec<usize>,
 }
 

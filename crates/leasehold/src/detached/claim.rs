@@ -3,7 +3,6 @@
 
 use std::pin::pin;
 use std::sync::Arc;
-use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use futures::FutureExt as _;
@@ -18,14 +17,14 @@ use leasehold_store::property::Property;
 use leasehold_store::random;
 use leasehold_store::store::LeaseScope;
 
-use super::{LastAnswer, short_limit};
+use super::{LastAnswer, short_limit, waiter_record};
 use crate::client::Client;
 use crate::clock;
-use crate::grant::Grant;
+use crate::grant::{Grant, PlaceLease};
 use crate::lock::newest::Contender;
-use crate::lock::{Lock, frozen, watch};
+use crate::lock::{Lock, watch};
 use crate::metrics::{WaitMetrics, WaitOutcome};
-use crate::session::{Claimant, Handle, KnownBy, Waiter, close_later, heard, pass_over, pursue};
+use crate::session::{Claimant, Handle, close_later, frozen, heard, pursue};
 
 const ATTEMPT: &str = "claim";
 
@@ -68,8 +67,8 @@ impl Client {
     ///
     /// If the claim still waits then, it keeps its [place](Claimed::Waiting) for the rest of its
     /// lease: by default more than half of the TTL, while the store works. With a TTL above 30
-    /// seconds it is 15 seconds, so that a dead waiter blocks nobody for long. To go on, call this with
-    /// the same lock and the grant of the answer as `place`, in this process or in another. A call
+    /// seconds it is 15 seconds on most stores, so that a dead waiter blocks nobody for long. To go
+    /// on, call this with the same lock and the grant of the answer as `place`, in this process or in another. A call
     /// with a `place` may be repeated after a lost answer: a claim that holds gets the same fence
     /// again. [`Client::release`] gives a place up.
     ///
@@ -137,6 +136,9 @@ impl Client {
                 Err(error) => next_try.after(error, &mut patience).await?,
             }
         };
+        if grant.lease == PlaceLease::Record {
+            grant.lease = PlaceLease::Plain;
+        }
         let mut claim = DetachedClaim::new(self, lock, grant, extended);
         claim.is_known = true;
         let course = Course::of_token((&mut patience).now_or_never().is_none());
@@ -180,6 +182,12 @@ impl Client {
     /// Renews the session of a claim that others know. Returns `false` if the claim has ended.
     async fn renew_place(&self, grant: &Grant, limit: Duration) -> Result<bool> {
         let store = self.store_of(grant);
+        if grant.lease == PlaceLease::Record {
+            let retiring = waiter_record::retire(&**store, grant);
+            if !self.answered_within(limit, grant, ATTEMPT, retiring).await? {
+                return Ok(false);
+            }
+        }
         if store.guarantees().lease == LeaseScope::Claim {
             // The question for the place renews the lease, and fails if the claim has ended.
             return Ok(true);
@@ -198,7 +206,7 @@ impl Client {
         patience: impl Future<Output = ()>,
     ) -> Result<Claimed> {
         let (mut next_try, mut rounds) = (NextTry::new(), Rounds::new(enter, false));
-        let mut patience = pin!(maybe_done(patience));
+        let (mut patience, mut repeats) = (pin!(maybe_done(patience)), 0);
         loop {
             let mut claim = match Box::pin(self.open_claim(lock)).await {
                 Ok(claim) => claim,
@@ -209,15 +217,20 @@ impl Client {
             };
             let claimed = claim.settle(enter, Course::detached(enter), &mut patience).await;
             let claimed = match claimed {
-                Err(error) => Box::pin(frozen::cause_of(lock, error)).await.map(Claimed::Refused),
+                Err(error) if error.kind() == ErrorKind::Disagrees => {
+                    drop(claim);
+                    let (handle, wanted) = (lock.handle(), lock.wanted());
+                    let cause = Box::pin(frozen::cause_of(handle, &wanted, error, &mut repeats));
+                    let Some(freeze) = cause.await? else { continue };
+                    tokio::select! {
+                        biased;
+                        () = &mut patience => return Ok(Claimed::Refused(freeze)),
+                        () = Box::pin(frozen::ended(handle, lock.key())) => continue,
+                    }
+                }
                 claimed => claimed,
             };
             claim.is_known = matches!(claimed, Ok(Claimed::Held(..) | Claimed::Waiting(..)));
-            if let Ok(Claimed::Refused(ahead)) = &claimed
-                && pass_over(&lock.handle().shared, lock.key(), ahead).await
-            {
-                continue;
-            }
             let is_lost = claimed.as_ref().is_err_and(|error| error.kind() == ErrorKind::Lost);
             if !is_lost || claim.is_answered {
                 return claimed;
@@ -313,13 +326,21 @@ impl Claimant for DetachedClaim<'_> {
         let (grant, sent) = (&self.grant, clock::now());
         let limit = if question.is_brief { short_limit(grant.ttl()) } else { grant.ttl() };
         let entering = store.enter(&grant.session, &grant.claim, question.enter);
-        let place = self.client.answered_within(limit, grant, ATTEMPT, entering).await?;
+        let mut place = self.client.answered_within(limit, grant, ATTEMPT, entering).await?;
         if lease == LeaseScope::Claim {
             self.extended = sent;
         }
         self.has_entered = !matches!(place, Place::Refused(_));
         self.is_answered = true;
-        if matches!(place, Place::Waiting(_)) {
+        if let Place::Waiting(waiting) = &mut place {
+            if self.shortens() {
+                if lease == LeaseScope::Session {
+                    self.grant.lease = PlaceLease::ShortSession;
+                }
+                waiting.recheck = waiting.recheck.min(HEARTBEAT);
+                let Grant { session, claim, .. } = &self.grant;
+                Box::pin(self.lock.handle().shared.shorten(session, claim)).await;
+            }
             Box::pin(self.post_notices()).await;
         }
         Ok(place.into())
@@ -342,8 +363,8 @@ impl Claimant for DetachedClaim<'_> {
         gone(self.lock)
     }
 
-    fn expired(&self) -> Error {
-        gone(self.lock)
+    async fn lengthen(&mut self) -> Result<()> {
+        if self.grant.lease == PlaceLease::ShortSession { self.renew().await } else { Ok(()) }
     }
 }
 
@@ -351,6 +372,16 @@ impl<'a> DetachedClaim<'a> {
     const fn new(client: &'a Client, lock: &'a Lock, grant: Grant, extended: Moment) -> Self {
         let (is_known, has_entered, is_answered) = (false, false, false);
         Self { client, lock, grant, extended, is_known, has_entered, is_answered, notices: None }
+    }
+
+    /// Whether the claim has a short lease while it waits. A token that others have must say so, if
+    /// they have to renew the session after the grant.
+    fn shortens(&self) -> bool {
+        let handle = self.lock.handle();
+        handle.shared.shortens(true)
+            && (!self.is_known
+                || self.grant.lease == PlaceLease::ShortSession
+                || handle.store().guarantees().lease == LeaseScope::Claim)
     }
 
     /// Asks the store until the claim holds or is refused, or `patience` is ready.
@@ -367,9 +398,6 @@ impl<'a> DetachedClaim<'a> {
         let measured = WaitMetrics::begin(&self.client.settings().groups, key).since(began);
         let (lock, id, mut backoff) = (self.lock, self.grant.claim.id, random::retries());
         let watching = watch::applies(lock, &[]).then(|| Box::pin(watch::of_detached(lock, id)));
-        let (claim, has_record) = (self.grant.claim.clone(), &self.grant.has_short_lease.into());
-        let known_by = if self.is_known { KnownBy::Token } else { KnownBy::Caller };
-        let waiter = Waiter { shared: &lock.handle().shared, claim: &claim, known_by, has_record };
         let contender = Contender::of(lock, &id).map(Box::new);
         let (is_try, is_new) = (enter == Enter::Try, !self.is_known);
         if let Some(contender) = contender.as_ref().filter(|_| is_new && !is_try) {
@@ -378,19 +406,18 @@ impl<'a> DetachedClaim<'a> {
         let superseded = contender.as_ref().filter(|_| !is_try).map(|it| Box::pin(it.superseded()));
         let mut end = tokio::select! {
             biased;
-            end = pursue(self, Some(waiter), course, &mut backoff, patience) => end,
+            end = pursue(self, course, &mut backoff, patience) => end,
             Some(deadlock) = OptionFuture::from(watching) => Err(deadlock),
             Some(superseded) = OptionFuture::from(superseded) => Err(superseded),
         };
         if let (Some(contender), Ok(End::Held(_))) = (&contender, &end) {
             end = Box::pin(contender.start(is_try)).await.and(end);
         }
-        self.grant.has_short_lease = has_record.load(Ordering::SeqCst);
         let claimed = match end {
             Ok(end) => self.accept(end).await,
             Err(error) => Err(error.about(key)),
         };
-        let recorder = self.client.recorder().filter(|_| !claim.is_unless_recorded());
+        let recorder = self.client.recorder().filter(|_| !self.grant.claim.is_unless_recorded());
         if let (Ok(Claimed::Held(grant, _)), Some(recorder)) = (&claimed, recorder) {
             recorder.claimed(&grant.claim, grant.fence, &self.client.settings().terms, began);
         }
@@ -420,7 +447,7 @@ impl<'a> DetachedClaim<'a> {
             // keeps the place.
             End::InLine(ahead) if guarantees.has(Property::Line) && !is_outside(&ahead) => {
                 self.grant.is_place = true;
-                let short = self.grant.has_short_lease.then(|| clock::now() + LEASE - HEARTBEAT);
+                let short = self.shortens().then(|| clock::now() + LEASE - HEARTBEAT);
                 let until = short.into_iter().fold(self.deadline()?, Moment::min);
                 Ok(Claimed::Waiting(self.grant.clone(), until, ahead))
             }
@@ -459,10 +486,12 @@ impl<'a> DetachedClaim<'a> {
 
     /// Renews the lease, unless that was done a short time ago.
     async fn extend(&mut self) -> Result<()> {
+        let is_due = clock::now().since(self.extended) >= self.client.timing().renew_every();
+        if is_due { self.renew().await } else { Ok(()) }
+    }
+
+    async fn renew(&mut self) -> Result<()> {
         let (client, grant) = (self.client, &self.grant);
-        if clock::now().since(self.extended) < client.timing().renew_every() {
-            return Ok(());
-        }
         let roll = std::slice::from_ref(&grant.claim);
         let renewing = || client.store_of(grant).renew(&grant.session, roll);
         let LastAnswer { body, sent, .. } =

@@ -14,8 +14,7 @@ use leasehold_store::property::Property;
 use leasehold_store::store::Store;
 
 use crate::client::Client;
-use crate::records::{self, AT_ONCE, NEWEST_OF, PAUSE_OF};
-use crate::session::WAITER_OF;
+use crate::records::{self, AT_ONCE, NEWEST_OF, PAUSE_OF, WAITER_OF};
 use crate::stores::Shards;
 use crate::{clock, job};
 

@@ -7,16 +7,17 @@ use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use leasehold_core::acquire::{Round, Rounds};
-use leasehold_core::{Enter, Key};
+use leasehold_core::{Ahead, Enter, Key};
 use leasehold_store::error::{Error, ErrorKind, Result};
 use leasehold_store::random;
 
 use super::concurrency::in_one_step;
+use super::frozen;
 use super::pending::{Pending, report};
 use super::pursuit::setback;
 use super::queues::{Seat, Served, WaitingTask};
 use super::request::{Observer, Request, Wait, Wanted};
-use super::{Acquired, Background, Handle, Hold, PROMPT, pass_over};
+use super::{Acquired, Background, Handle, Hold, PROMPT};
 use crate::clock;
 
 /// How long the store may be silent before the waiter is told of trouble. A server that drops
@@ -34,7 +35,7 @@ pub(crate) fn acquire(
         if handle.queues.lingers()
             && let Some(idle) = take_idle(handle, request)?
             // This is on the heap, so that the futures of clients without a linger stay small.
-            && let Ok(hold) = Box::pin(idle.renumber()).await
+            && let Ok(hold) = Box::pin(idle.resume()).await
         {
             return Ok(Acquired::Held(vec![hold]));
         }
@@ -197,6 +198,7 @@ async fn claim(
         handle.begin_releases().await;
     }
     let (mut rounds, mut backoff) = (Rounds::new(request.enter, has_given_up), random::retries());
+    let mut repeats = 0;
     loop {
         let pending = match claimed.take() {
             Some(pending) => Ok(pending),
@@ -228,13 +230,16 @@ async fn claim(
             }
             continue;
         }
-        if let Ok(Acquired::Refused(ahead)) = &outcome
-            && pass_over(&handle.shared, request.wanted[request.refused()].key, ahead).await
-        {
-            continue;
-        }
         let error = match outcome {
             Ok(acquired) => return Ok(acquired),
+            Err(error) if error.kind() == ErrorKind::Disagrees => {
+                let waiting = outwait_freeze(handle, request, seat.as_ref(), error, &mut repeats);
+                match Box::pin(waiting).await {
+                    Ok(Some(freeze)) => return Ok(Acquired::Refused(freeze)),
+                    Ok(None) => continue,
+                    Err(error) => error,
+                }
+            }
             Err(error) => request.about(error),
         };
         match (rounds.after_failure(setback(&error)), &seat) {
@@ -250,6 +255,27 @@ async fn claim(
             (Round::FailAll | Round::FailAlone, _) => return Err(error),
         }
         tokio::time::sleep(backoff.next_wait()).await;
+    }
+}
+
+/// Fails with the `refusal` of a limit, unless a freeze may have caused it. Returns the freeze to a
+/// try. `None` if the task has to ask again.
+async fn outwait_freeze(
+    handle: &Handle,
+    request: &Request<'_>,
+    seat: Option<&Seat>,
+    refusal: Error,
+    repeats: &mut u32,
+) -> Result<Option<Ahead>> {
+    let at = request.wanted.iter().position(|it| Some(it.key) == refusal.key()).unwrap_or(0);
+    request.refused.store(u32::try_from(at).unwrap_or(0), Ordering::Relaxed);
+    match frozen::cause_of(handle, &request.wanted[at], refusal, repeats).await? {
+        Some(freeze) if request.enter == Enter::Wait => {
+            report(handle, request, seat, Wait::Behind(&freeze));
+            frozen::ended(handle, request.wanted[at].key).await;
+            Ok(None)
+        }
+        freeze => Ok(freeze),
     }
 }
 

@@ -159,6 +159,10 @@ impl Store for Hosted {
         self.there(self.store.forget_claim(session, claim)).await
     }
 
+    async fn shorten(&self, session: &SessionId, claim: &Claim) -> Result<bool> {
+        self.there(self.store.shorten(session, claim)).await
+    }
+
     async fn amend(&self, session: &SessionId, claim: &Claim) -> Result<bool> {
         self.there(self.store.amend(session, claim)).await
     }

@@ -24,8 +24,6 @@ pub(crate) struct Entry {
     /// Whether a request for the claim has no answer yet, or its answer was lost. The request may
     /// still arrive after the claim was left. This is possible in every stage.
     suspect: AtomicBool,
-    /// Whether the store may have the record of a short lease for the claim.
-    pub(super) has_record: AtomicBool,
     /// When the first request for the claim was sent, in nanoseconds.
     asked: AtomicU64,
     /// When the last acknowledged request that extends the lease was sent, in nanoseconds.
@@ -46,8 +44,8 @@ enum ClaimStage {
     /// The store keeps the claim, so a renewal may contain it. The claim waits, or its task has not
     /// accepted the grant yet.
     Entered,
-    /// The same, but a message of the store about a grant may be too old. See
-    /// [`Entry::set_entered`].
+    /// The same, but a message of the store about a grant may be too old
+    /// ([`Entry::set_entered`]), or the grant may have a short lease.
     Doubtful,
     /// The task has accepted the grant. The loss of the claim is now worth a warning.
     Held,
@@ -99,7 +97,6 @@ impl Entry {
             units,
             stage: AtomicU8::new(ClaimStage::New as u8),
             suspect: AtomicBool::new(false),
-            has_record: AtomicBool::new(false),
             asked: AtomicU64::new(u64::MAX),
             sent: AtomicU64::new(sent.as_nanos()),
             cap: AtomicU64::new(u64::MAX),
@@ -153,6 +150,10 @@ impl Entry {
             self.extend(sent);
         }
         self.reach(if is_late { ClaimStage::Doubtful } else { ClaimStage::Entered });
+    }
+
+    pub(super) fn set_doubtful(&self) {
+        self.reach(ClaimStage::Doubtful);
     }
 
     /// Whether a message about a grant is only a hint for this claim, which waits.

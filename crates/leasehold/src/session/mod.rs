@@ -19,6 +19,7 @@ mod batches;
 mod concurrency;
 mod entries;
 mod entry;
+pub(crate) mod frozen;
 mod handle;
 mod hold;
 mod leaving;
@@ -42,6 +43,7 @@ use std::time::Duration;
 
 use futures::FutureExt as _;
 use leasehold_core::advice::Experience;
+use leasehold_core::waiter::ShortLease;
 use leasehold_core::{Ahead, Moment, Record, SessionId, Terms, Timing};
 use leasehold_store::error::{Error, ErrorKind, Result};
 use leasehold_store::property::Properties;
@@ -49,7 +51,7 @@ use leasehold_store::random::ClaimIds;
 use leasehold_store::store::{LeaseScope, Store};
 use parking_lot::Mutex;
 use tokio::sync::mpsc::UnboundedSender;
-use tokio::sync::oneshot;
+use tokio::sync::{Notify, oneshot};
 use tokio_util::sync::CancellationToken;
 
 use crate::clock;
@@ -69,7 +71,6 @@ pub use quarantine::inspect_after;
 pub use request::Wait;
 pub(crate) use request::{Observer, Request, Wanted};
 use trouble::Trouble;
-pub(crate) use waiter::{KnownBy, WAITER_OF, Waiter, pass_over};
 pub(crate) use watchdog::Alarm;
 
 /// A healthy store answers within this time.
@@ -119,8 +120,10 @@ pub(crate) struct Shared {
     disturbed: AtomicU64,
     /// How many requests the store has answered.
     answers: AtomicU64,
-    /// When a new wait may again send its first heartbeat at once, in nanoseconds.
-    next_heartbeat: AtomicU64,
+    /// When a task was last granted a claim, in nanoseconds, if waiters have a short lease.
+    granted: AtomicU64,
+    /// Tells these waiters that a renewal has lengthened their leases.
+    renewed: Notify,
 }
 
 #[derive(Debug, Default)]
@@ -144,6 +147,13 @@ struct Open {
     /// When the last acknowledged opening or renewal was sent. For several batches, the first batch
     /// counts.
     sent: Moment,
+    short_lease: ShortLease,
+}
+
+impl Open {
+    fn new(id: SessionId, sent: Moment) -> Self {
+        Self { id, sent, short_lease: ShortLease::default() }
+    }
 }
 
 /// The orders of the handle to the task.
@@ -198,7 +208,8 @@ impl Shared {
             renewals: Mutex::default(),
             disturbed: AtomicU64::new(0),
             answers: AtomicU64::new(0),
-            next_heartbeat: AtomicU64::new(0),
+            granted: AtomicU64::new(0),
+            renewed: Notify::new(),
         }
     }
 

@@ -28,7 +28,7 @@ pub(super) async fn open(
             // claims that it already has.
             Some(_) if state.open.is_some() => Ok(()),
             Some(orders) => {
-                (state.open, state.detached) = (Some(Open { id, sent }), false);
+                (state.open, state.detached) = (Some(Open::new(id, sent)), false);
                 drop(state);
                 let _ = orders.send(TaskOrder::Look);
                 return Ok(());

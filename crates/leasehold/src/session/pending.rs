@@ -8,6 +8,7 @@ use std::time::Duration;
 use futures::stream::{FuturesUnordered, StreamExt};
 use leasehold_core::acquire::{Course, End, Event, Question};
 use leasehold_core::backoff::Backoff;
+use leasehold_core::waiter::LEASE;
 use leasehold_core::{Claim, Enter, Fence, Moment, SessionId, Together, Waiting};
 use leasehold_store::error::{Effect, Error, ErrorKind, Result};
 use leasehold_store::property::Property;
@@ -16,7 +17,7 @@ use leasehold_store::store::LeaseScope;
 use super::pursuit::{Claimant, heard, pursue};
 use super::queues::{Seat, Served};
 use super::request::{Request, Wait};
-use super::{Acquired, ClaimEnd, Entry, Handle, Hold, KnownBy, Open, TaskOrder, Waiter};
+use super::{Acquired, ClaimEnd, Entry, Handle, Hold, Open, TaskOrder};
 use crate::clock;
 
 /// Reports to the caller and, through its seat, to the tasks that wait behind it. Trouble is also
@@ -73,15 +74,21 @@ impl Claimant for TaskClaims<'_> {
         self.pending.ask(self.request, question.enter)
     }
 
-    async fn wait(&mut self, waiting: Waiting) -> Result<Event> {
+    async fn wait(&mut self, mut waiting: Waiting) -> Result<Event> {
         let Pending { handle, session, entries, .. } = &*self.pending;
         // Only a single claim waits.
         let [entry] = &entries[..] else { return Ok(Event::Woken) };
         let lost = entry.lost();
+        let (shortens, renewed) = (handle.shared.shortens(false), handle.shared.renewed.notified());
+        if shortens {
+            // The rare steps are on the heap, so that thousands of claims that wait stay small.
+            waiting.recheck = waiting.recheck.min(Box::pin(handle.shared.heartbeat(entry)).await);
+        }
         let woken = tokio::select! {
             biased;
             woken = handle.store().woken(session, &entry.claim, waiting) => woken,
             () = lost.cancelled() => Ok(None),
+            () = renewed, if shortens => Ok(None),
         };
         self.pending.still_known()?;
         Ok(heard(woken, entry.is_doubtful()))
@@ -106,16 +113,24 @@ impl Claimant for TaskClaims<'_> {
     }
 
     fn lapsed(&self, error: Error) -> Error {
+        let Pending { handle, session, entries, .. } = &*self.pending;
+        if handle.store().guarantees().lease == LeaseScope::Claim {
+            // A short lease ends long before the other claims of the session.
+            entries.iter().filter(|entry| entry.is_doubtful()).for_each(|entry| entry.lose());
+        }
         // If the claim alone was lost, this says nothing about its session.
         if !self.pending.is_lost() {
-            self.pending.handle.shared.end(&self.pending.session);
+            handle.shared.end(session);
         }
         error
     }
 
-    fn expired(&self) -> Error {
-        self.pending.entries.iter().for_each(|entry| entry.lose());
-        self.pending.place_lapsed()
+    async fn lengthen(&mut self) -> Result<()> {
+        let shared = &self.pending.handle.shared;
+        match self.pending.entries.first().filter(|_| shared.shortens(false)) {
+            Some(entry) => Box::pin(shared.lengthen(entry)).await,
+            None => Ok(()),
+        }
     }
 }
 
@@ -142,17 +157,11 @@ impl Pending {
         backoff: &mut Backoff,
     ) -> Result<Acquired> {
         self.seat = seat.take();
-        let waits = self.entries.first().filter(|_| request.enter != Enter::Try);
-        let waits = waits.map(|entry| (Arc::clone(&self.handle.shared), Arc::clone(entry)));
-        let waiter = waits.as_ref().map(|(shared, entry)| {
-            let Entry { claim, has_record, .. } = &**entry;
-            Waiter { shared, claim, known_by: KnownBy::Session, has_record }
-        });
         let mut claims = TaskClaims { pending: &mut self, request };
         // A task gives up by dropping this future.
         let mut patience = std::future::pending();
         let course = Course::of_task(request.enter);
-        let end = pursue(&mut claims, waiter, course, backoff, &mut patience).await;
+        let end = pursue(&mut claims, course, backoff, &mut patience).await;
         let outcome = match end {
             Ok(End::Held(fences)) => self.accept(fences).await,
             Ok(End::Refused(ahead) | End::InLine(ahead)) => Ok(Acquired::Refused(ahead)),
@@ -224,12 +233,11 @@ impl Pending {
 
     /// A claim that lapsed is never used again. The caller makes a new claim.
     fn still_known(&self) -> Result<()> {
-        if self.is_lost() { Err(self.place_lapsed()) } else { Ok(()) }
-    }
-
-    fn place_lapsed(&self) -> Error {
+        if !self.is_lost() {
+            return Ok(());
+        }
         let detail = "the place in the queue lapsed; ask again";
-        self.handle.error(ErrorKind::SessionEnded, "wait for", detail)
+        Err(self.handle.error(ErrorKind::SessionEnded, "wait for", detail))
     }
 
     fn is_lost(&self) -> bool {
@@ -256,9 +264,11 @@ impl Pending {
         let soon = now + timing.renew_every();
         // A message of a loss may be about this claim. The renewal after it has missed a claim whose
         // answer was not read yet. And it may still report the loss of a place that the claim has
-        // taken again, which must not end the hold.
+        // taken again, which must not end the hold. A short lease ends without a message.
         let needs_renewal = |entry: &Arc<Entry>| {
-            entry.lost_at() < soon || self.handle.shared.is_disturbed_since(entry.asked())
+            entry.lost_at() < soon
+                || self.handle.shared.is_disturbed_since(entry.asked())
+                || (entry.is_doubtful() && entry.asked() + LEASE / 2 < now)
         };
         if self.are_good(now) && self.entries.iter().any(needs_renewal) {
             self.handle.renew_now().await;

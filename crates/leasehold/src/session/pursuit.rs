@@ -1,20 +1,16 @@
 //! The one loop that brings a claim to its grant, for tasks and for detached claims.
 //! [`leasehold_core::acquire`] decides on each step, and a [`Claimant`] carries it out.
 
-use std::convert::Infallible;
 use std::ops::ControlFlow;
 use std::time::Duration;
 
-use futures::future::{BoxFuture, OptionFuture};
 use leasehold_core::acquire::{ClaimStep, Course, End, Event, Question, Setback};
 use leasehold_core::backoff::Backoff;
-use leasehold_core::{Ahead, Fence, Waiting};
+use leasehold_core::{Fence, Waiting};
 use leasehold_store::error::{Effect, Error, ErrorKind, Result};
-use parking_lot::Mutex;
 
 use super::handle::Handle;
 use super::request::Wait;
-use super::waiter::Waiter;
 
 /// The owner of pending claims. Claimants differ in who keeps the lease meanwhile.
 pub(crate) trait Claimant: Send {
@@ -38,15 +34,13 @@ pub(crate) trait Claimant: Send {
     /// Hears that the store does not know the claims any more. Returns the error for the caller.
     fn lapsed(&self, error: Error) -> Error;
 
-    /// Hears that the short lease of the claim has expired. Returns the error for the caller.
-    fn expired(&self) -> Error;
+    /// Gives granted claims their whole TTL again, if they may have a short lease.
+    fn lengthen(&mut self) -> impl Future<Output = Result<()>> + Send;
 }
 
-/// Takes the steps of `course` until the store has decided, or until `patience` is ready. `waiter`
-/// is the claim, if it may wait.
+/// Takes the steps of `course` until the store has decided, or until `patience` is ready.
 pub(crate) async fn pursue<C: Claimant>(
     claimant: &mut C,
-    waiter: Option<Waiter<'_>>,
     mut course: Course,
     backoff: &mut Backoff,
     patience: &mut (impl Future<Output = ()> + Unpin),
@@ -54,9 +48,6 @@ pub(crate) async fn pursue<C: Claimant>(
     let mut step = ClaimStep::Ask;
     // The result if the patience ends: the place in line, or else the last error.
     let mut so_far = None;
-    // The rare steps are on the heap, so that thousands of claims that wait stay small.
-    let last_ahead = Mutex::<Ahead>::default();
-    let mut attending: Option<BoxFuture<'_, Infallible>> = None;
     let end = loop {
         let (may_stop, question) = (course.may_stop(&step), course.question());
         let event = tokio::select! {
@@ -71,17 +62,12 @@ pub(crate) async fn pursue<C: Claimant>(
                     ClaimStep::Pause => claimant.pause(backoff.next_wait()).await,
                 }
             } => event,
-            Some(never) = OptionFuture::from(attending.as_mut()) => match never {},
         };
         let mut after = event.map(|event| course.after(event));
-        if let (Ok(ControlFlow::Break(End::Held(_))), Some(waiter)) = (&after, waiter)
-            && waiter.has_record()
+        if let Ok(ControlFlow::Break(End::Held(_))) = &after
+            && let Err(error) = claimant.lengthen().await
         {
-            match Box::pin(collect(waiter, attending.as_mut())).await {
-                Ok(true) => {}
-                Ok(false) => return Err(claimant.expired()),
-                Err(error) => after = Err(error),
-            }
+            after = Err(error);
         }
         step = match after {
             Ok(ControlFlow::Break(end)) => break end,
@@ -89,11 +75,6 @@ pub(crate) async fn pursue<C: Claimant>(
                 if let ClaimStep::Wait(Waiting { ahead, .. }) = &next {
                     claimant.tell(Wait::Behind(ahead));
                     so_far = Some(Ok::<_, Error>(ahead.clone()));
-                    last_ahead.lock().clone_from(ahead);
-                    if let Some(waiter) = waiter.filter(|_| attending.is_none()) {
-                        Box::pin(waiter.begin(ahead)).await;
-                        attending = Some(Box::pin(waiter.attend(&last_ahead)));
-                    }
                 }
                 next
             }
@@ -111,27 +92,10 @@ pub(crate) async fn pursue<C: Claimant>(
             }
         };
     };
-    drop(attending);
-    if let (End::InLine(_), Some(waiter)) = (&end, waiter) {
-        Box::pin(waiter.end_in_line()).await;
-    }
     if let End::Refused(ahead) | End::InLine(ahead) = &end {
         claimant.handle().check_quarantine(C::ATTEMPT, ahead)?;
     }
     Ok(end)
-}
-
-/// Collects the grant while `attending` goes on. A request that is not polled may keep a turn that
-/// this one needs.
-async fn collect(
-    waiter: Waiter<'_>,
-    attending: Option<&mut BoxFuture<'_, Infallible>>,
-) -> Result<bool> {
-    tokio::select! {
-        biased;
-        collected = waiter.collect() => collected,
-        Some(never) = OptionFuture::from(attending) => match never {},
-    }
 }
 
 pub(super) fn setback(error: &Error) -> Setback {

@@ -419,6 +419,7 @@ impl SessionTask {
         for done in self.waiting.drain(..) {
             let _ = done.send(());
         }
+        self.shared.renewed.notify_waiters();
         if acknowledged {
             self.session_extended(&session, sent, !failed);
         }

@@ -34,7 +34,7 @@ fn settings() -> Settings {
 /// A task with one session, which was opened at `sent`.
 fn work(session: &SessionId, sent: Moment) -> SessionTask {
     let shared = Shared::new(Arc::new(Memory::new()), settings());
-    shared.state.lock().open = Some(Open { id: session.clone(), sent });
+    shared.state.lock().open = Some(Open::new(session.clone(), sent));
     SessionTask::new(Arc::new(shared))
 }
 
@@ -89,7 +89,7 @@ async fn a_message_of_the_store_does_not_wait_for_the_orders() {
     let began = clock::now();
     let shared = work(&SessionId::new("session"), began).shared;
     let session = shared.store.open(&shared.settings.terms).await.unwrap();
-    shared.state.lock().open = Some(Open { id: session.clone(), sent: began });
+    shared.state.lock().open = Some(Open::new(session.clone(), began));
     let id = random::claim_id().unwrap();
     let claim = Claim::exclusive(id, Key::new("k").unwrap(), Note::default());
     shared.store.enter(&session, &claim, Enter::Try).await.unwrap();
@@ -238,7 +238,7 @@ fn a_claim_in_line_asks_again_with_its_own_deadline() {
     let (session, opened) = (SessionId::new("session"), clock::now());
     let handle = Handle::new(Arc::new(Memory::new()), settings());
     let (timing, renewed) = (&handle.settings().timing, opened + TTL / 3);
-    handle.shared.state.lock().open = Some(Open { id: session.clone(), sent: renewed });
+    handle.shared.state.lock().open = Some(Open::new(session.clone(), renewed));
     for (stands_in_line, sent) in [(false, renewed), (true, opened)] {
         let key = Key::new("k").unwrap();
         let claim = Claim::exclusive(random::claim_id().unwrap(), key, Note::default());
@@ -400,7 +400,7 @@ fn with_many_holds() -> (Arc<Silent>, SessionTask) {
     let (store, session) = (Arc::new(Silent::default()), SessionId::new("session"));
     let shared = Arc::new(Shared::new(store.clone(), settings()));
     let opened = clock::now();
-    shared.state.lock().open = Some(Open { id: session.clone(), sent: opened });
+    shared.state.lock().open = Some(Open::new(session.clone(), opened));
     for _ in 0..4 * BATCHES_AT_ONCE {
         let (id, key) = (random::claim_id().unwrap(), Key::new("k").unwrap());
         let claim = Claim::exclusive(id, key, Note::default());

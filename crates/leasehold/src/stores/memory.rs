@@ -108,6 +108,7 @@ impl Store for Memory {
         guarantees.reserves = true;
         guarantees.enters_together = true;
         guarantees.freezes = true;
+        guarantees.shortens = true;
         guarantees.takes_permits = true;
         guarantees.tells_time_left = true;
         guarantees
@@ -124,6 +125,10 @@ impl Store for Memory {
     async fn renew(&self, session: &SessionId, roll: &[Claim]) -> Result<Renewed> {
         let roll: Vec<ClaimId> = roll.iter().map(|claim| claim.id).collect();
         Ok(self.step(|table| table.renew(clock::now(), session, &roll)))
+    }
+
+    async fn shorten(&self, session: &SessionId, claim: &Claim) -> Result<bool> {
+        Ok(self.step(|table| table.shorten(clock::now(), session, claim)))
     }
 
     async fn close(&self, session: &SessionId) -> Result<()> {

@@ -149,6 +149,10 @@ impl Store for Prefixed {
         self.told(self.store.forget_claim(session, &self.claim(claim)?).await)
     }
 
+    async fn shorten(&self, session: &SessionId, claim: &Claim) -> Result<bool> {
+        self.told(self.store.shorten(session, &self.claim(claim)?).await)
+    }
+
     async fn amend(&self, session: &SessionId, claim: &Claim) -> Result<bool> {
         self.told(self.store.amend(session, &self.claim(claim)?).await)
     }

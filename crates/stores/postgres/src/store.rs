@@ -188,6 +188,11 @@ impl Store for Postgres {
         Ok(renewed == Renewed::Extended { lost: Vec::new() })
     }
 
+    async fn shorten(&self, session: &SessionId, claim: &Claim) -> Result<bool> {
+        let Some(uuid) = SessionUuid::of(session) else { return Ok(false) };
+        self.wire.shorten(uuid, claim.id).await.map_err(self.failed_on("wait for", &claim.key))
+    }
+
     async fn close(&self, session: &SessionId) -> Result<()> {
         if let Some(uuid) = SessionUuid::of(session) {
             self.decide_sole(uuid).await.map_err(self.failed("close the session"))?;

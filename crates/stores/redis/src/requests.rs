@@ -7,6 +7,7 @@ use std::time::Duration;
 use futures::future::try_join_all;
 use futures::stream::{self, StreamExt as _, TryStreamExt as _};
 use leasehold_core::rate::Numbers;
+use leasehold_core::waiter::LEASE;
 use leasehold_core::{
     Claim, ClaimId, Fences, Key, Left, LineHead, Order, Provided, Reading, Record, Taken,
 };
@@ -238,6 +239,13 @@ impl Redis {
         let session = String::from_utf8_lossy(&session);
         self.servers.tell(&session, &format!("lost {token}")).await;
         Ok(true)
+    }
+
+    pub(super) async fn ask_to_shorten(&self, claim: &Claim) -> Result<bool, Failure> {
+        let (token, lease) = (claim.id.to_hex(), LEASE.as_millis().to_string());
+        let waits =
+            self.ask_until_settled(&scripts::SHORTEN, &claim.key, &[&token, &lease]).await?;
+        Ok(waits == b"1")
     }
 
     /// Forgets a claim that has ended.

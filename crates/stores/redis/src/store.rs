@@ -109,6 +109,10 @@ impl Store for Redis {
         Ok(lost.is_empty())
     }
 
+    async fn shorten(&self, _session: &SessionId, claim: &Claim) -> Result<bool> {
+        self.about(&claim.key, "wait for", || self.ask_to_shorten(claim)).await
+    }
+
     async fn close(&self, session: &SessionId) -> Result<()> {
         let Some(terms) = SessionTerms::of(session) else { return Ok(()) };
         let heard = self.inbox.close(session, &terms);

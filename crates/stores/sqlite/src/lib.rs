@@ -65,6 +65,7 @@ const GUARANTEES: Guarantees = {
     guarantees.reserves = true;
     guarantees.enters_together = true;
     guarantees.freezes = true;
+    guarantees.shortens = true;
     guarantees.takes_permits = true;
     guarantees.tells_time_left = true;
     guarantees

@@ -179,6 +179,12 @@ impl Store for Sqlite {
         if self.file.is_over(session) { Ok(Renewed::Ended) } else { renewed }
     }
 
+    async fn shorten(&self, session: &SessionId, claim: &Claim) -> Result<bool> {
+        let (id, waiter) = (session.clone(), claim.clone());
+        let work = move |wire: &mut Wire, now| wire.shorten(now, &id, &waiter);
+        self.run(Manner::LOOK, "wait for", Some(&claim.key), work).await
+    }
+
     async fn close(&self, session: &SessionId) -> Result<()> {
         if !self.file.sole.lock().close(session) {
             return Ok(());

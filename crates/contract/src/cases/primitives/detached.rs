@@ -1,14 +1,14 @@
 //! Detached claims: they wait and hold without the process that made them.
 
 use std::future::{pending, ready};
-use std::time::{Duration, UNIX_EPOCH};
+use std::time::Duration;
 
 use futures::future::{join, join_all};
 use leasehold::{
     Claimed, Client, Effect, Error, ErrorKind, Grant, Lock, Moment, Property, Released, Result,
     clock,
 };
-use leasehold_core::{Enter, Place, Provided, Record};
+use leasehold_core::{Enter, Place};
 
 use crate::Bench;
 use crate::actor::{
@@ -334,7 +334,9 @@ pub(crate) async fn a_place_that_was_given_up_does_not_come_back(bench: &dyn Ben
 
 /// Repeats a request until the store answers. A short TTL may give a busy server too little time.
 /// Some stores also end the connection of a handle when another handle uses its session.
-async fn insist<T, F: Future<Output = Result<T>>>(mut ask: impl FnMut() -> F) -> Result<T> {
+pub(super) async fn insist<T, F: Future<Output = Result<T>>>(
+    mut ask: impl FnMut() -> F,
+) -> Result<T> {
     let asking = async {
         loop {
             match ask().await {
@@ -405,35 +407,4 @@ pub(crate) async fn a_detached_claim_that_nobody_knows_is_given_up(bench: &dyn B
     until("a free key", || is_free(&alice)).await;
     // The handle remembers a claim until it is left, even if its session has ended.
     soon("a release of the claim", chaos.arrived(Call::Leave, 1)).await;
-}
-
-/// The case writes the record of an overdue waiter, so that it need not wait for the short lease.
-pub(crate) async fn a_grant_that_nobody_collects_is_revoked(bench: &dyn Bench) {
-    let [alice, bob] = [(); 2].map(|()| client(bench.handle(), PATIENT));
-    if !alice.store().guarantees().has(Property::Line) {
-        return;
-    }
-    let [ours, theirs] = [&alice, &bob].map(|client| client.mutex("k").expect("a mutex"));
-    let guard = ours.lock().await.expect("is free");
-    let waits = bob.claim(&theirs, None, ready(())).await.expect("answers");
-    let Claimed::Waiting(place, ..) = waits else { panic!("{waits:?}") };
-    let name = key(&format!("leasehold:waiter:{}", place.claim_id().to_hex()));
-    until("the overdue record", || async {
-        let reading = insist(|| alice.store().read(&name)).await.expect("answers");
-        let now = reading.at.unwrap_or_else(|| UNIX_EPOCH.elapsed().expect("after 1970"));
-        let until = now.as_millis().saturating_sub(60_000);
-        let text = format!(
-            r#"{{"leasehold":"waiter/1","ttl_ms":900000,"state":"waiting","until_ms":{until}}}"#
-        );
-        let record = Record::new(text.as_bytes(), PATIENT).expect("a record");
-        let provided = Provided::Unchanged(reading.written.map(|written| written.version));
-        alice.store().write(&name, provided, &record).await.unwrap_or(false)
-    })
-    .await;
-    guard.release().await.expect("releases");
-    let guard = soon("the next holder", ours.lock()).await.expect("locks");
-    let late = bob.claim(&theirs, Some(elsewhere(&place)), ready(())).await;
-    assert_eq!(late.expect_err("it was revoked").kind(), ErrorKind::Lost);
-    forget(&bob, &place).await;
-    guard.release().await.expect("releases");
 }

@@ -8,3 +8,4 @@ pub(crate) mod limiter;
 pub(crate) mod many;
 pub(crate) mod recipes;
 pub(crate) mod shares;
+pub(crate) mod waiters;

@@ -109,6 +109,7 @@ impl Shards {
             common.takes_permits &= own.takes_permits;
             common.seals &= own.seals;
             common.freezes &= own.freezes;
+            common.shortens &= own.shortens;
             common.tells_time_left &= own.tells_time_left;
             common.longest_line = common.longest_line.min(own.longest_line);
             common.lapse_delay = common.lapse_delay.max(own.lapse_delay);

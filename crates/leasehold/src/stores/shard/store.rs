@@ -160,6 +160,11 @@ impl Store for Shards {
         shard.store.forget_claim(&session, claim).await
     }
 
+    async fn shorten(&self, session: &SessionId, claim: &Claim) -> Result<bool> {
+        let (shard, session) = self.find(session, &claim.key);
+        shard.store.shorten(&session, claim).await
+    }
+
     async fn amend(&self, session: &SessionId, claim: &Claim) -> Result<bool> {
         let (shard, session) = self.find(session, &claim.key);
         shard.store.amend(&session, claim).await

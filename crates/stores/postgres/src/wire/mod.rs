@@ -25,6 +25,7 @@ use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use leasehold_core::table::NoEntry;
+use leasehold_core::waiter::LEASE;
 use leasehold_core::{
     Ahead, Claim, ClaimId, Enter, Fence, Fences, Key, Left, LineHead, Renewed, Terms, Together,
 };
@@ -115,6 +116,16 @@ impl Wire {
         }
         let lost: Vec<Id> = get(&row, 1)?;
         Ok(Renewed::Extended { lost: lost.into_iter().map(|Id(id)| id).collect() })
+    }
+
+    pub(super) async fn shorten(
+        &self,
+        session: SessionUuid,
+        claim: ClaimId,
+    ) -> Result<bool, Failure> {
+        let lease = i64::try_from(LEASE.as_micros()).unwrap_or(i64::MAX);
+        let params: [&dyn Param; 3] = [&Id(session.0), &Id(claim), &lease];
+        get(&self.row(&session.0.to_hex(), include_str!("../shorten.sql"), &params).await?, 0)
     }
 
     pub(super) async fn close(&self, session: SessionUuid) -> Result<(), Failure> {

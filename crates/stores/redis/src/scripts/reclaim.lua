@@ -19,7 +19,14 @@ if known and known.fence > 0 and known.units > entry.units then
   write(claim, known)
   save()
 end
-if value == claim or known and known.fence > 0 then return 1 end
+if value == claim or known and known.fence > 0 then
+  -- Old data may have the short lease of the wait.
+  if ms < tonumber(ARGV[4]) then
+    if known then refresh(claim, known, ttl) else redis.call('PEXPIRE', K, ttl) end
+    save()
+  end
+  return 1
+end
 -- After the quarantine, somebody else may have held meanwhile.
 if not last or ms >= tonumber(ARGV[4]) then return 0 end
 -- Of two holds that exclude each other, the earlier one had ended before the later one began. It is

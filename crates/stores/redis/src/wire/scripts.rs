@@ -80,6 +80,7 @@ pub static TAKE: LazyLock<Script> = script!("common", "record", "take");
 /// These are seldom needed, so they are not loaded in advance.
 pub static LEFT: LazyLock<Script> =
     LazyLock::new(|| Script::new("return redis.call('PTTL', KEYS[1])"));
+pub static SHORTEN: LazyLock<Script> = script!("common", "line", "shorten");
 pub static TOMBSTONE: LazyLock<Script> = script!("tombstone");
 
 /// These two are for the quarantine only, so they are not loaded in advance.

@@ -37,7 +37,7 @@ pub(in super::super) enum Refusal {
 #[derive(Debug, Clone, Copy)]
 pub(super) struct FoundClaim {
     ticket: i64,
-    held: bool,
+    pub(super) held: bool,
 }
 
 /// The place of a claim. For a waiting claim, also the processes and leases that it must watch.

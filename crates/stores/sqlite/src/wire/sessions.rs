@@ -1,5 +1,6 @@
 //! The operations on sessions, each within one transaction.
 
+use leasehold_core::waiter::LEASE;
 use leasehold_core::{Claim, Enter, Key, Left, Place, Renewed, SessionId, Terms};
 use rusqlite::params;
 
@@ -120,6 +121,26 @@ impl Wire {
             }
         }
         Ok(Renewed::Extended { lost })
+    }
+
+    /// Gives the session of a waiting claim the short lease. The search for a hold reads all claims
+    /// of the file, but only the first heartbeat after a renewal needs it.
+    pub(in super::super) fn shorten(
+        &self,
+        now: i64,
+        id: &SessionId,
+        claim: &Claim,
+    ) -> Result<bool, Failure> {
+        if self.find(id, &claim.key, claim.id)?.is_none_or(|found| found.held) {
+            return Ok(false);
+        }
+        let short = now.saturating_add(i64::try_from(LEASE.as_nanos()).unwrap_or(i64::MAX));
+        let changed = self.change(
+            "UPDATE sessions SET expires = ?3 WHERE id = ?1 AND expires > ?2 AND (expires < ?3
+                 OR NOT EXISTS (SELECT 1 FROM claims WHERE session = ?1 AND fence IS NOT NULL))",
+            params![id.as_str(), now, short],
+        )?;
+        Ok(changed > 0)
     }
 
     /// Ends a session and all its claims, and grants the claims that waited for them.

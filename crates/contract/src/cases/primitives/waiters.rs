@@ -1,0 +1,77 @@
+//! The short lease of a waiter with a long TTL.
+
+use std::future::{pending, ready};
+use std::time::UNIX_EPOCH;
+
+use leasehold::store::{Provided, Record, Store};
+use leasehold::{Claimed, Property};
+use leasehold_core::ClaimId;
+use leasehold_core::waiter::LONG_TTL;
+
+use super::detached::insist;
+use crate::Bench;
+use crate::actor::{Actor, PATIENT, client, key, share, soon, until};
+
+/// Whether the store keeps this holder for longer than any short lease.
+async fn lasts_long(store: &dyn Store, name: &str, id: ClaimId) -> bool {
+    let name = key(name);
+    let line = insist(|| store.inspect(&name)).await.expect("answers");
+    let holder = line.holders.iter().find(|holder| holder.claim == Some(id));
+    holder.is_some_and(|holder| holder.left.is_none_or(|left| left > LONG_TTL))
+}
+
+pub(crate) async fn only_a_lease_without_a_hold_is_shortened(bench: &dyn Bench) {
+    for (name, limit) in [("mutex", 1), ("semaphore", 2)] {
+        let [alice, bob] = [Actor::patient(bench).await, Actor::patient(bench).await];
+        let [hold, waiter, next] = [(); 3].map(|()| share(name, limit, limit));
+        let shorten =
+            async |claim| insist(|| bob.store.shorten(&bob.session, claim)).await.expect("answers");
+        let shortens = bob.store.guarantees().shortens;
+        alice.holds(&hold).await;
+        bob.waits(&waiter).await;
+        assert_eq!(shorten(&waiter).await, shortens);
+        alice.leave(&hold).await;
+        assert_eq!(lasts_long(&*alice.store, name, waiter.id).await, !shortens, "nobody asked yet");
+        bob.until_held(&waiter).await;
+        insist(|| bob.store.renew(&bob.session, &[])).await.expect("answers");
+        assert!(!shorten(&waiter).await, "a heartbeat that comes late");
+        bob.waits(&next).await;
+        shorten(&next).await;
+        assert!(lasts_long(&*alice.store, name, waiter.id).await);
+    }
+}
+
+/// The release acfd1079 revokes a hold whose record says that its waiter is overdue, and a store may
+/// bring such a record back.
+pub(crate) async fn no_record_ends_a_holder_that_had_waited(bench: &dyn Bench) {
+    let [alice, bob] = [(); 2].map(|()| client(bench.handle(), PATIENT));
+    let [ours, theirs] = [&alice, &bob].map(|client| client.mutex("k").expect("a mutex"));
+    let guard = ours.lock().await.expect("is free");
+    let place = match bob.claim(&theirs, None, ready(())).await.expect("answers") {
+        Claimed::Waiting(place, ..) => Some(place),
+        _ => None,
+    };
+    guard.release().await.expect("releases");
+    let held = soon("the grant", bob.claim(&theirs, place, pending())).await.expect("answers");
+    let Claimed::Held(grant, _) = held else { panic!("{held:?}") };
+    let store = alice.store();
+    if store.guarantees().has(Property::Records) {
+        let name = key(&format!("leasehold:waiter:{}", grant.claim_id().to_hex()));
+        let read = async || insist(|| store.read(&name)).await.expect("answers").written;
+        assert_eq!(read().await, None, "that release finds no reason to revoke");
+        let overdue = UNIX_EPOCH.elapsed().expect("after 1970").as_millis() - 60_000;
+        let text = format!(
+            r#"{{"leasehold":"waiter/1","ttl_ms":900000,"state":"waiting","until_ms":{overdue}}}"#
+        );
+        let record = Record::new(text.as_bytes(), PATIENT).expect("a record");
+        until("the overdue record", || async {
+            let _ = store.write(&name, Provided::Unchanged(None), &record).await;
+            read().await.is_some()
+        })
+        .await;
+    }
+    assert!(ours.try_lock().await.expect("answers").is_none(), "two holders");
+    assert!(lasts_long(&**store, "k", *grant.claim_id()).await);
+    bob.release(&grant).await.expect("releases");
+    bob.end(&grant).await.expect("ends");
+}

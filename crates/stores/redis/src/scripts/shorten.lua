@@ -1,0 +1,11 @@
+-- KEYS: K M L W H.  ARGV: claim, the short lease.
+-- Returns '1' if the claim waits, else '0'. Its ttl stays, because a grant writes the ttl to M, and
+-- other clients cut a hold to that.
+spare_memory()
+now = micros()
+parse(value_of(K))
+local entry = standing(ARGV[1])
+if not entry or entry.fence > 0 then return '0' end
+entry.expiry = ms + math.min(entry.ttl, tonumber(ARGV[2]))
+write(ARGV[1], entry)
+return '1'
