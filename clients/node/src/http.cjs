@@ -136,7 +136,9 @@ class HttpWay {
   /** @type {Way["freeze"]} */
   async freeze(key, options) {
     const path = pathOf("locks", key, "freeze");
-    return (await this.#link.ask(path, plainFields("freeze", options), ANSWER)).answer.holders;
+    const { answer } = await this.#link.ask(path, plainFields("freeze", options), ANSWER);
+    for (const warning of answer.warnings ?? []) warn(warning);
+    return answer.holders;
   }
 
   /** @type {Way["unfreeze"]} */

@@ -147,3 +147,13 @@ fn partitions_outlast_a_kill_and_a_pause() {
         assert!(last.insert(name.to_owned(), fence) < Some(fence), "{name}: {fence}");
     }
 }
+
+#[test]
+fn a_frozen_version_does_not_exit_as_if_another_host_ran_it() {
+    let lab = Lab::new();
+    assert_eq!(lab.run(&["freeze", "k", "--reason", "an audit"]).code, Some(0));
+    let once = lab.run(&["once", "k", "--version", "1", "--exit-code-busy", "0", "--", "true"]);
+    assert!(once.code == Some(99) && once.stderr.contains("frozen: an audit"), "{once:?}");
+    let shorter = lab.run(&["freeze", "k", "--reason", "lunch", "--for", "1h"]);
+    assert!(shorter.stderr.contains("frozen: an audit"), "{shorter:?}");
+}

@@ -124,6 +124,20 @@ async fn a_try_that_disagrees_on_the_limit_is_told_so() {
 }
 
 #[tokio::test]
+async fn a_freeze_that_ends_after_its_refusal_fails_no_semaphore() {
+    let store = Memory::new();
+    let (chaos, operator) = (Chaos::new(Arc::new(store.clone())), client(&store, LONG));
+    let slot = over(Arc::new(chaos.clone()), LONG).semaphore("k", 3).unwrap().units(1).unwrap();
+    operator.freeze("k", "ops", "an audit", LONG).await.unwrap();
+    chaos.once(Call::Inspect, Fault::HoldRequest);
+    let waiting = waits(&slot).await;
+    chaos.arrived(Call::Inspect, 1).await;
+    assert!(operator.unfreeze("k").await.unwrap());
+    chaos.let_go();
+    soon(waiting).await.check().unwrap();
+}
+
+#[tokio::test]
 async fn a_refusal_names_the_owner() {
     let alice = client(&Memory::new(), LONG);
     let mutex = alice.mutex("k").unwrap();

@@ -137,7 +137,10 @@ fn deployments(numbers: [Option<u64>; 3], forgets: bool) -> HashSet<Deployments>
             } else {
                 next.announced.push(caller);
             }
-            (next.record.announced, next.callers[caller]) = (Some(own), Step::Claims);
+            if verdict == Verdict::Announces {
+                next.record.announced = Some(own);
+            }
+            next.callers[caller] = Step::Claims;
             all.push(next);
         }
         all
@@ -156,8 +159,24 @@ fn a_smaller_number_never_runs_after_a_greater_one() {
 }
 
 #[test]
+fn no_request_with_the_greatest_number_is_ended() {
+    for first in [6, 7] {
+        for state in deployments([Some(first), Some(7), Some(7)], true) {
+            assert!(!state.callers[1..].contains(&Step::Ended));
+        }
+    }
+}
+
+#[test]
+fn the_announcement_of_a_dead_waiter_ends_no_later_request() {
+    let [own, dead] = [12, 13].map(|id| Candidate { id, sequence: Some(id) });
+    let record = Contest { announced: Some(dead), started: None };
+    assert_eq!(record.judge(own, true), Verdict::Announces);
+}
+
+#[test]
 fn the_newest_request_always_runs_and_runs_last() {
-    for numbers in [[Some(1), Some(2), Some(3)], [None; 3], [Some(7); 3]] {
+    for numbers in [[Some(1), Some(2), Some(3)], [None; 3]] {
         let has_ended = |step: &Step| matches!(step, Step::Succeeded | Step::Ended);
         let mut ends = Vec::from_iter(deployments(numbers, false));
         ends.retain(|state| state.callers.iter().all(has_ended));

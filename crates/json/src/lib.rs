@@ -122,6 +122,12 @@ pub struct Why {
     /// known to be free.
     #[serde(skip_serializing_if = "Option::is_none")]
     quarantine_ms: Option<u64>,
+    /// The freeze of the key. It may still wait behind a holder.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    freeze: Option<Party>,
+    /// The greatest `sequence` that has had the key. A smaller one is superseded.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    greatest_sequence: Option<u64>,
     /// Whether the gateway could read all queues in time. If not, a holder that waits for another
     /// key may seem to work.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -140,7 +146,8 @@ impl Why {
         let Deadlock { keys: deadlock, closed_by, .. } = Deadlock::new(why, show);
         let links = why.links.iter().map(|link| Link::new(link, show)).collect();
         let quarantine_ms = why.quarantine.map(millis_up);
-        Self { links, deadlock, closed_by, quarantine_ms, is_complete }
+        let (freeze, greatest_sequence) = (why.freeze.as_ref().map(show), why.greatest_sequence);
+        Self { links, deadlock, closed_by, quarantine_ms, freeze, greatest_sequence, is_complete }
     }
 }
 

@@ -21,7 +21,7 @@ pub use self::builder::ClientBuilder;
 use crate::election::Election;
 use crate::job::{Job, Schedule};
 use crate::limiter::{Away, Limiter, Limiters};
-use crate::lock::Lock;
+use crate::lock::{Lock, newest};
 use crate::recorder::Recorder;
 use crate::rwlock::RwLock;
 use crate::semaphore::Semaphore;
@@ -274,7 +274,19 @@ impl Client {
         // Only a key that somebody waits for can lead from one holder to another.
         let mut keys = store.awaited(prefix).await?;
         keys.push(key.clone());
-        Ok(WaitGraph::of_keys(store, keys, Duration::MAX).await?.why(&key))
+        let mut why = WaitGraph::of_keys(store, keys, Duration::MAX).await?.why(&key);
+        why.greatest_sequence = self.greatest_sequence(&key).await?;
+        Ok(why)
+    }
+
+    /// The greatest [sequence number](Lock::newest_wins) that has had `key`. `None` also if this
+    /// client cannot read such records.
+    ///
+    /// # Errors
+    ///
+    /// If the store cannot be reached.
+    pub async fn greatest_sequence(&self, key: &Key) -> Result<Option<u64>> {
+        newest::greatest(self.handle_of(key), key).await
     }
 
     /// The store, for [`Store::inspect`], [`Store::keys`] and [`Store::revoke`].

@@ -155,7 +155,7 @@ impl Election {
         Ok(leader)
     }
 
-    /// The present leader; `None` if the office is vacant.
+    /// The present leader; `None` if the office is vacant. A freeze is no leader.
     ///
     /// In etcd the next candidate in line leads as soon as it notices that its turn has come. Until
     /// then the office is vacant.
@@ -200,8 +200,9 @@ impl Election {
 
 /// Whether a holder leads. See [`Store::inspect`](crate::store::Store::inspect) for a claim that
 /// has neither a fence nor an age.
-const fn leads(holder: &Party) -> bool {
-    holder.claim.is_none() || holder.fence.is_some() || holder.age.is_some()
+fn leads(holder: &Party) -> bool {
+    !holder.is_freeze()
+        && (holder.claim.is_none() || holder.fence.is_some() || holder.age.is_some())
 }
 
 impl Leader {

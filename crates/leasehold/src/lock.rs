@@ -1,6 +1,5 @@
 //! Locks of every kind: how a key is claimed, waited for and held.
 
-pub(crate) mod frozen;
 pub(crate) mod newest;
 pub(crate) mod watch;
 pub(crate) mod within;
@@ -238,8 +237,8 @@ impl Lock {
 
     /// The same lock, whose wait ends with [`ErrorKind::Superseded`] when a newer request comes that
     /// has this option too. A holder is never ended. With a `sequence`, such as the number of a
-    /// pipeline, the greater number is newer, and a smaller one is never granted after it. See
-    /// [the guide](crate::guide::deploy).
+    /// pipeline, the greater number is newer, and a smaller one is never granted after it. Equal
+    /// numbers queue. See [the guide](crate::guide::deploy).
     ///
     /// # Errors
     ///
@@ -403,11 +402,7 @@ impl Lock {
             acquired = session::acquire(&self.handle, &request) => acquired,
             Some(deadlock) = OptionFuture::from(watching) => Err(deadlock),
         };
-        let acquired = match Acquired::ends(request, acquired) {
-            Ok(acquired) => acquired,
-            Err(error) => return Box::pin(self.outwait_freeze(error, enter, taken)).await,
-        };
-        let hold = match acquired {
+        let hold = match Acquired::ends(request, acquired)? {
             Acquired::Held(holds) => holds.into_iter().next(),
             Acquired::Refused(ahead) => return Ok(Attempt::Refused(ahead)),
             Acquired::Apart => None,
@@ -423,27 +418,6 @@ impl Lock {
 
     async fn acquire_slots(&self, enter: Enter, taken: &[Guard]) -> Result<Attempt> {
         self.with_present_share(enter).await?.acquire(enter, taken).await
-    }
-
-    /// Returns `error`, unless a freeze has caused it.
-    async fn outwait_freeze(&self, error: Error, enter: Enter, taken: &[Guard]) -> Result<Attempt> {
-        let ahead = frozen::cause_of(self, error).await?;
-        if enter != Enter::Wait {
-            return Ok(Attempt::Refused(ahead));
-        }
-        if let Some(Observer(observer)) = &self.observer {
-            observer(Wait::Behind(&ahead));
-        }
-        // The next request reports trouble with the store.
-        while self
-            .handle
-            .holder(&self.key)
-            .await
-            .is_ok_and(|it| it.is_some_and(|it| it.is_freeze()))
-        {
-            tokio::time::sleep(frozen::PAUSE).await;
-        }
-        self.acquire(enter, taken).await
     }
 
     /// A try announces nothing, because it must not end a waiter if it is refused.

@@ -54,6 +54,11 @@ pub struct Why {
     /// The [quarantine](Line::quarantine) of the key's store. While it lasts, a key without links
     /// is not known to be free.
     pub quarantine: Option<Duration>,
+    /// The first freeze of the key. It may still wait behind a holder.
+    pub freeze: Option<Party>,
+    /// The greatest sequence number that has had the key. Lines do not show it, so only
+    /// [`Client::why`](crate::Client::why) gives it.
+    pub greatest_sequence: Option<u64>,
     /// The link that the last link waits for.
     circle: Option<usize>,
 }

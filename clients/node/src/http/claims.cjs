@@ -195,7 +195,8 @@ class Claims {
           until = Math.max(until, now() + ttl + PROMPT);
         }
         isDoubtful = false;
-        if (answer.outcome !== "running" || now() >= until) return { ...answer, lease: undefined };
+        const isHeld = answer.outcome === "running" || Boolean(answer.holder); // also by a freeze
+        if (!isHeld || now() >= until) return { ...answer, lease: undefined };
       }
     }
   }

@@ -380,7 +380,8 @@ class GatewayWay:
             if (doubtful or answer["doubtful"]) and self._may_be_own(answer, fields):
                 until = max(until, now() + terms.ttl + PROMPT)
             doubtful = False
-            if answer["outcome"] != "running" or now() >= until:
+            is_held = answer["outcome"] == "running" or answer.get("holder")  # also by a freeze
+            if not is_held or now() >= until:
                 return answer
             yield pause.rest(until)
 
@@ -462,7 +463,10 @@ class GatewayWay:
         return self._read(f"partitions/{quoted(key)}/rebalance", None, wish)
 
     def freeze(self, key: str, wish: Fields) -> Steps[Any]:
-        return self._read(f"locks/{quoted(key)}/freeze", "holders", in_millis(wish, millis))
+        answer = yield from self._read(f"locks/{quoted(key)}/freeze", None, in_millis(wish, millis))
+        for warning in answer.get("warnings") or ():
+            warn("%s", warning)
+        return answer["holders"]
 
     def unfreeze(self, key: str) -> Steps[bool]:
         return self._read(f"locks/{quoted(key)}/unfreeze", "was_frozen", {})

@@ -56,7 +56,7 @@ pub(crate) struct InspectArgs {
 ///
 /// With --json: {"key", "links": [{"key", "holder", "waiter"}], "deadlock": [KEYS], "closed_by"}.
 /// `closed_by` is the waiter that closed the cycle. Holders, waiters and "quarantine_ms" are as in
-/// `inspect`.
+/// `inspect`. A key may also have a "freeze" and a "greatest_sequence".
 #[derive(Debug, Group)]
 pub(crate) struct WhyArgs {
     /// The key

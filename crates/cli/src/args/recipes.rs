@@ -71,7 +71,7 @@ pub(crate) struct PartitionsArgs {
 #[derive(Debug, Group)]
 #[command(after_long_help = exit::ELSEWHERE)]
 pub(crate) struct FreezeArgs {
-    /// The key
+    /// The key. It is no pattern and no prefix
     pub(crate) key: Key,
     /// Why, for others to read
     #[arg(long, value_name = "TEXT")]

@@ -43,7 +43,7 @@ pub(crate) struct ChoiceArgs {
     #[arg(long, conflicts_with = "any")]
     pub(crate) newest: bool,
     /// As --newest, and the greater number is the newer request, as with the numbers of pipelines.
-    /// A smaller number never gets the lock after a greater one
+    /// A smaller number never gets the lock after a greater one. Equal numbers queue
     #[arg(long, value_name = "N", conflicts_with = "any")]
     pub(crate) sequence: Option<u64>,
 }

@@ -2,7 +2,7 @@
 
 use std::fmt::Write as _;
 
-use leasehold::{Party, Why};
+use leasehold::Why;
 use serde::Serialize;
 
 use super::inspect::{facts, shown, without_holder};
@@ -28,13 +28,6 @@ pub(crate) async fn why(args: &WhyArgs, common: &Common, output: Output) -> exit
         output.json(&WhyOutput { key: args.key.as_str(), answer })?;
     } else {
         output.print(&human(args.key.as_str(), &client.store().to_string(), &why))?;
-        // A freeze is not the holder while an earlier holder goes on.
-        let next = client.store().head(&args.key, 1).await?.line.waiters.into_iter().next();
-        if let Some(freeze) = next.filter(Party::is_freeze) {
-            let (key, freeze) =
-                (name(args.key.as_str()), describe(&freeze) + &facts(&freeze, "for"));
-            output.print(&format!("{key} goes next to {freeze}\n"))?;
-        }
     }
     Ok(if why.deadlock().is_empty() { Outcome::OK } else { Outcome::Code(exit::DOUBTFUL) })
 }
@@ -54,11 +47,11 @@ pub(super) fn describe_deadlock(why: &Why) -> Option<String> {
 }
 
 fn human(key: &str, store: &str, why: &Why) -> String {
-    if why.links.is_empty() {
-        return format!("{}  {}\n", name(key), without_holder(store, why.quarantine));
-    }
     let mut text = String::new();
     // Writing to a `String` cannot fail.
+    if why.links.is_empty() {
+        let _ = writeln!(text, "{}  {}", name(key), without_holder(store, why.quarantine));
+    }
     for link in &why.links {
         let holder = format!("{}{}", describe(&link.holder), facts(&link.holder, "for"));
         let _ = writeln!(text, "{}\n  held by {holder}", name(link.key.as_str()));
@@ -68,6 +61,16 @@ fn human(key: &str, store: &str, why: &Why) -> String {
     }
     if let Some(deadlock) = describe_deadlock(why) {
         let _ = writeln!(text, "{deadlock}");
+    }
+    // A freeze is not the holder while an earlier holder goes on.
+    let holder = why.links.first().map(|link| &link.holder);
+    if let Some(freeze) = why.freeze.as_ref().filter(|freeze| Some(*freeze) != holder) {
+        let freeze = describe(freeze) + &facts(freeze, "for");
+        let _ = writeln!(text, "{} goes next to {freeze}", name(key));
+    }
+    if let Some(number) = why.greatest_sequence {
+        let rule = "a smaller one is superseded until `leasehold forget`";
+        let _ = writeln!(text, "{} has had the sequence number {number}: {rule}", name(key));
     }
     text
 }

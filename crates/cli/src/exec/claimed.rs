@@ -6,8 +6,9 @@ use std::time::Duration;
 
 use futures::FutureExt as _;
 use leasehold::{
-    Begin, Client, Delivery, ErrorKind, Guard, IdempotencyKey, Key, Lock, Moment, clock,
+    Ahead, Begin, Client, Delivery, ErrorKind, Guard, IdempotencyKey, Key, Lock, Moment, clock,
 };
+use leasehold_operations::ANSWER;
 
 use crate::args::{Another, ChoiceArgs, CommandArgs, Common, IdempotentArgs, OnceArgs, Sharing};
 use crate::config::settings::{Flags, Settings};
@@ -84,6 +85,19 @@ impl CommandClaim<'_> {
             // The wait for the lock comes next. It outlasts a transient error, or reports it.
             _ => Ok(None),
         }
+    }
+
+    /// Returns the outcome if a freeze has kept a version out. The exit code of the `failure` would
+    /// say that another host runs it.
+    async fn frozen(&self, client: &Client, failure: &Failure, output: Output) -> Option<Outcome> {
+        let (Self::Job(once, asked), exit::BUSY | exit::TIMEOUT) = (self, failure.code) else {
+            return None;
+        };
+        let job = job::job(client, once, *asked).ok().filter(|_| once.version.is_some())?;
+        let head = tokio::time::timeout(ANSWER, client.store().head(&once.key, 1)).await;
+        let begin = Begin::behind(Ahead::new(None, head.ok()?.ok()?.line.holders.pop(), false));
+        job.no_turn(&begin)?.error?;
+        Some(job::skipped(once, &job, &begin, output).await)
     }
 
     /// Begins to use the locks that were granted after a wait.
@@ -234,6 +248,11 @@ impl Work<'_> {
                 taken = self.claim(waited, signals) => taken,
                 never = self.warn_of_the_command() => match never {},
             };
+            if let Err(failure) = &taken
+                && let Some(outcome) = self.claimed.frozen(&self.client, failure, self.output).await
+            {
+                return Ok(outcome);
+            }
             match taken.map_err(Failure::before_the_command)? {
                 Taken::Hold(hold) => {
                     let ended = self.run(*hold, guardian, signals).await;

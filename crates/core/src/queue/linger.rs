@@ -7,6 +7,7 @@
 //! - The hold stays while the answer is on its way, also after its quantum. Otherwise no hold would
 //!   linger whose task works for longer than a quantum, or whose store is further away.
 //! - A hold that stays idle asks less and less often, because no task profits from the answer.
+//! - A task uses the hold only [with a recent answer](Queue::is_confirmed). A freeze relies on this.
 
 use std::time::Duration;
 
@@ -14,7 +15,8 @@ use super::{Queue, QueuedClaim, Stage, Ticket};
 use crate::Moment;
 use crate::line::Share;
 
-/// How long a hold lingers without an answer to the question whether other clients wait.
+/// How long a hold lingers without an answer to the question whether other clients wait. An
+/// answer counts for the same time, from its question.
 pub const LINGER_PATIENCE: Duration = Duration::from_millis(250);
 
 /// The shortest time between two questions for a hold that stays idle.
@@ -35,6 +37,8 @@ pub enum IdleStep {
 pub(super) struct Linger {
     idle: Option<Idle>,
     others: Others,
+    /// Until when the last answer counts that no other client waited.
+    confirmed_until: Option<Moment>,
 }
 
 #[derive(Debug, Clone, Copy, Hash)]
@@ -57,6 +61,7 @@ enum Others {
 impl Linger {
     /// Records that no other client waited at `asked`.
     pub(super) fn nobody_waited(&mut self, asked: Moment) {
+        self.confirmed_until = self.confirmed_until.max(Some(asked + LINGER_PATIENCE));
         if !matches!(self.others, Others::Asked(later) if asked < later) {
             self.others = Others::NotSeen;
         }
@@ -89,6 +94,14 @@ impl<W> Queue<W> {
         self.claimed(idle.ticket).filter(|claimed| claimed.share == share)?;
         self.linger.as_mut()?.idle = None;
         Some(idle.ticket)
+    }
+
+    /// Whether a task may use the idle hold that it has taken: the quantum goes on, or no other
+    /// client waited a moment ago. Otherwise the task has to ask the store first.
+    #[must_use]
+    pub fn is_confirmed(&self, hold: Ticket, now: Moment) -> bool {
+        let by_answer = self.linger.as_ref().and_then(|linger| linger.confirmed_until);
+        Some(now) < self.quantum_end(hold).max(by_answer)
     }
 
     /// Ends the time of the idle hold, because it is in the way of a task that does not wait here.

@@ -114,3 +114,12 @@ fn other_clients_count_until_no_older_hold_is_left() {
         assert_eq!(queue.may_linger(hold, at(50)), has_ended);
     }
 }
+
+#[test]
+fn an_idle_hold_is_used_only_with_a_recent_answer() {
+    let mut queue = idle(Share::MUTEX, 9000);
+    let hold = queue.take_idle(Share::MUTEX, at(2)).unwrap();
+    assert_eq!([9, 10].map(|now| queue.is_confirmed(hold, at(now))), [true, false]);
+    queue.nobody_waited(at(1000), at(1200));
+    assert_eq!([1249, 1250].map(|now| queue.is_confirmed(hold, at(now))), [true, false]);
+}

@@ -5,14 +5,20 @@
 //! records its start in the same compare-and-set.
 //!
 //! **The start alone decides about safety:** a number below that of an earlier start never begins.
-//! So the announcement of a dead waiter may be ignored at any time.
+//! So an announcement may be replaced at any time.
+//!
+//! An announcement does not say whether its request still waits. So a new request replaces that of a
+//! greater number too. A living waiter then announces itself again, and only this ends the new request.
+
+use std::cmp::Ordering;
 
 /// A request for a key.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub struct Candidate {
     /// Tells it from all other requests.
     pub id: u64,
-    /// A greater number is newer. Without two different numbers, the later announcement is newer.
+    /// A greater number is newer, and equal numbers queue. Without two numbers, the later
+    /// announcement is newer.
     pub sequence: Option<u64>,
 }
 
@@ -28,9 +34,9 @@ pub struct Contest {
 /// The decision about a request.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Verdict {
-    /// The record names it, so it goes on.
+    /// The record names it or its number, so it goes on.
     Stays,
-    /// It is the newest, and the record does not say so yet.
+    /// It may be the newest, and the record does not say so yet.
     Announces,
     /// It ends, because of the request in [`Contest::announced`].
     YieldsToWaiter,
@@ -45,14 +51,15 @@ impl Contest {
         let order = |other: Candidate| Some(own.sequence?.cmp(&other.sequence?));
         match (self.started, self.announced) {
             (Some(started), _) if started.id == own.id => Verdict::Stays,
-            (Some(started), _) if order(started).is_some_and(std::cmp::Ordering::is_lt) => {
+            (Some(started), _) if order(started) == Some(Ordering::Less) => {
                 Verdict::YieldsToStarted
             }
             (_, None) => Verdict::Announces,
             (_, Some(announced)) if announced.id == own.id => Verdict::Stays,
-            (_, Some(announced)) => match order(announced).filter(|order| order.is_ne()) {
-                Some(order) if order.is_gt() => Verdict::Announces,
-                None if is_new => Verdict::Announces,
+            (_, Some(announced)) => match order(announced) {
+                Some(Ordering::Equal) => Verdict::Stays,
+                Some(Ordering::Greater) => Verdict::Announces,
+                _ if is_new => Verdict::Announces,
                 _ => Verdict::YieldsToWaiter,
             },
         }

@@ -45,9 +45,10 @@ impl Leases {
 }
 
 /// Whether a holder with this lease should have renewed it. A client renews when two thirds are
-/// left. A hold of Dapr cannot be renewed.
+/// left. Nobody renews a hold of Dapr, or a freeze.
 pub(crate) fn is_late(holder: &Party, lease: Duration) -> bool {
-    holder.left.is_some_and(|left| left < lease / 3) && holder.note.as_str() != DAPR
+    let is_renewed = holder.note.as_str() != DAPR && !holder.is_freeze();
+    is_renewed && holder.left.is_some_and(|left| left < lease / 3)
 }
 
 /// A holder with its lease, as the answers show it.

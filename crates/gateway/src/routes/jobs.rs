@@ -108,8 +108,10 @@ pub(crate) async fn begin(
             Claimed::Held(grant, deadline) => (grant, deadline),
             Claimed::Waiting(.., ahead) | Claimed::Refused(ahead) => {
                 let holder = locks::holder_ahead(&caller, &key, &ahead);
-                let answer = JobAnswer::not_now(&job, Begin::Running(ahead), None);
-                return Ok(Json(JobAnswer { holder, ..answer }));
+                let answer = JobAnswer::not_now(&job, Begin::behind(ahead), None);
+                // A migration of a released client waits for the end of a freeze only after this word.
+                let outcome = if body.migration { "running" } else { answer.outcome };
+                return Ok(Json(JobAnswer { outcome, holder, ..answer }));
             }
         };
         let mut unanswered = Unanswered::new(&gateway.sessions, &grant);

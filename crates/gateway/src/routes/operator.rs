@@ -81,7 +81,8 @@ pub(crate) async fn why(
     caller.must(Verb::Read, &key)?;
     let others = gateway.ask(gateway.cache.lines()).await?;
     let readable = others.only(|key| caller.can(Verb::Read, key.as_str()));
-    let why = gateway.ask(readable.why_now(gateway.client.store().as_ref(), &key)).await?;
+    let mut why = gateway.ask(readable.why_now(gateway.client.store().as_ref(), &key)).await?;
+    why.greatest_sequence = gateway.ask(gateway.client.greatest_sequence(&key)).await?;
     Ok(Json(Why::new(&why, Party::shown, Some(others.are_complete))))
 }
 

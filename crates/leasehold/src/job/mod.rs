@@ -107,9 +107,20 @@ pub enum Begin<T = Turn> {
     Missed,
     /// Another client runs the job at this moment.
     Running(Ahead),
-    /// An operator has [paused](crate::Client::pause_job) the job. **The work is not done**, so a
-    /// program that needs a version must not go on.
+    /// An operator has [paused](crate::Client::pause_job) the job, or has frozen its key. **The
+    /// work is not done**, so a program that needs a version must not go on.
     Paused(Pause),
+}
+
+impl Begin {
+    /// The result for a caller whose try of [`Job::lock`] was refused. A freeze does not run the job.
+    #[must_use]
+    pub fn behind(ahead: Ahead) -> Self {
+        match &ahead.holder {
+            Some(holder) if holder.is_freeze() => Self::Paused(Pause::of_freeze(holder)),
+            _ => Self::Running(ahead),
+        }
+    }
 }
 
 impl Job {
@@ -209,7 +220,7 @@ impl Job {
             }
             let guard = match self.lock.attempt().await? {
                 Attempt::Held(guard) => guard,
-                Attempt::Refused(ahead) => return Ok(Begin::Running(ahead)),
+                Attempt::Refused(ahead) => return Ok(Begin::behind(ahead)),
             };
             match self.take_turn(guard).await? {
                 // Another client ran the job since the look, and its time comes again.

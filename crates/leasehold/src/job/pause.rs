@@ -3,7 +3,7 @@
 
 use std::time::Duration;
 
-use leasehold_core::{Key, Provided, Record};
+use leasehold_core::{Key, Party, Provided, Record};
 use leasehold_store::error::{ErrorKind, Result};
 use serde::{Deserialize, Serialize};
 
@@ -52,6 +52,18 @@ struct StoredPause {
 }
 
 impl Pause {
+    /// A freeze of the job's key. Its times are by the clock of this machine.
+    pub(super) fn of_freeze(freeze: &Party) -> Self {
+        let now = clock::wall();
+        Self {
+            by: freeze.owner.as_str().to_owned(),
+            reason: freeze.note.as_str().to_owned(),
+            since: now.saturating_sub(freeze.age.unwrap_or_default()),
+            until: freeze.left.map(|left| now.saturating_add(left)),
+            previous_end: Duration::ZERO,
+        }
+    }
+
     pub(super) fn lasts_at(&self, now: Duration) -> bool {
         self.until.is_none_or(|until| now < until)
     }

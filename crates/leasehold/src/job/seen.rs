@@ -73,7 +73,7 @@ async fn without_pause(handle: &Handle, key: &Key) -> Result<(Option<SeenJob>, D
 
 /// Whether the run with this fence still holds its lock.
 async fn is_under_way(handle: &Handle, key: &Key, fence: Option<Fence>) -> Result<bool> {
-    let holder = handle.holder(key).await?;
+    let holder = handle.holder(key).await?.filter(|holder| !holder.is_freeze());
     // Some stores do not show fences.
     Ok(holder.is_some_and(|holder| {
         holder.fence.is_none() || holder.fences().any(|it| Some(it) == fence)

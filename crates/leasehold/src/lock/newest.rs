@@ -11,7 +11,7 @@ use sha2::{Digest as _, Sha256};
 use super::Lock;
 use crate::guard::Guard;
 use crate::records::{self, NEWEST_OF};
-use crate::session;
+use crate::session::{self, Handle};
 
 const KIND: &str = "newest/1";
 
@@ -20,6 +20,10 @@ const PAUSE: Duration = Duration::from_millis(250);
 
 /// How long a record without a number is kept. A waiter that finds none announces itself again.
 const KEEP: Duration = Duration::from_hours(24 * 7);
+
+/// The way out for a pipeline whose numbers have begun again.
+const START_ANEW: &str = "; if the numbers have begun again, as after the renaming of a workflow, \
+                          run `leasehold forget KEY`";
 
 #[derive(Clone, Serialize, Deserialize)]
 struct Named {
@@ -46,6 +50,17 @@ pub(crate) fn name(key: &Key) -> Option<Key> {
     Key::new(&format!("{NEWEST_OF}{key}")).ok()
 }
 
+/// The greatest number that has had the lock `key`.
+pub(crate) async fn greatest(handle: &Handle, key: &Key) -> Result<Option<u64>> {
+    let Some(record) = name(key) else { return Ok(None) };
+    match records::read::<Stored>(handle, &record, KIND).await {
+        Ok((stored, _)) => Ok(stored.and_then(|stored| stored.started?.sequence)),
+        Err(error) if error.is_transient() => Err(error),
+        // The store may keep no records, or the user may have no right to them.
+        Err(_) => Ok(None),
+    }
+}
+
 /// The part of one request in the contest for its key.
 pub(crate) struct Contender<'a> {
     lock: &'a Lock,
@@ -64,7 +79,7 @@ impl<'a> Contender<'a> {
         Some(Self { lock, record, own: Named { id, sequence, owner, note } })
     }
 
-    /// Makes this request the newest waiter, or fails if a newer one is known.
+    /// Makes this request the newest waiter, or fails if a greater number has begun.
     pub(crate) async fn announce(&self) -> Result<()> {
         self.judge(true, false).await
     }
@@ -107,15 +122,13 @@ impl<'a> Contender<'a> {
                 [&stored.announced, &stored.started].map(|it| it.as_ref().map(Named::candidate));
             let contest = Contest { announced, started };
             match (contest.judge(own, is_new), &stored.announced, &stored.started) {
-                (Verdict::YieldsToStarted, _, Some(newer)) => return Err(self.ended_by(newer)),
-                // A pipeline that was cancelled before this one came must not keep it out.
-                (Verdict::YieldsToWaiter, Some(newer), _)
-                    if !is_new || self.waits(newer).await? =>
-                {
-                    return Err(self.ended_by(newer));
+                (Verdict::YieldsToStarted, _, Some(newer)) => {
+                    return Err(self.ended_by(newer, START_ANEW));
                 }
+                (Verdict::YieldsToWaiter, Some(newer), _) => return Err(self.ended_by(newer, "")),
                 (Verdict::Stays, ..) if !starts => return Ok(()),
-                (Verdict::Stays, ..) => {}
+                // A start ends only the smaller numbers, so it needs no announcement.
+                _ if starts => {}
                 _ => stored.announced = Some(self.own.clone()),
             }
             if starts {
@@ -134,18 +147,12 @@ impl<'a> Contender<'a> {
         }
     }
 
-    /// Whether the owner of a request is in the queue of the key.
-    async fn waits(&self, request: &Named) -> Result<bool> {
-        let (handle, key) = (self.lock.handle(), self.lock.key());
-        let line = handle.shared.answered("inspect", handle.store().inspect(key)).await?;
-        Ok(line.holders.iter().chain(&line.waiters).any(|it| it.owner.as_str() == request.owner))
-    }
-
-    fn ended_by(&self, Named { sequence, owner, note, .. }: &Named) -> Error {
+    fn ended_by(&self, Named { sequence, owner, note, .. }: &Named, advice: &str) -> Error {
         let number =
             sequence.map(|number| format!(" with the number {number}")).unwrap_or_default();
         let note = if note.is_empty() { String::new() } else { format!(" ({note})") };
-        let detail = format!("it is superseded by a newer request{number}, of {owner}{note}");
+        let detail =
+            format!("it is superseded by a newer request{number}, of {owner}{note}{advice}");
         self.lock.error(ErrorKind::Superseded, "lock", detail)
     }
 }

@@ -8,12 +8,14 @@ use std::time::Duration;
 
 use leasehold_core::duration::exact;
 use leasehold_core::line::Share;
+use leasehold_core::queue::LINGER_PATIENCE;
 use leasehold_core::{Claim, Enter, Key, Line, Note, Party, Place, SessionId, Terms, Timing};
 use leasehold_store::error::{ErrorKind, Result};
 
 use crate::client::Client;
 use crate::clock;
 use crate::lock::Lock;
+use crate::session::frozen::REPEATS;
 
 const ATTEMPT: &str = "freeze";
 
@@ -26,12 +28,18 @@ const REJOINING: (Duration, Duration) = (Duration::from_secs(2), Duration::from_
 const LOOK: Duration = Duration::from_millis(20);
 const CALM_LOOKS: u32 = 10;
 
+/// A holder may pass the key to its next task for [`LINGER_PATIENCE`] after it last saw no waiter.
+/// The rest of this time is for the drift of its clock.
+const HAND_OVERS: Duration = LINGER_PATIENCE.saturating_add(Duration::from_millis(50));
+
 /// A freeze that has begun.
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Frozen {
     /// The holders that had the key before. They go on until they release it.
     pub holders: Vec<Party>,
+    /// The ways in which the freeze may not do what its operator expects. They are also logged.
+    pub warnings: Vec<String>,
 }
 
 impl Client {
@@ -57,7 +65,7 @@ impl Client {
             return Err(lock.error(ErrorKind::Invalid, ATTEMPT, detail));
         }
         let lock = lock.note(&[Party::FREEZE_NOTE, reason].concat())?;
-        let (handle, guarantees) = (lock.handle(), self.store().guarantees());
+        let guarantees = self.store().guarantees();
         if !guarantees.freezes {
             let detail = "this store cannot keep a request in its queue without a living process; \
                           use another store";
@@ -71,24 +79,26 @@ impl Client {
         let owner = Note::new(&[Party::FREEZE_OWNER, by].concat())
             .map_err(|error| lock.error(ErrorKind::Invalid, ATTEMPT, error.to_string()))?;
         self.release_idle(lock.key().clone()).await?;
-        // All claims of a key must agree on its limit.
-        let line = line_of(&lock).await?;
-        let limit = line.holders.iter().chain(&line.waiters).next().map_or(1, |party| party.limit);
-        let claim = handle.claim(&lock.sharing(Share { units: limit, limit }).wanted())?;
-        let terms = Terms { ttl: length, owner, detached: true };
-        let session = handle.shared.answered(ATTEMPT, handle.store().open(&terms)).await?;
-        let ahead = match go_ahead(&lock, &session, &claim).await {
-            Ok(ahead) => ahead,
-            Err(error) => {
-                // If this fails too, `unfreeze` finds the claim.
-                let leaving = handle.store().leave(&session, &claim);
-                let _ = handle.shared.answered(ATTEMPT, leaving).await;
-                return Err(error.about(lock.key()));
+        let (terms, mut repeats) = (Terms { ttl: length, owner, detached: true }, 0);
+        let (claim, ahead) = loop {
+            match join(&lock, &terms).await {
+                // The first user of a semaphore came after the look at the limit.
+                Err(error) if error.kind() == ErrorKind::Disagrees && repeats < REPEATS => {
+                    repeats += 1;
+                }
+                joined => break joined?,
             }
         };
-        let holders = replace_older(&lock, &claim).await?;
+        let joined = clock::now();
+        let frozen = replace_older(&lock, &claim, length).await?;
+        for warning in &frozen.warnings {
+            tracing::warn!("{warning}");
+        }
         restore_order(&lock, &claim, ahead).await?;
-        Ok(Frozen { holders })
+        if !frozen.holders.is_empty() {
+            clock::sleep_until(joined + HAND_OVERS).await;
+        }
+        Ok(frozen)
     }
 
     /// Ends the freeze of `key`. Returns whether it had one.
@@ -104,6 +114,26 @@ impl Client {
             has_ended |= revoke(&lock, freeze).await?;
         }
         Ok(has_ended)
+    }
+}
+
+/// Makes the claim of a freeze. Returns it with the waiters that it has passed.
+async fn join(lock: &Lock, terms: &Terms) -> Result<(Claim, Vec<Party>)> {
+    // All claims of a key must agree on its limit. A request of another program has none.
+    let (handle, line) = (lock.handle(), line_of(lock).await?);
+    let first = line.holders.iter().chain(&line.waiters).find(|party| party.claim.is_some());
+    let limit = first.map_or(1, |party| party.limit);
+    let claim = handle.claim(&lock.sharing(Share { units: limit, limit }).wanted())?;
+    let session = handle.shared.answered(ATTEMPT, handle.store().open(terms)).await?;
+    match go_ahead(lock, &session, &claim).await {
+        Ok(ahead) => Ok((claim, ahead)),
+        Err(error) => {
+            // Without its session, a late request freezes nothing. If these requests fail too,
+            // `unfreeze` finds the claim.
+            let _ = handle.shared.answered(ATTEMPT, handle.store().leave(&session, &claim)).await;
+            let _ = handle.shared.answered(ATTEMPT, handle.store().close(&session)).await;
+            Err(error.about(lock.key()))
+        }
     }
 }
 
@@ -127,16 +157,57 @@ async fn go_ahead(lock: &Lock, session: &SessionId, freeze: &Claim) -> Result<Ve
     Ok(ended)
 }
 
-/// Ends the freezes ahead of this one, and returns the other holders.
-async fn replace_older(lock: &Lock, freeze: &Claim) -> Result<Vec<Party>> {
-    let line = line_of(lock).await?;
-    let others = line.holders.iter().filter(|holder| holder.claim != Some(freeze.id));
-    let (older, holders): (Vec<_>, Vec<_>) = others.cloned().partition(Party::is_freeze);
-    let Some((ahead, _)) = around(lock, freeze, line)? else { return Ok(holders) };
-    for replaced in ahead.iter().filter(|waiter| waiter.is_freeze()).chain(&older) {
-        revoke(lock, replaced).await?;
+/// Ends the freezes directly ahead of this one. The end of any other freeze would let in the waiter
+/// behind it, which belongs to another program.
+async fn replace_older(lock: &Lock, freeze: &Claim, length: Duration) -> Result<Frozen> {
+    let (key, line) = (lock.key().as_str(), line_of(lock).await?);
+    let mut holders = line.holders.clone();
+    holders.retain(|holder| holder.claim != Some(freeze.id));
+    let waiters = around(lock, freeze, line)?.map(|(ahead, _)| ahead);
+    let mut ahead = waiters.map(|waiters| [holders.clone(), waiters].concat()).unwrap_or_default();
+    holders.retain(|holder| !holder.is_freeze());
+    let mut warnings = Vec::new();
+    while let Some(older) = ahead.pop_if(|party| party.is_freeze()) {
+        if revoke(lock, &older).await? && older.left.is_none_or(|left| left > length) {
+            let (length, older) = (exact(length), describe(&older));
+            warnings.push(format!("{key:?} is now frozen for only {length}, in place of {older}"));
+        }
     }
-    Ok(holders)
+    if let Some(older) = ahead.iter().rfind(|party| party.is_freeze()) {
+        warnings.push(format!(
+            "another program waits for {key:?} behind {}, so that freeze stays; the program gets the \
+             key when that freeze ends, unless you stop the program",
+            describe(older)
+        ));
+    } else if ahead.len() > holders.len() {
+        warnings.push(format!(
+            "another program waits for {key:?} ahead of the freeze, and will get the key; stop that \
+             program"
+        ));
+    }
+    if holders.iter().any(|holder| holder.claim.is_none()) {
+        warnings.push(format!(
+            "another program holds {key:?}; if it uses no queue, as on Redis, the freeze does not \
+             stop its next holders, so freeze the key again until this warning is gone"
+        ));
+    }
+    if key.contains(['*', '?']) || key.ends_with('/') {
+        warnings.push(format!(
+            "only the key with the exact name {key:?} is frozen, because a freeze takes no pattern \
+             or prefix; freeze each key by its name"
+        ));
+    }
+    Ok(Frozen { holders, warnings })
+}
+
+/// The texts are escaped, because anybody may have written them.
+fn describe(freeze: &Party) -> String {
+    let [owner, note] = [&freeze.owner, &freeze.note].map(|text| text.as_str().escape_debug());
+    let left = freeze.left.map(|left| left.as_secs()).map(|seconds| {
+        let unit = [86_400, 3600, 60].into_iter().find(|unit| seconds >= 3 * unit).unwrap_or(1);
+        format!("about {}", exact(Duration::from_secs((seconds + unit / 2) / unit * unit)))
+    });
+    format!("{owner} ({note}) with {} left", left.as_deref().unwrap_or("an unknown time"))
 }
 
 /// The waiters ahead of a freeze, and those behind it. `None` if a newer freeze has replaced it.

@@ -313,6 +313,11 @@ impl IdempotencyKey {
             return self.error(ErrorKind::InProgress, detail);
         }
         let holder = ahead.holder.as_ref();
+        if let Some(freeze) = holder.filter(|holder| holder.is_freeze()) {
+            let (by, note) = (freeze.owner.as_str(), freeze.note.as_str());
+            let detail = format!("it cannot begin during {by} ({note}); ask again later, or wait");
+            return self.error(ErrorKind::InProgress, detail);
+        }
         let other = holder.and_then(|holder| holder.note.as_str().strip_prefix(NOTE));
         if answer(Found::Held(other.unwrap_or_default()), &self.fingerprint) == Answer::Mismatch {
             return self.mismatch();

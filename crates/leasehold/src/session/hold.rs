@@ -188,6 +188,14 @@ impl Hold {
         if self.is_good() { Ok(self) } else { Err(self.give_up()) }
     }
 
+    /// [`Hold::renumber`] for a hold that was idle. It is also released if another client may wait,
+    /// because that client may be a freeze.
+    pub(super) async fn resume(self) -> Result<Self, Option<Seat>> {
+        let hold = self.renumber().await?;
+        let Some(seat) = &hold.seat else { return Err(None) };
+        if seat.confirm().await && hold.is_good() { Ok(hold) } else { Err(hold.give_up()) }
+    }
+
     /// Asks the store for the fences of the next tasks. Returns whether it gave any.
     pub(crate) async fn reserve(&mut self) -> bool {
         let expected = || self.seat.as_ref().map_or(0, Seat::expected_tasks);

@@ -33,6 +33,7 @@ pub(super) struct Waits<'a> {
     holds: Vec<(&'a Key, &'a Party)>,
     of_key: BTreeMap<&'a Key, Range<usize>>,
     quarantines: BTreeMap<&'a Key, Duration>,
+    freezes: BTreeMap<&'a Key, &'a Party>,
     inner: Vec<InnerWait<'a>>,
     /// For each hold, the indexes of the waits inside of it.
     inside: Vec<Vec<usize>>,
@@ -74,6 +75,8 @@ impl<'a> Waits<'a> {
         let mut of_owner = BTreeMap::<&str, Vec<usize>>::new();
         for (key, line) in lines {
             all.quarantines.extend(line.quarantine.map(|left| (key, left)));
+            let freeze = line.holders.iter().chain(&line.waiters).find(|it| it.is_freeze());
+            all.freezes.extend(freeze.map(|freeze| (key, freeze)));
             let first = all.holds.len();
             for holder in &line.holders {
                 of_owner.entry(holder.owner.as_str()).or_default().push(all.holds.len());
@@ -197,7 +200,8 @@ impl<'a> Waits<'a> {
     /// Follows the holders from `key`.
     pub(super) fn why(&self, key: &Key) -> Why {
         let why = self.follow(key, &self.stuck((0..self.holds.len()).collect(), None));
-        Why { quarantine: self.quarantines.get(key).copied(), ..why }
+        let freeze = self.freezes.get(key).copied().cloned();
+        Why { quarantine: self.quarantines.get(key).copied(), freeze, ..why }
     }
 
     /// A circle of a deadlock.
@@ -206,7 +210,7 @@ impl<'a> Waits<'a> {
         Why {
             links: first.unwrap_or_default().deadlock().to_vec(),
             circle: Some(0),
-            quarantine: None,
+            ..Why::default()
         }
     }
 

@@ -214,6 +214,26 @@ async fn etcdctl_lock_and_a_unit_of_our_semaphore_exclude() {
     node.wait(&second).await;
 }
 
+#[tokio::test]
+async fn a_second_freeze_lets_no_etcdctl_lock_in() {
+    let etcd = Etcd::start();
+    let (node, url) = (Node::new(&etcd.url()).await, etcd.url());
+    let (client, day) =
+        (leasehold::Client::open(&url).unwrap(), std::time::Duration::from_hours(24));
+    client.freeze("k", "ops", "first", day).await.unwrap();
+    let mut theirs = EtcdctlLock::begin(&etcd, "k");
+    until_in_line(&node, "k", 2).await;
+    let second = client.freeze("k", "ops", "second", day).await.unwrap();
+    assert!(node.store.inspect(&key("k")).await.unwrap().holders[0].is_freeze());
+    assert!(second.warnings[0].contains("that freeze stays"), "{second:?}");
+    assert!(client.unfreeze("k").await.unwrap());
+    blocking(move || {
+        theirs.granted();
+        theirs.release();
+    })
+    .await;
+}
+
 /// The keys of the other recipes are `K/<lease>`, so two locks of one session on one key are the
 /// same. The claims of leasehold are different.
 #[tokio::test]

@@ -254,6 +254,7 @@ pub(crate) async fn a_freeze_goes_ahead_of_waiters_and_needs_no_process(bench: &
     })
     .await;
     assert!(!waiter.is_finished());
+    assert_eq!(owner.election("k").expect("a key").leader().await.expect("answers"), None);
     assert!(owner.unfreeze("k").await.expect("answers"));
     let held = soon("the waiter", waiter).await.expect("ends").expect("is granted");
     assert!(!owner.unfreeze("k").await.expect("answers"), "no freeze is left");

@@ -2,11 +2,11 @@
 
 use std::sync::{Arc, Weak};
 
-use leasehold_core::queue::IdleStep;
+use leasehold_core::queue::{IdleStep, LINGER_PATIENCE};
 use leasehold_core::{Key, Moment};
 use tokio_util::task::AbortOnDropHandle;
 
-use super::{KeyNews, KeyTasks, NumberedClaim, Queues, Seat};
+use super::{KeyNews, KeyTasks, NumberedClaim, Queues, Seat, look_for_others};
 use crate::clock;
 use crate::session::ClaimEnd;
 use crate::session::request::Wanted;
@@ -102,6 +102,22 @@ async fn look(queues: Weak<Queues>, key: Key, at: Moment) {
 }
 
 impl Seat {
+    /// Whether the task may use the idle hold that it has taken. Asks the store if the last answer
+    /// is too old.
+    pub(in crate::session) async fn confirm(&self) -> bool {
+        let Self { queues, key, ticket } = self;
+        let is_confirmed = || {
+            let by_key = queues.by_key.lock();
+            by_key.get(key).is_some_and(|tasks| tasks.queue.is_confirmed(*ticket, clock::now()))
+        };
+        if is_confirmed() {
+            return true;
+        }
+        let (store, now) = (Arc::clone(&queues.shared.store), clock::now());
+        look_for_others(Arc::downgrade(queues), store, key.clone(), now, LINGER_PATIENCE).await;
+        is_confirmed()
+    }
+
     /// Whether [`Seat::linger`] would keep the hold now.
     pub(in crate::session) fn may_linger(&self) -> bool {
         let by_key = self.queues.by_key.lock();
