@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use leasehold::{Attempt, Delivery, IdempotencyKey};
+use leasehold::{Attempt, Delivery, IdempotencyKey, Lock};
 use leasehold_operations::{FreezeRequest, IdempotentRequest, LockRequest};
 use leasehold_operations::{RebalanceRequest, StoredResult};
 use serde_json::{Value, json};
@@ -31,15 +31,12 @@ impl Engine {
             std::ops::ControlFlow::Break(guard) => return Ok(hold(guard)),
             std::ops::ControlFlow::Continue(trouble) => trouble,
         };
-        let mut refusals = Vec::new();
-        for member in pool.members() {
-            match self.promptly(&client, member, member.attempt()).await {
-                Ok(Attempt::Held(guard)) => return Ok(hold(guard)),
-                Ok(Attempt::Refused(ahead)) => refusals.push(ahead),
-                Err(error) => return Err(first_cause(trouble, error)),
-            }
+        let attempt = |member| self.promptly(&client, member, Lock::attempt(member));
+        match pool.attempt_with(false, attempt).await {
+            Ok(Attempt::Held(guard)) => Ok(hold(guard)),
+            Ok(Attempt::Refused(ahead)) => Err(Problem::none_is_free(pool.members(), &ahead)),
+            Err(error) => Err(first_cause(trouble, error)),
         }
-        Err(Problem::none_is_free(pool.members(), &refusals[0]))
     }
 
     /// Begins the work for an idempotency key. The reply is its hold, or a [`StoredResult`].

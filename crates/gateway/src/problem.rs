@@ -63,10 +63,14 @@ impl Problem {
 
     /// Puts `reason` before the detail, if the problem is a mistake of the caller.
     pub(crate) fn if_invalid(self, reason: &str) -> Self {
-        if self.kind != Kind::Invalid.parts().1 {
+        if !self.is(Kind::Invalid) {
             return self;
         }
         Self::new(Kind::Invalid, format!("{reason}: {}", self.detail))
+    }
+
+    pub(crate) fn is(&self, kind: Kind) -> bool {
+        self.kind == kind.parts().1
     }
 
     pub(crate) fn held_by(self, holder: Option<Party>) -> Self {

@@ -68,7 +68,7 @@ pub use operator::incidents::{HistoryBudget, Incident, Incidents};
 pub use operator::transfer::{TransferOptions, Transferred};
 pub use recipes::freeze::Frozen;
 pub use recipes::idempotency::{Delivery, IdempotencyKey, Processing};
-pub use recipes::partitions::{Partition, PartitionGroup, Partitions, Rebalance};
+pub use recipes::partitions::{Partition, PartitionGroup, Partitions, Rebalance, WorkerReport};
 pub use recipes::pool::Pool;
 pub use recorder::incident_log::IncidentKind;
 pub use recorder::stored::HoldState;

@@ -8,10 +8,11 @@ use axum::extract::State;
 use axum::http::StatusCode;
 use axum::response::{IntoResponse, Response};
 use futures::future::join_all;
-use leasehold::{Claimed, Grant, Lock, clock};
+use leasehold::{Attempt, Claimed, Client, Grant, Lock, Pool, clock};
 use leasehold_json::{Party, millis};
 use leasehold_operations::{Granted, LockRequest, Rebalance, RebalanceRequest};
 use serde::{Deserialize, Serialize};
+use tokio_util::sync::CancellationToken;
 use utoipa::ToSchema;
 
 use crate::gateway::Gateway;
@@ -21,6 +22,10 @@ use crate::request::access::{Caller, Verb};
 use crate::request::input::{self, Input, Name};
 use crate::routes::locks::{self, KeyedHold};
 use crate::routes::nesting::Nesting;
+
+/// When the wait for one member has ended, the others have this time to answer. Their shard may be
+/// silent.
+const STRAGGLING: Duration = Duration::from_millis(500);
 
 /// The pool of which a caller wants one member.
 #[derive(Debug, Deserialize, ToSchema)]
@@ -102,67 +107,123 @@ pub(crate) async fn acquire_any(
         let places = places.iter().filter(|place| place.key != key).cloned().collect();
         Ok(Json(GrantedAny { key, fence, token, left_ms, waited_ms, places }).into_response())
     };
+    let wait = Duration::from_millis(request.wait_ms.unwrap_or_default());
     if places.is_empty() {
-        let mut refusals = Vec::new();
-        for member in pool.members() {
-            let claimed = gateway.try_claim(&client, member).await?;
-            if let Claimed::Held(grant, deadline) = &claimed {
-                return answer(&claimed, grant, *deadline);
+        let trying = Box::pin(try_any(&gateway, &client, &pool, !wait.is_zero()));
+        match gateway.sessions.claim(trying).await {
+            Ok(ref claimed @ Claimed::Held(ref grant, until)) => {
+                return answer(claimed, grant, until);
             }
-            refusals.push(claimed);
-        }
-        if request.wait_ms.unwrap_or_default() == 0 {
-            return Err(none_is_free().held_by(first_holder(&caller, pool.members(), &refusals)));
+            Ok(refused) if wait.is_zero() => {
+                let holder = holder_of(&caller, &pool.members()[0], &refused);
+                return Err(none_is_free().held_by(holder));
+            }
+            Err(problem) if wait.is_zero() || !problem.is(Kind::StoreAway) => return Err(problem),
+            _ => {}
         }
     }
     let _seat = gateway.admission.join(&caller.name)?;
     let (nesting, decided) = (Nesting::new(&caller, &request)?, gateway.closing.child_token());
-    let wait = Duration::from_millis(request.wait_ms.unwrap_or_default());
+    let answered = CancellationToken::new();
     let claim = async |member: &Lock| {
         let place = places.iter().find(|place| place.key == member.key().as_str());
         let (place, _) = locks::place_and_ttl(member.key(), place.map(|it| &*it.token), None)?;
         let waiting =
             locks::wait(&gateway, &caller, &client, member, place, (wait, &decided), &nesting);
-        let claimed = Box::pin(waiting).await;
-        if matches!(claimed, Ok(Claimed::Held(..)) | Err(_)) {
+        let claimed = unless_straggling(member, &answered, Box::pin(waiting)).await;
+        if is_decisive(&claimed) {
             decided.cancel();
         }
         claimed
     };
     let mut outcomes = join_all(pool.members().iter().map(claim)).await;
     let held = outcomes.iter().position(|outcome| matches!(outcome, Ok(Claimed::Held(..))));
-    let decisive = held.or_else(|| outcomes.iter().position(Result::is_err));
+    let decisive = held.or_else(|| outcomes.iter().position(is_decisive));
     if let Some(decisive) = decisive.map(|at| outcomes.remove(at)) {
         give_up(&gateway, &caller, outcomes.into_iter().flatten(), &places).await;
         let claimed = decisive?;
         let Claimed::Held(grant, deadline) = &claimed else { return Err(none_is_free()) };
         return answer(&claimed, grant, *deadline);
     }
-    still_waiting(&caller, pool.members(), outcomes.into_iter().flatten().collect())
+    still_waiting(&caller, pool.members(), outcomes, &places)
 }
 
-/// The holder that a refusal names. There is one claim for each member.
-fn first_holder(caller: &Caller, members: &[Lock], claims: &[Claimed]) -> Option<Party> {
-    let (Claimed::Waiting(.., ahead) | Claimed::Refused(ahead)) = claims.first()? else {
-        return None;
+async fn try_any(
+    gateway: &Gateway,
+    client: &Client,
+    pool: &Pool,
+    waits: bool,
+) -> leasehold::Result<Claimed> {
+    let attempt = |member| async move {
+        Ok(match gateway.ask(Box::pin(client.try_claim(member))).await? {
+            Claimed::Refused(ahead) => Attempt::Refused(ahead),
+            held => Attempt::Held(held),
+        })
     };
-    locks::holder_ahead(caller, members.first()?.key(), ahead)
+    Ok(match pool.attempt_with(waits, attempt).await? {
+        Attempt::Held(held) => held,
+        Attempt::Refused(ahead) => Claimed::Refused(ahead),
+    })
 }
 
+/// Whether the outcome for one member ends the wait for the others.
+fn is_decisive(outcome: &Result<Claimed, Problem>) -> bool {
+    match outcome {
+        Ok(claimed) => matches!(claimed, Claimed::Held(..)),
+        Err(problem) => !problem.is(Kind::StoreAway),
+    }
+}
+
+/// `answered` is cancelled when the wait for any member has ended with an answer.
+async fn unless_straggling(
+    member: &Lock,
+    answered: &CancellationToken,
+    waiting: impl Future<Output = Result<Claimed, Problem>>,
+) -> Result<Claimed, Problem> {
+    let outcome = tokio::select! {
+        biased;
+        outcome = waiting => outcome,
+        () = async { answered.cancelled().await; tokio::time::sleep(STRAGGLING).await } => {
+            let detail = format!("the store of {:?} has not answered; ask again", member.key());
+            Err(Problem::new(Kind::StoreAway, detail))
+        }
+    };
+    if is_decisive(&outcome) || matches!(outcome, Ok(Claimed::Waiting(..))) {
+        answered.cancel();
+    }
+    outcome
+}
+
+/// The holder that a refusal names.
+fn holder_of(caller: &Caller, member: &Lock, claimed: &Claimed) -> Option<Party> {
+    let (Claimed::Waiting(.., ahead) | Claimed::Refused(ahead)) = claimed else { return None };
+    locks::holder_ahead(caller, member.key(), ahead)
+}
+
+/// There is one outcome for each member. A member without an answer keeps the place that was `sent`.
 fn still_waiting(
     caller: &Caller,
     members: &[Lock],
-    claims: Vec<Claimed>,
+    outcomes: Vec<Result<Claimed, Problem>>,
+    sent: &[KeyedHold],
 ) -> Result<Response, Problem> {
-    let holder = first_holder(caller, members, &claims);
-    let waits = claims.into_iter().filter_map(|claimed| match claimed {
-        Claimed::Waiting(place, until, _) => {
-            Some((KeyedHold { key: place.key().to_string(), token: place.token() }, until))
+    let holder = outcomes[0].as_ref().ok().and_then(|it| holder_of(caller, &members[0], it));
+    let (mut places, mut ends) = (Vec::new(), Vec::new());
+    let mut problem = none_is_free().held_by(holder.clone());
+    for (member, outcome) in members.iter().zip(outcomes) {
+        match outcome {
+            Ok(Claimed::Waiting(place, until, _)) => {
+                places.push(KeyedHold { key: place.key().to_string(), token: place.token() });
+                ends.push(until);
+            }
+            Ok(_) => {}
+            Err(trouble) => {
+                places.extend(sent.iter().find(|it| it.key == member.key().as_str()).cloned());
+                problem = trouble;
+            }
         }
-        _ => None,
-    });
-    let (places, ends): (Vec<_>, Vec<_>) = waits.unzip();
-    let left_ms = millis(ends.into_iter().min().ok_or_else(none_is_free)?.since(clock::now()));
+    }
+    let left_ms = millis(ends.into_iter().min().ok_or(problem)?.since(clock::now()));
     Ok((StatusCode::ACCEPTED, Json(WaitingForAny { places, left_ms, holder })).into_response())
 }
 
@@ -195,9 +256,8 @@ async fn give_up(
 
 /// Ask what a worker has to do to get its share of the partitions
 ///
-/// A worker holds the key of the group `shared`, with a random id as its `note`. It sends this
-/// request again and again, and takes and releases the locks `KEY/NAME` as the answer says. The
-/// request changes nothing.
+/// A worker sends this request again and again, and reports which work it runs. It takes and releases
+/// the locks `KEY/NAME` and the key of the group as the answer says. The request changes nothing.
 #[utoipa::path(
     post, path = "/v1/partitions/{key}/rebalance", tag = "locks",
     request_body = RebalanceRequest,

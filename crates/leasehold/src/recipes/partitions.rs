@@ -6,16 +6,18 @@ use std::fmt;
 use std::sync::Arc;
 use std::time::Duration;
 
-use futures::stream::{self, StreamExt as _, TryStreamExt as _};
-use leasehold_core::recipes::partitions::{order, quota};
+use futures::future::join_all;
+use leasehold_core::recipes::partitions::{Group, STUCK, Seen, Situation, Warning, Worker};
 use leasehold_core::{Key, Line};
 use leasehold_store::error::{Error, ErrorKind, Result};
 use leasehold_store::random;
+use serde::{Deserialize, Serialize};
 use tokio::sync::mpsc;
 use tokio_util::sync::{CancellationToken, DropGuard};
 use tokio_util::task::AbortOnDropHandle;
 
 use crate::client::Client;
+use crate::clock;
 use crate::guard::Guard;
 use crate::lock::Lock;
 use crate::records::AT_ONCE;
@@ -24,6 +26,10 @@ const ATTEMPT: &str = "spread the partitions of";
 
 /// The pause between two looks at the group. It is ten times as long at a slow store.
 const PAUSE: Duration = Duration::from_millis(500);
+/// How long a step waits for one answer, and for how long it begins to read more partitions. A step
+/// thus ends before a gateway gives it up.
+const ANSWER: Duration = Duration::from_secs(3);
+const SEARCH: Duration = Duration::from_secs(2);
 
 /// A group of workers that share some partitions. The partition `NAME` of the group `GROUP` is the
 /// mutex `GROUP/NAME`. See [the guide](crate::guide::pool).
@@ -44,7 +50,7 @@ const PAUSE: Duration = Duration::from_millis(500);
 #[derive(Debug, Clone)]
 pub struct PartitionGroup {
     client: Client,
-    /// Each worker is a reader of the group's key, with its id as the note.
+    /// Each worker is a reader of the group's key, with its id in the note.
     membership: Lock,
     partitions: Arc<[(String, Lock)]>,
 }
@@ -61,6 +67,48 @@ pub struct Rebalance {
     pub wanted: usize,
     /// The pause before it asks again.
     pub again: Duration,
+    /// After the partitions, it tries the group's key as a reader with this note. Then it releases
+    /// its earlier hold of that key, also after a refusal.
+    pub join: Option<String>,
+    /// The warnings for its log.
+    pub warnings: Vec<String>,
+    /// The `state` of its next report.
+    pub state: String,
+}
+
+/// What a worker that takes its locks by itself tells [`PartitionGroup::step`].
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct WorkerReport {
+    /// Whether it holds the key of the group.
+    pub is_joined: bool,
+    /// The partitions whose work goes on.
+    pub owned: Vec<String>,
+    /// The partitions whose work has to stop, after a hand-over or a loss, and has not ended.
+    pub stopping: Vec<String>,
+    /// The `state` of the last answer. It is empty at first.
+    pub state: String,
+}
+
+/// The form in which a worker carries its state from step to step, so that any gateway can answer.
+#[derive(Serialize, Deserialize)]
+#[serde(remote = "Worker")]
+struct State {
+    age: Duration,
+    share: Option<usize>,
+    adopted: BTreeSet<usize>,
+    stopping: BTreeMap<usize, u64>,
+    blocked: Option<usize>,
+    orphan: Option<(usize, Duration)>,
+    content: Duration,
+    searches: usize,
+    quiet: [Duration; 5],
+}
+
+/// The worker's side of a [`Partition`].
+struct Work {
+    revoked: DropGuard,
+    ended: CancellationToken,
 }
 
 /// The partitions that a worker gains. Dropping this leaves the group, and revokes all of them.
@@ -70,7 +118,8 @@ pub struct Partitions {
     _task: AbortOnDropHandle<()>,
 }
 
-/// A partition that this worker owns. Dropping it hands the partition over.
+/// A partition that this worker owns. Dropping it hands the partition over. Keep it until its work
+/// has ended: also after a loss, this worker does not gain the partition again before the drop.
 #[derive(Debug)]
 #[must_use = "dropping a partition hands it over"]
 pub struct Partition {
@@ -78,7 +127,7 @@ pub struct Partition {
     pub guard: Guard,
     name: String,
     revoked: CancellationToken,
-    _ended: DropGuard,
+    _ended: [DropGuard; 2],
 }
 
 impl Partition {
@@ -168,81 +217,217 @@ impl PartitionGroup {
         gains: &mpsc::UnboundedSender<Result<Partition>>,
     ) -> Result<Infallible> {
         let member = random::token()?;
-        let membership = self.membership.clone().note(&member)?;
-        let mut joined = membership.lock().await?;
-        let mut owned = BTreeMap::<String, DropGuard>::new();
+        let (mut joined, mut running) = (None::<Guard>, BTreeMap::<String, Work>::new());
+        let (mut report, mut is_in_trouble) = (WorkerReport::default(), false);
         loop {
-            if joined.check().is_err() {
-                drop(joined);
-                joined = membership.lock().await?;
-            }
-            owned.retain(|_, revoked| !revoked.token().is_cancelled());
+            self.membership.handle().ensure_task()?;
+            running.retain(|_, work| !work.ended.is_cancelled());
+            let is_revoked = |name: &String| running[name].revoked.token().is_cancelled();
+            (report.stopping, report.owned) = running.keys().cloned().partition(is_revoked);
+            report.is_joined = joined.as_ref().is_some_and(|guard| guard.check().is_ok());
             let step = async {
-                let names: Vec<_> = owned.keys().cloned().collect();
-                let mut plan = self.rebalance(&member, &names).await?;
-                owned.retain(|name, _| !plan.release.contains(name));
+                let mut plan = self.step(&member, &report).await?;
+                report.state = plan.state;
+                for work in plan.release.iter().filter_map(|name| running.get(name)) {
+                    work.revoked.token().cancel();
+                }
+                for warning in plan.warnings {
+                    tracing::warn!("{warning}");
+                }
                 for name in plan.acquire {
                     let lock = self.partitions.iter().find(|(own, _)| *own == name);
                     let Some((_, lock)) = lock.filter(|_| plan.wanted > 0) else { break };
-                    let Some(guard) = lock.try_lock().await? else { continue };
-                    let revoked = guard.cancellation();
-                    owned.insert(name.clone(), revoked.clone().drop_guard());
-                    let ended = revoked.clone().drop_guard();
-                    let _ = gains.send(Ok(Partition { guard, name, revoked, _ended: ended }));
+                    let Some(guard) = self.try_lock(lock).await? else { continue };
+                    let (revoked, ended) = (guard.cancellation(), CancellationToken::new());
+                    let ends = [revoked.clone(), ended.clone()].map(CancellationToken::drop_guard);
+                    let work = Work { revoked: revoked.clone().drop_guard(), ended };
+                    running.insert(name.clone(), work);
+                    let _ = gains.send(Ok(Partition { guard, name, revoked, _ended: ends }));
                     plan.wanted -= 1;
+                }
+                if let Some(note) = plan.join {
+                    joined = self.try_lock(&self.membership.clone().note(&note)?).await?;
                 }
                 Ok::<_, Error>(plan.again)
             };
-            let pause = match step.await {
-                Err(error) if error.is_transient() || error.kind() == ErrorKind::Lost => {
-                    tracing::debug!(%error, "the partitions were not spread; asking again");
-                    PAUSE
+            let pause = step.await;
+            match &pause {
+                Err(error) if !error.is_transient() && error.kind() != ErrorKind::Lost => {
+                    return Err(error.clone());
                 }
-                pause => pause?,
-            };
-            tokio::time::sleep(pause).await;
+                Err(error) if !is_in_trouble => tracing::warn!("{}", self.unreachable(error)),
+                _ => {}
+            }
+            is_in_trouble = pause.is_err();
+            tokio::time::sleep(pause.unwrap_or(PAUSE)).await;
         }
     }
 
-    /// One step of [`PartitionGroup::join`], for a worker that takes its locks by itself. The worker
-    /// is a reader of the group's key with the note `member`. `owned` has its partitions, without
-    /// those that it is handing over. This only reads.
+    /// A shard that falls silent must not keep the worker from the other shards for a whole TTL.
+    async fn try_lock(&self, lock: &Lock) -> Result<Option<Guard>> {
+        let (keys, trying) = (std::slice::from_ref(lock.key()), Box::pin(lock.try_lock()));
+        self.client.with_response_timeout(keys, Some(ANSWER * 2), trying).await
+    }
+
+    /// Like [`PartitionGroup::step`], for a worker that keeps no state and is a reader of the group's
+    /// key with the note `member`. Beside such a worker, each dead member keeps a share.
     ///
     /// # Errors
     ///
     /// If the store cannot be reached or refuses.
     pub async fn rebalance(&self, member: &str, owned: &[String]) -> Result<Rebalance> {
-        let mut workers = self.look(&self.membership, usize::MAX).await?.holders;
-        workers.sort_by(|a, b| (a.fence, a.note.as_str()).cmp(&(b.fence, b.note.as_str())));
-        let rank = workers.iter().position(|worker| worker.note.as_str() == member);
-        let rank = rank.unwrap_or(workers.len());
-        let quota = quota(self.partitions.len(), workers.len(), rank);
-        let is_slow = self.client.store().guarantees().answers_slowly;
-        let again = if is_slow { PAUSE * 10 } else { PAUSE };
-        let release = owned.get(quota..).unwrap_or_default().to_vec();
-        let wanted = quota.saturating_sub(owned.len());
-        if wanted == 0 {
-            return Ok(Rebalance { release, again, ..Rebalance::default() });
+        let report = WorkerReport { owned: owned.to_vec(), ..WorkerReport::default() };
+        let mut worker = Worker::default();
+        let Rebalance { release, acquire, wanted, .. } =
+            self.decide(member, &report, &mut worker).await?;
+        let release = if worker.share.is_some() { release } else { report.owned };
+        Ok(Rebalance { release, acquire, wanted, again: self.pause(), ..Rebalance::default() })
+    }
+
+    /// One step of [`PartitionGroup::join`], for a worker that takes its locks by itself. `member` is
+    /// its random id. This only reads.
+    ///
+    /// # Errors
+    ///
+    /// If the store refuses, or shows neither the group nor a partition.
+    pub async fn step(&self, member: &str, report: &WorkerReport) -> Result<Rebalance> {
+        // With the state of another version, the worker begins anew and keeps its partitions.
+        let mut state = serde_json::Deserializer::from_str(&report.state);
+        let mut worker = State::deserialize(&mut state).unwrap_or_default();
+        let plan = self.decide(member, report, &mut worker).await?;
+        let state = State::serialize(&worker, serde_json::value::Serializer).unwrap_or_default();
+        Ok(Rebalance { state: state.to_string(), ..plan })
+    }
+
+    async fn decide(
+        &self,
+        member: &str,
+        report: &WorkerReport,
+        worker: &mut Worker,
+    ) -> Result<Rebalance> {
+        let began = clock::now();
+        let line = match look(&self.membership, usize::MAX).await {
+            Err(error) if !error.is_transient() => return Err(error),
+            line => line,
+        };
+        let indexes: BTreeMap<_, _> = self.partitions.iter().map(|it| &it.0).zip(0..).collect();
+        let now = Situation {
+            partitions: self.partitions.len(),
+            group: line.as_ref().ok().map(|line| Group::new(line, member)),
+            is_joined: report.is_joined,
+            owned: report.owned.iter().filter_map(|it| indexes.get(it).copied()).collect(),
+            stopping: report.stopping.iter().filter_map(|it| indexes.get(it).copied()).collect(),
+            pause: self.pause(),
+        };
+        let (mut seen, mut trouble) = (BTreeMap::new(), line.as_ref().err().cloned());
+        if worker.observe(&now) {
+            for (at, found) in self.search(&now.owned, worker.searches).await {
+                seen.insert(at, *found.as_ref().unwrap_or(&Seen::Unknown));
+                match found {
+                    Err(error) if !error.is_transient() => return Err(error),
+                    found => trouble = trouble.or(found.err()),
+                }
+            }
         }
-        let owned: BTreeSet<_> = owned.iter().collect();
-        let others = self.partitions.iter().filter(|(name, _)| !owned.contains(name));
-        let looks: Vec<_> = others.map(|(name, lock)| self.name_if_free(name, lock)).collect();
-        let free: Vec<_> = stream::iter(looks).buffered(AT_ONCE).try_collect().await?;
-        let free: Vec<_> = free.into_iter().flatten().collect();
-        let acquire =
-            order(free.len(), workers.len(), rank).map(|at| free[at].to_owned()).collect();
-        Ok(Rebalance { release, acquire, wanted, again })
+        if let Err(error) = &line
+            && seen.values().all(|it| *it == Seen::Unknown)
+        {
+            return Err(error.clone());
+        }
+        let plan = worker.plan(&now, &seen, clock::now().since(began));
+        let names = |all: &[usize]| all.iter().map(|at| self.partitions[*at].0.clone()).collect();
+        let describe = |warning| self.describe(warning, &now, trouble.as_ref());
+        Ok(Rebalance {
+            release: names(&plan.release),
+            acquire: names(&plan.acquire),
+            wanted: plan.wanted,
+            again: plan.again,
+            join: plan.join,
+            warnings: plan.warnings.into_iter().filter_map(describe).collect(),
+            state: String::new(),
+        })
     }
 
-    async fn name_if_free<'a>(&self, name: &'a str, lock: &Lock) -> Result<Option<&'a str>> {
-        Ok(self.look(lock, 1).await?.holders.is_empty().then_some(name))
+    fn pause(&self) -> Duration {
+        if self.client.store().guarantees().answers_slowly { PAUSE * 10 } else { PAUSE }
     }
 
-    /// A quarantine may hide workers and owners, so nothing is moved during it.
-    async fn look(&self, lock: &Lock, most: usize) -> Result<Line> {
-        let (handle, key) = (lock.handle(), lock.key());
-        let head = handle.shared.answered("inspect", handle.store().head(key, most)).await;
-        let line = head.map_err(|error| error.about(key))?.line;
-        line.quarantine.map_or(Ok(line), |left| Err(handle.quarantined(ATTEMPT, left)))
+    /// Reads the partitions of others, at each shard by itself. It may run out of time, so each
+    /// `round` begins at another place.
+    async fn search(&self, owned: &[usize], round: usize) -> Vec<(usize, Result<Seen>)> {
+        let (owned, until) = (owned.iter().collect::<BTreeSet<_>>(), clock::now() + SEARCH);
+        let mut shards = BTreeMap::<usize, Vec<usize>>::new();
+        for (at, lock) in self.locks().enumerate().filter(|(at, _)| !owned.contains(at)) {
+            shards.entry(self.client.store().shard_of(lock.key())).or_default().push(at);
+        }
+        let read = |mut all: Vec<usize>| async move {
+            let (first, mut found) = (round.wrapping_mul(AT_ONCE) % all.len(), Vec::new());
+            all.rotate_left(first);
+            for some in all.chunks(AT_ONCE) {
+                let seen = join_all(some.iter().map(|at| see(&self.partitions[*at].1))).await;
+                let is_down = seen.iter().all(Result::is_err);
+                found.extend(some.iter().copied().zip(seen));
+                if is_down || clock::now() > until {
+                    break;
+                }
+            }
+            found
+        };
+        join_all(shards.into_values().map(read)).await.concat()
     }
+
+    fn describe(
+        &self,
+        warning: Warning,
+        now: &Situation<'_>,
+        trouble: Option<&Error>,
+    ) -> Option<String> {
+        let (group, key) = (self.membership.key(), |at: usize| self.partitions[at].1.key());
+        Some(match warning {
+            Warning::Unreachable => self.unreachable(trouble?),
+            Warning::Closed => {
+                let party = now.group.as_ref()?.obstacle?;
+                let how = if party.is_freeze() { "frozen" } else { "locked" };
+                let (owner, note) = (party.owner.as_str(), party.note.as_str());
+                format!(
+                    "the group {group:?} is {how} ({owner:?}, {note:?}): its present workers go \
+                     on, and no worker can join until this ends"
+                )
+            }
+            Warning::Frozen(at) => {
+                format!("the partition {:?} is frozen, and has no owner until this ends", key(at))
+            }
+            Warning::Stuck(at) => format!(
+                "the hand-over of the partition {:?} is stuck: its work was told to stop over \
+                 {STUCK:?} ago, and has not ended; let the work heed its stop, or end this process",
+                key(at)
+            ),
+            Warning::Starved => format!(
+                "this worker has lacked its share of {group:?} for over {STUCK:?}: a hand-over is \
+                 stuck, the TTL of a dead owner has not ended, work keeps ending, or the group is \
+                 full; `leasehold ls` shows the owners"
+            ),
+        })
+    }
+
+    fn unreachable(&self, error: &Error) -> String {
+        let group = self.membership.key();
+        format!("partitions of {group:?} may have no owner, and the worker keeps asking: {error:?}")
+    }
+}
+
+async fn see(partition: &Lock) -> Result<Seen> {
+    Ok(match look(partition, 1).await?.holders.first() {
+        None => Seen::Free,
+        Some(holder) if holder.is_freeze() => Seen::Frozen,
+        Some(_) => Seen::Held,
+    })
+}
+
+/// A quarantine may hide workers and owners, so it counts as no answer.
+async fn look(lock: &Lock, most: usize) -> Result<Line> {
+    let (handle, key) = (lock.handle(), lock.key());
+    let head = handle.shared.answered_within(ANSWER, "inspect", handle.store().head(key, most));
+    let line = head.await.map_err(|error| error.about(key))?.line;
+    line.quarantine.map_or(Ok(line), |left| Err(handle.quarantined(ATTEMPT, left)))
 }

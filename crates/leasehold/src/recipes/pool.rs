@@ -2,15 +2,22 @@
 
 use std::collections::BTreeSet;
 use std::pin::pin;
+use std::sync::Arc;
 use std::time::Duration;
 
-use futures::future::{join_all, select_all};
+use futures::future::{FutureExt as _, join_all, select_all};
+use futures::stream::{FuturesUnordered, StreamExt as _};
 use leasehold_store::error::{Error, ErrorKind, Result};
 
 use crate::guard::Guard;
 use crate::lock::{Attempt, Lock};
 
 const ATTEMPT: &str = "lock a member of a pool";
+
+/// After this silence of a member, the members at other shards are tried.
+const HEDGE: Duration = Duration::from_millis(250);
+/// After this silence, all members are tried, because the nodes of a cluster fail one by one too.
+const SILENCE: Duration = Duration::from_secs(2);
 
 /// Locks of which a caller needs any one, such as staging servers or worker ids. [`Guard::key`] says
 /// which it got. See [the guide](crate::guide::pool).
@@ -73,7 +80,8 @@ impl Pool {
     ///
     /// # Errors
     ///
-    /// As for [`Lock::try_lock`].
+    /// As for [`Lock::try_lock`]. A member that cannot be reached is passed over, and its error is
+    /// returned only if no other member is free.
     pub async fn try_lock(&self) -> Result<Option<Guard>> {
         Ok(match self.attempt().await? {
             Attempt::Held(guard) => Some(guard),
@@ -83,32 +91,80 @@ impl Pool {
 
     /// Like [`Pool::try_lock`], but also returns the holder of the first member if none is free.
     pub async fn attempt(&self) -> Result<Attempt> {
-        let first = self.members[0].attempt().await?;
-        if matches!(first, Attempt::Refused(_)) {
-            for member in &self.members[1..] {
-                if let Some(guard) = member.try_lock().await? {
-                    return Ok(Attempt::Held(guard));
-                }
+        self.attempt_with(false, Lock::attempt).await
+    }
+
+    /// Like [`Pool::attempt`], with another way to try one member, which must be cancel safe. A caller
+    /// that `waits` afterwards gets the error about a silent member soon.
+    pub async fn attempt_with<'a, G, F: Future<Output = Result<Attempt<G>>>>(
+        &'a self,
+        waits: bool,
+        attempt: impl Fn(&'a Lock) -> F,
+    ) -> Result<Attempt<G>> {
+        let (all, handle) = (&self.members, self.members[0].handle());
+        let is_sharded = all.iter().any(|member| !share_a_session(member, &all[0]));
+        let (mut untried, mut open) = ((0..all.len()).collect::<Vec<_>>(), BTreeSet::new());
+        let (mut tries, mut silence) = (FuturesUnordered::new(), Duration::ZERO);
+        let (mut refusal, mut trouble) = (None, None);
+        loop {
+            let is_behind =
+                |at: usize| open.iter().any(|it: &usize| share_a_session(&all[at], &all[*it]));
+            let next = untried.iter().position(|at| silence >= SILENCE || !is_behind(*at));
+            if let Some(at) = next.map(|next| untried.remove(next)) {
+                open.insert(at);
+                tries.push(attempt(&all[at]).map(move |outcome| (at, outcome)));
+            } else if open.is_empty() {
+                break;
+            } else if waits && (is_sharded || silence >= SILENCE) {
+                refusal = None;
+                break;
+            }
+            let Some((at, outcome)) = handle.within(HEDGE, tries.next()).await?.flatten() else {
+                silence += HEDGE;
+                continue;
+            };
+            open.remove(&at);
+            if open.is_empty() {
+                silence = Duration::ZERO;
+            }
+            match outcome {
+                Ok(Attempt::Refused(ahead)) if at == 0 => refusal = Some(Attempt::Refused(ahead)),
+                Ok(Attempt::Refused(_)) => {}
+                Err(error) if error.is_transient() => trouble = trouble.or(Some(error)),
+                decided => return decided,
             }
         }
-        Ok(first)
+        let silent = || handle.error(ErrorKind::Unavailable, ATTEMPT, "a member has not answered");
+        trouble.map_or_else(|| refusal.ok_or_else(silent), Err)
     }
 
     /// Waits for any member. It fails and is cancel safe like [`Lock::lock`].
     pub async fn lock(&self) -> Result<Guard> {
-        match self.try_lock().await {
-            Ok(Some(guard)) => return Ok(guard),
+        let guard = self.first_grant().await;
+        self.leave_others(guard).await
+    }
+
+    async fn first_grant(&self) -> Result<Guard> {
+        match self.attempt_with(true, Lock::attempt).await {
+            Ok(Attempt::Held(guard)) => return Ok(guard),
             Err(error) if !error.is_transient() => return Err(error),
             // The wait goes on through this trouble and reports it.
-            Ok(None) | Err(_) => {}
+            Ok(Attempt::Refused(_)) | Err(_) => {}
         }
-        let waits = self.members.iter().map(|member| Box::pin(member.lock()));
-        let (guard, _, others) = select_all(waits).await;
-        drop(others);
-        // A caller that detaches its hold would keep these places alive with it.
-        let keys = self.members.iter().map(|member| (member.handle(), member.key()));
-        join_all(keys.map(|(handle, key)| handle.given_up_are_released(std::slice::from_ref(key))))
-            .await;
+        select_all(self.members.iter().map(|member| Box::pin(member.lock()))).await.0
+    }
+
+    /// A caller that detaches its hold would keep the other places of its session alive with it.
+    /// Another shard may be down, so the caller hardly waits for that.
+    async fn leave_others(&self, guard: Result<Guard>) -> Result<Guard> {
+        let own = guard.as_ref().ok().map(|guard| &guard.handle().shared);
+        let leaving = self.members.iter().map(|member| {
+            let (handle, keys) = (member.handle(), std::slice::from_ref(member.key()));
+            let is_own = own.is_some_and(|own| Arc::ptr_eq(own, &handle.shared));
+            let limit = if is_own { Duration::MAX } else { HEDGE * 4 };
+            handle.within(limit, handle.given_up_are_released(keys))
+        });
+        join_all(leaving).await;
         guard
     }
 
@@ -119,11 +175,15 @@ impl Pool {
             let busy = || handle.error(ErrorKind::TimedOut, ATTEMPT, "none is free");
             return self.try_lock().await?.ok_or_else(busy);
         }
-        let mut locking = pin!(self.lock());
+        let mut locking = pin!(self.first_grant());
         if let Some(outcome) = handle.within(wait, &mut locking).await? {
-            return outcome;
+            return self.leave_others(outcome).await;
         }
         let wanted = self.members.iter().map(|member| (&**member.handle(), member.key()));
         Err(handle.ran_out(wanted, wait, ATTEMPT, "none was granted"))
     }
+}
+
+fn share_a_session(one: &Lock, other: &Lock) -> bool {
+    Arc::ptr_eq(&one.handle().shared, &other.handle().shared)
 }
