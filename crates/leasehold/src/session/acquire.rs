@@ -2,6 +2,8 @@
 //! the other in the store's line. Several keys take the same way if the store can try them in one
 //! step.
 
+pub(crate) mod frozen;
+
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
@@ -12,7 +14,6 @@ use leasehold_store::error::{Error, ErrorKind, Result};
 use leasehold_store::random;
 
 use super::concurrency::in_one_step;
-use super::frozen;
 use super::pending::{Pending, report};
 use super::pursuit::setback;
 use super::queues::{Seat, Served, WaitingTask};

@@ -19,7 +19,6 @@ mod batches;
 mod concurrency;
 mod entries;
 mod entry;
-pub(crate) mod frozen;
 mod handle;
 mod hold;
 mod leaving;
@@ -56,7 +55,7 @@ use tokio_util::sync::CancellationToken;
 
 use crate::clock;
 use crate::metrics::{self, KeyGroups};
-pub(crate) use acquire::{acquire, outlast};
+pub(crate) use acquire::{acquire, frozen, outlast};
 pub(crate) use background::Background;
 use concurrency::{Admission, ConcurrencyLimit};
 use entries::Entries;

@@ -10,8 +10,8 @@ use leasehold_core::line::{Share, disagreement};
 use leasehold_core::{Ahead, Key, Party};
 use leasehold_store::error::{Error, Result};
 
-use super::handle::Handle;
-use super::request::Wanted;
+use crate::session::handle::Handle;
+use crate::session::request::Wanted;
 
 /// The pause between two looks of a caller that waits.
 const PAUSE: Duration = Duration::from_secs(1);
