@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Lists the public API of the client for Java or Go. It needs a JDK, or Go.
+# Lists the public API of the client for Go, or for Java with its starter. It needs a JDK, or Go.
 #     tools/client-api.sh java|go             fails if the API lacks a line that a release had
 #     tools/client-api.sh java|go CHECKOUT    prints the lines of that checkout
 set -euo pipefail
@@ -14,8 +14,13 @@ source tools/install.sh
 source tools/test/provide.sh
 
 if [[ $language == java ]]; then
+    sources=("$checkout/clients/java/src/main/java")
+    starter=$checkout/clients/java/spring-boot-starter/src/main
+    [[ ! -d $starter ]] || sources+=("$starter/java")
     today=$(java -XX:TieredStopAtLevel=1 -XX:+UseSerialGC clients/java/src/test/java/leasehold/Exports.java \
-        "$checkout/clients/java/src/main/java")
+        "${sources[@]}")
+    [[ ! -d $starter ]] || today+=$'\n'$(sed -n 's/^ *"name": "\(.*\)",$/property \1/p' \
+        "$starter/resources/META-INF/additional-spring-configuration-metadata.json")
 else
     has_go || use_go >&2
     today=$(go -C clients/go run ./internal/exports "$checkout/clients/go")

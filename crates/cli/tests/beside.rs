@@ -3,6 +3,8 @@
 
 #![expect(dead_code, reason = "the other tests use the rest of the shared modules")]
 
+#[path = "upgrade/gateway.rs"]
+mod gateway;
 mod lab;
 #[path = "upgrade/listing.rs"]
 mod listing;
@@ -10,15 +12,19 @@ mod listing;
 mod owed;
 #[path = "upgrade/pipe.rs"]
 mod pipe;
+#[path = "upgrade/recipes.rs"]
+mod recipes;
 #[path = "beside/save.rs"]
 mod save;
 #[path = "upgrade/site.rs"]
 mod site;
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
+use std::time::Duration;
 
 use serde_json::{Value, json};
 
+use gateway::Gateway;
 use lab::{Finished, Lab, eventually};
 use owed::{Hold, exits, fence_of, run};
 use site::{Site, Store};
@@ -28,6 +34,10 @@ fn given(name: &str) -> PathBuf {
     std::env::var_os(name)
         .unwrap_or_else(|| panic!("{name} is not set: run tools/beside.sh"))
         .into()
+}
+
+fn checkout() -> PathBuf {
+    Path::new(env!("CARGO_MANIFEST_DIR")).join("../..")
 }
 
 fn older_at(site: &Site) -> Lab {
@@ -92,6 +102,9 @@ fn fill(lab: &Lab, store: Store) -> Value {
             expected["incidents"] = log;
         }
     }
+    if recipes::exist(lab, store) {
+        expected["recipes"] = recipes::fill(lab, store, &given("OLDER_CHECKOUT"));
+    }
     expected["grant_of_held"] = exits(0, lab, "acquire held --ttl 50s --note nightly", None).json();
     expected
 }
@@ -111,13 +124,60 @@ fn data_carry_over(store: Store) {
     }
     let site = Site::start(store);
     let (older, today) = (older_at(&site), Lab::at(site.url()));
-    owed::check(&today, store, &fill(&older, store), Hold::Lasts);
+    let expected = fill(&older, store);
+    owed::check(&today, store, &expected, Hold::Lasts);
+    if let Some(expected) = expected.get("recipes") {
+        recipes::check_place(&today, expected, Hold::Lasts);
+        recipes::check(&today, store, &checkout(), expected);
+        older_reads_the_recipes(store);
+    }
     if store.keeps_records() {
         for line in ["once job/version --version v2", "once job/new --version v1"] {
             let ended = run(&older, line, Some("echo ran"));
             assert!(ended.stdout.is_empty(), "{line}: {ended:?}");
             assert!(ended.code == Some(0) || is_refused(&ended), "{line}: {ended:?}");
         }
+    }
+}
+
+/// The older program respects the ids, the sequences, the freezes and the offsets of today's.
+fn older_reads_the_recipes(store: Store) {
+    let site = Site::start(store);
+    let expected = recipes::fill(&Lab::at(site.url()), store, &checkout());
+    recipes::check(&older_at(&site), store, &given("OLDER_CHECKOUT"), &expected);
+}
+
+/// A waiter with a long TTL gets its place from either version, and its grant from either version.
+/// No version may then take the holder for a dead waiter.
+fn holders_that_waited_stay(older: &Lab, today: &Lab) {
+    let gateways = [older, today].map(Gateway::start);
+    let with = |verb, key, grant: &Value| {
+        let token = grant["token"].as_str().unwrap_or_else(|| panic!("{key}: {grant}"));
+        exits(0, today, &format!("{verb} {key} --token {token}"), None);
+    };
+    let mut grants = Vec::new();
+    for (key, from, to) in [("old", 0, 0), ("up", 0, 1), ("down", 1, 0), ("new", 1, 1)] {
+        let ahead = exits(0, today, &format!("acquire {key}"), None).json();
+        let place = recipes::place_at(&gateways[from], key);
+        with("release", key, &ahead);
+        let request = json!({ "ttl_ms": 50_000, "wait_ms": 10_000, "place": place });
+        let mut grant = gateways[to].acquire(key, &request);
+        if from > to && grant.get("token").is_none() {
+            println!("the older gateway refuses today's place: {grant}");
+            grant = gateways[from].acquire(key, &request);
+        }
+        grants.push((key, grant));
+    }
+    for (key, grant) in &grants {
+        with("renew", key, grant);
+    }
+    // sleep: the short lease of a waiter must be over, and no event tells of that.
+    std::thread::sleep(Duration::from_secs(23));
+    for (key, grant) in &grants {
+        for rival in [older, today] {
+            exits(75, rival, &format!("run {key} --try --ttl 50s"), Some("true"));
+        }
+        with("release", key, grant);
     }
 }
 
@@ -165,6 +225,9 @@ fn never_both_hold(store: Store) {
     let has_smaller_fences = matches!(store, Store::Etcd | Store::ZooKeeper) && fences[0] < 256;
     assert!(grow || has_smaller_fences, "{fences:?}");
     println!("{store:?}: older processes exit with {codes:?}; fences grow: {grow}; then {ended:?}");
+    if recipes::exist(&older, store) {
+        holders_that_waited_stay(&older, &today);
+    }
 }
 
 macro_rules! on_each_store {

@@ -25,10 +25,21 @@ fn keys_of_redis(server: &Redis) -> String {
     keys.sort_unstable();
     let mut commands = String::new();
     for key in keys {
-        assert_eq!(server.cli(&["TYPE", key]), "string", "{key} cannot be saved");
-        let mut quoted = Command::new("redis-cli");
-        let value = output(quoted.args(["-p", &server.port().to_string(), "--no-raw", "GET", key]));
-        let (value, left) = (value.trim_end(), server.cli(&["PTTL", key]));
+        let quoted = |verb| {
+            let mut cli = Command::new("redis-cli");
+            let said = output(cli.args(["-p", &server.port().to_string(), "--no-raw", verb, key]));
+            said.trim_end().to_owned()
+        };
+        let left = server.cli(&["PTTL", key]);
+        if left == "-2" {
+            continue;
+        }
+        if server.cli(&["TYPE", key]) != "string" {
+            let left = if left == "-1" { "0" } else { &left };
+            writeln!(commands, "RESTORE \"{key}\" {left} {}", quoted("DUMP")).unwrap();
+            continue;
+        }
+        let value = quoted("GET");
         let expiry = if left == "-1" { String::new() } else { format!(" PX {left}") };
         writeln!(commands, "SET \"{key}\" {value}{expiry}").unwrap();
     }
@@ -41,12 +52,16 @@ fn keys_of_etcd(server: &Etcd) -> String {
     for key in keys.lines().filter(|key| !key.is_empty()) {
         let said = server.ctl_says(&["get", key, "--write-out", "json"]);
         let entry = &serde_json::from_str::<Value>(&said).unwrap()["kvs"][0];
-        let line = json!({
+        let mut line = json!({
             "key": key,
             "value": server.ctl_says(&["get", key, "--print-value-only"]),
             "create_revision": entry["create_revision"],
             "mod_revision": entry["mod_revision"],
         });
+        if let Some(lease) = key.strip_prefix("leasehold:session:") {
+            let said = server.ctl_says(&["lease", "timetolive", lease, "--write-out", "json"]);
+            line["ttl"] = serde_json::from_str::<Value>(&said).unwrap()["granted-ttl"].take();
+        }
         writeln!(lines, "{line}").unwrap();
     }
     lines

@@ -6,8 +6,9 @@ use std::process::Command;
 
 use serde_json::Value;
 
+use super::gateway::Gateway;
 use super::owed::run;
-use crate::lab::{Lab, Process, eventually};
+use crate::lab::Lab;
 
 pub(crate) type Lines = BTreeSet<String>;
 
@@ -123,15 +124,7 @@ pub(crate) fn add_fields(lines: &mut Lines, path: &str, value: &Value) {
 }
 
 fn add_openapi(lines: &mut Lines, lab: &Lab) {
-    let log = std::fs::File::create(lab.path("log")).unwrap();
-    let _gateway = Process::of(lab.leasehold(&["serve", "--listen=127.0.0.1:0"]).stderr(log));
-    let address = eventually("the address", || {
-        let log = std::fs::read_to_string(lab.path("log")).ok()?;
-        Some(log.split_once("at http://")?.1.split_once('\n')?.0.to_owned())
-    });
-    let agent = ureq::Agent::config_builder().proxy(None).build().new_agent();
-    let mut answer = agent.get(format!("http://{address}/openapi.json")).call().unwrap();
-    let api: Value = answer.body_mut().read_json().unwrap();
+    let api = Gateway::start(lab).get("openapi.json");
     add_description(lines, "route", &api["paths"]);
     add_description(lines, "schema", &api["components"]["schemas"]);
 }

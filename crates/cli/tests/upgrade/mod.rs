@@ -1,9 +1,12 @@
 //! The two promises of docs/upgrading.md, against what the releases left in `tests/formats`.
 
+mod gateway;
 mod interface;
 mod listing;
 mod owed;
 mod pipe;
+#[expect(dead_code, reason = "the program `beside` uses the rest")]
+mod recipes;
 #[expect(dead_code, reason = "the program `beside` uses the rest")]
 mod site;
 
@@ -53,7 +56,7 @@ fn load_redis(server: &Redis, file: &Path) {
     succeeds(&mut cli);
 }
 
-/// Gives each key its old revisions, because they are the fences, and the hold its old lease.
+/// Gives each key its old revisions, because they are the fences, and each claim its old lease.
 fn load_etcd(server: &Etcd, file: &Path) {
     let lines = text(file);
     let mut writes = Vec::new();
@@ -62,15 +65,22 @@ fn load_etcd(server: &Etcd, file: &Path) {
         let created = entry["create_revision"].as_u64().filter(|created| *created != changed);
         writes.extend(created.into_iter().chain([changed]).map(|at| (at, entry.clone())));
     }
-    writes.sort_by_key(|(at, _)| *at);
+    // A session may share the revision of its first claim, and would push later claims up.
+    let is_session = |it: &Value| it["key"].as_str().unwrap().starts_with("leasehold:session:");
+    writes.sort_by_key(|(at, entry)| (is_session(entry), *at));
     let post = |path: &str, body: Value| {
         let url = format!("http://127.0.0.1:{}/v3/{path}", server.ports()[0]);
         let agent = ureq::Agent::config_builder().proxy(None).build().new_agent();
         agent.post(url).send_json(body).unwrap();
     };
-    let lease = lines.split("leasehold:session:").nth(1).unwrap().split('"').next().unwrap();
-    let id = u64::from_str_radix(lease, 16).unwrap();
-    post("lease/grant", json!({ "TTL": 50, "ID": id.to_string() }));
+    let mut leases = Vec::new();
+    for entry in lines.lines().map(|line| serde_json::from_str::<Value>(line).unwrap()) {
+        if let Some(lease) = entry["key"].as_str().unwrap().strip_prefix("leasehold:session:") {
+            let id = u64::from_str_radix(lease, 16).unwrap().to_string();
+            post("lease/grant", json!({ "TTL": entry["ttl"].as_u64().unwrap_or(50), "ID": id }));
+            leases.push(lease.to_owned());
+        }
+    }
     let mut revision = server.revision();
     for (at, entry) in writes {
         // Keys that one transaction wrote have the same revision. Here the later ones move up.
@@ -79,7 +89,7 @@ fn load_etcd(server: &Etcd, file: &Path) {
         }
         revision = at.max(revision + 1);
         let [key, value] = ["key", "value"].map(|field| entry[field].as_str().unwrap());
-        let of = if key.contains(lease) { lease } else { "0" };
+        let of = leases.iter().find(|lease| key.contains(*lease)).map_or("0", String::as_str);
         server.ctl(&["put", "--lease", of, key, value]);
     }
 }
@@ -96,6 +106,14 @@ fn load_mongodb(server: &Mongodb, file: &Path) {
         });
         let update = json!({ "q": { "_id": fields[0] }, "u": [{ "$set": set }], "upsert": true });
         server.command("locks", &format!(r#"{{"update":"leasehold_locks","updates":[{update}]}}"#));
+    }
+}
+
+fn check(lab: &Lab, store: Store, expected: &Value, hold: Hold) {
+    owed::check(lab, store, expected, hold);
+    if let Some(expected) = expected.get("recipes") {
+        recipes::check_place(lab, expected, hold);
+        recipes::check(lab, store, &Path::new(env!("CARGO_MANIFEST_DIR")).join("../.."), expected);
     }
 }
 
@@ -164,7 +182,7 @@ fn opens_whole(store: Store) {
                 Hold::Ended
             }
         };
-        owed::check(&Lab::patient(site.url()), store, &expected(&release)[store.name()], hold);
+        check(&Lab::patient(site.url()), store, &expected(&release)[store.name()], hold);
         if let Some(mut loader) = loader {
             loader.wait().unwrap();
         }

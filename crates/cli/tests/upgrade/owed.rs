@@ -66,7 +66,11 @@ pub(crate) fn check(lab: &Lab, store: Store, expected: &Value, hold: Hold) {
         assert!(!goes_on || fence > expected[last].as_u64().unwrap(), "{line}: {fence}");
     }
     if store.keeps_records() {
-        check_jobs(lab, &expected["jobs"]);
+        check_jobs(
+            lab,
+            &expected["jobs"],
+            days_since(&expected["grant_of_held"]["deadline_unix_ms"]),
+        );
         for job in list(&expected["jobs"]).filter(|job| is_paused(job)) {
             check_pause(lab, job["key"].as_str().unwrap());
         }
@@ -107,14 +111,18 @@ fn check_hold(lab: &Lab, grant: &Value, hold: Hold) {
     assert!(Some(fence_of(lab, "run held --wait 20s")) > grant["fence"].as_u64());
 }
 
-fn now_unix_ms() -> u64 {
+pub(crate) fn now_unix_ms() -> u64 {
     u64::try_from(SystemTime::now().duration_since(UNIX_EPOCH).unwrap().as_millis()).unwrap()
+}
+
+pub(crate) fn days_since(unix_ms: &Value) -> u64 {
+    now_unix_ms().saturating_sub(unix_ms.as_u64().unwrap()) / 86_400_000
 }
 
 /// The holds and runs of a saved history are there for as long as the manual says.
 fn check_history(lab: &Lab, then: &Value) {
     let now = exits(0, lab, &format!("history {} --json", then["key"].as_str().unwrap()), None);
-    let days = now_unix_ms().saturating_sub(then["now_unix_ms"].as_u64().unwrap()) / 86_400_000;
+    let days = days_since(&then["now_unix_ms"]);
     for (list, kept_days) in [("holds", 7), ("runs", 399)] {
         let listed = now.json()[list].as_array().unwrap().clone();
         for entry in then[list].as_array().unwrap().iter().filter(|_| days < kept_days) {
@@ -130,7 +138,7 @@ fn check_incidents(lab: &Lab, then: &Value) {
     // The exit code is 1 if the list has a gap.
     let now = run(lab, &format!("history --json --since {}", then["since_unix_ms"]), None).json();
     assert!(!now["gaps"].to_string().contains("damaged"), "{now}");
-    let days = now_unix_ms().saturating_sub(then["now_unix_ms"].as_u64().unwrap()) / 86_400_000;
+    let days = days_since(&then["now_unix_ms"]);
     for incident in list(&then["incidents"]).filter(|_| days < 29) {
         let fields = incident.as_object().unwrap();
         let is_same = |one: &Value| fields.iter().all(|(name, it)| one.get(name) == Some(it));
@@ -150,10 +158,13 @@ fn check_pause(lab: &Lab, key: &str) {
     assert_eq!(exits(0, lab, &once, Some("echo ran")).stdout, "ran\n", "{once}");
 }
 
-fn check_jobs(lab: &Lab, jobs: &Value) {
+fn check_jobs(lab: &Lab, jobs: &Value, days: u64) {
     let listed = jobs_of(lab);
-    assert_eq!(list(&listed).count(), list(jobs).count(), "{listed}");
-    for (then, now) in jobs.as_array().unwrap().iter().zip(listed.as_array().unwrap()) {
+    // A job with one version leaves the list a week after its success. It stays done.
+    let is_owed = |job: &&Value| days < 6 || job["key"] != "job/version";
+    let [then, now] = [jobs, &listed].map(|jobs| list(jobs).filter(is_owed).collect::<Vec<_>>());
+    assert_eq!(now.len(), then.len(), "{listed}");
+    for (then, now) in then.into_iter().zip(now) {
         // These fields depend on the time of the question.
         let is_stored = |(field, _): &(&String, _)| {
             !["health", "health_reason", "runs"].contains(&field.as_str())

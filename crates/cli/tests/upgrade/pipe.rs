@@ -19,16 +19,24 @@ pub(crate) fn add(lines: &mut Lines, lab: &Lab) {
     std::thread::spawn(move || {
         BufReader::new(answers).lines().map_while(Result::ok).try_for_each(|it| sender.send(it))
     });
+    let has_recipes = lines.contains("verb freeze");
     let mut pipe = Pipe { lines, requests, said, id: 0 };
-    let open = json!({
+    let mut open = json!({
         "protocol": 1, "store": lab.store(), "demand": "line", "history": true, "linger_ms": 0,
     });
+    if has_recipes {
+        open["response_timeout_ms"] = 30_000.into();
+    }
     pipe.ask("open", open);
     // The child gives up a hold that nobody asks about, and logs this.
     pipe.hold("acquire", json!({ "key": "left", "ttl_ms": 6000 }));
     add_locks(&mut pipe);
     add_elections(&mut pipe);
     add_jobs(&mut pipe, lab);
+    if has_recipes {
+        add_recipes(&mut pipe);
+        add_files(&mut pipe, lab);
+    }
     for away in ["open", "closed"] {
         // With a wait, a stall of the store is no failure.
         let take = json!({
@@ -132,6 +140,48 @@ fn add_jobs(pipe: &mut Pipe<'_>, lab: &Lab) {
     pipe.ask("jobs", json!({ "prefix": "j/" }));
 }
 
+/// The requests and the fields that came with 0.2.1.
+fn add_recipes(pipe: &mut Pipe<'_>) {
+    let message = |digit: &str| {
+        json!({
+            "key": "id", "fingerprint": digit.repeat(64), "keep_ms": 3_600_000, "owner": "o",
+            "ttl_ms": 600_000, "max_hold_ms": 3_600_000, "wait_ms": 0,
+        })
+    };
+    let hold = pipe.hold("idempotent", message("a"));
+    pipe.refused("idempotent", message("a"));
+    pipe.ask("finish", json!({ "hold": hold, "result": "r" }));
+    pipe.ask("idempotent", message("a"));
+    pipe.refused("idempotent", message("b"));
+
+    pipe.hold("acquire", held(json!({ "key": "newest", "newest": true })));
+    pipe.hold("acquire", held(json!({ "key": "deploy", "sequence": 12 })));
+    pipe.refused("acquire", json!({ "key": "deploy", "sequence": 11 }));
+    pipe.ask("freeze", json!({ "key": "deploy", "reason": "r", "for_ms": 600_000 }));
+    pipe.ask("unfreeze", json!({ "key": "deploy" }));
+
+    pipe.hold("acquire_any", held(json!({ "keys": ["pool"], "slots": 3, "units": 2 })));
+    pipe.hold("acquire_any", held(json!({ "keys": ["group"], "shared": true, "note": "m" })));
+    pipe.ask("rebalance", json!({ "key": "group", "member": "m", "count": 2, "owned": [] }));
+    pipe.ask("rebalance", json!({ "key": "group", "member": "m", "names": ["a"], "owned": [] }));
+
+    pipe.hold(
+        "begin",
+        json!({ "key": "schema", "version": "v1", "migration": true, "within": [] }),
+    );
+    let year = 365 * 86_400_000_u64;
+    pipe.hold("begin", json!({ "key": "alarm", "every_ms": year, "alarm_after_ms": 2 * year }));
+    pipe.ask("history", json!({ "key": "job", "until_unix_ms": 1 }));
+}
+
+fn add_files(pipe: &mut Pipe<'_>, lab: &Lab) {
+    let (path, from) = (lab.path("fenced.csv"), lab.path("new.csv"));
+    std::fs::write(&from, "a").unwrap();
+    pipe.ask("fence_write", json!({ "path": path, "fence": 2, "from": from }));
+    pipe.ask("fence_check", json!({ "path": path, "fence": 2 }));
+    pipe.refused("fence_check", json!({ "path": path, "fence": 1 }));
+}
+
 struct Pipe<'a> {
     lines: &'a mut Lines,
     requests: PipeWriter,
@@ -180,6 +230,13 @@ impl Pipe<'_> {
         let id = self.send(op, request);
         let answer = self.answer(op, id);
         answer.get("value").unwrap_or_else(|| panic!("the pipe refuses `{op}`: {answer}")).clone()
+    }
+
+    /// Sends a request that must fail.
+    fn refused(&mut self, op: &str, request: Value) {
+        let id = self.send(op, request);
+        let answer = self.answer(op, id);
+        assert!(answer.get("problem").is_some(), "the pipe accepts `{op}`: {answer}");
     }
 
     /// Returns the number of the first hold of a grant.
