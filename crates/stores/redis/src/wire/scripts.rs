@@ -72,10 +72,10 @@ pub static BEAT: LazyLock<Script> = script!("common", "line", "beat");
 pub static REVOKE: LazyLock<Script> = script!("common", "line", "revoke");
 pub static INSPECT: LazyLock<Script> = script!("common", "line", "inspect");
 pub static AWAITED: LazyLock<Script> = script!("awaited");
-pub static READ: LazyLock<Script> = script!("read");
-pub static WRITE: LazyLock<Script> = script!("common", "line", "record", "write");
-pub static SEAL: LazyLock<Script> = script!("common", "line", "record", "seal");
-pub static TAKE: LazyLock<Script> = script!("common", "record", "take");
+pub static READ: LazyLock<Script> = script!("records/read");
+pub static WRITE: LazyLock<Script> = script!("common", "line", "records/record", "records/write");
+pub static SEAL: LazyLock<Script> = script!("common", "line", "records/record", "records/seal");
+pub static TAKE: LazyLock<Script> = script!("common", "records/record", "records/take");
 
 /// These are seldom needed, so they are not loaded in advance.
 pub static LEFT: LazyLock<Script> =
