@@ -57,6 +57,8 @@ mod serve;
 mod settings;
 mod shard;
 mod shares;
+#[cfg(all(feature = "serve", feature = "sqlite", feature = "redis", feature = "postgres"))]
+mod short_lease;
 #[cfg(all(feature = "serve", feature = "sqlite", feature = "redis"))]
 mod sidecar;
 mod sqlite;
