@@ -146,6 +146,8 @@ type Decision struct {
 type Frozen struct {
 	// The holders that had the key before. They go on until they release it.
 	Holders []Party `json:"holders"`
+	// The ways in which the freeze may not do what its operator expects.
+	Warnings []string `json:"warnings"`
 }
 
 // rebalance is the steps by which a worker gets its share.
@@ -154,10 +156,17 @@ type rebalance struct {
 	Acquire []string `json:"acquire"`
 	// The pause before the next request.
 	Again Duration `json:"again_ms"`
+	// After the partitions, try the key of the group "shared", with this "note". Then release the
+	// earlier hold of that key, also after a refusal.
+	Join string `json:"join"`
 	// The partitions to hand over: finish their work, and then release their locks.
 	Release []string `json:"release"`
+	// What the worker remembers. Send it unchanged with the next request.
+	State string `json:"state"`
 	// How many partitions the worker lacks.
 	Wanted int `json:"wanted"`
+	// The warnings for the log of the worker.
+	Warnings []string `json:"warnings"`
 }
 
 // Pause is the pause of a job. Its times are by the clock of the store.

@@ -86,6 +86,7 @@ type worker struct {
 	names         []string
 	options       []Option
 	work          func(context.Context, *Partition) error
+	state         string
 	membership    *Hold
 	tasks         map[string]*task
 }
@@ -99,22 +100,26 @@ type task struct {
 
 // step returns the pause before the next step.
 func (w *worker) step(ctx context.Context) (time.Duration, error) {
-	if err := w.join(ctx); err != nil {
-		return 0, err
-	}
-	owned := []string{}
+	owned, stopping := []string{}, []string{}
 	for name, t := range w.tasks {
 		if isDone(t.done) {
 			delete(w.tasks, name)
 		} else if t.ctx.Err() == nil {
 			owned = append(owned, name)
+		} else {
+			stopping = append(stopping, name)
 		}
 	}
 	slices.Sort(owned)
-	r := onKey("rebalance", w.group, field{"member", w.member}, field{"names", w.names}, field{"owned", owned})
+	r := onKey("rebalance", w.group, field{"member", w.member}, field{"names", w.names}, field{"state", w.state},
+		field{"owned", owned}, field{"stopping", stopping}, field{"joined", w.membership != nil && w.membership.Err() == nil})
 	plan, err := query[rebalance](ctx, w.client, r)
 	if err != nil {
 		return 0, err
+	}
+	w.state = plan.State
+	for _, warning := range plan.Warnings { // Client.log would drop all but the first
+		go w.client.config.Logger.Warn("leasehold: " + warning)
 	}
 	for _, name := range plan.Release {
 		if t := w.tasks[name]; t != nil {
@@ -122,8 +127,8 @@ func (w *worker) step(ctx context.Context) (time.Duration, error) {
 		}
 	}
 	for _, name := range plan.Acquire {
-		if plan.Wanted == 0 || w.tasks[name] != nil {
-			continue
+		if plan.Wanted == 0 {
+			break
 		}
 		h, err := w.client.TryAcquire(ctx, w.group+"/"+name, w.options...)
 		if err == nil {
@@ -135,18 +140,17 @@ func (w *worker) step(ctx context.Context) (time.Duration, error) {
 			return 0, err
 		}
 	}
-	return plan.Again.Duration, nil
-}
-
-func (w *worker) join(ctx context.Context) (err error) {
-	if w.membership != nil {
-		if w.membership.Err() == nil {
-			return nil
+	if plan.Join != "" {
+		h, err := w.client.TryAcquire(ctx, w.group, append([]Option{Shared(), Note(plan.Join)}, w.options...)...)
+		if err != nil && !errors.Is(err, ErrNotAcquired) {
+			return 0, err
 		}
-		_ = w.membership.Release()
+		if w.membership != nil {
+			_ = w.membership.Release()
+		}
+		w.membership = h
 	}
-	w.membership, err = w.client.Acquire(ctx, w.group, append([]Option{Shared(), Note(w.member)}, w.options...)...)
-	return err
+	return plan.Again.Duration, nil
 }
 
 func (w *worker) run(t *task, p *Partition) {

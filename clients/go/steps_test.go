@@ -11,6 +11,7 @@ import (
 	"runtime"
 	"slices"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -114,6 +115,8 @@ func (s *stage) call(ctx context.Context, thing any, verb string, a arguments) (
 		return s.clientStep(ctx, thing, verb, a)
 	case *calls:
 		return s.callsStep(thing, verb, a)
+	case workerStep:
+		return thing(verb, a), nil
 	case chan Event:
 		for {
 			if event := receive(s.t, thing); event.Kind != "trouble" {
@@ -134,6 +137,8 @@ func (s *stage) clientStep(ctx context.Context, c *Client, verb string, a argume
 		return c.Acquire(ctx, key, a.options...)
 	case "acquire_any":
 		return c.AcquireAny(ctx, a.texts, a.options...)
+	case "partitions":
+		return s.worker(c, a), nil
 	case "idempotent":
 		failure := errors.New("the work has failed")
 		result, err := Idempotent(ctx, c, key, func(context.Context, uint64) (string, error) {
@@ -343,6 +348,49 @@ func (s *stage) callsStep(c *calls, verb string, a arguments) (any, error) {
 		panic("calls have no step " + verb)
 	}
 	return nil, nil
+}
+
+// A workerStep carries out the steps of a worker whose work ignores its stop until "finish".
+type workerStep func(verb string, a arguments) any
+
+func (s *stage) worker(c *Client, given arguments) workerStep {
+	var begun, stopped, ended atomic.Int64
+	ctx, stop := context.WithCancel(s.ctx)
+	mayEnd := make(chan struct{})
+	finish := sync.OnceFunc(func() { close(mayEnd) })
+	s.t.Cleanup(finish)
+	s.t.Cleanup(stop)
+	result := later(func() error {
+		return c.OwnPartitions(ctx, given.texts[0], Numbered(given.numbers[0]), func(ctx context.Context, _ *Partition) error {
+			begun.Add(1)
+			<-ctx.Done()
+			stopped.Add(1)
+			<-mayEnd
+			ended.Add(1)
+			return nil
+		}, given.options...)
+	})
+	return func(verb string, a arguments) any {
+		switch verb {
+		case "begun":
+			return int(begun.Load())
+		case "works":
+			eventually(s.t, func() bool {
+				return slices.Equal(a.numbers, []int{int(begun.Load() - stopped.Load()), int(stopped.Load() - ended.Load())})
+			})
+		case "warning":
+			eventually(s.t, func() bool { return s.log.count(a.texts[0]) > 0 })
+		case "finish":
+			finish()
+		case "leave":
+			finish()
+			stop()
+			want(s.t, receive(s.t, result), context.Canceled)
+		default:
+			panic("a worker has no step " + verb)
+		}
+		return nil
+	}
 }
 
 func operate(words ...string) (code int, output []byte) {

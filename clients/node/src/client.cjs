@@ -194,8 +194,8 @@ class Client {
     await new Worker({
       key,
       isClosed: () => this.#closings > closings,
-      join: (note) => this.acquire(key, { ...options, shared: true, note }),
-      rebalance: (member, owned) => way.rebalance(key, { ...all, member, owned }, options.signal),
+      join: (note) => this.acquire(key, { ...once, shared: true, note }),
+      rebalance: (report) => way.rebalance(key, { ...all, ...report }, options.signal),
       tryLock: async (name) => {
         const lease = await way.acquire(`${key}/${name}`, once);
         return this.#deliver(new Partition(lease, this.#open, name), closings);

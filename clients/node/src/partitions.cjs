@@ -1,5 +1,4 @@
-// A worker that keeps its share of the partitions of a group. The engine or the gateway decides
-// what this share is.
+// A worker that starts and stops the work of partitions as the engine or the gateway says.
 "use strict";
 
 const { Lost, NotAcquired, Unavailable, ours } = require("./errors.cjs");
@@ -14,8 +13,8 @@ const { inspect } = builtin("util");
  * @typedef {object} Group The calls of a client for one worker.
  * @property {string} key
  * @property {() => boolean} isClosed Whether the client was closed since the worker began.
- * @property {(member: string) => Promise<import("./way.js").Holding>} join
- * @property {(member: string, owned: string[]) => Promise<import("./way.js").Answer>} rebalance
+ * @property {(note: string) => Promise<import("./way.js").Holding>} join
+ * @property {(report: object) => Promise<import("./way.js").Answer>} rebalance
  * @property {(name: string) => Promise<Partition>} tryLock
  * @property {(partition: Partition) => Promise<unknown>} run Releases it after its work.
  */
@@ -31,6 +30,7 @@ class Worker {
   #membership;
   /** @type {Map<Partition, Promise<unknown>>} */
   #running = new Map();
+  #state = "";
   #isInTrouble = false;
 
   /** @param {Group} group @param {AbortSignal} [signal] */
@@ -56,19 +56,29 @@ class Worker {
   /** Returns the pause before the next step. */
   async #step() {
     this.#checkOpen();
-    if (!this.#membership?.remaining()) {
-      await this.#membership?.release();
-      this.#checkOpen();
-      this.#membership = await this.#group.join(this.#member);
-    }
-    const owned = [...this.#running.keys()].filter((it) => it.remaining() && !it.revoked.aborted);
-    const plan = await this.#group.rebalance(this.#member, owned.map(({ name }) => name));
+    const running = [...this.#running.keys()];
+    const owned = new Set(running.filter((it) => it.remaining() && !it.revoked.aborted));
+    const plan = await this.#group.rebalance({
+      member: this.#member,
+      state: this.#state,
+      joined: Boolean(this.#membership?.remaining()),
+      owned: [...owned].map(({ name }) => name),
+      stopping: running.filter((it) => !owned.has(it)).map(({ name }) => name),
+    });
+    this.#state = plan.state;
+    for (const warning of plan.warnings) warn(warning);
     for (const partition of owned) if (plan.release.includes(partition.name)) partition._revoke();
     let { wanted } = plan;
     for (const name of plan.acquire) {
       this.#checkOpen();
       if (wanted === 0) break;
       if (await this.#gain(name)) wanted -= 1;
+    }
+    if (plan.join) {
+      this.#checkOpen();
+      const earlier = this.#membership;
+      this.#membership = await this.#unlessRefused(this.#group.join(plan.join));
+      await earlier?.release();
     }
     this.#isInTrouble = false;
     return plan.again_ms;
@@ -80,11 +90,17 @@ class Worker {
     throw new Lost(`the worker has left the group ${this.#group.key}, because its client was closed`);
   }
 
+  /** @template T @param {Promise<T>} trying */
+  #unlessRefused(trying) {
+    return trying.catch((error) => {
+      if (ours(error, this.#signal) instanceof NotAcquired) return undefined;
+      throw error;
+    });
+  }
+
   /** Begins the work for a partition if it is free. @param {string} name */
   async #gain(name) {
-    const partition = await this.#group.tryLock(name).catch((error) => {
-      if (!(ours(error, this.#signal) instanceof NotAcquired)) throw error;
-    });
+    const partition = await this.#unlessRefused(this.#group.tryLock(name));
     if (!partition) return false;
     const running = this.#group.run(partition).catch((error) => {
       const { aborted, reason } = partition.revoked;

@@ -59,6 +59,32 @@ async function block(client, key) {
   };
 }
 
+/** A worker whose work ignores its stop until `finish`. */
+function partitions(client, group, count, options) {
+  const [stop, known, running] = [new AbortController(), warnings.length, new Set()];
+  let [finish, begun] = [null, 0];
+  const mayEnd = new Promise((resolve) => (finish = resolve));
+  const result = client.withPartitions(group, count, async (partition) => {
+    begun += 1;
+    running.add(partition);
+    if (!partition.revoked.aborted) await once(partition.revoked, "abort");
+    await mayEnd;
+    running.delete(partition);
+  }, { ...options, signal: stop.signal });
+  const revoked = () => [...running].filter((partition) => partition.revoked.aborted).length;
+  return {
+    finish,
+    begun: () => begun,
+    works: (going, stopping) => until(() => running.size === going + stopping && revoked() === stopping),
+    warning: (text) => until(() => warnings.slice(known).some((message) => message.includes(text))),
+    leave() {
+      finish();
+      stop.abort();
+      return result;
+    },
+  };
+}
+
 async function until(isSo) {
   for (const end = now() + 60_000; !(await isSo()); await sleep(50)) assert.ok(now() < end, "it goes on");
 }
@@ -71,6 +97,7 @@ const why = (key) => operate("why", key, "--json");
 
 const VERBS = {
   block,
+  partitions,
   loss: site.loss,
   async next(events, limit = 60_000) {
     const { value } = await within(limit, events.next());

@@ -32,10 +32,10 @@ const QUEUED = {
   semaphore: (key) => first.acquire(key, { slots: 2 }),
   pool: (key) => first.acquireAny([key]),
   election: (key) => first.campaign(key),
-  partitions: (key) => first.withPartitions(key, 1, never),
 };
 const WAITS = {
   ...QUEUED,
+  partitions: (key) => first.withPartitions(key, 1, never),
   job: (key) => first.withJob(key, never, { version: "1", wait: Infinity }),
   idempotency: (key) => first.withIdempotencyKey(key, never),
   rate: (key) => first.take(key, "1/h", { wait: Infinity }),

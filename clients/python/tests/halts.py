@@ -30,7 +30,7 @@ def blocked_threads(function="block"):
 
 class CloseEndsWaitsTest(SiteTest):
     #: These kinds wait in the queue of the store.
-    QUEUED = ("lock", "several", "semaphore", "pool", "election", "partitions")
+    QUEUED = ("lock", "several", "semaphore", "pool", "election")
 
     def setUp(self):
         super().setUp()

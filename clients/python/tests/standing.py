@@ -1,4 +1,4 @@
-"""The step `block` of ../../cases/README.md, and the steps that ask `leasehold why`."""
+"""The steps `block` and `partitions` of ../../cases, and the steps that ask `leasehold why`."""
 
 import contextlib
 import contextvars
@@ -9,8 +9,9 @@ import queue
 import subprocess
 import threading
 from concurrent.futures import Future
+from typing import Any
 
-from leasehold_client import log
+from leasehold_client import Client, Partition, log
 
 from tests.site import PATIENCE, in_thread, until
 
@@ -75,3 +76,39 @@ class Standing(Running):
 
     def warning(self, text):
         until(lambda: any(text in it.getMessage() for it in WARNINGS.buffer[self._known :]))
+
+
+class Worker:
+    """A worker whose work ignores its stop until `finish`."""
+
+    def __init__(self, client: Client, group: str, count: int, **options: Any) -> None:
+        log.addHandler(WARNINGS)
+        self._known = len(WARNINGS.buffer)
+        self._stop, self._may_end = threading.Event(), threading.Event()
+        self._has_ended: dict[Partition, bool] = {}
+        self.finish = self._may_end.set
+        run = client.run_partitions
+        self._result = in_thread(run, group, count, self._work, cancel=self._stop, **options)
+
+    def _work(self, partition: Partition) -> None:
+        self._has_ended[partition] = False
+        partition.revoked.wait()
+        self._may_end.wait(PATIENCE)
+        self._has_ended[partition] = True
+
+    def works(self, going: int, stopping: int) -> None:
+        def states() -> list[bool]:
+            begun = self._has_ended.copy()
+            return sorted(it.revoked.is_set() for it in begun if not begun[it])
+
+        until(lambda: states() == [False] * going + [True] * stopping)
+
+    def begun(self) -> int:
+        return len(self._has_ended)
+
+    def leave(self) -> None:
+        self.finish()
+        self._stop.set()
+        self._result.result(PATIENCE)
+
+    warning = Standing.warning

@@ -18,7 +18,7 @@ from concurrent.futures import wait
 
 from leasehold_client import Client, Denied, Disagrees, Held, Invalid, Unavailable, Unsupported
 from tests.site import NATIVE, PATIENCE, Relay, SiteTest, in_thread
-from tests.standing import Standing, deadlock, why
+from tests.standing import Standing, Worker, deadlock, why
 
 STEP = re.compile(r"\S+ (?:(\w+) = )?(?:(\d+) )?(later )?(\w+)\.(\w+)\((.*?)\)(?: -> (.+))?")
 NAMES = dict.fromkeys((Denied, Disagrees, Invalid, Unavailable, Unsupported), "Error")
@@ -147,6 +147,7 @@ def child(client, *words):
 
 VERBS = {each.__name__: each for each in (loss, renewal, forever, nest, decorated, child)}
 VERBS["block"] = Standing
+VERBS["partitions"] = Worker
 VERBS["next"] = event
 VERBS["idempotent"] = idempotent
 VERBS["acquire_any"] = lambda client, *keys, **options: client.acquire_any(keys, **options)

@@ -3,6 +3,8 @@
 mod blocking;
 #[cfg(feature = "simulation")]
 mod deadlock;
+#[cfg(feature = "simulation")]
+mod deploy;
 mod errors;
 mod fences;
 #[cfg(all(feature = "cron", feature = "simulation"))]
@@ -13,6 +15,8 @@ mod losses;
 mod many;
 #[cfg(feature = "simulation")]
 mod outage;
+#[cfg(feature = "simulation")]
+mod partitions;
 #[cfg(feature = "simulation")]
 mod response;
 mod session;

@@ -3,7 +3,7 @@
 use std::fmt::Display;
 use std::time::Duration;
 
-use leasehold::{Client, Error, ErrorKind, IdempotencyKey, Key, Result, Timing};
+use leasehold::{Client, Error, ErrorKind, IdempotencyKey, Key, Result, Timing, WorkerReport};
 use leasehold_json::{Party, millis};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
@@ -47,11 +47,21 @@ pub struct RebalanceRequest {
     pub names: Option<Vec<String>>,
     /// The number of partitions, in place of `names`. They are then named from `0` on.
     pub count: Option<u32>,
-    /// A random id of the worker. The worker holds the key `shared`, with this id as its `note`.
+    /// A random id of the worker. A worker without `state` holds the key `shared`, with this id as its
+    /// `note`.
     pub member: String,
     /// The partitions that the worker holds, without those that it is handing over.
     #[serde(default)]
     pub owned: Vec<String>,
+    /// The partitions whose work has to stop, after a hand-over or a loss, and has not ended.
+    #[serde(default)]
+    pub stopping: Vec<String>,
+    /// Whether the worker holds the key of its group.
+    #[serde(default)]
+    pub joined: bool,
+    /// The `state` of the last answer, and an empty text at first. Without it, `stopping` and `joined`
+    /// are ignored, and the worker joins by itself.
+    pub state: Option<String>,
 }
 
 /// The steps by which a worker gets its share.
@@ -65,6 +75,13 @@ pub struct Rebalance {
     wanted: usize,
     /// The pause before the next request.
     again_ms: u64,
+    /// After the partitions, try the key of the group `shared`, with this `note`. Then release the
+    /// earlier hold of that key, also after a refusal.
+    join: Option<String>,
+    /// The warnings for the log of the worker.
+    warnings: Vec<String>,
+    /// What the worker remembers. Send it unchanged with the next request.
+    state: String,
 }
 
 impl RebalanceRequest {
@@ -78,9 +95,17 @@ impl RebalanceRequest {
                 return Err(Error::new(ErrorKind::Invalid, "spread partitions", detail));
             }
         };
-        let leasehold::Rebalance { release, acquire, wanted, again, .. } =
-            group.rebalance(&self.member, &self.owned).await?;
-        Ok(Rebalance { release, acquire, wanted, again_ms: millis(again) })
+        let plan = if let Some(state) = &self.state {
+            let mut report = WorkerReport::default();
+            (report.owned, report.stopping) = (self.owned.clone(), self.stopping.clone());
+            (report.is_joined, report.state) = (self.joined, state.clone());
+            group.step(&self.member, &report).await?
+        } else {
+            group.rebalance(&self.member, &self.owned).await?
+        };
+        let leasehold::Rebalance { release, acquire, wanted, join, warnings, state, .. } = plan;
+        let again_ms = millis(plan.again);
+        Ok(Rebalance { release, acquire, wanted, again_ms, join, warnings, state })
     }
 }
 
@@ -99,6 +124,9 @@ pub struct FreezeRequest {
 pub struct Frozen {
     /// The holders that had the key before. They go on until they release it.
     holders: Vec<Party>,
+    /// The ways in which the freeze may not do what its operator expects.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    warnings: Vec<String>,
 }
 
 impl FreezeRequest {
@@ -106,6 +134,7 @@ impl FreezeRequest {
     pub async fn freeze(&self, client: &Client, key: Key, by: &str) -> Result<Frozen> {
         let length = self.for_ms.map_or(Timing::MAX_FREEZE, Duration::from_millis);
         let frozen = client.freeze(key, by, &self.reason, length).await?;
-        Ok(Frozen { holders: frozen.holders.iter().map(Party::shown).collect() })
+        let holders = frozen.holders.iter().map(Party::shown).collect();
+        Ok(Frozen { holders, warnings: frozen.warnings })
     }
 }

@@ -132,7 +132,8 @@ impl Schema {
                      local decision";
         self.operation("take", "key wait_ms away", fields, value);
         let fields = self.add::<RebalanceRequest>();
-        let value = "`release`, `acquire`, `wanted` and `again_ms`: what the worker has to do";
+        let value = "`release`, `acquire`, `wanted`, `join`, `warnings`, `state` and `again_ms`: \
+                     [what the worker has to do](pool.md#a-worker-of-your-own)";
         self.operation("rebalance", "key", fields, value);
         self.plain("leader", "key", "as the gateway answers; `null` without a leader");
         self.plain("inspect", "key", "as the gateway answers");

@@ -26,7 +26,7 @@ function isAnswer(/** @type {string} */ path, /** @type {Answer} */ answer) {
     case "acquire-any":
       return Array.isArray(answer.places) && (!("token" in answer) || isGrant(answer));
     case "rebalance":
-      return [answer.release, answer.acquire].every(Array.isArray) &&
+      return [answer.release, answer.acquire, answer.warnings].every(Array.isArray) &&
         [answer.wanted, answer.again_ms].every(isCount);
     case "unfreeze":
       return typeof answer.was_frozen === "boolean";

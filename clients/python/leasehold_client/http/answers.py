@@ -49,6 +49,7 @@ def is_delivery(answer: Answer) -> bool:
 
 def is_plan(answer: Answer) -> bool:
     is_whole = has_fields(answer, release=list, acquire=list, wanted=int, again_ms=int)
+    is_whole = is_whole and has_fields(answer, warnings=list, state=str)
     return is_whole and all(type(it) is str for it in answer["release"] + answer["acquire"])
 
 

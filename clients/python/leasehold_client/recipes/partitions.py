@@ -1,4 +1,4 @@
-"""A worker that keeps its share of the partitions. The engine or the gateway decides the share."""
+"""A worker that starts and stops the work of partitions as the engine or the gateway says."""
 
 from __future__ import annotations
 
@@ -94,31 +94,20 @@ class PartitionWorker:
         check_call(group)
         if isinstance(names, str):
             raise TypeError("give the number of the partitions or a list of names, not one string")
-        self._calls, self._group, self._member = calls, group, os.urandom(16).hex()
+        self._calls, self._group = calls, group
         self._request: Fields = {"count": names} if isinstance(names, int) else {"names": [*names]}
         self._terms: dict[str, Any] = {"ttl": ttl, "owner": owner}
-        self._joined: Held | None = None
+        self._request.update(member=os.urandom(16).hex(), state="")
+        #: The hold of the group's key, and for a moment the hold that replaces it.
+        self._joined: list[Held] = []
         self._running: list[Partition] = []
         self._way = calls.way()
         self._closings = self._way.closings
 
     def keep_share(self, start: Callable[[Partition], None]) -> Steps[None]:
         """Ends only with an exception. `leave` has to follow."""
-        try:
-            yield from self._keep_share(start)
-        except Error:
-            self._raise_if_closed()
-            raise
-
-    def _raise_if_closed(self) -> None:
-        if self._way.closings != self._closings:
-            said = f"the worker has left the group {self._group!r}, because its client was closed"
-            raise Lost(said) from None
-
-    def _keep_share(self, start: Callable[[Partition], None]) -> Steps[None]:
         trouble: Pause | None = None
         while True:
-            yield from self._join()
             try:
                 pause, trouble = (yield from self._rebalance(start)), None
             except Error as error:
@@ -131,33 +120,31 @@ class PartitionWorker:
                 pause = trouble.next()
             yield Wait(now() + pause)
 
-    def _join(self) -> Steps[None]:
-        if (joined := self._joined) is not None:
+    def _raise_if_closed(self) -> None:
+        if self._way.closings != self._closings:
+            said = f"the worker has left the group {self._group!r}, because its client was closed"
+            raise Lost(said) from None
+        for joined in self._joined:
             if joined._is_recalled:
                 raise joined._recall_error()
-            if joined.remaining() > 0.0:
-                return
-            yield from joined._release()
-        self._raise_if_closed()
-        joining = self._calls.acquire(self._group, shared=True, note=self._member, **self._terms)
-        self._joined = yield from joining
-        self._joined._keep()
-        self._raise_if_closed()
 
     def _rebalance(self, start: Callable[[Partition], None]) -> Steps[float]:
         """Returns the pause before the next time."""
+        self._raise_if_closed()
         self._running = [it for it in self._running if not it._ended.is_set]
         owned = {it.name: it for it in self._running if not it.revoked.is_set()}
-        request = {**self._request, "member": self._member, "owned": sorted(owned)}
+        stopping = [it.name for it in self._running if it.name not in owned]
+        joined = any(it.remaining() > 0.0 for it in self._joined)
+        request = {**self._request, "owned": [*owned], "stopping": stopping, "joined": joined}
         plan = yield from self._calls.way().rebalance(self._group, request)
+        self._request["state"] = plan["state"]
         for name in owned.keys() & plan["release"]:
             owned[name]._revoke()
+        for warning in plan["warnings"]:
+            warn("%s", warning)
         wanted = plan["wanted"]
         for name in plan["acquire"]:
-            if wanted == 0 or (self._joined is not None and self._joined._is_recalled):
-                break
-            held = yield from self._calls.try_acquire(f"{self._group}/{name}", **self._terms)
-            if held is not None:
+            if wanted > 0 and (held := (yield from self._try(f"{self._group}/{name}"))) is not None:
                 self._running.append(partition := Partition(held, name))
                 partition._keep()
                 partition._grip.watch(partition._lose)
@@ -166,7 +153,19 @@ class PartitionWorker:
                 self._raise_if_closed()
                 start(partition)
                 wanted -= 1
+        if plan.get("join"):
+            held = yield from self._try(self._group, shared=True, note=plan["join"])
+            if held is not None:
+                self._joined.append(held)
+                held._keep()
+            while self._joined and self._joined[0] is not held:
+                yield from self._joined[0]._release()
+                del self._joined[0]
         return float(plan["again_ms"] / 1000)
+
+    def _try(self, key: str, **options: Any) -> Steps[Held | None]:
+        self._raise_if_closed()
+        return self._calls.try_acquire(key, **options, **self._terms)
 
     def leave(self) -> Steps[None]:
         """Leaves the group, and waits for the work. If this is interrupted, the work still
@@ -174,7 +173,7 @@ class PartitionWorker:
         for partition in self._running:
             partition._revoke()
         unbegun = [it for it in self._running if it._ticket.acquire(blocking=False)]
-        unused = unbegun if self._joined is None else [self._joined, *unbegun]
+        unused = [*self._joined, *unbegun]
         for held in unused:
             held._abandon()
         for held in unused:

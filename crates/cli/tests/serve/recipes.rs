@@ -1,7 +1,9 @@
 //! Idempotency keys, pools, newest waiters and freezes over HTTP.
 
+use leasehold_testbed::Redis;
 use serde_json::{Value, json};
 
+use crate::lab::Lab;
 use crate::serve::gateway::over_each;
 
 #[test]
@@ -78,5 +80,34 @@ fn a_place_is_superseded_and_a_freeze_outlives_its_gateway() {
         assert_eq!(ask(1, 20_000, &older["place"]).problem(), "superseded");
         gateway.release("k", &older["place"]);
         assert_eq!(ask(2, 20_000, &newer["place"]).status, 200);
+        assert_eq!(gateway.get("/v1/locks/k/why").body["greatest_sequence"], 2);
     });
+}
+
+#[test]
+fn a_pool_is_tried_and_awaited_beside_a_dead_shard() {
+    for fault in [Redis::kill, Redis::pause] {
+        let servers = [Redis::start(), Redis::start()];
+        let url = format!("shard:{},{}", servers[0].url(), servers[1].url());
+        let client = leasehold::Client::open(&url).unwrap();
+        let [down, up] = [0, 1].map(|shard| {
+            let mut keys = (0..1000).map(|it| leasehold::Key::new(&format!("k{it}")).unwrap());
+            keys.find(|key| client.store().shard_of(key) == shard).unwrap().to_string()
+        });
+        let lab = Lab::patient(url);
+        let gateway = lab.gateway(&[]);
+        assert_eq!(lab.run(&["run", &up, "--", "true"]).code, Some(0));
+        fault(&servers[0]);
+        let ask = |wait_ms: u64, places: &Value| {
+            let lock = json!({ "wait_ms": wait_ms, "ttl_ms": 30_000 });
+            let request = json!({ "keys": [down, up], "lock": lock, "places": places });
+            gateway.post("/v1/acquire-any", &request)
+        };
+        let held = ask(0, &json!([]));
+        assert_eq!(held.body["key"], up, "{held:?}");
+        let waiting = ask(300, &json!([]));
+        assert_eq!(waiting.status, 202, "{waiting:?}");
+        gateway.release(&up, &held.body["token"]);
+        assert_eq!(ask(20_000, &waiting.body["places"]).body["key"], up);
+    }
 }

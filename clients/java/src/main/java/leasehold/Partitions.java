@@ -5,8 +5,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Set;
-import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -32,12 +30,12 @@ public final class Partitions implements AutoCloseable {
     private final LockOptions attempt;
     private final Work work;
     private final Thread loop;
-    private final Set<Thread> running = ConcurrentHashMap.newKeySet();
+    private final Map<Thread, Partition> running = new ConcurrentHashMap<>();
     /** The loss of the membership ends the pause, so that a client that closes need not wait for it. */
     private final Semaphore wake = new Semaphore(0);
     private volatile Throwable failure;
     // Only the loop uses these.
-    private final Map<String, Partition> owned = new TreeMap<>();
+    private String state = "";
     private Hold joined;
 
     /** The work for one partition. */
@@ -100,7 +98,7 @@ public final class Partitions implements AutoCloseable {
         this.group = group;
         this.work = Objects.requireNonNull(work, "work");
         question = Fields.op("rebalance", group).with(names).with("member", member);
-        membership = options.only("ttl_ms", "owner").shared().note(member);
+        membership = options.only("ttl_ms", "owner").shared().waitAtMost(Duration.ZERO);
         attempt = options.waitAtMost(Duration.ZERO);
         loop = connection.threads().create("partitions", this::takePart);
     }
@@ -142,7 +140,7 @@ public final class Partitions implements AutoCloseable {
     @Override
     public void close() {
         loop.interrupt();
-        if (!running.contains(Thread.currentThread())) {
+        if (!running.containsKey(Thread.currentThread())) {
             awaitEnd(loop);
         }
     }
@@ -158,11 +156,11 @@ public final class Partitions implements AutoCloseable {
                 connection.log().write("error", whyLeft());
             }
         } finally {
-            owned.values().forEach(Partition::revoke);
+            running.values().forEach(Partition::revoke);
             if (joined != null) {
                 release(joined);
             }
-            running.forEach(Partitions::awaitEnd);
+            running.keySet().forEach(Partitions::awaitEnd);
         }
     }
 
@@ -185,39 +183,52 @@ public final class Partitions implements AutoCloseable {
 
     /** Does what the child says, and returns the pause before the next question. */
     private Duration rebalance() throws InterruptedException {
-        if (joined == null || !joined.isHeld()) {
-            if (joined != null) {
-                release(joined);
-            }
-            joined = connection.acquire(group, membership, Call::get);
-            joined.lost().thenRun(wake::release);
-        }
-        running.removeIf(thread -> !thread.isAlive());
-        owned.values().stream().filter(Partition::isRevoked).forEach(Partition::revoke);
-        owned.values().removeIf(partition -> partition.revocation.isDone());
-        Fields request = question.with("owned", new ArrayList<>(owned.keySet()));
+        running.keySet().removeIf(thread -> !thread.isAlive());
+        List<String> owned = new ArrayList<>();
+        List<String> stopping = new ArrayList<>();
+        running.values().forEach(partition -> (partition.isRevoked() ? stopping : owned).add(partition.name));
+        Fields request = question.with("state", state).with("owned", owned).with("stopping", stopping)
+                .with("joined", joined != null && joined.isHeld());
         Rebalance plan = Rebalance.of(Json.object(connection.session().send(request).get()));
-        plan.release().forEach(name -> owned.remove(name).revoke());
+        state = plan.state();
+        List<String> going = plan.release();
+        running.values().stream().filter(it -> it.isRevoked() || going.contains(it.name)).forEach(Partition::revoke);
+        plan.warnings().forEach(warning -> connection.log().write("warn", warning));
         List<String> free = plan.acquire();
         long wanted = plan.wanted();
         for (int i = 0; i < free.size() && wanted > 0; i++) {
             wanted -= tryToGain(free.get(i)) ? 1 : 0;
         }
+        if (plan.join().isPresent()) {
+            Hold earlier = joined;
+            joined = tryAcquire(group, membership.note(plan.join().get()));
+            if (joined != null) {
+                joined.lost().thenRun(wake::release);
+            }
+            if (earlier != null) {
+                release(earlier);
+            }
+        }
         return plan.again();
     }
 
-    private boolean tryToGain(String name) throws InterruptedException {
-        Hold hold;
+    private Hold tryAcquire(String key, LockOptions options) throws InterruptedException {
         try {
-            hold = connection.acquire(group + "/" + name, attempt, Call::get);
+            return connection.acquire(key, options, Call::get);
         } catch (NotAcquiredException e) {
+            return null;
+        }
+    }
+
+    private boolean tryToGain(String name) throws InterruptedException {
+        Hold hold = tryAcquire(group + "/" + name, attempt);
+        if (hold == null) {
             return false;
         }
         try {
             Partition partition = new Partition(name, hold, connection.threads()::execute);
             Thread thread = connection.threads().create("partition", () -> serve(partition));
-            owned.put(name, partition);
-            running.add(thread);
+            running.put(thread, partition);
             thread.start();
             return true;
         } catch (OutOfMemoryError e) {

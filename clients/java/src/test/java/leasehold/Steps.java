@@ -36,6 +36,14 @@ final class Steps {
     private record Feed(BlockingQueue<Map<String, Object>> events) {
     }
 
+    /** A worker whose work ignores its stop until {@code mayEnd}. */
+    private record Worker(Partitions partitions, Map<Partitions.Partition, Boolean> isRunning,
+            CompletableFuture<Void> mayEnd) {
+        long count(boolean isRevoked) {
+            return isRunning.keySet().stream().filter(it -> isRunning.get(it) && it.isRevoked() == isRevoked).count();
+        }
+    }
+
     Steps(Site site) {
         this.site = site;
     }
@@ -100,6 +108,8 @@ final class Steps {
             return ofHold(hold, verb, given);
         } else if (thing instanceof Calls calls) {
             return ofCalls(calls, verb, given);
+        } else if (thing instanceof Worker worker) {
+            return ofWorker(worker, verb, given);
         } else if (thing instanceof Relay relay) {
             Object count = Relay.class.getDeclaredMethod(verb).invoke(relay);
             return count == null ? null : Long.valueOf((Integer) count);
@@ -118,6 +128,7 @@ final class Steps {
         return switch (verb) {
             case "acquire" -> client.acquire(key, given.lock());
             case "acquire_any" -> client.acquireAny(given.texts(), given.lock());
+            case "partitions" -> worker(client, given);
             case "idempotent" -> idempotent(client, given);
             case "freeze" -> given.options().get("for_ms") instanceof Long time
                     ? client.freeze(key, (String) given.options().get("reason"), Duration.ofMillis(time))
@@ -217,6 +228,39 @@ final class Steps {
             case "warning" -> Site.until("a warning",
                     () -> site.log().stream().anyMatch(line -> line.contains(given.text(0))));
             default -> throw new AssertionError("calls have no step " + verb);
+        }
+        return null;
+    }
+
+    private Worker worker(Leasehold client, Arguments given) throws InterruptedException {
+        Map<Partitions.Partition, Boolean> isRunning = new ConcurrentHashMap<>();
+        CompletableFuture<Void> mayEnd = new CompletableFuture<>();
+        Partitions partitions = site.keep(client.partitions(given.text(0), (int) given.number(1, 0), given.lock(),
+                partition -> {
+                    isRunning.put(partition, true);
+                    partition.revoked().get();
+                    mayEnd.get();
+                    isRunning.put(partition, false);
+                }));
+        site.keep(() -> mayEnd.complete(null));
+        return new Worker(partitions, isRunning, mayEnd);
+    }
+
+    private Object ofWorker(Worker worker, String verb, Arguments given) throws Exception {
+        switch (verb) {
+            case "begun" -> {
+                return (long) worker.isRunning().size();
+            }
+            case "works" -> Site.until("this work runs",
+                    () -> worker.count(false) == given.number(0, 0) && worker.count(true) == given.number(1, 0));
+            case "warning" -> Site.until("a warning",
+                    () -> site.log().stream().anyMatch(line -> line.contains(given.text(0))));
+            case "finish" -> worker.mayEnd().complete(null);
+            case "leave" -> {
+                worker.mayEnd().complete(null);
+                worker.partitions().close();
+            }
+            default -> throw new AssertionError("a worker has no step " + verb);
         }
         return null;
     }

@@ -3,6 +3,7 @@ package leasehold.answers;
 
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import leasehold.internal.Json;
 
 /** A freeze that has begun. */
@@ -19,5 +20,10 @@ public final class Frozen extends Answer {
     /** The holders that had the key before. They go on until they release it. */
     public List<PartyDetails> holders() {
         return required("holders", listOf(value -> PartyDetails.of(Json.object(value))));
+    }
+
+    /** The ways in which the freeze may not do what its operator expects. */
+    public Optional<List<String>> warnings() {
+        return optional("warnings", listOf(String.class::cast));
     }
 }

@@ -4,6 +4,7 @@ package leasehold.answers;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 
 /** The steps by which a worker gets its share. */
 public final class Rebalance extends Answer {
@@ -26,13 +27,31 @@ public final class Rebalance extends Answer {
         return required("again_ms", Answer::duration);
     }
 
+    /**
+     * After the partitions, try the key of the group {@code shared}, with this {@code note}. Then release the earlier
+     * hold of that key, also after a refusal.
+     */
+    public Optional<String> join() {
+        return optional("join", String.class::cast);
+    }
+
     /** The partitions to hand over: finish their work, and then release their locks. */
     public List<String> release() {
         return required("release", listOf(String.class::cast));
     }
 
+    /** What the worker remembers. Send it unchanged with the next request. */
+    public String state() {
+        return required("state", String.class::cast);
+    }
+
     /** How many partitions the worker lacks. */
     public long wanted() {
         return required("wanted", Long.class::cast);
+    }
+
+    /** The warnings for the log of the worker. */
+    public List<String> warnings() {
+        return required("warnings", listOf(String.class::cast));
     }
 }
