@@ -1,5 +1,5 @@
 //! A holder with a long TTL that had waited keeps its lock, whatever the store forgets of the wait
-//! or hears of it late. Each scene outlasts the short lease of the wait, and then sends a rival.
+//! or hears of it late. And a grant whose short lease has lapsed does not return after a crash.
 
 use std::time::Duration;
 
@@ -143,6 +143,59 @@ fn a_hold_outlasts_a_late_request_of_its_wait_and_an_eviction() {
         assert_rival_is_refused(&lab, &key);
         assert_eq!(near.release(&key, &hold["token"]), true, "{key}");
     }
+}
+
+#[test]
+fn a_lapsed_grant_is_not_put_back_on_redis() {
+    let redis = Redis::start();
+    redis.end_quarantine();
+    let lab = Lab::patient(format!("{}?quarantine=1h", redis.url()));
+    assert_lapsed_place_stays_lost(&lab, || {
+        redis.kill();
+        redis.start_again();
+    });
+}
+
+#[test]
+fn a_lapsed_grant_does_not_return_from_the_disk_of_postgres() {
+    // A crash loses the commits that did not wait for the disk.
+    let server = Postgres::options().config("wal_writer_delay", "10s");
+    let server = server.config("bgwriter_delay", "10s").start();
+    let lab = Lab::at(server.url());
+    assert_lapsed_place_stays_lost(&lab, || {
+        server.kill();
+        server.start_again();
+    });
+}
+
+fn assert_lapsed_place_stays_lost(lab: &Lab, crash: impl FnOnce()) {
+    // A write of the history would bring all earlier commits to the disk.
+    let gateway = lab.gateway(&["--no-history"]);
+    let first = acquire(lab, "k");
+    let place = join_queue(&gateway, "k");
+    release(lab, "k", &first);
+    let holder = lab.start_holding(&["--no-history"], "sleep 1000");
+    // The holder is the last to hear of the crash.
+    lab.stop(&holder);
+    crash();
+    eventually("the store", || (gateway.get("/v1/locks/k").status == 200).then_some(()));
+    let ask = json!({ "ttl_ms": TTL_MS, "wait_ms": 50_000, "place": place.body["place"] });
+    let late = gateway.post("/v1/locks/k/acquire", &ask);
+    assert_eq!(late.status, 410, "{late:?}");
+}
+
+/// After a crash, its client would put back a grant that has lapsed, beside the next holder.
+#[test]
+fn a_session_that_postgres_forgets_has_no_short_lease() {
+    let server = Postgres::start();
+    let lab = Lab::at(server.url());
+    acquire(&lab, "k");
+    let _waiter = lab.start(&["run", "k", "--ttl=1m", "--", "true"]);
+    let left = eventually("the time of two heartbeats", || {
+        let waiter = &lab.inspect("k")["waiters"][0];
+        (waiter["age_ms"].as_u64()? > 6000).then_some(waiter["left_ms"].as_u64()?)
+    });
+    assert!(Duration::from_millis(left) > WAITER_LEASE, "{left} ms");
 }
 
 /// A holder, and a `leasehold acquire` that waits behind it.

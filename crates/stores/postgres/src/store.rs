@@ -188,8 +188,12 @@ impl Store for Postgres {
         Ok(renewed == Renewed::Extended { lost: Vec::new() })
     }
 
+    /// Only for sessions on the disk. After a crash, the handle would put back a grant that has
+    /// lapsed early. The other sessions have a TTL of at most a minute.
     async fn shorten(&self, session: &SessionId, claim: &Claim) -> Result<bool> {
-        let Some(uuid) = SessionUuid::of(session) else { return Ok(false) };
+        let Some(uuid) = SessionUuid::of(session).filter(|uuid| !self.holds.has(*uuid)) else {
+            return Ok(false);
+        };
         self.wire.shorten(uuid, claim.id).await.map_err(self.failed_on("wait for", &claim.key))
     }
 

@@ -6,6 +6,7 @@ use std::num::NonZeroU32;
 use std::time::Duration;
 
 use foldhash::HashMap;
+use leasehold_core::waiter::LONG_TTL;
 use leasehold_core::{Claim, ClaimId, Fence, Key, Moment, Place, SessionId, Timing};
 use leasehold_store::clock;
 use leasehold_store::mailbox::Mailbox;
@@ -34,6 +35,8 @@ const CHANNEL: &str = "leasehold:wake:";
 pub struct Inbox {
     pub mailbox: Mailbox,
     pub pace: Pace,
+    /// Whether the handle puts its holds back after a crash.
+    puts_back: bool,
     state: Mutex<InboxState>,
 }
 
@@ -130,6 +133,10 @@ impl Drop for OpeningSession<'_> {
 }
 
 impl Inbox {
+    pub(super) fn new(puts_back: bool) -> Self {
+        Self { puts_back, ..Self::default() }
+    }
+
     /// Begins to receive messages for a new session.
     pub fn begin<'a>(&'a self, terms: &'a SessionTerms) -> OpeningSession<'a> {
         self.hear(&terms.id(), terms);
@@ -307,8 +314,11 @@ impl Listener for Inbox {
         let (what, claim) = (words.next(), words.next().and_then(keys::claim));
         match (what, claim) {
             (Some(b"held"), Some(claim)) => {
-                let fence = words.next().and_then(keys::number).map(Fence::new);
+                let mut fence = words.next().and_then(keys::number).map(Fence::new);
                 if let Some(known) = self.state.lock().claims.get_mut(&claim) {
+                    // A grant with a short lease may lapse, and must not be put back then. So the
+                    // claim asks, which restores its TTL.
+                    fence.take_if(|_| self.puts_back && known.ttl() > LONG_TTL);
                     known.held = fence.or(known.held);
                 }
                 self.mailbox.tell(claim, fence.map(Place::Held));

@@ -154,8 +154,9 @@ impl Redis {
     /// Fails with [`ErrorKind::Invalid`](leasehold_store::ErrorKind::Invalid) for a URL that cannot
     /// be read.
     pub fn new(url: &str) -> Result<Self> {
-        let inbox = Arc::new(Inbox::default());
-        let servers = Arc::new(Servers::new(Config::parse(url)?, &inbox));
+        let config = Config::parse(url)?;
+        let inbox = Arc::new(Inbox::new(config.quarantine.is_some()));
+        let servers = Arc::new(Servers::new(config, &inbox));
         Ok(Self {
             batches: RedisBatches::new(&servers),
             servers,
