@@ -436,6 +436,7 @@ impl Lock {
         contender.insist(|| contender.announce()).await?;
         loop {
             let guard = tokio::select! {
+                biased;
                 guard = plain.lock_after(taken) => guard?,
                 superseded = contender.superseded() => return Err(superseded),
             };

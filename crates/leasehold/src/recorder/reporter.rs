@@ -1,7 +1,7 @@
 //! The task that writes the incidents and the watched keys of a client, for one shard. It collects
 //! those of all keys, and writes at most once a second.
 
-use std::collections::HashMap;
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -36,7 +36,7 @@ struct Outbox {
     /// Whether changes were dropped since the last write.
     has_a_gap: bool,
     /// When each key should be listed, and whether its hold outlives this process.
-    keys: HashMap<Key, (Moment, bool)>,
+    keys: BTreeMap<Key, (Moment, bool)>,
     has_a_task: bool,
     /// Whether a write is under way that the end of the process waits for.
     is_writing: bool,
@@ -146,7 +146,7 @@ impl Reporter {
         let is_due = |_: &Key, (due, is_detached): &mut (Moment, bool)| {
             *due <= now || (is_urgent && *is_detached)
         };
-        let keys: Vec<_> = outbox.keys.extract_if(is_due).collect();
+        let keys: Vec<_> = outbox.keys.extract_if(.., is_due).collect();
         outbox.is_writing = !changes.is_empty() || keys.iter().any(|(_, (_, it))| *it);
         let keys = keys.into_iter().map(|(key, _)| key).collect();
         ReporterStep::Write(Batch { changes, keys, is_urgent })

@@ -5,7 +5,7 @@
 //! list, so it costs no request. Instead, a client that adds keys checks some of the oldest
 //! entries. It moves their dead holders into the log, and removes the keys without a living holder.
 
-use std::collections::HashSet;
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 use futures::future::{join_all, try_join_all};
@@ -45,7 +45,7 @@ pub(crate) struct WatchPage {
 
 impl WatchPage {
     /// Gives each key the time `now`. Returns `false` if some keys have no room.
-    fn list(&mut self, keys: &HashSet<&str>, now: u64) -> bool {
+    fn list(&mut self, keys: &BTreeSet<&str>, now: u64) -> bool {
         let size = |key: &str| serde_json::to_string(key).map_or(0, |text| text.len()) + 20;
         let (mut new, mut used) = (keys.clone(), 200);
         for (key, listed) in &mut self.keys {
@@ -77,14 +77,14 @@ pub(crate) async fn read(handle: &Handle) -> Result<Vec<Found<WatchPage>>> {
 /// removes it. This is for a process that ends, and will not list the key again.
 pub(super) async fn add(handle: &Handle, keys: &[Key], insists: bool) -> Result<()> {
     let page = |page| async move {
-        let keys: HashSet<&str> =
+        let keys: BTreeSet<&str> =
             keys.iter().map(Key::as_str).filter(|key| hash(key) % PAGES == page).collect();
         if keys.is_empty() { Ok(()) } else { add_to(handle, &name(page), &keys, insists).await }
     };
     join_all((0..PAGES).map(page)).await.into_iter().collect()
 }
 
-async fn add_to(handle: &Handle, name: &str, keys: &HashSet<&str>, insists: bool) -> Result<()> {
+async fn add_to(handle: &Handle, name: &str, keys: &BTreeSet<&str>, insists: bool) -> Result<()> {
     let (mut backoff, mut checked) = (random::backoff(RACE_PAUSES), None);
     for _ in 0..RACES {
         let Found { body, is_damaged, version, now } =

@@ -1,6 +1,6 @@
 //! A task for each key with news, which writes them at most once a second.
 
-use std::collections::HashMap;
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -67,7 +67,7 @@ impl Backlog {
 
 #[derive(Debug, Default)]
 pub(super) struct WriterState {
-    pub(super) keys: HashMap<Key, Backlog>,
+    pub(super) keys: BTreeMap<Key, Backlog>,
     /// Whether all clients are gone. No task waits for more news then.
     pub(super) has_ended: bool,
     /// The number of keys that have read ahead.

@@ -530,6 +530,7 @@ impl SessionTask {
         let written = async {
             while !self.writing.is_empty() {
                 tokio::select! {
+                    biased;
                     _ = self.writing.join_next() => {}
                     Some(()) = self.leaving.next() => {}
                 }

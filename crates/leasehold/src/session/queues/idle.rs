@@ -58,7 +58,10 @@ impl Queues {
 
     /// The keys that a task wants or holds, and the keys of idle holds.
     pub(in crate::session) fn keys(&self) -> Vec<Key> {
-        self.by_key.lock().keys().cloned().collect()
+        let mut keys: Vec<_> = self.by_key.lock().keys().cloned().collect();
+        // A simulation has to repeat the order of the releases.
+        keys.sort_unstable();
+        keys
     }
 
     /// Whether a task wants or holds any key, or a hold is idle.
