@@ -420,3 +420,40 @@ async fn a_task_polls_none_of_its_thousands_of_locks_in_vain() {
     let releasing = polls.into_inner();
     assert!(releasing < 8 * COUNT, "{releasing} polls for {COUNT} releases");
 }
+
+/// The store has answered during the whole wait, and the request for the next key has just left.
+#[tokio::test(start_paused = true)]
+async fn a_wait_that_runs_out_between_two_keys_is_no_outage() {
+    clock::simulate();
+    for (silence, kind) in [(10, ErrorKind::TimedOut), (900, ErrorKind::Unavailable)] {
+        let (memory, wait) = (Memory::new(), Duration::from_secs(2));
+        let (ours, other) = (client(&memory, LONG), client(&memory, LONG));
+        let first = other.mutex("a").unwrap().lock().await.unwrap();
+        let chaos = Chaos::new(Arc::new(memory));
+        // The try of the second key fails, and the wait for it gets no answer.
+        chaos.once(Call::Enter, Fault::Fail);
+        chaos.always(Call::Enter, Fault::Freeze);
+        let locks = [ours.mutex("a").unwrap(), over(Arc::new(chaos), LONG).mutex("b").unwrap()];
+        let releasing = async {
+            // sleep: the clock is simulated.
+            tokio::time::sleep(wait.saturating_sub(Duration::from_millis(silence))).await;
+            first.release().await.unwrap();
+        };
+        let (locked, ()) = tokio::join!(ours.lock_all_within(locks, wait), releasing);
+        assert_eq!(locked.unwrap_err().kind(), kind, "after {silence} ms");
+    }
+}
+
+/// A copy of the claim could arrive after the release, and nobody would release it again.
+#[tokio::test(start_paused = true)]
+async fn a_release_is_carried_out_twice_and_a_claim_once() {
+    clock::simulate();
+    let network = Network::new(tokio::runtime::Handle::current(), 1);
+    network.repeat(1.0, Duration::from_millis(2));
+    let store = Chaos::new(Arc::new(Memory::new()));
+    let client = over(Arc::new(Chaos::over(Arc::new(store.clone()), network)), LONG);
+    client.mutex("k").unwrap().lock().await.unwrap().release().await.unwrap();
+    // sleep: the clock is paused, and the copy arrives in this time.
+    tokio::time::sleep(Duration::from_millis(20)).await;
+    assert_eq!((store.count(Call::Enter), store.count(Call::Leave)), (1, 2));
+}

@@ -8,6 +8,7 @@ use std::time::Duration;
 
 use futures::future::{join_all, try_join_all};
 use leasehold_core::acquire::many::keep;
+use leasehold_core::duration::exact;
 use leasehold_core::{Ahead, Enter, Key, Moment};
 use leasehold_store::error::{Error, ErrorKind, Result};
 
@@ -15,7 +16,7 @@ use crate::client::Client;
 use crate::clock;
 use crate::guard::Guard;
 use crate::lock::{Attempt, Lock};
-use crate::session::{self, Acquired, Hold, Request};
+use crate::session::{self, Acquired, Hold, PROMPT, Request};
 
 /// The result of an attempt at several locks.
 #[derive(Debug)]
@@ -61,7 +62,11 @@ impl Client {
     /// key that failed. Nothing is held then; the claims are released in the background.
     pub async fn lock_all(&self, locks: impl IntoIterator<Item = Lock>) -> Result<Vec<Guard>> {
         let locks: Vec<Lock> = locks.into_iter().collect();
-        let mut order = in_order(&locks)?;
+        Self::wait_for_all(&locks, &LastGrant::default()).await
+    }
+
+    async fn wait_for_all(locks: &[Lock], last_grant: &LastGrant) -> Result<Vec<Guard>> {
+        let mut order = in_order(locks)?;
         order.sort_by_key(|at| locks[*at].rank());
         let ranked: Vec<&Lock> = order.iter().map(|at| &locks[*at]).collect();
         let busy = match try_together(&ranked).await {
@@ -71,7 +76,7 @@ impl Client {
             Err(error) if !error.is_transient() => return Err(error),
             Ok(Together::Apart) | Err(_) => None,
         };
-        Ok(as_named(&order, Box::pin(wait_for_each(&ranked, busy)).await?))
+        Ok(as_named(&order, Box::pin(wait_for_each(&ranked, busy, last_grant)).await?))
     }
 
     /// Like [`Client::lock_all`], but waits at most for `wait`. It is cancel safe in the same way.
@@ -92,13 +97,19 @@ impl Client {
                 }
             };
         }
-        let mut locking = pin!(self.lock_all(locks.clone()));
+        let last_grant = LastGrant::default();
+        let mut locking = pin!(Self::wait_for_all(&locks, &last_grant));
         if let Some(outcome) = first.handle().within(wait, &mut locking).await? {
             return outcome;
         }
         // `{:?}` escapes control characters, so that a hostile key cannot write to a terminal.
         let keys: Vec<_> = locks.iter().map(|lock| format!("{:?}", lock.key())).collect();
         let missed = format!("{} were not all granted", keys.join(", "));
+        // The request for the next key is too young to show that the store is silent.
+        if last_grant.lock().is_some_and(|at| clock::now().since(at) < PROMPT) {
+            let detail = format!("{missed} within {}", exact(wait));
+            return Err(first.handle().error(ErrorKind::TimedOut, "lock all keys", detail));
+        }
         let wanted = locks.iter().map(|lock| (&**lock.handle(), lock.key()));
         Err(first.handle().ran_out(wanted, wait, "lock all keys", &missed))
     }
@@ -177,12 +188,19 @@ async fn try_together(locks: &[&Lock]) -> Result<Together> {
     })
 }
 
+/// When the last wait for one of the keys ended with its grant.
+type LastGrant = parking_lot::Mutex<Option<Moment>>;
+
 /// The guards so far, by the index of their lock.
 type Taken = BTreeMap<usize, Guard>;
 
 /// Waits for a lock that is `busy`, and tries the others, until all are held at the same time.
 /// `locks` and the guards are in the order of their ranks.
-async fn wait_for_each(locks: &[&Lock], mut busy: Option<usize>) -> Result<Vec<Guard>> {
+async fn wait_for_each(
+    locks: &[&Lock],
+    mut busy: Option<usize>,
+    last_grant: &LastGrant,
+) -> Result<Vec<Guard>> {
     let (mut taken, mut waits, began) = (Taken::new(), 0, clock::now());
     let error = loop {
         if let Some(at) = busy {
@@ -190,6 +208,7 @@ async fn wait_for_each(locks: &[&Lock], mut busy: Option<usize>) -> Result<Vec<G
                 break error;
             }
             waits += 1;
+            *last_grant.lock() = Some(clock::now());
         }
         busy = match try_the_rest(locks, &mut taken).await {
             Ok(busy) => busy,
@@ -362,7 +381,8 @@ mod tests {
     async fn a_lock_costs_no_look_at_the_locks_before_it() {
         let client = Client::open("memory:").unwrap();
         let locks: Vec<_> = (0..100).map(|n| client.mutex(format!("k/{n}")).unwrap()).collect();
-        let guards = wait_for_each(&locks.iter().collect::<Vec<_>>(), None).await.unwrap();
+        let locks: Vec<_> = locks.iter().collect();
+        let guards = wait_for_each(&locks, None, &LastGrant::default()).await.unwrap();
         assert!(guards.iter().map(Guard::key).eq(locks.iter().map(Lock::key)));
         assert_eq!(LOOKS.get(), 1, "only before the work begins");
     }

@@ -73,7 +73,7 @@ use trouble::Trouble;
 pub(crate) use watchdog::Alarm;
 
 /// A healthy store answers within this time.
-const PROMPT: Duration = Duration::from_millis(250);
+pub(crate) const PROMPT: Duration = Duration::from_millis(250);
 
 /// The settings of a session.
 #[derive(Debug, Clone)]
