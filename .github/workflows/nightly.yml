@@ -41,7 +41,7 @@ jobs:
           init-shell: none
           micromamba-binary-path: /usr/local/bin/micromamba
       - run: ./test --install
-      # It prints the seed of each run, and at the end how many steps it took.
+      # It prints its first seed, and each seed that breaks a rule.
       - name: Simulated processes
         run: cargo test --locked -p leasehold-contract --test suite simulated_processes -- --nocapture
         env:

@@ -3,86 +3,79 @@
 use std::time::Duration;
 
 use leasehold::clock;
-use leasehold_core::backoff::Random;
 use tokio::runtime::{Builder, Runtime};
+use tokio::task::LocalSet;
 use tokio::time::Instant;
 
-use super::TICK;
+use super::dice::Dice;
 
 /// A runtime with a paused clock.
 pub(super) struct Machine {
-    pub(super) runtime: Runtime,
+    /// The tasks of the workloads. Those of the library are in the runtime.
+    pub(super) tasks: LocalSet,
+    runtime: Runtime,
     /// How fast its clock runs.
-    pub(super) rate: f64,
+    rate: f64,
     /// Determines the random numbers that the library draws.
-    random: Random,
-    /// The first time that its clock showed.
+    dice: Dice,
+    /// The time that its clock showed at the beginning of the run.
     began: Instant,
-    /// The time that its clock has to show. Tokio's timers count whole milliseconds, so the sum of
-    /// many short sleeps would be far too long.
-    until: Instant,
-    /// For how many ticks it still stands still.
-    pub(super) stands: u32,
-    /// The time that has passed meanwhile.
-    missed: Duration,
+    /// The true time until which it has run.
+    ran_until: Duration,
 }
 
 impl Machine {
-    pub(super) fn new(rate: f64, seed: u64) -> Self {
+    pub(super) fn new(rate: f64, dice: Dice) -> Self {
         let runtime = Builder::new_current_thread().enable_time().start_paused(true).build();
         let runtime = runtime.expect("a runtime");
         let began = runtime.block_on(async { Instant::now() });
-        let (random, missed) = (Random::new(seed), Duration::ZERO);
-        Self { runtime, rate, random, began, until: began, stands: 0, missed }
+        Self { tasks: LocalSet::new(), runtime, rate, dice, began, ran_until: Duration::ZERO }
     }
 
-    /// Does something on this machine.
-    pub(super) fn run<T>(&mut self, work: impl Future<Output = T>) -> T {
-        self.enter();
-        self.runtime.block_on(work)
+    /// Does something with the clock and the random numbers of this machine.
+    pub(super) fn enter<T>(&self, work: impl FnOnce() -> T) -> T {
+        clock::simulate_from(self.began, self.dice.bits());
+        let _runtime = self.runtime.enter();
+        work()
     }
 
-    /// Lets this thread use the clock and the random numbers of this machine.
-    pub(super) fn enter(&mut self) {
-        clock::simulate_from(self.began, self.random.bits());
-    }
-
-    pub(super) fn tick(&mut self) {
-        let tick = TICK.mul_f64(self.rate);
-        self.until += tick;
-        if self.stands > 0 {
-            self.stands -= 1;
-            self.missed += tick;
-            return;
-        }
-        let (until, missed) = (self.until, std::mem::take(&mut self.missed));
-        self.run(async {
-            if !missed.is_zero() {
-                tokio::time::advance(missed).await;
+    /// Runs between these true times. If it stood still before, its clock jumps.
+    pub(super) fn run(&mut self, from: Duration, until: Duration) {
+        clock::simulate_from(self.began, self.dice.bits());
+        let has_stood = std::mem::replace(&mut self.ran_until, until) < from;
+        let shown = |time: Duration| self.began + time.mul_f64(self.rate);
+        self.tasks.block_on(&self.runtime, async {
+            if has_stood {
+                tokio::time::advance(shown(from).saturating_duration_since(Instant::now())).await;
             }
             // sleep: the clock is paused, so this runs all that is due until then.
-            tokio::time::sleep_until(until).await;
+            tokio::time::sleep_until(shown(until)).await;
         });
+    }
+
+    pub(super) fn tasks_of_the_library(&self) -> usize {
+        self.runtime.metrics().num_alive_tasks()
     }
 }
 
-/// The runtime drops its tasks afterwards. They may read the clock.
+/// The tasks may read the clock when they are dropped.
 impl Drop for Machine {
     fn drop(&mut self) {
-        self.enter();
+        let tasks = std::mem::take(&mut self.tasks);
+        self.enter(|| drop(tasks));
     }
 }
 
 #[test]
 fn a_simulated_clock_runs_at_its_rate() {
+    let tick = Duration::from_millis(2);
     for rate in [0.96, 1.04] {
-        let mut machine = Machine::new(rate, 0);
-        for _ in 0..1000 {
-            machine.tick();
+        let mut machine = Machine::new(rate, Dice::new(0));
+        for at in (0..300).chain(700..1000) {
+            machine.run(tick * at, tick * (at + 1));
         }
-        let began = machine.began;
-        let passed = machine.run(async { began.elapsed() });
-        let expected = TICK.mul_f64(1000.0 * rate);
-        assert!(passed.abs_diff(expected) < TICK, "{passed:?} and not {expected:?}");
+        let passed = machine.enter(|| machine.began.elapsed());
+        let expected = tick.mul_f64(1000.0 * rate);
+        assert!(passed.abs_diff(expected) < tick, "{passed:?} and not {expected:?}");
     }
 }

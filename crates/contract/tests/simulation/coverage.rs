@@ -1,0 +1,91 @@
+//! The names that the seeds have to reach. They come from the source, so a new method of `Store` or
+//! `Client`, or a new primitive, fails the test until it has a workload or a line here.
+
+use std::collections::BTreeSet;
+
+use super::judge::Rule;
+use super::plan::Fault;
+
+const NOT_SIMULATED: &[&str] = &[
+    // Methods of `Store` that write nothing.
+    "lifeline",
+    "awaited",
+    // These send no request.
+    "Client::builder",
+    "Client::open",
+    "Client::owner",
+    "Client::store",
+    "Client::timing",
+    "Client::with_response_timeout",
+    // Reports for people, which decide about no lock and no work.
+    "Client::examine",
+    "Client::experience",
+    "Client::experiences",
+    "Client::flush_history",
+    "Client::flush_job_list",
+    "Client::history",
+    "Client::incidents",
+    "Client::job_list",
+    "Client::job_statuses",
+    "Client::jobs",
+    "Client::note_end",
+    "Client::office_list",
+    "Client::offices",
+    "Client::remember",
+    "Client::set_history_budget",
+    "Client::why",
+    "Examined",
+    "WaitGraph",
+];
+
+fn source(path: &str) -> String {
+    std::fs::read_to_string(format!("{}/../{path}", env!("CARGO_MANIFEST_DIR"))).expect(path)
+}
+
+/// The name that follows `before` in a line.
+fn name_after<'a>(line: &'a str, before: &str) -> Option<&'a str> {
+    line.split_once(before)?.1.split(['(', '<', ' ']).next()
+}
+
+/// The methods of `Store` that do IO.
+fn methods_of_the_store() -> Vec<String> {
+    let source = source("store/src/store.rs");
+    let from_trait = source.lines().skip_while(|line| !line.starts_with("pub trait Store"));
+    let lines = from_trait.take_while(|line| *line != "}");
+    lines.filter_map(|line| name_after(line, "    async fn ")).map(str::to_owned).collect()
+}
+
+/// The methods of `Client`, and each other type at the root of the library that does IO.
+fn primitives() -> Vec<String> {
+    let (api, mut owner, mut names) = (source("leasehold/public-api.txt"), None, Vec::new());
+    for line in api.lines() {
+        if !line.starts_with(' ') {
+            owner = name_after(line, "struct leasehold::").filter(|name| !name.contains("::"));
+        } else if owner == Some("Client") {
+            names.extend(name_after(line, " fn ").map(|method| format!("Client::{method}")));
+        } else if line.contains("async fn ") {
+            names.extend(owner.map(str::to_owned));
+        }
+    }
+    names
+}
+
+/// The names that had to be reached, and are not.
+pub(super) fn missing(reached: &BTreeSet<String>) -> BTreeSet<String> {
+    let mut names: BTreeSet<_> = methods_of_the_store().into_iter().chain(primitives()).collect();
+    for name in NOT_SIMULATED {
+        assert!(names.remove(*name), "{name} does not exist");
+    }
+    names.extend(Rule::ALL.iter().map(|rule| format!("{rule:?}")));
+    names.extend(Fault::ALL.iter().map(|fault| format!("{fault:?}")));
+    &names - reached
+}
+
+#[test]
+fn a_method_or_a_primitive_without_a_seed_is_missed() {
+    let missing = missing(&BTreeSet::from(["enter".to_owned()]));
+    for name in ["seal", "reserve", "Client::freeze", "Client::migrate", "Pool", "Eviction"] {
+        assert!(missing.contains(name), "{name} is not in {missing:?}");
+    }
+    assert!(!missing.contains("enter"));
+}

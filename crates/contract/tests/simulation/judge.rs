@@ -1,0 +1,221 @@
+//! The list of all rules, and the rules for every hold. Each workload has the rules of its feature.
+//!
+//! A rule is excused only by the fault that its page names, at the process or server concerned.
+
+use std::cell::RefCell;
+use std::collections::{BTreeMap, BTreeSet};
+use std::fmt;
+use std::rc::Rc;
+use std::time::Duration;
+
+use leasehold::{Error, ErrorKind, Fence, Key, Moment};
+use leasehold_contract::history::{self, Held, Violation};
+use leasehold_core::line::Share;
+use leasehold_core::waiter::{HEARTBEAT, LEASE};
+
+use super::journal::Stamp;
+use super::plan::{Feature, listed};
+use super::run::{Run, Target};
+use super::store::ledger::End;
+use super::store::server::{LongWaiter, Server};
+
+listed! {
+    enum Rule {
+        /// The units of the holders of a key fit into its limit.
+        Exclusion,
+        /// A holder has a greater fence than each earlier holder that it excludes.
+        FencesGrow,
+        /// The store has a hold for as long as its holder may act.
+        HoldIsInTheStore,
+        /// Nobody but an operator revokes a hold that is in use.
+        HoldIsNotRevoked,
+        /// A healthy process loses no hold at a healthy server.
+        LossHasACause,
+        /// A healthy waiter with a long TTL keeps its lease short, so that its death costs little.
+        WaiterHasAShortLease,
+        /// A hold ends at `max_hold`.
+        MaxHold,
+        /// A call fails only as its page says.
+        ErrorHasACause,
+        /// After the faults, each task is served.
+        Progress,
+        /// A TTL after the last turn, the store has no claim, although the clients are open.
+        NoClaimIsLeft,
+        /// A closed client has no task.
+        NoTaskIsLeft,
+        NoPanic,
+        /// Nobody overtakes a healthy waiter.
+        Fifo,
+        /// A try gets a key, or a member of a pool, that is free at a healthy server.
+        FreeKeyIsGranted,
+        /// The guards of several keys come in the order of their locks.
+        GuardsAreInOrder,
+        /// Only a wait in a cycle fails as a deadlock.
+        DeadlockIsReal,
+        /// The leader of an election is never a freeze.
+        FreezeDoesNotLead,
+        /// An observer sees the terms in their order.
+        TermsGrow,
+        /// No run begins for a period or a version that has succeeded.
+        JobRunsOnce,
+        /// A job counts as done only if its work has ended.
+        DoneJobHasRun,
+        PausedJobDoesNotRun,
+        /// No work begins for an id that is done.
+        IdIsProcessedOnce,
+        /// A later delivery gets the result of finished work with the same payload.
+        ResultIsStored,
+        /// The fleet keeps to the bound of its limiter.
+        RateIsKept,
+        /// A worker begins a partition only after its own earlier work on it has ended.
+        PartitionRunsOnce,
+        /// Each partition at a healthy server gets an owner.
+        PartitionsHaveOwners,
+        /// A healthy worker gets its share, whatever happens to the others.
+        WorkerHasItsShare,
+        /// A smaller number never gets the lock after a greater one.
+        SequenceGrows,
+        /// The greatest number that `why` shows is at least that of each deployment so far.
+        GreatestNumberIsKept,
+        /// A request is superseded only by one that has begun, or that still waits.
+        SuccessorExists,
+        /// No request is superseded by one with the same number.
+        EqualNumbersQueue,
+        /// Nobody new gets a frozen key.
+        FreezeKeepsOut,
+        /// A move to another store keeps the records, and the fences grow.
+        MoveKeepsAll,
+    }
+}
+
+/// A hold as its holder saw it.
+#[derive(Debug, Clone)]
+pub(super) struct Hold {
+    pub(super) process: usize,
+    pub(super) key: Key,
+    pub(super) share: Share,
+    pub(super) fence: Fence,
+    /// A moment before the call that returned it.
+    pub(super) asked: Stamp,
+    /// The first and the last moment at which its holder found that it may act.
+    pub(super) from: Stamp,
+    pub(super) to: Stamp,
+}
+
+pub(super) struct Judge {
+    run: Rc<Run>,
+    holds: RefCell<Vec<Hold>>,
+    pub(super) applied: RefCell<BTreeSet<Rule>>,
+    /// The first violation of each rule.
+    pub(super) broken: RefCell<BTreeMap<Rule, String>>,
+}
+
+impl Judge {
+    pub(super) fn new(run: Rc<Run>) -> Self {
+        let (holds, applied, broken) = Default::default();
+        Self { run, holds, applied, broken }
+    }
+
+    pub(super) fn check(&self, rule: Rule, is_kept: bool, detail: fmt::Arguments<'_>) {
+        self.applied.borrow_mut().insert(rule);
+        if !is_kept {
+            self.broken.borrow_mut().entry(rule).or_insert_with(|| {
+                self.run.journal.trace(format_args!("BROKEN {rule:?}: {detail}"));
+                format!("at {:.3?}: {detail}", self.run.journal.time())
+            });
+        }
+    }
+
+    pub(super) fn is_void(&self, key: &Key, fence: Fence) -> bool {
+        self.run.server(key, |server| server.ledger.is_void(fence))
+    }
+
+    /// The holds for which the promises count.
+    pub(super) fn holds(&self) -> Vec<Hold> {
+        self.holds.borrow().iter().filter(|it| !self.is_void(&it.key, it.fence)).cloned().collect()
+    }
+
+    /// A holder begins to act. Returns the number of its hold.
+    pub(super) fn begins(&self, hold: Hold) -> usize {
+        self.run.journal.trace(format_args!("p{} begins {hold:?}", hold.process));
+        let number = self.holds.borrow().len();
+        self.holds.borrow_mut().push(hold);
+        self.acts(number);
+        number
+    }
+
+    /// The library has just told a holder that it may act.
+    pub(super) fn acts(&self, number: usize) {
+        let hold = &mut self.holds.borrow_mut()[number];
+        hold.to = self.run.journal.stamp();
+        if !self.is_void(&hold.key, hold.fence) {
+            let is_there = self.run.server(&hold.key, |server| server.protects(hold.fence));
+            self.check(Rule::HoldIsInTheStore, is_there, format_args!("{hold:?}"));
+        }
+    }
+
+    /// The library has told a holder of a loss before any `max_hold`.
+    pub(super) fn loses(&self, number: usize) {
+        let hold = &self.holds.borrow()[number];
+        self.run.journal.trace(format_args!("p{} loses {hold:?}", hold.process));
+        if self.is_void(&hold.key, hold.fence) {
+            return;
+        }
+        let end = self.run.server(&hold.key, |server| {
+            server.ledger.ends.get(&server.ledger.grant_of(hold.fence).claim).copied()
+        });
+        self.check(Rule::HoldIsNotRevoked, end != Some(End::Revoked), format_args!("{hold:?}"));
+        let has_cause = !self.run.was_healthy(hold.to.time, hold.process, &hold.key);
+        self.check(Rule::LossHasACause, has_cause, format_args!("{end:?} {hold:?}"));
+    }
+
+    /// A turn has ended with an error that its workload does not expect.
+    pub(super) fn fails(&self, process: usize, began: Stamp, error: &Error) {
+        let (run, plan) = (&self.run, &self.run.plan);
+        run.journal.trace(format_args!("p{process} fails: {error}"));
+        let had_trouble = run.had_trouble(began.time, |it| {
+            it.target == Target::Process(process) || matches!(it.target, Target::Server(_))
+        });
+        let ends_holds = plan.has(Feature::Breaks) || plan.processes[process].max_hold.is_some();
+        let has_cause = match error.kind() {
+            ErrorKind::TimedOut => true,
+            ErrorKind::Lost => had_trouble || ends_holds,
+            // A wait whose place is ended again and again reports this as trouble.
+            ErrorKind::SessionEnded if plan.has_operator() => true,
+            kind => had_trouble && kind.is_transient(),
+        };
+        let kind = error.kind();
+        self.check(Rule::ErrorHasACause, has_cause, format_args!("p{process} {kind:?}: {error}"));
+    }
+
+    pub(super) fn watch_waiters(&self) {
+        let run = &self.run;
+        if !run.plan.kind.guarantees().shortens {
+            return;
+        }
+        // Another hold of the session, or a slow request, may lengthen the lease after a heartbeat.
+        let most = run.plan.soon() + HEARTBEAT;
+        for LongWaiter { process, key, is_detached, time } in
+            run.network.lock().servers.iter().flat_map(Server::long_waiters)
+        {
+            // A call may end between the two requests. Its caller comes again within this time.
+            let pause = if is_detached { LEASE / 2 } else { Duration::ZERO };
+            if run.was_healthy(run.journal.time(), process, &key) {
+                let detail = format_args!("p{process} has had its whole TTL on {key} for {time:?}");
+                self.check(Rule::WaiterHasAShortLease, time <= most + pause, detail);
+            }
+        }
+    }
+
+    /// Compares the holds with each other, without asking the store.
+    pub(super) fn check_history(&self) {
+        let held = |Hold { key, share, fence, from, to, .. }| {
+            let [from, to] = [from, to].map(|at| Moment::from_nanos(at.step));
+            Held { key, share, fence, from, to }
+        };
+        let found = history::check(self.holds().into_iter().map(held).collect()).err();
+        let overlaps = matches!(found, Some(Violation::Overlap(..)));
+        self.check(Rule::Exclusion, !overlaps, format_args!("{found:?}"));
+        self.check(Rule::FencesGrow, overlaps || found.is_none(), format_args!("{found:?}"));
+    }
+}

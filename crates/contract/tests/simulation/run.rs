@@ -1,0 +1,120 @@
+//! The facts of one run: its plan, its store, and the faults so far.
+
+use std::cell::{Cell, RefCell};
+use std::sync::Arc;
+use std::time::Duration;
+
+use leasehold::Key;
+use leasehold::store::Store;
+use leasehold::stores::Shards;
+use leasehold_core::shard;
+
+use super::dice::Dice;
+use super::journal::{Journal, Stamp};
+use super::plan::{Fault, Plan};
+use super::store::link::Link;
+use super::store::network::SharedNetwork;
+use super::store::server::{Peer, Server};
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Phase {
+    /// Faults happen, work may be long, and callers may give up.
+    Troubled,
+    /// Work is short, and callers wait until they are served.
+    Calm,
+    /// No task begins another turn.
+    Ending,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Target {
+    Process(usize),
+    Server(usize),
+    /// The loss of a record excuses only what [`Run::record_losses`] is asked about.
+    Records(usize),
+}
+
+/// A fault that has begun.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct Trouble {
+    pub(super) fault: Fault,
+    pub(super) target: Target,
+    pub(super) until: Duration,
+}
+
+pub(super) struct Run {
+    pub(super) plan: Plan,
+    pub(super) journal: Arc<Journal>,
+    pub(super) network: SharedNetwork,
+    pub(super) phase: Cell<Phase>,
+    pub(super) troubles: RefCell<Vec<Trouble>>,
+    shards: shard::Shards,
+}
+
+impl Run {
+    pub(super) fn new(plan: Plan, is_traced: bool, dice: Dice) -> Self {
+        let journal = Arc::new(Journal::new(is_traced));
+        Self {
+            network: SharedNetwork::new(&plan, &journal, dice),
+            shards: shard::Shards::new((0..plan.shards).map(|at| format!("simulated://s{at}"))),
+            phase: Cell::new(Phase::Troubled),
+            troubles: RefCell::default(),
+            journal,
+            plan,
+        }
+    }
+
+    pub(super) fn link(&self, peer: Peer, server: usize) -> Arc<dyn Store> {
+        Arc::new(Link {
+            peer,
+            server,
+            guarantees: self.plan.kind.guarantees(),
+            timeout: self.plan.ttl.min(Duration::from_secs(5)),
+            network: self.network.clone(),
+            journal: Arc::clone(&self.journal),
+        })
+    }
+
+    /// The store of the fleet, for one process.
+    pub(super) fn store(&self, peer: Peer) -> Arc<dyn Store> {
+        if self.plan.shards == 1 {
+            return self.link(peer, 0);
+        }
+        let links = (0..self.plan.shards).map(|server| self.link(peer, server));
+        Arc::new(Shards::new(links.collect()).expect("shards"))
+    }
+
+    pub(super) fn shard_of(&self, key: &Key) -> usize {
+        self.shards.of(key)
+    }
+
+    /// Looks into the server of a key, without the network.
+    pub(super) fn server<T>(&self, key: &Key, look: impl FnOnce(&mut Server) -> T) -> T {
+        look(&mut self.network.lock().servers[self.shard_of(key)])
+    }
+
+    /// Whether a fault that `counts` may have had an effect since this time.
+    pub(super) fn had_trouble(&self, since: Duration, counts: impl Fn(&Trouble) -> bool) -> bool {
+        let earliest = since.saturating_sub(self.plan.aftermath());
+        let is_recent = |it: &Trouble| it.until >= earliest;
+        let matters = |it: &Trouble| !matches!(it.target, Target::Records(_)) && counts(it);
+        self.troubles.borrow().iter().any(|it| is_recent(it) && matters(it))
+    }
+
+    /// Whether this process and the server of this key have been healthy since this time.
+    pub(super) fn was_healthy(&self, since: Duration, process: usize, key: &Key) -> bool {
+        let own = [Target::Process(process), Target::Server(self.shard_of(key))];
+        !self.had_trouble(since, |trouble| own.contains(&trouble.target))
+    }
+
+    /// The moments at which a fault has changed this record.
+    pub(super) fn record_losses(&self, key: &str) -> Vec<Stamp> {
+        let network = self.network.lock();
+        let all = network.servers.iter().flat_map(|server| &server.ledger.lost_records);
+        all.filter(|(lost, _)| lost.as_str() == key).map(|(_, at)| *at).collect()
+    }
+
+    pub(super) fn kept_record(&self, key: &str, since: Stamp) -> bool {
+        self.record_losses(key).iter().all(|at| *at < since)
+    }
+}

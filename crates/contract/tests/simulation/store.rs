@@ -1,0 +1,7 @@
+//! A model of the real stores: their abilities, their network, and what they forget.
+
+pub(super) mod kind;
+pub(super) mod ledger;
+pub(super) mod link;
+pub(super) mod network;
+pub(super) mod server;

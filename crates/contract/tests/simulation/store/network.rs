@@ -1,0 +1,99 @@
+//! The servers, and the messages on their way to them and back.
+
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
+
+use super::server::{Peer, Server};
+use crate::simulation::dice::Dice;
+use crate::simulation::journal::Journal;
+use crate::simulation::plan::Plan;
+
+/// A fault of the messages of one process.
+#[derive(Debug, Clone, Copy)]
+pub(crate) enum Weather {
+    /// Each message takes up to `slowest`, and this part of them is lost.
+    Bad { slowest: Duration, lost: f64 },
+    /// One request in eight takes up to this time.
+    Late(Duration),
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Outage {
+    Refuses,
+    Silent,
+}
+
+type Arrival = Box<dyn FnOnce(&mut Network) + Send>;
+
+pub(crate) struct Network {
+    /// The shards, and last the empty server to which the fleet moves at the end.
+    pub(crate) servers: Vec<Server>,
+    /// The last fault of each server and of each process, with the time of its end.
+    pub(crate) outages: BTreeMap<usize, (Outage, Duration)>,
+    pub(crate) weather: BTreeMap<usize, (Weather, Duration)>,
+    /// The messages by their time of arrival, and then in a random order.
+    messages: BTreeMap<(Duration, u64), Arrival>,
+    now: Duration,
+    plan: Plan,
+    dice: Dice,
+}
+
+#[derive(Clone)]
+pub(crate) struct SharedNetwork(Arc<Mutex<Network>>);
+
+impl SharedNetwork {
+    pub(crate) fn new(plan: &Plan, journal: &Arc<Journal>, dice: Dice) -> Self {
+        let server = |_| Server::new(plan.kind, Arc::clone(journal));
+        Self(Arc::new(Mutex::new(Network {
+            servers: (0..=plan.shards).map(server).collect(),
+            outages: BTreeMap::new(),
+            weather: BTreeMap::new(),
+            messages: BTreeMap::new(),
+            now: Duration::ZERO,
+            plan: plan.clone(),
+            dice,
+        })))
+    }
+
+    pub(crate) fn lock(&self) -> MutexGuard<'_, Network> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+impl Network {
+    /// Sets the clocks of the servers, and delivers the messages that are due.
+    pub(crate) fn advance_to(&mut self, now: Duration) {
+        self.now = now;
+        let shown = now.mul_f64(self.plan.store_rate);
+        self.servers.iter_mut().for_each(|server| server.now = shown);
+        while let Some(due) = self.messages.first_entry().filter(|first| first.key().0 <= now) {
+            due.remove()(self);
+        }
+    }
+
+    pub(crate) fn outage(&self, server: usize) -> Option<Outage> {
+        self.outages.get(&server).filter(|(_, until)| self.now < *until).map(|(it, _)| *it)
+    }
+
+    fn weather(&self, peer: Peer) -> Option<Weather> {
+        self.weather.get(&peer.process).filter(|(_, until)| self.now < *until).map(|(it, _)| *it)
+    }
+
+    /// Whether a proxy sends the next request twice.
+    pub(super) fn repeats(&self, peer: Peer) -> bool {
+        self.weather(peer).is_some() && self.dice.one_in(10)
+    }
+
+    /// Sends a message from or to `peer`. It may arrive within this call.
+    pub(super) fn send(&mut self, peer: Peer, arrival: Arrival) {
+        let delay = match self.weather(peer) {
+            Some(Weather::Bad { lost, .. }) if self.dice.fraction() < lost => return,
+            Some(Weather::Bad { slowest, .. }) => self.dice.up_to(slowest),
+            Some(Weather::Late(latest)) if self.dice.one_in(8) => self.dice.up_to(latest),
+            _ if self.dice.fraction() < self.plan.slow_messages => Duration::from_nanos(1),
+            _ => return arrival(self),
+        };
+        self.messages.insert((self.now + delay, self.dice.bits()), arrival);
+    }
+}

@@ -1,0 +1,64 @@
+//! A rate that the fleet shares, and that it wants to exceed: `docs/limiter.md`.
+
+use std::cell::RefCell;
+use std::time::Duration;
+
+use async_trait::async_trait;
+use leasehold::limiter::ANSWER;
+use leasehold::{Away, Result};
+
+use crate::simulation::judge::{Judge, Rule};
+use crate::simulation::run::Run;
+use crate::simulation::task::{Task, Workload};
+
+/// A lock may use the key of a limiter.
+const KEY: &str = "a";
+/// The permits in each TTL, and the burst.
+const PERMITS: u32 = 40;
+
+#[derive(Default)]
+pub(super) struct Limiters {
+    /// When each permit was asked for and when it was got, in the order of the latter.
+    permits: RefCell<Vec<(Duration, Duration)>>,
+}
+
+#[async_trait(?Send)]
+impl Workload for Limiters {
+    async fn turn(&self, task: &Task) -> Result<()> {
+        let rate = format!("{PERMITS}/{}s", task.run.plan.ttl.as_secs());
+        let limiter = task.client.limiter(KEY, rate.as_str(), Away::Closed)?;
+        // Many calls in a row make the client take batches.
+        for _ in 0..if task.is_troubled() { task.dice.pick(&[1, 4, 30]) } else { 1 } {
+            let asked = task.now().time;
+            let decision = if task.only_tries() {
+                limiter.try_acquire(1).await?
+            } else {
+                limiter.acquire_within(1, task.patience()).await?
+            };
+            if !decision.allowed {
+                break;
+            }
+            task.reach(&["Client::limiter", "Limiter"]);
+            self.permits.borrow_mut().push((asked, task.now().time));
+        }
+        Ok(())
+    }
+
+    fn review(&self, run: &Run, judge: &Judge) {
+        let (permits, losses) = (self.permits.borrow(), run.record_losses(KEY));
+        let burst = f64::from(PERMITS);
+        let rate = burst * run.plan.store_rate / run.plan.ttl.as_secs_f64();
+        let lag = ANSWER * 2 + run.plan.tick() * 2;
+        for (first, (from, _)) in permits.iter().enumerate().step_by(10) {
+            let within = permits[first..].iter().filter(|(asked, _)| asked >= from);
+            for (count, (_, until)) in (1..).zip(within) {
+                // Each loss of the record gives one more burst.
+                let lost = losses.iter().filter(|at| at.time + lag >= *from && at.time <= *until);
+                let time = until.saturating_sub(*from) + lag;
+                let most = lost.fold(rate * time.as_secs_f64() + burst + 1.0, |sum, _| sum + burst);
+                let detail = format_args!("{count} permits from {from:?} to {until:?}");
+                judge.check(Rule::RateIsKept, f64::from(count) <= most, detail);
+            }
+        }
+    }
+}
