@@ -112,6 +112,11 @@ impl<'a> Group<'a> {
         Self { obstacle, own, listed, living }
     }
 
+    /// Whether the worker was the last to join, and an earlier member may be dead.
+    fn may_have_restarted(&self) -> bool {
+        self.own.joined == self.own.generation && self.living.len() < self.listed.len()
+    }
+
     /// The number of these members, and the rank of the worker among them.
     fn place(&self, members: &[Member<'_>]) -> Option<(usize, usize)> {
         Some((members.len(), members.iter().position(|member| member.id == self.own.id)?))
@@ -163,7 +168,7 @@ pub enum Warning {
     Frozen(usize),
     /// The work of this partition has ignored its stop for [`STUCK`].
     Stuck(usize),
-    /// The worker has lacked its share for [`STUCK`].
+    /// The worker has lacked its share for [`STUCK`] longer than a join takes.
     Starved,
 }
 
@@ -201,7 +206,7 @@ pub struct Worker {
     pub orphan: Option<(usize, Duration)>,
     /// When it last had its share.
     pub content: Duration,
-    /// How many steps in a row have searched for free partitions.
+    /// For how many steps in a row it has lacked its share, or has helped.
     pub searches: usize,
     /// Until when each kind of warning is not repeated.
     pub quiet: [Duration; 5],
@@ -219,7 +224,14 @@ impl Worker {
         let since = |it| self.stopping.get(it).copied().unwrap_or(self.age.as_secs());
         self.stopping = now.stopping.iter().map(|it| (*it, since(it))).collect();
         self.blocked = self.blocked.filter(|it| now.stopping.contains(it));
-        self.share.is_some_and(|share| helps || now.owned.len() < share)
+        self.share.is_some_and(|share| helps || now.owned.len() < self.limit(now, share))
+    }
+
+    /// How many partitions the worker wants. Members have some steps to confirm a generation.
+    /// Otherwise each join would make each worker read all partitions.
+    fn limit(&self, now: &Situation<'_>, share: usize) -> usize {
+        let group = now.group.as_ref().filter(|_| self.searches < ORPHANED as usize);
+        group.and_then(|group| group.quota(now.partitions, &group.listed)).unwrap_or(share)
     }
 
     /// Ends a step that has lasted for `took`. `seen` may lack partitions.
@@ -237,7 +249,7 @@ impl Worker {
         let mut plan = self.share_out(now, &free, seen);
         let lacks = self.share.is_none_or(|share| now.owned.len() < share);
         self.blocked = self.blocked.or(blocked.first().copied());
-        self.searches = if seen.is_empty() { 0 } else { self.searches.wrapping_add(1) };
+        self.searches = if lacks || now.needs_help() { self.searches.wrapping_add(1) } else { 0 };
         let (is_blind, frozen) = (all(Seen::Unknown).next().is_some(), all(Seen::Frozen).next());
         let open = now.group.as_ref().filter(|group| group.obstacle.is_none());
         if let Some(group) = open {
@@ -256,7 +268,8 @@ impl Worker {
             (open.is_none() && now.group.is_some()).then_some(Warning::Closed),
             frozen.map(Warning::Frozen),
             stuck.map(|(at, _)| Warning::Stuck(*at)),
-            is_long(self.content).then_some(Warning::Starved),
+            // A healthy join takes three pauses, which are long at a slow store.
+            is_long(self.content.saturating_add(now.pause * 3)).then_some(Warning::Starved),
         ];
         for (warning, quiet) in warnings.into_iter().zip(&mut self.quiet) {
             if let Some(warning) = warning.filter(|_| *quiet <= self.age) {
@@ -290,16 +303,13 @@ impl Worker {
         let free_for = self.orphan.map(|(_, since)| self.age.saturating_sub(since));
         let is_orphaned = free_for >= Some(now.pause * ORPHANED);
         let group = now.group.as_ref();
-        // A member that has not confirmed the generation yet has some time to take its share.
-        let modest = group.and_then(|group| group.quota(now.partitions, &group.listed));
-        let limit = modest.filter(|_| !is_orphaned).unwrap_or(share);
         let counted = now.owned.iter().copied().filter(|it| !self.adopted.contains(it));
         let release = counted.skip(share).collect();
         let (workers, rank) = group.and_then(|it| it.place(&it.living)).unwrap_or_default();
         let mut acquire: Vec<_> = order(free.len(), workers, rank).map(|at| free[at]).collect();
         // A try that fails ends the step, so the same partition must not always be first.
         acquire.rotate_left(self.searches % free.len().max(1));
-        let mut wanted = limit.saturating_sub(now.owned.len());
+        let mut wanted = self.limit(now, share).saturating_sub(now.owned.len());
         if wanted == 0 {
             acquire.truncate(if is_orphaned && now.needs_help() { share.max(1) } else { 0 });
             self.adopted.extend(&acquire);
