@@ -45,6 +45,17 @@ test("trouble with all gateways is told once", async () => {
   assert.match(all[1], /no events from 127\.0\.0\.1:/);
 });
 
+test("a release is repeated after an outage", async () => {
+  const held = await first.acquire("repeated", { ttl: 3_600_000 });
+  await gateways[0].kill();
+  const told = await warnings(async () => {
+    await held.release();
+    await gateways[0].restart();
+    await (await second.acquire("repeated", { wait: 20_000 })).release();
+  });
+  assert.match(told.join(), /the release of "repeated"/);
+});
+
 test("another program is not taken for a gateway", async (context) => {
   const program = http.createServer((_, response) => response.end('{"status":"ok"}'));
   await once(program.listen(0, "127.0.0.1"), "listening");

@@ -53,6 +53,15 @@ class GatewaysTest(SiteTest):
                 time.sleep(0.01)
         self.assertIn("no events from 127.0.0.1:", logged.output[0])
 
+    def test_a_release_is_repeated_after_an_outage(self) -> None:
+        held = self.first.acquire("repeated", ttl=3600.0)
+        self.gateways[0].kill()
+        with self.assertLogs("leasehold") as logged:
+            held.release()
+            self.gateways[0].restart()
+            self.second.acquire("repeated", wait=20).release()
+        self.assertIn("the release of 'repeated'", "".join(logged.output))
+
     def test_another_program_is_not_taken_for_a_gateway(self):
         other = socketserver.TCPServer(("127.0.0.1", 0), NoJobs)
         self.addCleanup(other.server_close)

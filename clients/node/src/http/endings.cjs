@@ -2,7 +2,8 @@
 "use strict";
 
 const { Unavailable } = require("../errors.cjs");
-const { now } = require("../time.cjs");
+const { SETTLED } = require("./gateways.cjs");
+const { Pause, now, setTimeout } = require("../time.cjs");
 const { warn } = require("../warnings.cjs");
 
 /** So many are sent at a time. Each needs a descriptor. */
@@ -16,6 +17,8 @@ class Endings {
   /** @type {number[]} The deadlines of holds whose end no gateway has confirmed. */
   #unreleased = [];
   #trouble = "";
+  /** @type {Map<() => Promise<unknown>, number>} The releases to repeat, with their deadlines. */
+  #repeats = new Map();
 
   /**
    * Sends a request in its turn. If no gateway answers one, those in the queue fail with it. Each
@@ -54,8 +57,37 @@ class Endings {
     this.#trouble = message;
   }
 
-  /** Tells of the holds that are left. */
+  /**
+   * Repeats a failed release in the background.
+   * @param {string} key @param {number} deadline @param {Error} error
+   * @param {() => Promise<unknown>} ask
+   */
+  repeatRelease(key, deadline, { message }, ask) {
+    this.#trouble = message;
+    if (deadline <= now() || this.#repeats.set(ask, deadline).size > 1) return;
+    warn(`the release of ${JSON.stringify(key)} has failed at the gateway or its store; ` +
+      `failed releases are repeated until their TTL or this client ends: ${message}`);
+    void this.#repeatAll();
+  }
+
+  /** Sends one request at a time. The program may end in each pause. */
+  async #repeatAll() {
+    const [repeats, pause] = [this.#repeats, new Pause(2_000)];
+    let isDone = false;
+    for (const [ask, deadline] of repeats) {
+      if (!isDone) await new Promise((wake) => void setTimeout(wake, pause.next()).unref());
+      if (repeats !== this.#repeats) return;
+      isDone = deadline <= now() ||
+        await ask().then(() => true, ({ status }) => SETTLED.includes(status));
+      repeats.delete(ask);
+      if (!isDone) repeats.set(ask, deadline);
+    }
+  }
+
+  /** Gives up the holds that are left, and tells of them. */
   report() {
+    this.#unreleased = [...this.#unreleased, ...this.#repeats.values()];
+    this.#repeats = new Map();
     this.#forgetLapsed();
     const { length } = this.#unreleased.splice(0);
     if (length === 0) return;

@@ -112,7 +112,8 @@ class GatewayLease {
           // The lease ends by itself.
           if (SETTLED.includes(error.status)) return isOurs;
           if (now() >= until) {
-            this.#link.endings.noteUnreleased(this.#term.deadline, error);
+            const ask = () => this.#askToEnd(2_000);
+            this.#link.endings.repeatRelease(this.key, this.#term.deadline, error, ask);
             return isOurs;
           }
           this.gateways.outlasts(error);

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import contextlib
 import math
+from collections import deque
 from collections.abc import Callable
 from typing import Any
 
@@ -138,7 +139,7 @@ class Lease:
                     if error.status in SETTLED:
                         raise
                     if now() >= until:
-                        self._renewals.note_unreleased(self, error)
+                        self._renewals.note_unreleased(self, error, None if body else path)
                         raise
                     self._gateways.outlast(error)
                     doubtful = doubtful or error.answer["doubtful"]
@@ -184,6 +185,9 @@ class Renewals:
         #: The deadlines of holds whose end no gateway has confirmed, and the last error.
         self._unreleased: list[float] = []
         self._trouble = ""
+        #: Such holds whose release is repeated, each with its path. They are not in `_unreleased`.
+        self._repeats: deque[tuple[Lease, str]] = deque()
+        self._repeating: Errand | None = None
         self._changed: Signal | None = None  # None while nobody watches
         self._next_look = math.inf
         self._renewing: set[float] = set()
@@ -197,16 +201,47 @@ class Renewals:
         elif min(lease.renew_at, now() + lease.left()) < self._next_look:
             self._changed.set()
 
-    def note_unreleased(self, lease: Lease, error: Error) -> None:
-        if len(self._unreleased) % 1024 == 1023:
-            self._unreleased = [it for it in self._unreleased if it > now()]
-        self._unreleased.append(lease.deadline)
+    def note_unreleased(self, lease: Lease, error: Error, path: str | None) -> None:
+        """`path` repeats a plain release. The outcome of work is not recorded after its `Lost`."""
         self._trouble = str(error)
+        if path is None:
+            if len(self._unreleased) % 1024 == 1023:
+                self._unreleased = [it for it in self._unreleased if it > now()]
+            self._unreleased.append(lease.deadline)
+        elif lease.deadline > now():
+            self._repeats.append((lease, path))
+            if len(self._repeats) == 1:
+                warn(
+                    "the release of %r has failed at the gateway or its store; failed releases are "
+                    "repeated until their TTL or this client ends: %s",
+                    lease.key,
+                    error,
+                )
+                self._repeating = background().add(self._repeat_releases(self._repeats))
+
+    def _repeat_releases(self, repeats: deque[tuple[Lease, str]]) -> Steps[None]:
+        """Sends one request at a time, because thousands of holds may be left."""
+        pause = Pause(2.0)
+        while repeats:
+            lease, path = repeats[0]
+            try:
+                if lease.deadline > now():
+                    yield from self.gateways.ask(path, {"token": lease.token}, 2.0)
+            except Error as error:
+                if error.status not in SETTLED:
+                    repeats.rotate(-1)
+                    yield pause.rest()
+                    continue
+            repeats.popleft()
 
     def finish(self) -> Steps[None]:
         """Waits for the ends that are under way, and tells of the holds that are left."""
         while self.ending:
             yield Wait(now() + 0.005)
+        if self._repeating is not None:
+            self._repeating.abandon()
+        self._unreleased += [lease.deadline for lease, _ in self._repeats]
+        self._repeats, self._repeating = deque(), None
         left, self._unreleased = sum(it > now() for it in self._unreleased), []
         if left:
             said = "%d of the holds were not released, and end with their TTL: %s"
