@@ -258,3 +258,33 @@ async fn a_pool_passes_over_the_members_of_a_dead_shard() {
         assert_eq!(granted.unwrap().key().as_str(), "2", "{fault:?}");
     }
 }
+
+#[tokio::test(start_paused = true)]
+async fn a_silent_shard_costs_a_pool_one_response_timeout() {
+    clock::simulate();
+    let link = Link::to(&Memory::new());
+    link.faults.lock()[1] = Some(Fault::Hangs);
+    let (client, rival) = (link.client(), link.client());
+    let _held = rival.mutex("2").unwrap().lock().await.unwrap();
+    let pool = Pool::new(["1", "3", "5", "2"].map(|key| client.mutex(key).unwrap())).unwrap();
+    for margin in [SECOND, 3 * SECOND] {
+        let trying = pool.attempt_with(false, |member| {
+            let keys = std::slice::from_ref(member.key());
+            client.with_response_timeout(keys, Some(margin), member.attempt())
+        });
+        let outcome = timeout(margin + SECOND / 2, trying).await.unwrap();
+        assert_eq!(outcome.unwrap_err().kind(), ErrorKind::Unavailable);
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_frozen_partition_is_handed_over_last() {
+    clock::simulate();
+    let memory = Memory::new();
+    let [first] = settled(&memory).await;
+    let operator = Client::builder().store(memory.clone()).build().unwrap();
+    operator.freeze("g/9", "ann", "audit", 10 * TTL).await.unwrap();
+    let second = Worker::start(&memory);
+    sleep(5 * SECOND).await;
+    assert_eq!([first.share(), second.share()], [6, 6]);
+}

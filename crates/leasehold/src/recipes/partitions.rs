@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use futures::future::join_all;
 use leasehold_core::recipes::partitions::{Group, STUCK, Seen, Situation, Warning, Worker};
-use leasehold_core::{Key, Line};
+use leasehold_core::{Key, Line, Party};
 use leasehold_store::error::{Error, ErrorKind, Result};
 use leasehold_store::random;
 use serde::{Deserialize, Serialize};
@@ -311,7 +311,7 @@ impl PartitionGroup {
             line => line,
         };
         let indexes: BTreeMap<_, _> = self.partitions.iter().map(|it| &it.0).zip(0..).collect();
-        let now = Situation {
+        let mut now = Situation {
             partitions: self.partitions.len(),
             group: line.as_ref().ok().map(|line| Group::new(line, member)),
             is_joined: report.is_joined,
@@ -320,15 +320,26 @@ impl PartitionGroup {
             pause: self.pause(),
         };
         let (mut seen, mut trouble) = (BTreeMap::new(), line.as_ref().err().cloned());
-        if worker.observe(&now) {
-            for (at, found) in self.search(&now.owned, worker.searches).await {
-                seen.insert(at, *found.as_ref().unwrap_or(&Seen::Unknown));
-                match found {
-                    Err(error) if !error.is_transient() => return Err(error),
-                    found => trouble = trouble.or(found.err()),
+        let (searches, owned) =
+            (worker.observe(&now), now.owned.iter().copied().collect::<BTreeSet<_>>());
+        let hands_over = worker.share.is_some_and(|it| owned.len() - worker.adopted.len() > it);
+        let is_wanted = |at| if owned.contains(&at) { hands_over } else { searches };
+        let mut frozen = BTreeSet::new();
+        for (at, found) in self.search(is_wanted, worker.searches).await {
+            match found {
+                Err(error) if !error.is_transient() => return Err(error),
+                found if !owned.contains(&at) => {
+                    seen.insert(at, found.as_ref().map_or(Seen::Unknown, see));
+                    trouble = trouble.or(found.err());
                 }
+                Ok(line) if line.waiters.iter().any(Party::is_freeze) => {
+                    frozen.insert(at);
+                }
+                _ => {}
             }
         }
+        // A frozen partition would get no next owner, so it is handed over last.
+        now.owned.sort_by_key(|at| !frozen.contains(at));
         if let Err(error) = &line
             && seen.values().all(|it| *it == Seen::Unknown)
         {
@@ -352,19 +363,23 @@ impl PartitionGroup {
         if self.client.store().guarantees().answers_slowly { PAUSE * 10 } else { PAUSE }
     }
 
-    /// Reads the partitions of others, at each shard by itself. It may run out of time, so each
+    /// Reads the wanted partitions, at each shard by itself. It may run out of time, so each
     /// `round` begins at another place.
-    async fn search(&self, owned: &[usize], round: usize) -> Vec<(usize, Result<Seen>)> {
-        let (owned, until) = (owned.iter().collect::<BTreeSet<_>>(), clock::now() + SEARCH);
+    async fn search(
+        &self,
+        is_wanted: impl Fn(usize) -> bool,
+        round: usize,
+    ) -> Vec<(usize, Result<Line>)> {
+        let until = clock::now() + SEARCH;
         let mut shards = BTreeMap::<usize, Vec<usize>>::new();
-        for (at, lock) in self.locks().enumerate().filter(|(at, _)| !owned.contains(at)) {
+        for (at, lock) in self.locks().enumerate().filter(|(at, _)| is_wanted(*at)) {
             shards.entry(self.client.store().shard_of(lock.key())).or_default().push(at);
         }
         let read = |mut all: Vec<usize>| async move {
             let (first, mut found) = (round.wrapping_mul(AT_ONCE) % all.len(), Vec::new());
             all.rotate_left(first);
             for some in all.chunks(AT_ONCE) {
-                let seen = join_all(some.iter().map(|at| see(&self.partitions[*at].1))).await;
+                let seen = join_all(some.iter().map(|at| look(&self.partitions[*at].1, 1))).await;
                 let is_down = seen.iter().all(Result::is_err);
                 found.extend(some.iter().copied().zip(seen));
                 if is_down || clock::now() > until {
@@ -405,7 +420,7 @@ impl PartitionGroup {
             Warning::Starved => format!(
                 "this worker has lacked its share of {group:?} for over {STUCK:?}: a hand-over is \
                  stuck, the TTL of a dead owner has not ended, work keeps ending, or the group is \
-                 full; `leasehold ls` shows the owners"
+                 full; `leasehold ls -l` shows the owners"
             ),
         })
     }
@@ -416,12 +431,12 @@ impl PartitionGroup {
     }
 }
 
-async fn see(partition: &Lock) -> Result<Seen> {
-    Ok(match look(partition, 1).await?.holders.first() {
+fn see(partition: &Line) -> Seen {
+    match partition.holders.first() {
         None => Seen::Free,
         Some(holder) if holder.is_freeze() => Seen::Frozen,
         Some(_) => Seen::Held,
-    })
+    }
 }
 
 /// A quarantine may hide workers and owners, so it counts as no answer.

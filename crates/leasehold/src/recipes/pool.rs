@@ -124,6 +124,12 @@ impl Pool {
                 continue;
             };
             open.remove(&at);
+            if is_sharded && outcome.is_err() && !silence.is_zero() {
+                // Each further member of a silent shard would cost another timeout.
+                let is_elsewhere = |it: &usize| !share_a_session(&all[at], &all[*it]);
+                untried.retain(is_elsewhere);
+                open.retain(is_elsewhere);
+            }
             if open.is_empty() {
                 silence = Duration::ZERO;
             }
