@@ -65,7 +65,7 @@ fn human(key: &str, store: &str, why: &Why) -> String {
     // A freeze is not the holder while an earlier holder goes on.
     let holder = why.links.first().map(|link| &link.holder);
     if let Some(freeze) = why.freeze.as_ref().filter(|freeze| Some(*freeze) != holder) {
-        let freeze = describe(freeze) + &facts(freeze, "for");
+        let freeze = describe(freeze) + &facts(freeze, "waiting");
         let _ = writeln!(text, "{} goes next to {freeze}", name(key));
     }
     if let Some(number) = why.greatest_sequence {

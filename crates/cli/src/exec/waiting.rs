@@ -63,7 +63,8 @@ pub(crate) async fn ask(
     signals: &mut Signals,
     output: Output,
 ) -> Result<Asked, Failure> {
-    let line = Arc::new(WaitingLine::new(output));
+    let members = (need == Need::Any && asked.len() > 1).then_some(asked.len());
+    let line = Arc::new(WaitingLine::new(output, members));
     let observed = asked.into_iter().map(|asked| {
         let (line, key) = (Arc::clone(&line), asked.key().clone());
         asked.fail_on_deadlock().on_wait(move |wait| line.observe(&key, &wait))

@@ -42,6 +42,8 @@ pub(super) struct WaitingLine {
 
 #[derive(Debug, Default)]
 struct WaitState {
+    /// The size of the pool, if any of its members ends the wait.
+    members: Option<usize>,
     /// The key that is waited for, and the claims ahead.
     waits: Option<(Key, Ahead)>,
     /// The wait of the holder, as of the last look.
@@ -72,9 +74,9 @@ impl WaitState {
 }
 
 impl WaitingLine {
-    pub(super) fn new(output: Output) -> Self {
-        let (state, told) = (watch::Sender::default(), AtomicBool::new(false));
-        Self { output, since: clock::now(), state, told }
+    pub(super) fn new(output: Output, members: Option<usize>) -> Self {
+        let state = watch::Sender::new(WaitState { members, ..WaitState::default() });
+        Self { output, since: clock::now(), state, told: AtomicBool::new(false) }
     }
 
     pub(super) fn observe(&self, key: &Key, wait: &Wait<'_>) {
@@ -197,13 +199,14 @@ fn describe_wait(state: &WaitState, waited: Duration) -> String {
     if !waited.is_zero() {
         let _ = write!(text, " {}", show(waited));
     }
+    let pool = state.members.map(|all| format!("any of {all} keys, such as ")).unwrap_or_default();
     if let Some(WaitTrouble { key, .. }) = &state.trouble {
         // The library has logged the error.
-        let _ = write!(text, " for {}: the store is in trouble", printable(key.as_str()));
+        let _ = write!(text, " for {pool}{}: the store is in trouble", printable(key.as_str()));
         return text;
     }
     if let Some((key, ahead)) = &state.waits {
-        let _ = write!(text, " for {}", printable(key.as_str()));
+        let _ = write!(text, " for {pool}{}", printable(key.as_str()));
         match ahead.rank {
             Some(0) => text.push_str(" (next in queue)"),
             // The store may have stopped counting.
@@ -260,6 +263,8 @@ mod tests {
         assert_eq!(shown(Some(1000)), format!("{named} (at least 1000 ahead in queue){holder}"));
         assert_eq!(shown(Some(0)), format!("{named} (next in queue){holder}"));
         assert_eq!(shown(None), format!("{named}{holder}"));
+        let pool = describe_wait(&WaitState { members: Some(3), ..state(None) }, Duration::ZERO);
+        assert!(pool.starts_with("waiting for any of 3 keys, such as jobs/"), "{pool}");
         let error = Error::new(ErrorKind::Unavailable, "ask", "no such host");
         let trouble =
             WaitTrouble { key: key.clone(), since: Moment::ORIGIN, error, is_told: false };
@@ -300,7 +305,8 @@ mod tests {
             ];
             let why = Why::follow(&BTreeMap::from(lines), &key);
             let ahead = Ahead::new(Some(0), Some(party("h:1")), false);
-            let state = WaitState { waits: Some((key.clone(), ahead)), why, trouble: None };
+            let state =
+                WaitState { waits: Some((key.clone(), ahead)), why, ..WaitState::default() };
             describe_wait(&state, Duration::ZERO)
         };
         let waits = "waiting for a (next in queue), held by h:1, whose command waits for b";
