@@ -230,7 +230,8 @@ impl Worker {
     /// How many partitions the worker wants. Members have some steps to confirm a generation.
     /// Otherwise each join would make each worker read all partitions.
     fn limit(&self, now: &Situation<'_>, share: usize) -> usize {
-        let group = now.group.as_ref().filter(|_| self.searches < ORPHANED as usize);
+        let is_early = self.searches < ORPHANED as usize;
+        let group = now.group.as_ref().filter(|group| is_early && !group.may_have_restarted());
         group.and_then(|group| group.quota(now.partitions, &group.listed)).unwrap_or(share)
     }
 
@@ -310,6 +311,10 @@ impl Worker {
         // A try that fails ends the step, so the same partition must not always be first.
         acquire.rotate_left(self.searches % free.len().max(1));
         let mut wanted = self.limit(now, share).saturating_sub(now.owned.len());
+        if group.is_some_and(Group::may_have_restarted) && free_for < Some(now.pause * 2) {
+            // It may die again, so an older worker that lacks partitions goes first.
+            wanted = 0;
+        }
         if wanted == 0 {
             acquire.truncate(if is_orphaned && now.needs_help() { share.max(1) } else { 0 });
             self.adopted.extend(&acquire);
