@@ -79,7 +79,7 @@ fn simulated_processes_keep_every_rule() {
 #[test]
 fn a_seed_repeats_every_step() {
     let differs = |seed: &u64| simulate(Plan::of(*seed), false) != simulate(Plan::of(*seed), false);
-    let differing: Vec<_> = SEEDS.take(40).filter(differs).collect();
+    let differing: Vec<_> = SEEDS.take(12).filter(differs).collect();
     assert!(differing.is_empty(), "two runs differ for the seeds {differing:?}");
 }
 

@@ -383,7 +383,7 @@ mod tests {
         let locks: Vec<_> = (0..100).map(|n| client.mutex(format!("k/{n}")).unwrap()).collect();
         let locks: Vec<_> = locks.iter().collect();
         let guards = wait_for_each(&locks, None, &LastGrant::default()).await.unwrap();
-        assert!(guards.iter().map(Guard::key).eq(locks.iter().map(Lock::key)));
+        assert!(guards.iter().map(Guard::key).eq(locks.into_iter().map(Lock::key)));
         assert_eq!(LOOKS.get(), 1, "only before the work begins");
     }
 }

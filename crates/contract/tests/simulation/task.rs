@@ -200,8 +200,12 @@ impl Task {
             }
             self.judge.acts(hold);
             if let Some(most) = self.options.max_hold {
-                let held = clock::now().since(began);
-                self.judge.check(Rule::MaxHold, held <= most, format_args!("{held:?} {guard:?}"));
+                let length = clock::now().since(began);
+                self.judge.check(
+                    Rule::MaxHold,
+                    length <= most,
+                    format_args!("{length:?} {guard:?}"),
+                );
             }
             if has_ended {
                 return true;

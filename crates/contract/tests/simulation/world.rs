@@ -103,7 +103,9 @@ impl World {
         }
         if self.ticks.is_multiple_of(8) {
             judge.watch_waiters();
-            workloads.iter().for_each(|(_, workload)| workload.watch(run, judge));
+            for (_, workload) in workloads.iter() {
+                workload.watch(run, judge);
+            }
         }
         (from, until)
     }

@@ -108,7 +108,7 @@ impl Workload for Newest {
         self.requests.borrow_mut()[at].ended = Some(task.now());
         match outcome {
             Err(error) if error.kind() == ErrorKind::Superseded => {
-                self.is_superseded(task, at, lock.key())
+                self.is_superseded(task, at, lock.key());
             }
             Err(error) if ran_out_unanswered(&error) => {}
             other => other?,
