@@ -200,6 +200,9 @@ impl<R: Register> Store for RegisterStore<R> {
     }
 
     async fn shorten(&self, session: &SessionId, claim: &Claim) -> Result<bool> {
+        if !self.guarantees().shortens {
+            return Ok(false);
+        }
         let renewal = Operation::Renew(ticket(session, claim));
         Ok(answer!(Done, self.ask_as(About::Waiter, "wait for", &claim.key, renewal).await?))
     }
