@@ -12,6 +12,8 @@
 //!
 //! `tests/waiter.rs` has the model.
 
+#![expect(deprecated, reason = "the deprecated names at the end use each other")]
+
 use std::time::Duration;
 
 /// A claim with a longer TTL has a short lease while it waits.
@@ -60,6 +62,7 @@ impl ShortLease {
 // Only released programs use the following names.
 
 #[doc(hidden)]
+#[deprecated(note = "use `Store::shorten`, because a record must not end a claim")]
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub enum WaiterState {
     Waiting(Duration),
@@ -68,6 +71,7 @@ pub enum WaiterState {
 }
 
 #[doc(hidden)]
+#[deprecated(note = "use `Store::shorten`, because a record must not end a claim")]
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum WaiterStep {
     Write(WaiterState),
