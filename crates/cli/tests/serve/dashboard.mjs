@@ -105,8 +105,13 @@ const walks = {
 
   /** The names are those of commands of `leasehold run`, and one tries to get an element in. */
   async "a deadlock is drawn and a TTL is advised"(browser) {
-    const claim = (key, owner) =>
-      post(`v1/locks/${key}/acquire`, { owner, ttl_ms: 600_000, wait_ms: 1 });
+    const claim = async (key, owner) => {
+      const ask = (place) =>
+        post(`v1/locks/${key}/acquire`, { owner, ttl_ms: 600_000, wait_ms: 1, place });
+      const { place } = await ask();
+      // A place has a short lease.
+      if (place) setInterval(() => ask(place).catch(console.error), 4000).unref();
+    };
     await claim("c", "web-1:7");
     await claim("a", "web-1:1");
     await browser.go(`${home}#/locks/a`);

@@ -162,10 +162,8 @@ fn lines_are_sorted_filtered_and_searched_on_the_server() {
     let lab = Lab::new();
     let gateway = lab.gateway(&[]);
     let claim = |key: &str, owner: &str, note: &str, hours: u64| {
-        let ask =
-            json!({ "owner": owner, "note": note, "ttl_ms": hours * 3_600_000, "wait_ms": 1 });
-        let reply = gateway.post(&format!("/v1/locks/{key}/acquire"), &ask);
-        assert!([200, 202].contains(&reply.status), "{reply:?}");
+        let ask = json!({ "owner": owner, "note": note, "ttl_ms": hours * 3_600_000 });
+        gateway.take_or_queue(key, ask);
     };
     claim("c", "Web-1", "", 2);
     claim("a", "web-2", "Zürich", 3);

@@ -83,6 +83,31 @@ impl Gateway {
         reply
     }
 
+    /// Takes a key, or a place in its queue. A thread renews the place, which has a short lease,
+    /// until the wait or the gateway ends.
+    pub(crate) fn take_or_queue(&self, key: &str, mut ask: Value) -> Value {
+        let path = format!("/v1/locks/{key}/acquire");
+        ask["wait_ms"] = 1.into();
+        let reply = self.post(&path, &ask);
+        if reply.status != 200 {
+            assert_eq!(reply.status, 202, "{reply:?}");
+            ask["place"] = reply.body["place"].clone();
+            let (address, token, ask) = (self.address.clone(), self.token.clone(), ask.to_string());
+            std::thread::spawn(move || {
+                loop {
+                    // sleep: the time between two heartbeats.
+                    std::thread::sleep(std::time::Duration::from_secs(4));
+                    let (token, kind) = (token.as_deref(), Some("application/json"));
+                    let reply = send(&address, token, "POST", &path, kind, ask.as_bytes());
+                    if !reply.is_ok_and(|reply| ![200, 410].contains(&reply.status)) {
+                        break;
+                    }
+                }
+            });
+        }
+        reply.body
+    }
+
     /// Takes a lock that must be free.
     pub(crate) fn take(&self, key: &str, ttl_ms: u64) -> Value {
         let reply = self.post(&format!("/v1/locks/{key}/acquire"), &json!({ "ttl_ms": ttl_ms }));

@@ -26,9 +26,7 @@ fn the_advice_is_that_of_the_program() {
 
 /// Takes a key, or a place in its line. The names are those of commands of `leasehold run`.
 fn claim(gateway: &Gateway, key: &str, owner: &str) {
-    let ask = json!({ "owner": owner, "ttl_ms": 600_000, "wait_ms": 1 });
-    let reply = gateway.post(&format!("/v1/locks/{key}/acquire"), &ask);
-    assert!(reply.status < 300, "{reply:?}");
+    gateway.take_or_queue(key, json!({ "owner": owner, "ttl_ms": 600_000 }));
 }
 
 fn close_a_cycle(gateway: &Gateway) {

@@ -20,9 +20,10 @@ pub(crate) fn make_trouble(lab: &Lab, gateway: &Gateway) {
     };
     let claim = |key: &str, owner: &str, within: Value| {
         let ask = json!({
-            "owner": owner, "note": HOSTILE, "ttl_ms": 3_600_000, "wait_ms": 1, "within": within,
+            "owner": owner, "note": HOSTILE, "ttl_ms": 3_600_000, "within": within,
+            "on_deadlock": "tell",
         });
-        post(&format!("locks/{key}/acquire"), ask)["fence"].clone()
+        gateway.take_or_queue(key, ask)["fence"].clone()
     };
     let (x, y) = (claim("x", HOSTILE, json!([])), claim("%3Cb%3Ey", "web-2", json!([])));
     claim("%3Cb%3Ey", HOSTILE, json!([{ "key": "x", "fence": x }]));
