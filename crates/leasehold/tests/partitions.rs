@@ -11,8 +11,10 @@ use leasehold::store::{
 use leasehold::stores::Memory;
 use leasehold::{Client, Error, ErrorKind, Key, Line, Partition, Pool, Result, clock};
 use parking_lot::Mutex;
-use tokio::time::{sleep, timeout};
+use tokio::time::timeout;
 use tokio_util::task::AbortOnDropHandle;
+
+use crate::waiters::pass;
 
 const TTL: Duration = Duration::from_secs(30);
 const SECOND: Duration = Duration::from_secs(1);
@@ -154,7 +156,7 @@ impl Drop for Worker {
 
 async fn settled<const N: usize>(memory: &Memory) -> [Worker; N] {
     let workers = [(); N].map(|()| Worker::start(memory));
-    sleep(5 * SECOND).await;
+    pass(5 * SECOND).await;
     assert_eq!(workers.each_ref().map(Worker::share), [12 / N; N]);
     workers
 }
@@ -168,12 +170,12 @@ async fn a_worker_that_restarts_costs_the_others_one_share() {
         while clock::now() < until {
             let _killed = Worker::start(&memory);
             for _ in 0..10 {
-                sleep(life / 10).await;
+                pass(life / 10).await;
                 let shares = healthy.each_ref().map(Worker::share);
                 assert!(shares.iter().all(|share| *share >= 4), "{shares:?} with {life:?}");
             }
         }
-        sleep(TTL + 5 * SECOND).await;
+        pass(TTL + 5 * SECOND).await;
         assert_eq!(healthy.each_ref().map(Worker::share), [6, 6]);
     }
 }
@@ -189,10 +191,10 @@ async fn a_dead_shard_stops_no_take_over_at_the_other() {
         let set = |fault| [&one, &other].map(|worker| worker.link.faults.lock()[shard] = fault);
         set(Some(fault));
         drop(killed);
-        sleep(2 * TTL).await;
+        pass(2 * TTL).await;
         assert_eq!(one.share() + other.share(), 6, "shard {shard} {fault:?}");
         set(None);
-        sleep(2 * TTL).await;
+        pass(2 * TTL).await;
         assert_eq!([one.share(), other.share()], [6, 6], "shard {shard} {fault:?}");
     }
 }
@@ -202,7 +204,7 @@ async fn others_adopt_what_one_worker_cannot_reach() {
     clock::simulate();
     let [cut_off, other] = settled(&Memory::new()).await;
     cut_off.link.faults.lock()[1] = Some(Fault::Refuses);
-    sleep(2 * TTL).await;
+    pass(2 * TTL).await;
     assert_eq!(cut_off.share() + other.share(), 12);
 }
 
@@ -212,17 +214,17 @@ async fn lost_work_that_goes_on_begins_only_at_another_worker() {
     let memory = Memory::new();
     let [other] = settled(&memory).await;
     let deaf = Worker::with(&memory, |_| false);
-    sleep(5 * SECOND).await;
+    pass(5 * SECOND).await;
     let key = deaf.running.lock()[0].guard.key().clone();
     let claim = memory.inspect(&key).await.unwrap().holders[0].claim.unwrap();
     assert!(memory.revoke(&key, &claim).await.unwrap());
-    sleep(TTL).await;
+    pass(TTL).await;
     assert_eq!([deaf.share(), other.share()], [5, 7]);
     let before = other.fences();
-    sleep(TTL).await;
+    pass(TTL).await;
     assert_eq!(other.fences(), before, "nothing moves meanwhile");
     drop(deaf.running.lock().remove(0));
-    sleep(10 * SECOND).await;
+    pass(10 * SECOND).await;
     assert_eq!([deaf.share(), other.share()], [6, 6]);
 }
 
@@ -234,7 +236,7 @@ async fn a_worker_without_a_state_gets_its_share() {
     let client = Link::to(&memory).client();
     let membership = client.rwlock("g").unwrap().reader().clone().note("id").unwrap();
     let _joined = membership.lock().await.unwrap();
-    sleep(5 * SECOND).await;
+    pass(5 * SECOND).await;
     let plan = client.partition_group("g", 0..12).unwrap().rebalance("id", &[]).await.unwrap();
     assert_eq!([workers[0].share(), workers[1].share(), plan.wanted, plan.acquire.len()], [4; 4]);
 }
@@ -251,7 +253,7 @@ async fn a_pool_passes_over_the_members_of_a_dead_shard() {
         let held = timeout(SECOND, rival.try_lock()).await.unwrap().unwrap().unwrap();
         assert_eq!(pool.try_lock().await.unwrap_err().kind(), ErrorKind::Unavailable);
         let release = async {
-            sleep(SECOND).await;
+            pass(SECOND).await;
             drop(held);
         };
         let (granted, ()) = tokio::join!(pool.lock_within(2 * SECOND), release);
@@ -285,6 +287,6 @@ async fn a_frozen_partition_is_handed_over_last() {
     let operator = Client::builder().store(memory.clone()).build().unwrap();
     operator.freeze("g/9", "ann", "audit", 10 * TTL).await.unwrap();
     let second = Worker::start(&memory);
-    sleep(5 * SECOND).await;
+    pass(5 * SECOND).await;
     assert_eq!([first.share(), second.share()], [6, 6]);
 }

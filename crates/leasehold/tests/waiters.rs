@@ -20,7 +20,7 @@ fn clients<const N: usize>(ttls: [Duration; N]) -> [Client; N] {
     ttls.map(|ttl| Client::builder().store(store.clone()).ttl(ttl).build().unwrap())
 }
 
-async fn pass(time: Duration) {
+pub(crate) async fn pass(time: Duration) {
     // sleep: the clock is paused, and the end of a lease is the subject.
     tokio::time::sleep(time).await;
 }

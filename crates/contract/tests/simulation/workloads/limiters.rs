@@ -40,6 +40,10 @@ impl Workload for Limiters {
             }
             task.reach(&["Client::limiter", "Limiter"]);
             self.permits.borrow_mut().push((asked, task.now().time));
+            if !task.is_troubled() {
+                // The rule about progress allows time for one permit.
+                break;
+            }
         }
         Ok(())
     }
