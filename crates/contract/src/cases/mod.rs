@@ -239,8 +239,9 @@ macro_rules! each_case {
                 a_place_that_was_given_up_does_not_come_back,
                 a_claim_that_ended_elsewhere_does_not_join_again,
                 a_detached_claim_that_nobody_knows_is_given_up;
+            waiters needs counting:
+                only_a_lease_without_a_hold_is_shortened;
             waiters needs nothing:
-                only_a_lease_without_a_hold_is_shortened,
                 no_record_ends_a_holder_that_had_waited;
             queue needs nothing:
                 tasks_of_one_client_hold_one_at_a_time,
