@@ -103,7 +103,7 @@ impl World {
         }
         if self.ticks.is_multiple_of(8) {
             judge.watch_waiters();
-            for (_, workload) in workloads.iter() {
+            for (_, workload) in workloads {
                 workload.watch(run, judge);
             }
         }
