@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Writes the files that follow from crates/operations/schema.json.
+"""Writes the files that follow from schema.json and transactions.toml in crates/operations.
 
     tools/generate.py           writes them
     tools/generate.py --schema  first writes schema.json from the Rust types, which needs cargo
