@@ -35,10 +35,16 @@ export class Lost extends LeaseholdError {}
 /** A later holder has written already, so the write was refused. */
 export class Stale extends Lost {}
 
-// The `name` of the next five errors is "LeaseholdError". Use `instanceof`.
+// The `name` of the next six errors is "LeaseholdError". Use `instanceof`.
 
 /** A key, an option or a URL is wrong. */
 export class Invalid extends LeaseholdError {}
+
+/** The work for an idempotency key is done, but its result is missing. Acknowledge the message. */
+export class NoResult extends Invalid {
+  /** The result, for the caller that has done the work. */
+  readonly value?: unknown;
+}
 
 /** The store or its gateways did not answer in time. A later call may succeed. */
 export class Unavailable extends LeaseholdError {}
@@ -160,9 +166,14 @@ export interface JobOptions {
 export interface IdempotencyOptions {
   /**
    * The same id with another payload throws PayloadMismatch. A string or bytes are compared as they
-   * are, and any other value as JSON with sorted keys. The store gets only the SHA-256.
+   * are, and any other value as JSON with sorted keys. The store gets only the SHA-256. A value
+   * whose JSON would miss its content, such as a stream or a class with private fields, is refused.
    */
   payload?: unknown;
+  /** Writes and reads the result in place of JSON. If it fails, the caller gets NoResult. */
+  serializer?: { stringify(result: any): string; parse(text: string): unknown };
+  /** Is called if the work was done before, and so does not run. This includes a NoResult. */
+  onReplay?: (key: string) => unknown;
 }
 
 /** The options of `migrate`. Its `wait` has no end by default. */
@@ -362,10 +373,11 @@ export class Client {
   ): Promise<void>;
   /**
    * Runs `work` unless it is done for this id, and returns its result. A later caller gets what JSON
-   * keeps of the result, and null for undefined. An error of `work` frees the id.
+   * keeps of the result, and null for undefined. A BigInt, a Map, a Set and a Uint8Array keep their
+   * types. An error of `work` frees the id.
    *
    * Throws InProgress if another caller still works at the end of `wait`, and Lost if the work may
-   * not be recorded. Throws Invalid if the work is done, but its result could not be stored.
+   * not be recorded. Throws NoResult if the work is done, but its result could not be stored.
    */
   withIdempotencyKey<T>(
     key: string,
@@ -475,6 +487,8 @@ export interface LockOptions extends HoldOptions {
   shared?: boolean;
   /** Let so many hold the key at a time. All users of the key give the same number. */
   slots?: number;
+  /** Use the key as a semaphore whose number of slots `leasehold slots` has set in the store. */
+  storedSlots?: boolean;
   /** How many of the slots to take. Default: 1. */
   units?: number;
 }
@@ -491,7 +505,7 @@ export type PoolOptions = Omit<
 
 export type OfficeOptions = Omit<
   LockOptions,
-  "detached" | "newest" | "note" | "sequence" | "shared" | "slots" | "units"
+  "detached" | "newest" | "note" | "sequence" | "shared" | "slots" | "storedSlots" | "units"
 >;
 
 export interface JobOptions extends Omit<HoldOptions, "failOnDeadlock"> {

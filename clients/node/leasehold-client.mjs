@@ -9,5 +9,5 @@ export {
   Client, Held, HeldAll, Leader, Partition, Turn, current, now,
   REDIS_FENCE_SCRIPT, checkFenced, fenceSql, redisFenceKey, staleFromRedis, writeFenced,
   Deadlock, Denied, Disagrees, InProgress, Invalid, JobFailed, JobMissed, LeaseholdError, Lost,
-  Nested, NotAcquired, PayloadMismatch, Stale, Superseded, Unavailable, Unsupported,
+  Nested, NoResult, NotAcquired, PayloadMismatch, Stale, Superseded, Unavailable, Unsupported,
 } from "./src/index.cjs";

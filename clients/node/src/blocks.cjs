@@ -93,6 +93,8 @@ function isBlocked(store, key, options) {
   if (!around.getStore()) return false;
   const shares = blocks().filter((it) => holds(it, store, key)).map((block) => block.options);
   if (shares.push(options) === 1 || shares.every(({ shared }) => shared)) return false;
+  // Only the store knows whether stored slots have room.
+  if (shares.every(({ storedSlots }) => storedSlots)) return false;
   // With another number of slots, the store gives a better error.
   if (shares.some(({ slots }) => slots !== options.slots)) return false;
   return shares.reduce((sum, { units = 1 }) => sum + units, 0) > (options.slots ?? 1);

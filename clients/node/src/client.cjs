@@ -3,15 +3,16 @@
 
 const { holdsAround, holdsKey, inside, isBlocked, isInside, watchHandlers } = require("./blocks.cjs");
 const {
-  JobFailed, JobMissed, Nested, NotAcquired, Unavailable, Unsupported, anyOf, closedDuringWait, skipOf,
+  JobFailed, JobMissed, Nested, NoResult, NotAcquired, Unavailable, Unsupported, anyOf, closedDuringWait, skipOf,
 } = require("./errors.cjs");
 const { Gateways } = require("./http/gateways.cjs");
 const { Held, HeldAll, Leader, Partition, Processing, Turn } = require("./held.cjs");
 const { HttpWay } = require("./http.cjs");
-const { decode, encode, fingerprintOf, withoutResult } = require("./idempotency.cjs");
 const { OPTIONS, checkKey, checkKeys, checkOptions, share, whole } = require("./input.cjs");
 const { NativeWay, defaultStore } = require("./native.cjs");
 const { Worker, namesOrCount } = require("./partitions.cjs");
+const { fingerprintOf } = require("./payloads.cjs");
+const { encode, replay, withValue, withoutResult } = require("./results.cjs");
 const { DECISION, LINE } = require("./schema.cjs");
 const { now, sleep } = require("./time.cjs");
 const { NotRun, decorator, finished } = require("./work.cjs");
@@ -209,18 +210,20 @@ class Client {
     checkOptions(options, OPTIONS.idempotency);
     checkKey(key);
     checkWork(work);
-    const { payload, ...others } = options;
+    const { payload, serializer, onReplay, ...others } = options;
     const once = { ...others, fingerprint: fingerprintOf(payload) };
-    if (this.#isNested(key, once)) await this.#refuseNested(key, once);
+    if (holdsKey(this.#way.name, key)) await this.#refuseNestedId(key, once);
     const closings = this.#closings;
     const answer = await this.#way.idempotent(key, once);
-    if (!answer.lease) return decode(key, answer.result);
+    if (!answer.lease) return replay(key, answer.result, { serializer, onReplay });
     const held = await this.#deliver(new Processing(answer.lease, this.#open), closings);
     try {
       const result = finished(await this.#inside(held, work, once));
-      const stored = encode(result);
-      await held._finish(stored, once);
-      if (stored === undefined) throw withoutResult(key);
+      const stored = encode(result, { serializer });
+      await held._finish(stored, once).catch((error) => {
+        throw error instanceof NoResult ? withValue(error, result) : error;
+      });
+      if (stored === undefined) throw withValue(withoutResult(key), result);
       return result;
     } finally {
       await held.release().catch(() => {}); // If this fails, the TTL frees the id.
@@ -500,6 +503,19 @@ class Client {
       if (!isNested()) return false;
     }
     return true;
+  }
+
+  /** No `wait` helps a call that the work of its id awaits. @param {string} key @param {LockOptions} options */
+  async #refuseNestedId(key, options) {
+    if (options.wait === 0) return;
+    const closings = this.#closings;
+    await sleep(0, options.signal); // The callers begin to await this call.
+    if (closings !== this.#closings) throw closedDuringWait();
+    if (holdsAround(this.#way.name)?.().some((lease) => lease.key === key)) {
+      throw new Nested(`the id ${key} is nested in a block that holds it, and would wait for itself: ` +
+        "give the inner work another id");
+    }
+    if (this.#isNested(key, options)) await this.#refuseNested(key, options);
   }
 
   /** @param {string} key @param {LockOptions} options */

@@ -40,10 +40,11 @@ class Unavailable extends LeaseholdError { static told = "LeaseholdError"; }
 class Denied extends LeaseholdError { static told = "LeaseholdError"; }
 class Unsupported extends LeaseholdError { static told = "LeaseholdError"; }
 class Disagrees extends LeaseholdError { static told = "LeaseholdError"; }
+class NoResult extends Invalid {}
 
 const CLASSES = {
   Deadlock, Denied, Disagrees, InProgress, Invalid, JobFailed, JobMissed, LeaseholdError, Lost,
-  Nested, NotAcquired, PayloadMismatch, Stale, Superseded, Unavailable, Unsupported,
+  Nested, NoResult, NotAcquired, PayloadMismatch, Stale, Superseded, Unavailable, Unsupported,
 };
 // A bundler renames classes, and programs compare the `name` of an error.
 for (const [value, Kind] of Object.entries(CLASSES)) Object.defineProperty(Kind, "name", { value });
@@ -71,7 +72,8 @@ const problemOf = (answer) => String(answer.type).split("#").at(-1) ?? "";
 /** The error for a problem. @param {number} status @param {Answer} answer */
 function errorOf(status, answer) {
   const usual = AWAY.includes(status) ? Unavailable : LeaseholdError;
-  const Kind = Object.hasOwn(KINDS, problemOf(answer)) ? KINDS[problemOf(answer)] : usual;
+  const named = Object.hasOwn(KINDS, problemOf(answer)) ? KINDS[problemOf(answer)] : usual;
+  const Kind = named === Invalid && answer.reason === "no-result" ? NoResult : named;
   return new Kind(String(answer.detail ?? `the gateway answered with ${status}`), status, answer);
 }
 
@@ -130,6 +132,6 @@ function skipOf(key, answer) {
 
 module.exports = {
   Deadlock, Denied, Disagrees, InProgress, Invalid, JobFailed, JobMissed, LeaseholdError, Lost,
-  Nested, NotAcquired, PayloadMismatch, Stale, Superseded, Unavailable, Unsupported,
+  Nested, NoResult, NotAcquired, PayloadMismatch, Stale, Superseded, Unavailable, Unsupported,
   AWAY, anyOf, closedDuringWait, errorOf, isCount, lost, notAcquired, ours, problemOf, skipOf,
 };

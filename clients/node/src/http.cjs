@@ -73,6 +73,7 @@ class HttpWay {
   #acquire(key, options) {
     const fields = plainFields("acquire", options);
     fields.shared ||= undefined;
+    fields.stored_slots ||= undefined;
     return this.#claims.claim("locks", key, fields, options);
   }
 

@@ -5,7 +5,7 @@ const { current } = require("./blocks.cjs");
 const { Client } = require("./client.cjs");
 const {
   Deadlock, Denied, Disagrees, InProgress, Invalid, JobFailed, JobMissed, LeaseholdError, Lost,
-  Nested, NotAcquired, PayloadMismatch, Stale, Superseded, Unavailable, Unsupported,
+  Nested, NoResult, NotAcquired, PayloadMismatch, Stale, Superseded, Unavailable, Unsupported,
 } = require("./errors.cjs");
 const { Held, HeldAll, Leader, Partition, Turn } = require("./held.cjs");
 const { checkFenced, fenceSql, writeFenced } = require("./native.cjs");
@@ -17,5 +17,5 @@ module.exports = {
   Client, Held, HeldAll, Leader, Partition, Turn, current, now,
   REDIS_FENCE_SCRIPT, checkFenced, fenceSql, redisFenceKey, staleFromRedis, writeFenced,
   Deadlock, Denied, Disagrees, InProgress, Invalid, JobFailed, JobMissed, LeaseholdError, Lost,
-  Nested, NotAcquired, PayloadMismatch, Stale, Superseded, Unavailable, Unsupported,
+  Nested, NoResult, NotAcquired, PayloadMismatch, Stale, Superseded, Unavailable, Unsupported,
 };

@@ -20,7 +20,7 @@ const OPTIONS = {
   office: [...REQUESTS.campaign, "signal"],
   job: [...REQUESTS.begin, "signal", "onSkip"],
   migration: [...REQUESTS.begin.filter((name) => !PERIODIC.includes(name)), "signal"],
-  idempotency: [...REQUESTS.idempotent, "signal", "payload"],
+  idempotency: [...REQUESTS.idempotent, "signal", "payload", "serializer", "onReplay"],
   freeze: REQUESTS.freeze,
   partitions: ["ttl", "owner", "signal"],
   store: ["demand", "history", "linger", "responseTimeout"],
@@ -60,8 +60,11 @@ function checkOptions(options, names) {
     }
     if (NEVER_NEGATIVE.has(name) && value < 0) throw new TypeError(`\`${name}\` is at least 0`);
     if (POSITIVE.has(name) && value <= 0) throw new TypeError(`\`${name}\` is more than 0`);
-    if (name === "onSkip" && typeof value !== "function") {
-      throw new TypeError(`\`onSkip\` is a function, and not ${inspect(value)}`);
+    if ((name === "onSkip" || name === "onReplay") && typeof value !== "function") {
+      throw new TypeError(`\`${name}\` is a function, and not ${inspect(value)}`);
+    }
+    if (name === "serializer" && [value?.stringify, value?.parse].some((it) => typeof it !== "function")) {
+      throw new TypeError("a `serializer` has the functions `stringify` and `parse`, as `JSON` does");
     }
     if (name === "away" && value !== "open" && value !== "closed") {
       throw new TypeError(`\`away\` is "open" or "closed", and not ${inspect(value)}`);

@@ -11,6 +11,7 @@ const FIELDS = {
   sequence: {"field": "sequence", "kind": "number"},
   shared: {"field": "shared", "kind": "boolean"},
   slots: {"field": "slots", "kind": "number"},
+  storedSlots: {"field": "stored_slots", "kind": "boolean"},
   ttl: {"field": "ttl_ms", "kind": "time"},
   units: {"field": "units", "kind": "number"},
   wait: {"field": "wait_ms", "kind": "time"},
@@ -30,9 +31,9 @@ const FIELDS = {
 
 /** The options of each request. */
 const REQUESTS = {
-  acquire: ["detached", "maxHold", "newest", "note", "failOnDeadlock", "owner", "sequence", "shared", "slots", "ttl", "units", "wait"],
-  acquire_all: ["maxHold", "note", "failOnDeadlock", "owner", "shared", "slots", "ttl", "units", "wait"],
-  acquire_any: ["detached", "maxHold", "note", "owner", "shared", "slots", "ttl", "units", "wait"],
+  acquire: ["detached", "maxHold", "newest", "note", "failOnDeadlock", "owner", "sequence", "shared", "slots", "storedSlots", "ttl", "units", "wait"],
+  acquire_all: ["maxHold", "note", "failOnDeadlock", "owner", "shared", "slots", "storedSlots", "ttl", "units", "wait"],
+  acquire_any: ["detached", "maxHold", "note", "owner", "shared", "slots", "storedSlots", "ttl", "units", "wait"],
   campaign: ["maxHold", "failOnDeadlock", "owner", "ttl", "wait"],
   begin: ["alarmAfter", "atLeast", "cron", "every", "maxHold", "noLaterThan", "owner", "retries", "tooLongAfter", "ttl", "version", "wait", "zone"],
   idempotent: ["keep", "maxHold", "owner", "ttl", "wait"],
@@ -41,9 +42,9 @@ const REQUESTS = {
 
 /** Those that a gateway gets as they are. */
 const PLAIN = {
-  acquire: ["newest", "note", "sequence", "shared", "slots", "units"],
-  acquire_all: ["note", "shared", "slots", "units"],
-  acquire_any: ["note", "shared", "slots", "units"],
+  acquire: ["newest", "note", "sequence", "shared", "slots", "storedSlots", "units"],
+  acquire_all: ["note", "shared", "slots", "storedSlots", "units"],
+  acquire_any: ["note", "shared", "slots", "storedSlots", "units"],
   campaign: [],
   begin: ["alarmAfter", "atLeast", "cron", "every", "noLaterThan", "retries", "tooLongAfter", "version", "zone"],
   idempotent: ["keep"],

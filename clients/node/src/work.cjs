@@ -14,6 +14,9 @@ class NotRun extends TypeError {}
 const GENERATOR = "a generator would run after the lock: take the lock inside the generator, " +
   "or return an array";
 
+/** @param {any} value */
+const isStream = (value) => [value?.pipe, value?.[Symbol.asyncIterator]].some((it) => typeof it === "function");
+
 /** Returns the result of some work, unless it is lazy. @template T @param {T} result */
 function finished(result) {
   if (typeof result !== "object" || result === null) return result;
@@ -67,4 +70,4 @@ function decorator(key, around) {
     (method?.value ? { ...method, value: wrap(method.value) } : wrap(work));
 }
 
-module.exports = { NotRun, decorator, finished };
+module.exports = { NotRun, decorator, finished, isStream };

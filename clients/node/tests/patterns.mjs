@@ -25,7 +25,7 @@ const waiters = (key, count) => until(async () => (await second.inspect(key)).wa
 
 test("work whose result cannot be stored is done", async () => {
   const isDone = (error) => error instanceof Invalid && /is done and recorded/.test(error.message);
-  for (const [id, result] of [["long", "é".repeat(4_000)], ["bigint", 1n], ["function", never]]) {
+  for (const [id, result] of [["long", "é".repeat(4_000)], ["function", never]]) {
     await assert.rejects(first.withIdempotencyKey(id, () => result), isDone);
     await assert.rejects(second.withIdempotencyKey(id, never), isDone);
   }

@@ -16,9 +16,9 @@ export const isNative = WAY === "native";
 
 /** A gateway on a free port. It ends with its lifeline, the test. */
 export class Gateway {
-  async start(listen) {
+  async start(listen, store = STORE) {
     listen ??= `127.0.0.1:${await keptPort()}`;
-    const command = [LEASEHOLD, "serve", "--store", STORE, "--listen", listen];
+    const command = [LEASEHOLD, "serve", "--store", store, "--listen", listen];
     const stdio = ["ignore", "ignore", "pipe"];
     this.process = spawn("setpriv", ["--pdeathsig", "KILL", ...command], { stdio });
     this.ended = once(this.process, "exit");

@@ -163,6 +163,7 @@ const program = {
   },
   why: async (key) => (await why(key)).status,
   pause: async (key) => (await operate("pause", key, "--reason", "it moves")).status,
+  slots: async (key, count) => (await operate("slots", key, count)).status,
   resume: async (key) => (await operate("resume", key)).status,
   async deadlock(key) {
     await until(async () => (await why(key)).status === 1);

@@ -23,6 +23,8 @@ const {
 
 /** The longest wait of one request at the gateway. */
 const POLL = 50_000;
+/** The same for an id. A gateway may tell of an outage of its store only at the end of this wait. */
+const ID_POLL = 2_000;
 const TTL = 30_000;
 /** How long the release of a claim whose caller has gone is repeated. */
 const TIDYING = 30_000;
@@ -30,7 +32,7 @@ const TIDYING = 30_000;
 /** So many waiters inside of other holds ask a gateway themselves. Further ones queue. */
 const MOST_INNER = 64;
 /** Waiters with only these fields queue in the client. The store must see one with `newest`. */
-const QUEUED = ["note", "shared", "slots", "units"];
+const QUEUED = ["note", "shared", "slots", "stored_slots", "units"];
 
 /** Whether a claim goes on after this error. @param {import("../way.js").LeaseholdError} error */
 const passes = ({ status, answer }) => [409, 410, 429, ...AWAY].includes(status) &&
@@ -84,8 +86,8 @@ class Claims {
         this.#inner -= 1;
       }
     }
-    const { shared, slots, units } = fields;
-    const place = this.#queues.join(JSON.stringify([key, shared, slots, units]));
+    const { shared, slots, stored_slots: stored, units } = fields;
+    const place = this.#queues.join(JSON.stringify([key, shared, slots, stored, units]));
     const { queue } = place;
     try {
       await place.turn(until, signal);
@@ -136,6 +138,8 @@ class Claims {
           const { status } = reply;
           if (nesting.isUnknown(reply, body)) continue;
           if (!passes(reply)) throw reply;
+          // A place may remain after the number of slots has changed.
+          if (status === 410 && body.place && fields.stored_slots) late({ ...body });
           if (status === 410) body.place = null; // it lapsed
           isDoubtful ||= answer.isDoubtful;
           if (now() >= until) throw status === 409 ? refusal(answer) : lapsed(reply);
@@ -209,8 +213,9 @@ class Claims {
     const body = { ...plainFields("idempotent", options), fingerprint, ttl_ms: whole(ttl), owner };
     const late = (/** @type {Answer} */ { turn }) => turn && this.#giveBack("locks", key, turn);
     const [until, path, pause] = [now() + wait, pathOf("idempotency", key, "begin"), new Pause(2_000)];
-    for (; ; await sleep(Math.min(pause.next(), until - now()), signal)) {
-      const reply = await this.#poll(path, body, signal, { until, late });
+    for (let next; ; await sleep(Math.min(next, until) - now(), signal)) {
+      next = now() + pause.next(); // The wait at the gateway counts as a pause.
+      const reply = await this.#poll(path, body, signal, { until, late }, ID_POLL);
       if (reply instanceof LeaseholdError) {
         if (!passes(reply) || now() >= until) throw lapsed(reply);
         this.#link.gateways.outlasts(reply);
@@ -282,8 +287,8 @@ class Claims {
    * @param {string} path @param {Answer} body @param {AbortSignal | undefined} signal
    * @param {import("../way.js").Manner & { until: number }} manner
    */
-  #poll(path, body, signal, manner) {
-    const left = Math.min(POLL, Math.max(0, manner.until - now()));
+  #poll(path, body, signal, manner, longest = POLL) {
+    const left = Math.min(longest, Math.max(0, manner.until - now()));
     (body.lock ?? body).wait_ms = Math.round(left);
     const patience = left + this.#link.gateways.patience(manner.until - now() - left);
     return this.#link.ask(path, body, patience, signal, manner).catch((error) => ours(error, signal));

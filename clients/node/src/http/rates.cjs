@@ -10,6 +10,9 @@ const { Pause, now, sleep } = require("../time.cjs");
 
 /** With `away: "open"`: how long gateways that are away are not asked. */
 const ALONE_FOR = 1_000;
+/** The longest wait of one request. */
+const POLL = 20_000;
+const ENDLESS = 1e12;
 
 /** @type {[RegExp, number][]} */
 const UNITS = [
@@ -19,7 +22,26 @@ const UNITS = [
   [/^(m|mins?|minutes?)$/, 60_000],
   [/^(s|secs?|seconds?)$/, 1_000],
   [/^(ms|msecs?|millis?|milliseconds?)$/, 1],
+  [/^([uµ]s|[uµ]secs?|micros?|microseconds?)$/, 1e-3],
+  [/^(ns|nsecs?|nanos?|nanoseconds?)$/, 1e-6],
 ];
+const PART = /(\d+[.,]?\d*|[.,]\d+|^)\s*([a-zµ]+)\s*(?:,\s+)?/g;
+
+/**
+ * The milliseconds of a rate's period, or NaN. Only an open limiter needs them, because it must work
+ * without any gateway. `clients/cases/rates.txt` compares this parser with that of the engine.
+ * @param {string} period
+ */
+function lengthOf(period) {
+  const text = (/^pt/i.test(period) ? period.slice(2).toLowerCase() : period)
+    .replace(/^([^:]+):([^:]+):([^:]+)$/, "$1h$2m$3s");
+  let length = text.replace(PART, "") ? NaN : 0;
+  for (const [, count, name] of text.matchAll(PART)) {
+    const unit = UNITS.find(([names]) => names.test(name))?.[1] ?? NaN;
+    length += Number(count.replace(",", ".") || 1) * unit;
+  }
+  return length;
+}
 
 /** The rate that this process keeps to while the store is away (GCRA). */
 class Meter {
@@ -30,9 +52,8 @@ class Meter {
 
   /** @param {string} rate @param {number} [burst] */
   constructor(rate, burst) {
-    const [, permits, count, name] = /^\s*(\d+)\s*\/\s*([\d.]*)\s*([a-z]+)\s*$/.exec(rate) ?? [];
-    const unit = UNITS.find(([names]) => names.test(name))?.[1] ?? NaN;
-    this.#each = (Number(count || 1) * unit) / Number(permits);
+    const [, permits, period = ""] = /^\s*(\d+)\s*\/(.*)$/s.exec(rate) ?? [];
+    this.#each = lengthOf(period.trim()) / Number(permits);
     this.#limit = burst ?? Number(permits);
     if (this.#each > 0 && this.#each < Infinity) return;
     throw new Invalid('with `away: "open"`, write the rate as in 100/s, 5/min or 10/500ms', 422);
@@ -68,8 +89,8 @@ class Rates {
   }
 
   /**
-   * Callers ask at the same time until one is refused. From then on they queue, or small requests
-   * would take each permit before a greater one is complete.
+   * Callers ask at the same time until one is refused. From then on they queue, and the first of
+   * them waits at a gateway.
    * @param {string} key @param {string} rate @param {import("../way.js").RateOptions} options
    * @returns {Promise<Answer>}
    */
@@ -89,7 +110,8 @@ class Rates {
         while (now() < due) await sleep(due - now(), signal);
         let decision;
         try {
-          decision = await this.#ask(key, { rate, permits, burst }, until, signal, meter);
+          const body = { rate, permits, burst };
+          decision = await this.#ask(key, body, until, signal, meter, place !== null);
         } catch (thrown) {
           const error = ours(thrown, signal);
           if (!AWAY.includes(error.status) || now() >= until) throw error;
@@ -111,23 +133,31 @@ class Rates {
 
   /**
    * @param {string} key @param {Answer} body @param {number} until
-   * @param {AbortSignal | undefined} signal @param {Meter | null} meter
+   * @param {AbortSignal | undefined} signal @param {Meter | null} meter @param {boolean} waits
    * @returns {Promise<Answer>}
    */
-  async #ask(key, body, until, signal, meter) {
+  async #ask(key, body, until, signal, meter, waits) {
     signal?.throwIfAborted();
     if (meter && now() < this.#aloneUntil) return meter.take(body.permits);
-    const end = meter ? now() : until;
-    const patience = this.#link.gateways.patience(end - now());
+    const total = waits ? Math.ceil(Math.min(Math.max(0, until - now()), ENDLESS)) : 0;
+    // An open limiter must soon learn that the store is away.
+    const left = Math.min(total, meter ? ALONE_FOR : POLL);
+    const sent = { ...body, wait_ms: left || undefined, total_wait_ms: total > left ? total : undefined };
+    const end = meter ? now() + left : until;
+    const patience = left + this.#link.gateways.patience(end - now() - left);
     try {
       const path = pathOf("limits", key, "take");
-      const { answer } = await this.#link.ask(path, body, patience, signal, { until: end });
+      const { answer } = await this.#link.ask(path, sent, patience, signal, { until: end });
       return { ...answer, allowed: true };
     } catch (thrown) {
       const error = ours(thrown, signal);
       const { decision } = error.answer;
       if (problemOf(error.answer) === "exceeded" && isCount(decision?.retry_after_ms)) {
         return { ...decision, allowed: false };
+      }
+      // The gateway may be too old for a wait, or have too many waiters.
+      if (left && ([400, 422, 429].includes(error.status ?? 0) || problemOf(error.answer) === "overloaded")) {
+        return this.#ask(key, body, until, signal, meter, false);
       }
       // A gateway that refuses its store's login will not be back by itself.
       const isAway = AWAY.includes(error.status) && problemOf(error.answer) !== "store-failed";

@@ -1,0 +1,144 @@
+// The results of idempotency keys, as the clients of all languages store them.
+//
+// A result is plain JSON if `JSON.stringify` can write it. Otherwise the JSON follows the line
+// `leasehold-result/1 node TYPES`. TYPES has a character for each value of the JSON, in the order of
+// the text: a letter of `TYPES`, `n` for a BigInt, or a dot.
+"use strict";
+
+const { NoResult } = require("./errors.cjs");
+const { builtin } = require("./host.cjs");
+const { MAX_RESULT_BYTES } = require("./schema.cjs");
+
+const { types } = builtin("util");
+
+/** @typedef {import("./way.js").IdempotencyOptions} IdempotencyOptions */
+
+const HEADER = /^leasehold-result\/(\d+) (\S+).*\n/;
+const STRING_OR_NUMBER = /"(?:[^"\\]|\\.)*"|-?\d[\d.eE+-]*/g;
+/** PostgreSQL refuses NUL, and UTF-8 has no form for half of a surrogate pair. */
+const UNSTORABLE = /[\0\p{Surrogate}]/u;
+
+/** @param {Uint8Array} bytes */
+const base64 = (bytes) => Buffer.from(bytes).toString("base64");
+
+/** @type {Record<string, Record<"is" | "write" | "read", (value: any) => unknown>>} */
+const TYPES = {
+  b: { is: Buffer.isBuffer, write: base64, read: (it) => Buffer.from(it, "base64") },
+  u: { is: types.isUint8Array, write: base64, read: (it) => new Uint8Array(Buffer.from(it, "base64")) },
+  d: { is: types.isDate, write: (it) => it.toJSON(), read: (it) => new Date(it ?? NaN) },
+  m: { is: types.isMap, write: Array.from, read: (it) => new Map(it) },
+  s: { is: types.isSet, write: Array.from, read: (it) => new Set(it) },
+};
+
+/**
+ * Whether JSON would drop the contents of a built-in object, such as a Map or a Promise.
+ * @param {unknown} value
+ */
+const isOpaque = (value) => typeof value === "object" && value !== null && !Array.isArray(value) &&
+  Object.prototype.toString.call(value) !== "[object Object]";
+
+/**
+ * Undefined if the value has no JSON. The error of `JSON.stringify` would quote parts of the value.
+ * @param {unknown} value @param {(part: unknown) => boolean} isRefused @returns {string | undefined}
+ */
+function jsonOf(value, isRefused) {
+  try {
+    return JSON.stringify(value, (_, part) => {
+      if (isRefused(part)) throw new TypeError("not plain");
+      return part;
+    });
+  } catch {
+    return undefined;
+  }
+}
+
+/** @param {any} given @param {string[]} letters Gets the types. @returns {string | undefined} */
+function typedJson(given, letters) {
+  const [letter, type] = Object.entries(TYPES).find(([, { is }]) => is(given)) ?? ["."];
+  const hasOwnForm = typeof given === "object" && typeof given?.toJSON === "function";
+  const value = type ? type.write(given) : hasOwnForm ? given.toJSON() : given;
+  if (["undefined", "function", "symbol"].includes(typeof value)) return undefined;
+  if (isOpaque(value)) throw new TypeError("not plain");
+  letters.push(typeof value === "bigint" ? "n" : letter);
+  if (typeof value === "bigint") return String(value);
+  if (typeof value !== "object" || value === null) return JSON.stringify(value);
+  if (Array.isArray(value)) {
+    return `[${Array.from(value, (item) => typedJson(item, letters) ?? typedJson(null, letters))}]`;
+  }
+  return `{${Object.entries({ ...value }).flatMap(([name, field]) => {
+    const json = typedJson(field, letters);
+    return json === undefined ? [] : `${JSON.stringify(name)}:${json}`;
+  })}}`;
+}
+
+/** @param {unknown} result */
+function stringify(result) {
+  const plain = jsonOf(result ?? null, isOpaque);
+  if (plain !== undefined) return plain;
+  const letters = /** @type {string[]} */ ([]);
+  const json = typedJson(result, letters);
+  return json && `leasehold-result/1 node ${letters.join("")}\n${json}`;
+}
+
+/** An integer becomes a BigInt if a number would have other digits. @param {string} json */
+function parse(json, letters = "") {
+  let index = 0;
+  /** @param {any} value @param {any} source The same value, with its numbers as texts. */
+  const revive = (value, source) => {
+    const letter = letters[index++] ?? ".";
+    const isRounded = typeof value === "number" && /^-?\d{16,}$/.test(source) && String(value) !== source;
+    if (letter === "n" || isRounded) return BigInt(source);
+    if (typeof value === "object" && value !== null) {
+      for (const name of Object.keys(value)) value[name] = revive(value[name], source[name]);
+    }
+    return letter === "." ? value : TYPES[letter].read(value);
+  };
+  // `JSON.parse` of Node 18 does not show the text of a number.
+  const quote = (/** @type {string} */ token) => (token.startsWith('"') ? token : `"${token}"`);
+  return revive(JSON.parse(json), JSON.parse(json.replace(STRING_OR_NUMBER, quote)));
+}
+
+/**
+ * The text to store. Undefined if the result cannot be stored.
+ * @param {unknown} result @param {IdempotencyOptions} options
+ */
+function encode(result, { serializer }) {
+  try {
+    const text = serializer ? serializer.stringify(result ?? null) : stringify(result);
+    const fits = typeof text === "string" && Buffer.byteLength(text) <= MAX_RESULT_BYTES;
+    return fits && !UNSTORABLE.test(text) ? text : undefined;
+  } catch {
+    return undefined;
+  }
+}
+
+/** @param {string} key */
+const withoutResult = (key) => new NoResult(`the work for ${key} is done and recorded, but its ` +
+  `result is not stored, because it has more than ${MAX_RESULT_BYTES} bytes or could not be encoded: ` +
+  "return a smaller result, such as the id of what was made, or give a `serializer` for its type", 422);
+
+/** The value is not enumerable, because callers log errors. @param {Error} error @param {unknown} value */
+const withValue = (error, value) => Object.defineProperty(error, "value", { value });
+
+/**
+ * The answer for a caller whose id is done.
+ * @param {string} key @param {string | null | undefined} stored @param {IdempotencyOptions} options
+ * @param {(key: string) => Error} missing @returns {Promise<unknown>}
+ */
+async function replay(key, stored, { serializer, onReplay }, missing = withoutResult) {
+  await onReplay?.(key);
+  if (typeof stored !== "string") throw missing(key);
+  const [header = "", version = "1", language] = HEADER.exec(stored) ?? [];
+  const text = stored.slice(header.length);
+  try {
+    if (version !== "1") throw new RangeError(`the result has the format ${version}`);
+    if (serializer) return await serializer.parse(text);
+    return parse(text, language === "node" ? header.trimEnd().split(" ")[2] : "");
+  } catch (cause) {
+    if (!header && !serializer) return stored; // The program stores any text.
+    throw Object.assign(new NoResult(`the work for ${key} is done and recorded, but its result cannot ` +
+      "be read: use the `serializer` and the release of the client that stored it", 422), { cause });
+  }
+}
+
+module.exports = { encode, isOpaque, jsonOf, replay, withValue, withoutResult };

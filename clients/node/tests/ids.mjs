@@ -1,0 +1,116 @@
+// The results, the payloads and the waits of idempotency keys, in both ways.
+
+import assert from "node:assert/strict";
+import { EventEmitter, once } from "node:events";
+import fs from "node:fs";
+import { Readable } from "node:stream";
+import { test } from "node:test";
+
+import { Invalid, Nested, NoResult } from "../leasehold-client.mjs";
+import { Gateway, first, gateways, isNative, patient, second } from "./site.mjs";
+
+const never = () => assert.fail("the work runs");
+const asText = { serializer: { stringify: String, parse: String } };
+
+let ids = 0;
+async function replayed(result, writing, reading) {
+  const id = `results/${(ids += 1)}`;
+  assert.equal(await first.withIdempotencyKey(id, () => result, writing), result);
+  return second.withIdempotencyKey(id, never, reading);
+}
+
+test("a replay has the types of its result", async () => {
+  const nested = { z: new Map([[1n, new Set([new Date(5)])]]), 7: [Buffer.from("é"), '"1\\', null], ["__proto__"]: 2n };
+  for (const result of [1n, -(10n ** 400n), new Uint8Array([0, 255]), nested, [2 ** 60, 1e21, 0n]]) {
+    assert.deepEqual(await replayed(result), result);
+  }
+  assert.deepEqual(await replayed({ gone: undefined, list: [undefined, 1n] }), { list: [null, 1n] });
+  assert.equal(await replayed({ id: 5n }, {}, asText), '{"id":5}');
+  const serializer = { stringify: ({ source }) => source, parse: RegExp };
+  assert.deepEqual(await replayed(/a+/, { serializer }, { serializer }), /a+/);
+});
+
+test("a result of another language keeps its digits", async () => {
+  assert.deepEqual(await replayed("[9007199254740993,9007199254740991,1.0]", asText), [2n ** 53n + 1n, 2 ** 53 - 1, 1]);
+  assert.deepEqual(await replayed('leasehold-result/1 python {"a": "decimal"}\n{"a":"1.10"}', asText), { a: "1.10" });
+  for (const unknown of ["leasehold-result/2 go x\n1", "leasehold-result/1 node ?\n1"]) {
+    await assert.rejects(replayed(unknown, asText), NoResult);
+  }
+});
+
+test("only work that is done gives NoResult or a replay", async () => {
+  const [cycle, replays] = [[1n], []];
+  cycle.push(cycle);
+  const onReplay = (key) => replays.push(key);
+  const failing = { serializer: { stringify: never, parse: never } };
+  for (const [id, result, options] of [["cycle", cycle], ["failing", 1, failing], ["half", "\ud800", asText]]) {
+    await assert.rejects(first.withIdempotencyKey(id, () => result, { ...options, onReplay }),
+      (error) => error instanceof NoResult && error.value === result);
+    await assert.rejects(second.withIdempotencyKey(id, never, { onReplay }), NoResult);
+  }
+  assert.deepEqual(replays, ["cycle", "failing", "half"]);
+  await assert.rejects(replayed(1, {}, failing), NoResult);
+  await assert.rejects(first.withIdempotencyKey("short", never, { keep: 1 }), (error) => error.constructor === Invalid);
+});
+
+test("a payload with hidden content is refused", async () => {
+  class Money {
+    #amount = 5;
+    currency = "EUR";
+    get amount() { return this.#amount; }
+  }
+  const hidden = [new Money(), new (class extends Money {})(), new (class { get amount() { return 5; } })(),
+    { amount: () => 5 }, { [Symbol("amount")]: 5 }, Readable.from(["body"])];
+  for (const payload of [...hidden, ...hidden.map((it) => ({ nested: [it] }))]) {
+    await assert.rejects(first.withIdempotencyKey("hidden", never, { payload }), { name: "TypeError", message: /toJSON/ });
+  }
+  class Colour {
+    code = "#fff";
+    #digits() { return this.code.slice(1); }
+    toString() { return this.#digits(); }
+  }
+  const payload = [new Colour(), new (class {})(), Object.create(null), Object.assign(new Money(), { toJSON: () => 5 })];
+  assert.equal(await replayed(1, { payload }, { payload: '[{"code":"#fff"},{},{},5]' }), 1);
+});
+
+test("work does not wait for its own id", async () => {
+  for (const options of [{}, { wait: 10_000 }]) {
+    const decorated = first.idempotent("nested", options)(never);
+    for (const work of [decorated, () => first.withIdempotencyKey("nested", never, options)]) {
+      await assert.rejects(first.withIdempotencyKey("nested", work), Nested);
+    }
+  }
+  let started;
+  await first.withIdempotencyKey("nested", async () => {
+    started = first.withIdempotencyKey("nested", never, { wait: Infinity });
+    await assert.rejects(second.acquire("nested", { wait: 50 }));
+    return "outer";
+  });
+  assert.equal(await started, "outer");
+});
+
+test("the README's pattern for TERM leaves an id free", async () => {
+  const readme = fs.readFileSync(new URL("../README.md", import.meta.url), "utf8");
+  const [pattern] = /^const stop = .*?(?=^```)/ms.exec(readme);
+  const run = new (async () => {}).constructor("client", "process", "pages", "send", pattern.replace("withLock", "withIdempotencyKey"));
+  const program = new EventEmitter();
+  await assert.rejects(run(first, program, [1, 2], () => program.emit("SIGTERM")), { name: "AbortError" });
+  assert.equal(await second.withIdempotencyKey("invoices/42", () => "again"), "again");
+});
+
+// Only this way has a relay in front of the store.
+if (isNative) {
+  test("a wait at a gateway warns while the store is away", async (context) => {
+    const gateway = new Gateway();
+    await gateway.start(undefined, gateways[0].address);
+    context.after(() => gateway.kill());
+    gateways[0].kill();
+    const signal = AbortSignal.timeout(30_000);
+    const waiting = patient(gateway.address).withIdempotencyKey("outage", () => "done", { signal });
+    const warned = new EventEmitter();
+    process.on("warning", ({ message }) => warned.emit(message.split(":")[0]));
+    await once(warned, "the locks cannot be reached", { signal });
+    await gateways[0].restart();
+    assert.equal(await waiting, "done");
+  });
+}
