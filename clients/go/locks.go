@@ -3,6 +3,7 @@ package leasehold
 import (
 	"context"
 	"slices"
+	"time"
 )
 
 // WithLock waits for the lock, calls work with the fencing token, and releases the lock when work
@@ -63,4 +64,17 @@ func acquireAny(keys []string) *request {
 // Adopt continues the hold of a token from [Hold.Detach]. It returns [ErrLost] if that has ended.
 func (c *Client) Adopt(ctx context.Context, key, token string) (*Hold, error) {
 	return c.acquire(ctx, onKey("adopt", key, field{"token", token}), nil)
+}
+
+// Take asks for a permit of a rate such as "100/s", which all callers of the key share. A refusal
+// is no error. With [Wait], the callers of a client get their permits in order.
+func (c *Client) Take(ctx context.Context, key, rate string, options ...Option) (Decision, error) {
+	d, err := query[struct {
+		Decision
+		RetryMs int64 `json:"retry_after_ms"`
+		ResetMs int64 `json:"reset_after_ms"`
+	}](ctx, c, onKey("take", key, field{"rate", rate}, field{"wait_ms", millis(0)}), options...)
+	d.RetryAfter = time.Duration(d.RetryMs) * time.Millisecond
+	d.ResetAfter = time.Duration(d.ResetMs) * time.Millisecond
+	return d.Decision, err
 }
