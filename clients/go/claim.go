@@ -87,7 +87,8 @@ func (c *Client) claim(ctx, parent context.Context, r *request, options []Option
 		if err != nil {
 			return nil, err
 		}
-		h := &Hold{pipe: p, keys: keys, exclusive: r.get("shared") == nil && r.get("slots") == nil, outer: holdOf(parent)}
+		exclusive := r.get("shared") == nil && r.get("slots") == nil && r.get("stored_slots") == nil
+		h := &Hold{pipe: p, keys: keys, exclusive: exclusive, outer: holdOf(parent)}
 		if !several {
 			h.keys = append(h.space.keys[:0], r.key)
 		}
@@ -129,6 +130,9 @@ func (h *Hold) nameOuterHolds(ctx context.Context, r *request) error {
 		if own >= 0 && (h.exclusive || outer.exclusive) && r.get("wait_ms") == nil {
 			return fmt.Errorf("%w: the context of this call holds %q", ErrNested, h.keys[own])
 		}
+		if own >= 0 && r.isID {
+			return fmt.Errorf("%w: the context of this call holds %q (%w)", ErrNested, h.keys[own], ErrInProgress)
+		}
 		if outer.pipe == h.pipe {
 			within = append(within, outer.numbers...)
 		}
@@ -164,7 +168,11 @@ func (a *admission) acceptGrant(value json.RawMessage) error {
 		return g.notBegun.err(a.hold.keys[0])
 	}
 	if g.Result != nil {
-		return &alreadyDone{g.Result}
+		done := &alreadyDone{withoutResult: notStored(a.hold.keys[0])}
+		if json.Unmarshal(g.Result, &done.result) != nil {
+			done.result = nil
+		}
+		return done
 	}
 	return a.take(g.WaitedMs, g.Holds)
 }

@@ -62,6 +62,7 @@ type Client struct {
 
 	blocks  sync.WaitGroup // the calls that run a function under a hold
 	tasks   sync.Map       // the keys that a Locker holds
+	warned  sync.Map       // the warnings that are logged only once
 	closing chan struct{}
 	idle    chan struct{} // closing, and no function runs under a hold
 	closed  chan struct{} // the children are gone

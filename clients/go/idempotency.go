@@ -1,13 +1,12 @@
 package leasehold
 
 import (
-	"bytes"
 	"context"
 	"crypto/sha256"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"reflect"
+	"regexp"
 	"time"
 	"unicode/utf8"
 )
@@ -20,14 +19,22 @@ import (
 // as done, also after the end of ctx. [ErrLost] means that it may not be recorded, so that another
 // caller may repeat it. The rest is as for [Client.WithLock].
 //
-// The result is stored with [encoding/json]. If it cannot be encoded in [MaxResultBytes], the work
-// is still done: this caller gets its result with [ErrNoResult], and later callers get only that error.
+// The result is stored with [encoding/json], or with a [Serializer]. If it cannot be encoded in
+// [MaxResultBytes], or contains a struct with only unexported fields, the work is still done: this
+// caller gets its result with [ErrNoResult], and later callers get only that error. In an interface,
+// a replay has a number as a float64, or as a [encoding/json.Number] if a float64 would change its digits.
 func Idempotent[T any](ctx context.Context, c *Client, key string, work func(ctx context.Context, fence uint64) (T, error), options ...Option) (T, error) {
 	var result, none T
-	err := c.block(ctx, onKey("idempotent", key), options, func(h *Hold) (err error) {
+	d, options, err := newDelivery[T](c, key, options)
+	if err != nil {
+		return none, err
+	}
+	r := onKey("idempotent", key)
+	r.isID = true
+	err = c.block(ctx, r, options, func(h *Hold) (err error) {
 		if result, err = work(h.Context(), h.Fence()); err != nil {
 			result = none
-			return err
+			return notDone(err)
 		}
 		var text []byte
 		defer func() { // the work is done, also if its MarshalJSON panics
@@ -35,23 +42,21 @@ func Idempotent[T any](ctx context.Context, c *Client, key string, work func(ctx
 				result = none
 			}
 		}()
-		text = encode(result)
+		text = d.encode(result)
 		return nil
 	})
-	var done *alreadyDone
-	if errors.As(err, &done) {
-		if err = done.decode(key, &result); err != nil {
-			result = none
-		}
-	}
-	return result, err
+	return d.answer(result, err)
 }
 
 // Payload lets [Idempotent] return [ErrPayloadMismatch] if its key was used with another payload. The
 // store gets only the SHA-256. Bytes and strings are hashed as they are, so the clients of all
 // languages agree about them. Any other value is hashed as JSON with sorted keys.
+//
+// A value that contains a reader, or a struct with only unexported fields, gives [ErrInvalid]. An
+// unexported field beside exported fields is not hashed, and is logged unless it has the tag `json:"-"`.
 func Payload(payload any) Option {
 	var data []byte
+	var omitted omissions
 	switch value := reflect.ValueOf(payload); {
 	case value.Kind() == reflect.String:
 		data = []byte(value.String())
@@ -60,24 +65,160 @@ func Payload(payload any) Option {
 	default:
 		// The fields of a struct are sorted only after they have become a map.
 		var plain any
-		decoder := json.NewDecoder(bytes.NewReader(encode(payload)))
-		if decoder.UseNumber(); decoder.Decode(&plain) != nil {
+		if !decode(encode(payload), &plain) {
 			err := fmt.Errorf("%w: the payload of the type %T cannot be encoded as JSON; give its bytes", ErrInvalid, payload)
+			return Option{payloadOps, "fingerprint", err}
+		}
+		if omitted = omissionsOf(payload, encodesItself); omitted.opaque != "" {
+			err := fmt.Errorf("%w: JSON omits the content of %s, so different payloads of the type %T would have one hash; "+
+				"give the bytes, as from io.ReadAll, or export the fields", ErrInvalid, omitted.opaque, payload)
 			return Option{payloadOps, "fingerprint", err}
 		}
 		data = encode(plain)
 	}
-	return Option{payloadOps, "fingerprint", fmt.Sprintf("%x", sha256.Sum256(data))}
+	hash := fmt.Sprintf("%x", sha256.Sum256(data))
+	if omitted.partial != "" {
+		return Option{payloadOps, "fingerprint", partialHash{hash, omitted.partial}}
+	}
+	return Option{payloadOps, "fingerprint", hash}
 }
 
-// encode returns nil for a value without JSON. It drops the error, which may quote a secret.
-func encode(value any) []byte {
-	var text bytes.Buffer
-	encoder := json.NewEncoder(&text)
-	if encoder.SetEscapeHTML(false); encoder.Encode(value) != nil || !utf8.Valid(text.Bytes()) {
+type partialHash struct{ hash, omitted string }
+
+// OnReplay calls listener before a call returns whose idempotency key was already done, also if the
+// call then gives [ErrNoResult].
+func OnReplay(listener func()) Option { return Option{"idempotent", "on_replay", &listener} }
+
+// Serializer stores the result for an idempotency key as the UTF-8 text of marshal, in place of JSON.
+// T must be the result type of the work. An error of either function gives [ErrNoResult].
+func Serializer[T any](marshal func(T) (string, error), unmarshal func(string) (T, error)) Option {
+	return Option{"idempotent", "serializer", &serializer[T]{marshal, unmarshal}}
+}
+
+type serializer[T any] struct {
+	marshal   func(T) (string, error)
+	unmarshal func(string) (T, error)
+}
+
+// A delivery is one call for an idempotency key. It encodes the result, or replays the stored result.
+type delivery[T any] struct {
+	client     *Client
+	key        string
+	onReplay   func()
+	serializer *serializer[T]
+	omitted    omissions // of the result
+}
+
+// newDelivery takes its own options, and returns the others.
+func newDelivery[T any](c *Client, key string, options []Option) (d *delivery[T], others []Option, err error) {
+	d = &delivery[T]{client: c, key: key}
+	for _, option := range options {
+		if partial, ok := option.value.(partialHash); ok {
+			d.warn("the hash of a payload", partial.omitted, "give Payload the raw bytes")
+			option.value = partial.hash
+		}
+		switch option.name {
+		case "on_replay":
+			d.onReplay = *option.value.(*func())
+		case "serializer":
+			d.serializer, _ = option.value.(*serializer[T])
+			if d.serializer == nil || d.serializer.marshal == nil || d.serializer.unmarshal == nil {
+				return nil, nil, fmt.Errorf("%w: give the Serializer of %q two functions for the type %v", ErrInvalid, key, reflect.TypeOf(new(T)).Elem())
+			}
+		default:
+			others = append(others, option)
+		}
+	}
+	return d, others, nil
+}
+
+// warn logs each omission once for a client. The logger may block, so the key must not be held.
+func (d *delivery[T]) warn(subject, omitted, cure string) {
+	text := "leasehold: " + subject + " lacks " + omitted + "; " + cure + ", or tag a field that does not matter with `json:\"-\"`"
+	if _, isKnown := d.client.warned.LoadOrStore(text, nil); !isKnown {
+		d.client.config.Logger.Warn(text, "key", d.key)
+	}
+}
+
+// encode returns nil for a result that a replay could not give back.
+func (d *delivery[T]) encode(result T) []byte {
+	if d.serializer != nil {
+		if text, err := d.serializer.marshal(result); err == nil && utf8.ValidString(text) {
+			return []byte(text)
+		}
 		return nil
 	}
-	return bytes.TrimSuffix(text.Bytes(), []byte("\n"))
+	// Only a pointer has the MarshalJSON of a type such as big.Int.
+	for _, value := range []any{result, &result} {
+		text := encode(value)
+		if text == nil {
+			break
+		}
+		if d.omitted = omissionsOf(value, encodesItself); d.omitted.opaque == "" {
+			return text
+		}
+	}
+	return nil
+}
+
+// answer turns the end of the call into its answer, after the release.
+func (d *delivery[T]) answer(result T, err error) (T, error) {
+	var done *alreadyDone
+	switch {
+	case errors.As(err, &done):
+		if d.onReplay != nil {
+			d.onReplay()
+		}
+		if result, err = d.replay(done); err != nil {
+			result = *new(T)
+		}
+	case d.omitted.opaque != "" && errors.Is(err, ErrNoResult):
+		err = fmt.Errorf("%w; JSON omits the content of %s, so export its fields, or give a Serializer", err, d.omitted.opaque)
+	case d.omitted.partial != "" && err == nil:
+		d.warn("the replay of a result", d.omitted.partial, "give a Serializer")
+	}
+	return result, err
+}
+
+// typedResult is the line by which another language revives its types. Plain JSON follows version 1.
+var typedResult = regexp.MustCompile(`^leasehold-result/(\d+)( .*)?\n`)
+
+func (d *delivery[T]) replay(done *alreadyDone) (result T, err error) {
+	if done.result == nil {
+		return result, done.withoutResult
+	}
+	text := *done.result
+	if header := typedResult.FindStringSubmatch(text); header != nil {
+		if header[1] != "1" {
+			return result, fmt.Errorf("%w: the stored result of %q has the format %s; upgrade this client", ErrNoResult, d.key, header[1])
+		}
+		text = text[len(header[0]):]
+	}
+	if d.serializer != nil {
+		if result, err = d.serializer.unmarshal(text); err != nil {
+			err = fmt.Errorf("%w: the Serializer cannot read the stored result of %q; give all its callers the same one: %w", ErrNoResult, d.key, err)
+		}
+		return result, err
+	}
+	isRead := decode([]byte(text), &result)
+	restoreFloats(reflect.ValueOf(&result))
+	// The program stores a plain text, which may look like a number or like null.
+	switch target := any(&result).(type) {
+	case *string:
+		if !isRead || *target == "" && text != `""` {
+			*target = text
+		}
+	case *any:
+		if !isRead {
+			*target = text
+		}
+	default:
+		if !isRead || omissionsOf(target, decodesItself).opaque != "" || ignoresAllMembers(result, []byte(text)) {
+			err = fmt.Errorf("%w: the stored result of %q is no JSON for the type %v; give all its callers the same type, with exported fields",
+				ErrNoResult, d.key, reflect.TypeOf(target).Elem())
+		}
+	}
+	return result, err
 }
 
 // finish records the work for an idempotency key, and releases the hold. The result may be nil.
@@ -104,32 +245,30 @@ func notStored(key string) error {
 		"return a small value, such as the id of what was made", ErrNoResult, key, MaxResultBytes)
 }
 
-// alreadyDone ends the claim of an idempotency key. Its result is a JSON string, or null.
-type alreadyDone struct{ result json.RawMessage }
+// alreadyDone ends a call whose idempotency key is done.
+type alreadyDone struct {
+	result        *string
+	withoutResult error // the answer if result is nil
+}
 
 func (*alreadyDone) Error() string { return "leasehold: the work is done" }
 
-func (d *alreadyDone) decode(key string, result any) error {
-	var text *string
-	if json.Unmarshal(d.result, &text) != nil || text == nil {
-		return notStored(key)
+// notDone takes the error of work. The ErrNoResult of an inner key must not say that this work is done.
+func notDone(err error) error {
+	if errors.Is(err, ErrNoResult) {
+		return &innerError{err}
 	}
-	// The program stores a plain text, which may look like a number or like null.
-	isRead := json.Unmarshal([]byte(*text), result) == nil
-	switch result := result.(type) {
-	case *string:
-		if !isRead || *result == "" && *text != `""` {
-			*result = *text
-		}
-	case *any:
-		if !isRead {
-			*result = *text
-		}
-	default:
-		if !isRead {
-			return fmt.Errorf("%w: the stored result of %q is no JSON for the type %v; give all its callers the same type",
-				ErrNoResult, key, reflect.TypeOf(result).Elem())
-		}
-	}
-	return nil
+	return err
 }
+
+type innerError struct{ cause error }
+
+func (e *innerError) Error() string {
+	return "leasehold: the work has failed at an inner call: " + e.cause.Error()
+}
+
+func (e *innerError) Is(target error) bool {
+	return target != ErrNoResult && errors.Is(e.cause, target)
+}
+
+func (e *innerError) As(target any) bool { return errors.As(e.cause, target) }

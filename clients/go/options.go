@@ -49,6 +49,7 @@ type request struct {
 	key     string
 	hold    int64
 	fields  []field
+	isID    bool // the key is an idempotency key
 }
 
 // A field without a value is not sent.
