@@ -39,6 +39,7 @@ from .errors import (
     JobMissed,
     Lost,
     Nested,
+    NoResult,
     NotAcquired,
     PayloadMismatch,
     Stale,
@@ -57,7 +58,7 @@ from .recipes.redis_fences import redis_fence_key, redis_refusal
 from .shapes import Decision, History, JobStatus, KeyEvent, Line, Party, PastHold, PastRun
 from .system import now as now
 from .version import __version__ as __version__
-from .wishes import IdempotencyOptions, RateOptions, Skip
+from .wishes import IdempotencyOptions, RateOptions, Serializer, Skip
 
 __all__ = [
     "Block",
@@ -87,6 +88,7 @@ __all__ = [
     "MigrationOptions",
     "Mutex",
     "Nested",
+    "NoResult",
     "NotAcquired",
     "Partition",
     "Party",
@@ -96,6 +98,7 @@ __all__ = [
     "PoolOptions",
     "REDIS_FENCE_SCRIPT",
     "RateOptions",
+    "Serializer",
     "Skip",
     "Stale",
     "Stream",

@@ -86,6 +86,17 @@ class Invalid(Error):
     """A key, a rate, a time or another argument is not valid."""
 
 
+class NoResult(Invalid):
+    """The work for this idempotency key is done, but its result is not stored or cannot be read.
+    Acknowledge the message."""
+
+    #: The value of the work, for the caller that has done the work. It stays in its process.
+    value: Any = None
+
+    def __reduce__(self) -> tuple[Any, ...]:
+        return type(self), self.args, {**vars(self), "value": None}
+
+
 class Unavailable(Error):
     """The store or the gateways do not answer. The same call may succeed later."""
 
@@ -128,6 +139,8 @@ def error_of(answer: Answer, status: int | None = None) -> Error:
     status = status or answer["status"]
     other = Unavailable if status in AWAY else Error
     kind = KINDS.get(str(answer.get("type")).rpartition("#")[2], other)
+    if kind is Invalid and answer.get("reason") == "no-result":
+        kind = NoResult
     return kind(answer.get("detail") or f"the gateway answered with {status}", status, answer)
 
 

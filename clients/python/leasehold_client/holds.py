@@ -52,6 +52,7 @@ class Held:
     _statement: object = None
     _is_unused = False
     _is_detached = False
+    _idempotency_key: str | None = None
     _interruption: Interruption | None = None
 
     def __init__(self, way: Way, key: str, grip: Grip) -> None:

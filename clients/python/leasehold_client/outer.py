@@ -48,6 +48,8 @@ def refuse_nesting(way: Way, key: str, wish: LockWish) -> None:
         if options is None or held._way is not way or owner() is not caller():
             continue
         if key in getattr(held, "fences", (held.key,)) and held.remaining() > 0.0:
+            if wish.fields.get("stored_slots") and options.get("stored_slots"):
+                continue  # only the store knows whether there is room
             units += options.get("units") or 1
             if not (wish.fields.get("shared") and options.get("shared")) and units > slots:
                 raise Nested(
@@ -64,6 +66,17 @@ def refuse_nested_job(way: Way, key: str) -> None:
             raise Nested(
                 f"the job {key!r} is nested in a block that holds its key, so it would never run: "
                 "give the job another key"
+            )
+
+
+def refuse_nested_id(way: Way, key: str, wait: float | None) -> None:
+    """Raises Nested inside the work for this id, also in a task or a thread with its context."""
+    for _, held, _ in open_blocks() if wait is None or wait > 0 else ():
+        is_shared = held._way.name == way.name and not way.name.startswith("memory:")
+        if held._idempotency_key == key and not held._is_over() and (is_shared or held._way is way):
+            raise Nested(
+                f"the call for the id {key!r} is nested in the work for this id, and would wait "
+                "for itself: give each piece of work its own prefix"
             )
 
 

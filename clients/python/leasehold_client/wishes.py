@@ -6,7 +6,7 @@ from __future__ import annotations
 import math
 import threading
 from collections.abc import Callable, Iterable
-from typing import Any, Literal, NamedTuple, TypedDict
+from typing import Any, Literal, NamedTuple, Protocol, TypedDict
 
 from .errors import Invalid
 
@@ -38,10 +38,19 @@ class PoolTerms(TermOptions, total=False):
     detached: bool
 
 
+class Serializer(Protocol):
+    """Turns a result into a text and back, as the module `json` does."""
+
+    def dumps(self, value: Any, /) -> str: ...
+    def loads(self, text: str, /) -> Any: ...
+
+
 class IdempotencyOptions(TermOptions, total=False):
     """The options of `run_idempotent`."""
 
     keep: float | None
+    serializer: Serializer | None
+    on_replay: Callable[[str], object] | None
 
 
 class Skip(NamedTuple):

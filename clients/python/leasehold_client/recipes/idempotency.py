@@ -1,4 +1,4 @@
-"""Work that is done once for an id. Its result is stored as JSON."""
+"""Work that is done once for an id."""
 
 from __future__ import annotations
 
@@ -6,11 +6,13 @@ from collections.abc import Callable
 from typing import Any
 
 from ..calls import Calls
-from ..errors import Invalid, Lost
-from ..generated.constants import MAX_RESULT_BYTES
+from ..errors import Lost, NoResult
 from ..holds import Held
+from ..outer import refuse_nested_id
 from ..steps import Cancel, Steps
-from ..wishes import DEFAULT_TTL, LockWish, Terms, check_times
+from ..wishes import DEFAULT_TTL, LockWish, Serializer, Terms, check_times
+from .results import ResultCodec
+from .typed_values import compact_json
 
 
 class Processing(Held):
@@ -18,6 +20,7 @@ class Processing(Held):
 
     #: The value of the work, once there is one.
     _returned: tuple[object, ...] = ()
+    _codec: ResultCodec
 
     def _finish(self, error: BaseException | None) -> Steps[None]:
         if not self._returned:
@@ -31,18 +34,14 @@ class Processing(Held):
                 f"the hold of {self.key!r} ended before its work, so the work is not recorded, and "
                 "another caller may repeat it"
             )
-        text = result_text(self._returned[0])
-        yield from self._end_by(self._grip.finish(text))
-        if text is None:
-            raise without_result(self.key)
-
-
-def compact_json(value: object, sort_keys: bool = False) -> str:
-    import json
-
-    return json.dumps(
-        value, ensure_ascii=False, allow_nan=False, separators=(",", ":"), sort_keys=sort_keys
-    )
+        text = self._codec.encode(self._returned[0])
+        try:
+            yield from self._end_by(self._grip.finish(text if isinstance(text, str) else None))
+        except NoResult as refusal:  # the store has a smaller limit
+            refusal.value = self._returned[0]
+            raise
+        if isinstance(text, NoResult):
+            raise text
 
 
 def fingerprint_of(payload: object) -> str | None:
@@ -54,40 +53,22 @@ def fingerprint_of(payload: object) -> str | None:
     if not isinstance(payload, (bytes, bytearray, memoryview)):
         try:
             text = payload if isinstance(payload, str) else compact_json(payload, True)
+            refuse_hidden_content(payload)
         except TypeError as error:
-            cure = 'give bytes, a text, or plain data such as model.model_dump(mode="json")'
+            cure = "give bytes, a text or plain data, best the body of the message as it came"
             raise TypeError(f"the payload cannot be hashed: {error}; {cure}") from None
         payload = text.encode()
     return hashlib.sha256(payload).hexdigest()
 
 
-def result_text(value: object) -> str | None:
-    """None if the value cannot be stored."""
-    try:
-        text = compact_json(value)
-        return text if len(text.encode()) <= MAX_RESULT_BYTES else None
-    except Exception:  # the work is done in any case, and must be recorded
-        return None
-
-
-def stored_value(key: str, text: str | None) -> Any:
-    import json
-
-    if text is None:
-        raise without_result(key)
-    try:
-        return json.loads(text, parse_constant=int)  # NaN is no JSON, and `int` refuses it
-    except (ValueError, RecursionError):  # the program stores any text
-        return text
-
-
-def without_result(key: str) -> Invalid:
-    return Invalid(
-        f"the work for {key!r} is done and recorded, but its result is not stored, because a "
-        f"result is JSON of at most {MAX_RESULT_BYTES} bytes: return a small and plain value, such "
-        'as the id of what was made, or model.model_dump(mode="json")',
-        422,
-    )
+def refuse_hidden_content(payload: object) -> None:
+    """`json` writes `{}` for a subclass of dict that keeps its items elsewhere."""
+    if isinstance(payload, dict):
+        if len(payload) and not dict.__len__(payload):
+            raise TypeError(f"JSON does not see the items of a {type(payload).__name__}")
+        payload = list(payload.values())
+    for item in payload if isinstance(payload, (list, tuple)) else ():
+        refuse_hidden_content(item)
 
 
 def begin_processing(
@@ -97,6 +78,8 @@ def begin_processing(
     on_done: Callable[[Any], object],
     *,
     keep: float | None = None,
+    serializer: Serializer | None = None,
+    on_replay: Callable[[str], object] | None = None,
     ttl: float = DEFAULT_TTL,
     wait: float | None = None,
     owner: str | None = None,
@@ -105,11 +88,15 @@ def begin_processing(
 ) -> Steps[Processing | None]:
     """Returns None if the work is done. `on_done` then gets the stored value."""
     check_times(keep=keep)
+    codec = ResultCodec(key, serializer, on_replay)
     way, _ = calls.ready(key, LockWish(), wait, cancel)
+    refuse_nested_id(way, key, wait)
     fields = {"keep_ms": keep, "fingerprint": fingerprint_of(payload)}
     terms = Terms(float(ttl), owner or None, max_hold, False)
     begun = yield from way.idempotent(key, fields, terms, wait)
     if isinstance(begun, dict):
-        on_done(stored_value(key, begun["result"]))
+        on_done(codec.replay(begun["result"]))
         return None
-    return Processing(way, key, begun)
+    held = Processing(way, key, begun)
+    held._codec, held._idempotency_key = codec, key
+    return held

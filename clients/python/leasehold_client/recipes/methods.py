@@ -61,16 +61,18 @@ class Recipes:
         **options: Unpack[IdempotencyOptions],
     ) -> Value:
         """Calls `work(held)` unless it is done for this id, and returns its value or the stored
-        one, which has passed through JSON. An exception of `work` frees the id.
+        one. Work that returns is done, and an exception of `work` frees the id.
 
         payload  bytes, a text, or a value for JSON. Another payload raises PayloadMismatch
         keep     seconds for which the id is remembered. Default: a day
         wait     seconds to wait for the work of another caller, before InProgress is raised.
                  Default: for ever, also through trouble
+        serializer  has `dumps` and `loads`, for results of other than the usual types
+        on_replay   is called with the id if the work was done before
         The others are those of `acquire`.
 
-        Raises Lost if the work may not be recorded. Raises Invalid, also for later callers, if the
-        work is done but its value is too large or is no JSON.
+        Raises Lost if the work may not be recorded. Raises NoResult, also for later callers, if the
+        work is done but its value is too large or cannot be encoded.
         """
         stored: list[Value] = []
         with Block(begin_processing, (self._calls, key, payload, stored.append), options) as held:

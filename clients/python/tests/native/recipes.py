@@ -319,10 +319,11 @@ class FastApiTest(RecipeTest):
 
 
 class WebhookTest(RecipeTest):
-    def server(self) -> subprocess.Popen[bytes]:
+    def server(self, field: str = "") -> subprocess.Popen[bytes]:
         client = f"Client({self.store!r}"
         patient = {client: f"{client}, response_timeout={PATIENCE}"}
-        return self.serve([*self.prepare("webhook.md", "hooks", patient), "--fd", "{fd}"])
+        changes = {**patient, "amount: int": f"amount: int\n    {field}"}
+        return self.serve([*self.prepare("webhook.md", "hooks", changes), "--fd", "{fd}"])
 
     def post(self, event: str, amount: int = 5) -> Any:
         """The body of a success, or the status of a refusal."""
@@ -355,9 +356,11 @@ class WebhookTest(RecipeTest):
     def test_an_event_is_handled_after_a_kill_of_the_server(self) -> None:
         self.plan("killed", "die")
         server = self.server()
+        earlier = self.post("earlier")
         self.assertRaises(OSError, self.post, "killed")
         self.assertEqual(server.wait(PATIENCE), -signal.SIGKILL)
-        self.server()
+        self.server("added_by_a_deployment: int = 0")
+        self.assertEqual(self.post("earlier"), earlier)
         self.assertEqual(self.post("killed"), 409)
         self.end_first_lease("webhooks/killed", "killed")
         self.assert_done_once("killed")

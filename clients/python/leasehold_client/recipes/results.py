@@ -1,0 +1,93 @@
+"""The result of idempotent work, as the text that a store or a database keeps."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from typing import Any
+
+from ..errors import NoResult
+from ..generated.constants import MAX_RESULT_BYTES
+from ..wishes import Serializer
+from .typed_values import compact_json, join_value, parse_json, split_value
+
+#: The first line of a typed result goes on with its version, its language and its types.
+TYPED_RESULT = "leasehold-result/"
+
+
+class ResultCodec:
+    """The options of one call that concern its result."""
+
+    def __init__(
+        self, key: str, serializer: Serializer | None, on_replay: Callable[[str], object] | None
+    ) -> None:
+        methods = [getattr(serializer, it, None) for it in ("dumps", "loads")]
+        if serializer is not None and not all(map(callable, methods)):
+            raise TypeError("a `serializer` has `dumps` and `loads`, as the module `json` has")
+        if on_replay is not None:
+            import inspect
+
+            if not callable(on_replay) or inspect.iscoroutinefunction(on_replay):
+                raise TypeError("`on_replay` is a plain function, which gets the id")
+        self._key, self._serializer, self._on_replay = key, serializer, on_replay
+
+    def encode(self, value: object) -> str | NoResult:
+        """Returns its error, because the caller raises it only after the work is recorded."""
+        try:
+            text = self._text_of(value)
+            if len(text.encode()) > MAX_RESULT_BYTES:
+                raise ValueError(f"it has more than {MAX_RESULT_BYTES} bytes")
+            return text
+        except Exception as cause:
+            error = self._no_result(f"is not stored ({cause})")
+            error.value, error.__cause__ = value, cause
+            return error
+
+    def replay(self, text: str | None) -> Any:
+        if self._on_replay is not None:
+            self._on_replay(self._key)
+        if text is None:
+            raise self._no_result("is not stored, because it was too large or could not be encoded")
+        try:
+            return self._value_of(text)
+        except Exception as cause:
+            raise self._no_result(f"cannot be read ({cause})") from cause
+
+    def _text_of(self, value: object) -> str:
+        if self._serializer is not None:
+            text = self._serializer.dumps(value)
+            if not isinstance(text, str) or "\0" in text:  # PostgreSQL refuses NUL
+                raise TypeError("`dumps` of the serializer must return a text without NUL")
+            return text
+        try:
+            return compact_json(value)
+        except TypeError:
+            plain, types = split_value(value)
+        join_value(plain, types)  # the first caller learns if no replay can work
+        return f"{TYPED_RESULT}1 python {compact_json(types)}\n{compact_json(plain)}"
+
+    def _value_of(self, text: str) -> Any:
+        import re
+
+        if typed := re.match(TYPED_RESULT + r"([0-9]+) (\S+) ?(.*)\n", text):
+            text = text[typed.end() :]
+            if typed[1] != "1":
+                raise ValueError("a newer release of leasehold has stored it")
+            if typed[2] == "python":
+                return join_value(parse_json(text), parse_json(typed[3]))
+        if self._serializer is not None:
+            return self._serializer.loads(text)
+        try:
+            return parse_json(text)
+        except (ValueError, RecursionError):
+            if typed:
+                raise
+            return text  # the program stores any text
+
+    def _no_result(self, trouble: str) -> NoResult:
+        return NoResult(
+            f"the work for {self._key!r} is done and recorded, but its result {trouble}: "
+            "acknowledge the message, and let the work return a small and plain value, such as "
+            "the id of what was made",
+            422,
+            {"reason": "no-result"},
+        )

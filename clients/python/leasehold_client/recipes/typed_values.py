@@ -1,0 +1,205 @@
+"""Splits a value into plain JSON and a description of its types, and joins both again.
+
+The description is 0 for a plain value, and otherwise a list that begins with the name of a type.
+It comes from the store. So it can only name a class that is loaded already, and neither the
+`__init__` of a dataclass nor the validators of a model run.
+"""
+
+from __future__ import annotations
+
+import functools
+import itertools
+import sys
+from collections.abc import Callable, Iterable
+from typing import Any, get_origin
+
+COLLECTION_TYPES: dict[str, Any] = {it.__name__: it for it in (list, tuple, set, frozenset)}
+
+
+def compact_json(value: object, sort_keys: bool = False) -> str:
+    import json
+
+    return json.dumps(
+        value, ensure_ascii=False, allow_nan=False, separators=(",", ":"), sort_keys=sort_keys
+    )
+
+
+def parse_json(text: str) -> Any:
+    import json
+
+    return json.loads(text, parse_constant=int)  # NaN is no JSON, and `int` refuses it
+
+
+@functools.cache
+def text_types() -> dict[str, tuple[Any, Callable[[Any], str], Callable[[str], Any]]]:
+    """The types that are stored as texts, each with its way there and back."""
+    from base64 import b64decode, b64encode
+    from datetime import date, datetime, time, timedelta
+    from decimal import Decimal
+    from ipaddress import IPv4Address, IPv6Address, ip_address
+    from pathlib import Path
+    from uuid import UUID
+
+    def duration_text(value: timedelta) -> str:
+        seconds, rest = divmod(abs(value), timedelta(seconds=1))
+        return f"{'-' * (value.days < 0)}PT{seconds}.{rest.microseconds:06}S"
+
+    def duration(text: str) -> timedelta:
+        return timedelta(microseconds=int(text[:-1].replace("PT", "").replace(".", "")))
+
+    return {
+        "uuid": (UUID, str, UUID),
+        "decimal": (Decimal, str, Decimal),
+        "datetime": (datetime, datetime.isoformat, datetime.fromisoformat),  # it is a date, too
+        "date": (date, date.isoformat, date.fromisoformat),
+        "time": (time, time.isoformat, time.fromisoformat),
+        "timedelta": (timedelta, duration_text, duration),
+        "bytes": ((bytes, bytearray), lambda it: b64encode(it).decode(), b64decode),
+        "path": (Path, str, Path),
+        "ip": ((IPv4Address, IPv6Address), str, ip_address),
+    }
+
+
+def class_family(kind: type) -> str | None:
+    for family, module, name in (
+        ("enum", "enum", "Enum"),
+        ("model", "pydantic.main", "BaseModel"),
+        ("url", "pydantic.networks", "AnyUrl"),
+    ):
+        if issubclass(kind, getattr(sys.modules.get(module), name, ())):
+            return family
+    return "dataclass" if hasattr(kind, "__dataclass_fields__") else None
+
+
+def declared_fields(kind: Any) -> dict[str, Any]:
+    import dataclasses
+
+    if class_family(kind) == "model":
+        return {name: it.annotation for name, it in kind.model_fields.items()}
+    return {it.name: it.type for it in dataclasses.fields(kind)}
+
+
+def fields_checksum(kind: type) -> int:
+    """Tells a changed class. A generic type is left out, because its text depends on Python."""
+    import binascii
+
+    fields = []
+    for name, annotation in sorted(declared_fields(kind).items()):
+        text = "" if get_origin(annotation) else str(getattr(annotation, "__name__", annotation))
+        text = text.rpartition(".")[2]
+        fields.append([name, text if text.isidentifier() else ""])
+    return binascii.crc32(compact_json(fields).encode())
+
+
+def loaded_class(name: str) -> Any:
+    module, _, path = name.partition(":")
+    if "<" not in path and "[" not in path:
+        # `getattr` could make a lazy module import.
+        return functools.reduce(lambda it, at: vars(it)[at], path.split("."), sys.modules[module])
+    # No module lists a local class or a generic model. The newest class comes first here.
+    classes: list[type] = [object]
+    while classes:
+        kind = classes.pop()
+        if kind.__qualname__ == path and kind.__module__ == module:
+            return kind
+        classes += type.__subclasses__(kind)
+    raise KeyError(name)
+
+
+def split_value(value: Any) -> tuple[Any, Any]:
+    """Returns the plain value and its types."""
+    if (family := class_family(type(value))) is not None:
+        plain, *details = split_instance(family, value)
+        return plain, [family, f"{type(value).__module__}:{type(value).__qualname__}", *details]
+    if value is None or isinstance(value, (str, int, float)):
+        return value, 0
+    if isinstance(value, dict):
+        keys, key_types = split_items(map(split_key, value))
+        items, types = split_items(map(split_value, value.values()))
+        if len(set(keys)) < len(keys):
+            raise ValueError("two keys of a dict have the same text")
+        plain = {key: items[at] for at, key in enumerate(keys)}
+        return plain, ["dict", key_types, types] if any(key_types + types) else 0
+    for name, kind in COLLECTION_TYPES.items():
+        if isinstance(value, kind):
+            items, types = split_items(map(split_value, value))
+            return items, [name, types] if kind is not list or any(types) else 0
+    for name, (kind, to_text, _) in text_types().items():
+        if isinstance(value, kind):
+            return to_text(value), [name]
+    raise TypeError(f"a value of the type {type(value).__name__} needs a `serializer`")
+
+
+def split_key(key: object) -> tuple[str, Any]:
+    plain, types = split_value(key)
+    return (plain, types) if isinstance(plain, str) else (compact_json(plain), ["key", types])
+
+
+def split_items(items: Iterable[tuple[Any, Any]]) -> tuple[list[Any], list[Any]]:
+    """Items with the same types share one description."""
+    pairs = list(items)
+    types = [it for _, it in pairs]
+    return [it for it, _ in pairs], types[:1] if all(it == types[0] for it in types) else types
+
+
+def split_instance(family: str, value: Any) -> tuple[Any, ...]:
+    if family in ("enum", "url"):
+        return split_value(value.value if family == "enum" else str(value))
+    kind = type(value)
+    fields = {name: getattr(value, name) for name in declared_fields(kind)}
+    if family == "dataclass":
+        fields.update(getattr(value, "__dict__", {}))  # `__post_init__` may have set more
+        fields.pop("__orig_class__", None)
+        return *split_value(fields), fields_checksum(kind)
+    fields.update(value.model_extra or {})
+    if kind.model_construct(_fields_set=value.model_fields_set, **fields) != value:
+        raise TypeError(f"{kind.__name__} has state outside its fields, and needs a `serializer`")
+    unset = sorted(fields.keys() - value.model_fields_set)
+    return *split_value(fields), fields_checksum(kind), unset
+
+
+def join_value(plain: Any, types: Any) -> Any:
+    """The reverse of `split_value`."""
+    if not types:
+        return plain
+    name, *details = types
+    if name == "key":
+        return join_value(parse_json(plain), *details)
+    if name == "dict":
+        keys, items = join_items(plain, details[0]), join_items(plain.values(), details[1])
+        return {key: items[at] for at, key in enumerate(keys)}
+    if name in COLLECTION_TYPES:
+        return COLLECTION_TYPES[name](join_items(plain, *details))
+    if name in text_types():
+        return text_types()[name][2](plain)
+    return join_instance(plain, *types)
+
+
+def join_items(items: Iterable[Any], types: list[Any]) -> list[Any]:
+    following = itertools.cycle(types)
+    return [join_value(it, next(following)) for it in items]
+
+
+def join_instance(
+    plain: Any, family: str, name: str, types: Any, checksum: int = 0, unset: Iterable[str] = ()
+) -> Any:
+    try:
+        kind = loaded_class(name)
+    except KeyError:
+        raise TypeError(f"the class {name} is gone, or its module is not imported") from None
+    if not family or class_family(kind) != family:
+        raise TypeError(f"the class {name} is no {family}")
+    content = join_value(plain, types)
+    if family in ("enum", "url"):
+        return kind(content)
+    if fields_checksum(kind) != checksum:
+        raise TypeError(f"the fields of the class {name} have changed")
+    if family == "model":
+        return kind.model_construct(_fields_set=content.keys() - unset, **content)
+    value = object.__new__(kind)
+    for field, item in content.items():
+        if field in kind.__dataclass_fields__:
+            object.__setattr__(value, field, item)
+        else:
+            vars(value)[field] = item
+    return value

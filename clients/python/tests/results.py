@@ -1,0 +1,142 @@
+"""The results, payloads and replays of idempotency keys."""
+
+from __future__ import annotations
+
+import asyncio
+import dataclasses
+import enum
+import io
+import json
+import pathlib
+import pickle
+import re
+import signal
+import sys
+import threading
+from datetime import date, datetime, time, timedelta, timezone
+from decimal import Decimal
+from fractions import Fraction
+from types import SimpleNamespace
+from typing import Any
+from unittest import mock
+from uuid import uuid4
+
+from leasehold_client import Cancelled, Client, Invalid, Nested, NoResult
+from leasehold_client.recipes.results import ResultCodec
+
+from tests.site import NATIVE, PATIENCE, SiteTest, gateway_only, in_thread, until
+
+
+class Colour(enum.Enum):
+    RED = (1, 0)
+
+
+@dataclasses.dataclass(frozen=True)
+class Receipt:
+    cents: Decimal
+
+    def __post_init__(self) -> None:
+        object.__setattr__(self, "cents", self.cents * 100)
+
+
+def models() -> list[Any]:
+    import pydantic
+
+    class Order(pydantic.BaseModel, extra="allow"):
+        total: Decimal = pydantic.Field(alias="Total")
+        link: pydantic.HttpUrl
+        more: Any = None
+
+    order = Order(Total="1.10", link="http://a.example", other=uuid4())
+    return [order, order.model_copy(update={"more": order}), pydantic.RootModel[set[int]]({1})]
+
+
+class ResultsTest(SiteTest):
+    def test_a_replay_has_the_types_of_the_first_result(self) -> None:
+        @dataclasses.dataclass
+        class Local:
+            items: Any
+
+        keys = [uuid4(), Decimal("9.90"), date.max, datetime.now(timezone.utc), time(1, 2, 3, 4)]
+        keys += [timedelta.max, -timedelta.resolution, b"\0\xff", Colour.RED, Receipt(Decimal(1))]
+        values = [*keys, {it: [it] for it in [*keys, 1, None, (1, "a")]}, {2**70}, Local(())]
+        values += [[uuid4() for _ in range(200)], *(models() if NATIVE else [])]
+        for at, value in enumerate(values):
+            told = mock.Mock()
+            for count, work in enumerate((lambda _, value=value: value, self.fail)):
+                got = self.first.run_idempotent(f"typed/{at}", work, on_replay=told)
+                self.assertEqual((got, repr(got), told.call_count), (value, repr(value), count))
+
+    def test_stored_texts_suit_other_releases_and_languages(self) -> None:
+        codec = ResultCodec("k", None, None)
+        self.assertEqual(codec.encode({1: ("é", 2.0)}), '{"1":["é",2.0]}')
+        head, plain = codec.encode(Receipt(Decimal(1))).split("\n")
+        self.assertRegex(head, "^leasehold-result/1 python ")
+        self.assertEqual(json.loads(plain), {"cents": "100"})
+        self.assertEqual(codec.replay(f"leasehold-result/1 node any thing\n[{2**70}]"), [2**70])
+        for fields in (["cents", "tax"], [("cents", int)]):
+            with mock.patch(f"{__name__}.Receipt", dataclasses.make_dataclass("Receipt", fields)):
+                self.assertRaisesRegex(NoResult, "changed", codec.replay, f"{head}\n{plain}")
+        names = ("this:s", "builtins:str", "builtins:len")
+        for head in ["2 python 0", "1 python ?", *(f'1 python ["enum","{it}",0]' for it in names)]:
+            self.assertRaises(NoResult, codec.replay, f'leasehold-result/{head}\n"a"')
+        self.assertNotIn("this", sys.modules)
+
+    def test_other_types_need_a_serializer(self) -> None:
+        run, third = self.first.run_idempotent, Fraction(1, 3)
+        fractions = SimpleNamespace(dumps=str, loads=Fraction)
+        for work, value in ((lambda _: third, third), (self.fail, None)):
+            self.assertEqual(run("with", work, serializer=fractions), third)
+            for key, serializer in (("without", None), ("failing", json)):
+                with self.assertRaises(NoResult) as caught:
+                    run(key, work, serializer=serializer)
+                self.assertEqual(caught.exception.value, value)
+        self.assertRaises(NoResult, run, "with", self.fail, serializer=json)
+        with self.assertRaises(NoResult) as caught:
+            run("unpicklable", lambda _: threading.Lock())
+        self.assertIs(type(pickle.loads(pickle.dumps(caught.exception))), NoResult)
+        with self.assertRaises(Invalid) as caught:
+            run("never ran", self.fail, keep=0)
+        self.assertNotIsInstance(caught.exception, NoResult)
+
+    def test_a_payload_with_hidden_content_is_refused(self) -> None:
+        class Combined(dict):  # as `request.values` of Flask
+            def __len__(self) -> int:
+                return 1
+
+        for hidden in (io.BytesIO(b"a"), iter("a"), object(), Combined()):
+            for payload in (hidden, {"a": [hidden]}):
+                with self.assertRaisesRegex(TypeError, "give bytes"):
+                    self.first.run_idempotent("hidden", self.fail, payload=payload)
+
+    def test_a_nested_call_for_the_same_id_fails_at_once(self) -> None:
+        run, run_async = self.first.run_idempotent, self.first.run_idempotent_async
+        twin, inner = Client(self.gateways[0].address), ("nested", self.fail)
+        for work in (
+            lambda _: run(*inner, wait=5),
+            lambda _: twin.run_idempotent(*inner, wait=5),
+            lambda _: asyncio.run(run_async(*inner, wait=5)),
+            lambda _: asyncio.run(asyncio.to_thread(run, *inner, wait=5)),
+        ):
+            self.assertRaises(Nested, run, "nested", work)
+
+    def test_only_work_that_returns_after_term_is_done(self) -> None:
+        readme = (pathlib.Path(__file__).parent.parent / "README.md").read_text()
+        code = re.search(r"^import signal.*?(?=^```)", readme, re.S | re.M)[0]
+        self.addCleanup(signal.signal, signal.SIGTERM, signal.getsignal(signal.SIGTERM))
+        send = mock.Mock(side_effect=lambda _: signal.raise_signal(signal.SIGTERM))
+        names = {"client": self.first, "send": send}
+        self.assertRaises(Cancelled, exec, code, {**names, "pages": [1, 2]})
+        for pages in ([3], [4]):
+            exec(code, {**names, "pages": pages})
+        self.assertEqual(send.mock_calls, [mock.call(1), mock.call(3)])
+
+    @gateway_only
+    def test_a_wait_for_an_id_warns_of_an_outage(self) -> None:
+        self.gateways[0].kill()
+        with self.assertLogs("leasehold") as log:
+            waiting = in_thread(self.first.run_idempotent, "outage", lambda _: 1)
+            until(lambda: log.output)
+        self.assertIn("cannot be reached", log.output[0])
+        self.gateways[0].restart()
+        self.assertEqual(waiting.result(PATIENCE), 1)
