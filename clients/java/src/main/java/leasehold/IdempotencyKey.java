@@ -13,9 +13,11 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
+import leasehold.LeaseholdException.NoResult;
 import leasehold.internal.Constants;
 import leasehold.internal.Fields;
 import leasehold.internal.Json;
+import leasehold.internal.ResultText;
 import leasehold.internal.Threads;
 
 /**
@@ -28,11 +30,40 @@ public final class IdempotencyKey {
     private final Connection connection;
     private final String key;
     private final Fields request;
+    private final Runnable onReplay;
 
-    IdempotencyKey(Connection connection, String key, Fields request) {
+    /** Converts a result to the stored text and back. Write JSON if other languages read the result. */
+    public interface Serializer<T> {
+        /** The default, which stores a text or null as JSON. It reads any other stored value as its text. */
+        Serializer<String> STRING = new Serializer<>() {
+            @Override
+            public String write(String value) {
+                return Json.write(new StringBuilder(), value).toString();
+            }
+
+            @Override
+            public String read(String text) {
+                boolean isString = text.equals("null") || text.stripLeading().startsWith("\"");
+                try {
+                    return isString ? (String) Json.parse(text) : text;
+                } catch (IllegalArgumentException e) {
+                    return text;
+                }
+            }
+        };
+
+        /** After an exception the work still counts as done, and its callers get {@link NoResult}. */
+        String write(T value) throws Exception;
+
+        /** After an exception the caller gets {@link NoResult}. */
+        T read(String text) throws Exception;
+    }
+
+    IdempotencyKey(Connection connection, String key, Fields request, Runnable onReplay) {
         this.connection = connection;
         this.key = key;
         this.request = request;
+        this.onReplay = onReplay;
     }
 
     // BEGIN options
@@ -59,6 +90,11 @@ public final class IdempotencyKey {
         return payload(payload.getBytes(UTF_8));
     }
 
+    /** Calls the listener if the work was done before, and before the call returns the stored result. */
+    public IdempotencyKey onReplay(Runnable listener) {
+        return new IdempotencyKey(connection, key, request, Objects.requireNonNull(listener, "listener"));
+    }
+
     /** Does the work unless it is done, and waits for as long as another caller does it. */
     public <E extends Exception> String run(Leasehold.Block<String, E> work) throws E, InterruptedException {
         return run(LockOptions.defaults(), work);
@@ -66,15 +102,22 @@ public final class IdempotencyKey {
 
     /**
      * Does the work unless it is done, and returns its result or the stored one. An exception of the work frees the id.
-     * Work that returns is recorded, also in a thread that is interrupted.
+     * Work that returns is recorded, also in a thread that is interrupted. Work that stops early must throw.
      *
      * @param options may have {@code waitAtMost}, {@code ttl}, {@code maxHold} and {@code owner}
      * @throws NotAcquiredException.InProgress if another caller still works at the end of the wait
      * @throws LostException if the work may not be recorded, so that another caller may repeat it
-     * @throws LeaseholdException with the problem {@code no-result} if the work is done, but its result is not stored
+     * @throws NoResult if the work is done, but its result is not available
      */
     public <E extends Exception> String run(LockOptions options, Leasehold.Block<String, E> work)
             throws E, InterruptedException {
+        return run(options, Serializer.STRING, work);
+    }
+
+    /** The same as {@link #run(LockOptions, Leasehold.Block)}, for a result of any type. */
+    public <T, E extends Exception> T run(LockOptions options, Serializer<T> serializer, Leasehold.Block<T, E> work)
+            throws E, InterruptedException {
+        Objects.requireNonNull(serializer, "serializer");
         Objects.requireNonNull(work, "work");
         Threads.checkInterrupt();
         connection.scopes().refuseNested(List.of(key), true);
@@ -82,10 +125,16 @@ public final class IdempotencyKey {
         List<Hold> holds = connection.claim(request.with(options.fields()), List.of(key),
                 options.waitOr(Fields.FOREVER), Hold::new, Call::get, done::set);
         if (holds.isEmpty()) {
-            return storedResult(done.get());
+            return replay(done.get().get("result"), serializer);
         }
         try (Hold hold = holds.get(0)) {
-            return finish(hold, connection.scopes().inside(hold, options, work));
+            T result;
+            try {
+                result = connection.scopes().inside(hold, options, work);
+            } catch (NoResult e) {
+                throw notDone(e);
+            }
+            return finish(hold, result, serializer);
         }
     }
 
@@ -100,55 +149,77 @@ public final class IdempotencyKey {
      */
     public CompletableFuture<String> runAsync(LockOptions options,
             Function<? super Hold, ? extends CompletionStage<String>> work) {
+        return runAsync(options, Serializer.STRING, work);
+    }
+
+    /** The same as {@link #runAsync(LockOptions, Function)}, for a result of any type. */
+    public <T> CompletableFuture<T> runAsync(LockOptions options, Serializer<T> serializer,
+            Function<? super Hold, ? extends CompletionStage<T>> work) {
+        Objects.requireNonNull(serializer, "serializer");
         Objects.requireNonNull(work, "work");
+        try {
+            connection.scopes().refuseNested(List.of(key), true);
+        } catch (NotAcquiredException e) {
+            return CompletableFuture.failedFuture(e);
+        }
         AtomicReference<Map<String, Object>> done = new AtomicReference<>();
         return connection.lockAsync(request, List.of(key), options, done::set, all -> all).thenCompose(holds -> {
             if (holds.isEmpty()) {
-                return CompletableFuture.completedFuture(storedResult(done.get()));
+                return CompletableFuture.completedFuture(replay(done.get().get("result"), serializer));
             }
-            return holds.get(0).closeAfter(hold -> work.apply(hold)
-                    .thenApplyAsync(result -> finish(hold, result), connection.threads()::execute));
+            return holds.get(0).closeAfter(hold -> CompletableFuture.completedFuture(hold)
+                    .<T>thenCompose(own -> connection.scopes().inside(own, options, work::apply))
+                    .exceptionallyCompose(failure -> CompletableFuture.failedFuture(
+                            failure.getCause() instanceof NoResult inner ? notDone(inner) : failure))
+                    .thenApplyAsync(result -> finish(hold, result, serializer), connection.threads()::execute));
         });
     }
 
-    private String finish(Hold hold, String result) {
+    private <T> T finish(Hold hold, T result, Serializer<T> serializer) {
         hold.refuseEarlyReturn();
-        String json = Json.write(new StringBuilder(), result).toString();
-        boolean fits = json.getBytes(UTF_8).length <= Constants.MAX_RESULT_BYTES;
+        ResultText stored = ResultText.of(() -> serializer.write(result));
+        Fields finish = Fields.op("finish");
         try {
-            hold.end(fits ? Fields.op("finish").with("result", json) : Fields.op("finish"), "the work for");
-        } catch (LeaseholdException e) {
-            throw e.problem().equals("invalid") ? new LeaseholdException("no-result", e.getMessage()) : e;
+            hold.end(stored.text() == null ? finish : finish.with("result", stored.text()), "the work for");
+        } catch (NoResult e) {
+            throw new NoResult(e.getMessage(), result);
         }
-        if (!fits) {
-            throw withoutResult();
+        if (stored.text() == null) {
+            throw withoutResult(result).causedBy(stored.failure());
         }
         return result;
     }
 
-    /** Other languages store any JSON, and the program stores any text. */
-    private String storedResult(Map<String, Object> answer) {
-        if (!(answer.get("result") instanceof String text)) {
-            throw withoutResult();
+    private <T> T replay(Object stored, Serializer<T> serializer) {
+        onReplay.run();
+        if (!(stored instanceof String text)) {
+            throw withoutResult(null);
         }
         try {
-            return text.equals("null") || text.stripLeading().startsWith("\"") ? (String) Json.parse(text) : text;
-        } catch (IllegalArgumentException e) {
-            return text;
+            return serializer.read(ResultText.withoutTypes(text));
+        } catch (Exception | LinkageError | StackOverflowError e) {
+            throw new NoResult("the work for \"" + key + "\" is done and recorded, but this caller cannot read its"
+                    + " result, whose type or format has changed; do not repeat the work", null).causedBy(e);
         }
     }
 
-    private LeaseholdException withoutResult() {
-        return new LeaseholdException("no-result", "the work for \"" + key + "\" is done and recorded, but its result"
-                + " is not stored, because a result has at most " + Constants.MAX_RESULT_BYTES + " bytes as JSON;"
-                + " return a smaller result, such as the id of what was made");
+    private NoResult withoutResult(Object value) {
+        return new NoResult("the work for \"" + key + "\" is done and recorded, but its result is not stored, because"
+                + " it could not be encoded in at most " + Constants.MAX_RESULT_BYTES + " bytes; return a smaller"
+                + " result, such as the id of what was made", value);
+    }
+
+    /** The caller would take the exception of an inner id for that of this id, and acknowledge its message. */
+    private LeaseholdException notDone(NoResult inner) {
+        return new LeaseholdException("invalid", "the work for \"" + key + "\" is not done, because another id inside"
+                + " it has no result; catch NoResult in the work").causedBy(inner);
     }
 
     private IdempotencyKey with(String name, Object value) {
-        return new IdempotencyKey(connection, key, request.with(name, value));
+        return new IdempotencyKey(connection, key, request.with(name, value), onReplay);
     }
 
     private IdempotencyKey withTime(String name, Duration time) {
-        return new IdempotencyKey(connection, key, request.withTime(name, time));
+        return new IdempotencyKey(connection, key, request.withTime(name, time), onReplay);
     }
 }

@@ -219,7 +219,7 @@ public final class Leasehold implements AutoCloseable {
 
     /** Returns the id of work that is done once. This sends no request. */
     public IdempotencyKey idempotencyKey(String key) {
-        return new IdempotencyKey(connection, key, Fields.op("idempotent", key));
+        return new IdempotencyKey(connection, key, Fields.op("idempotent", key), () -> { });
     }
 
     /** Returns the re-entrant, exclusive lock of a key. This sends no request. */

@@ -26,6 +26,23 @@ public class LeaseholdException extends RuntimeException {
         }
     }
 
+    /** The work for an idempotency key is done, but its result is not available. Acknowledge the message. */
+    public static final class NoResult extends LeaseholdException {
+        private static final long serialVersionUID = 1L;
+
+        private final transient Object value;
+
+        NoResult(String message, Object value) {
+            super("no-result", message);
+            this.value = value;
+        }
+
+        /** The result of the work, if this call has done it. Otherwise null. */
+        public Object value() {
+            return value;
+        }
+    }
+
     LeaseholdException(String problem, String message) {
         super(message);
         this.problem = problem;
@@ -40,8 +57,14 @@ public class LeaseholdException extends RuntimeException {
             case "store-away", "child-away" -> new UnavailableException(name, problem.detail());
             case "superseded" -> new Superseded(name, problem.detail());
             case "payload-mismatch" -> new PayloadMismatch(name, problem.detail());
+            case "no-result" -> new NoResult(problem.detail(), null);
             default -> new LeaseholdException(name, problem.detail());
         };
+    }
+
+    final LeaseholdException causedBy(Throwable cause) {
+        initCause(cause);
+        return this;
     }
 
     /** The name of the failure, such as {@code invalid}, {@code unsupported}, {@code job-failed} or {@code program}. */

@@ -12,12 +12,15 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assertions.fail;
 
 import java.io.IOException;
+import java.math.BigDecimal;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.atomic.AtomicInteger;
+import leasehold.LeaseholdException.NoResult;
 import leasehold.answers.History;
 import leasehold.answers.Job;
 import leasehold.answers.PartyDetails;
@@ -62,6 +65,71 @@ class RecipesTest {
     }
 
     @Test
+    void theTypesOfAnotherLanguageAreDropped() throws Exception {
+        FakeChild child = new FakeChild(site);
+        Background<String> call = site.later(() -> child.client().idempotencyKey("k").run(NEVER));
+        child.answer(child.expect("idempotent"), "{\"result\":\"leasehold-result/1 node big\\n9007199254740993\"}");
+        assertEquals("9007199254740993", call.end());
+        call = site.later(() -> child.client().idempotencyKey("k").run(NEVER));
+        child.answer(child.expect("idempotent"), "{\"result\":\"leasehold-result/2 node big\\n1\"}");
+        assertEquals("no-result", assertThrows(LeaseholdException.class, call::end).problem());
+    }
+
+    @Test
+    void aSerializerThatFailsLeavesTheWorkDone() throws Exception {
+        var decimals = new IdempotencyKey.Serializer<BigDecimal>() {
+            @Override
+            public String write(BigDecimal value) {
+                return value.setScale(2).toString();
+            }
+
+            @Override
+            public BigDecimal read(String text) {
+                return new BigDecimal(text);
+            }
+        };
+        Leasehold client = site.client();
+        AtomicInteger replays = new AtomicInteger();
+        IdempotencyKey id = client.idempotencyKey("k").onReplay(replays::incrementAndGet).payload("p");
+        BigDecimal price = new BigDecimal("1.10");
+        assertEquals(price, id.run(Site.LONG, decimals, hold -> price));
+        assertEquals(0, replays.get());
+        assertEquals(price, Site.await(id.runAsync(Site.LONG, decimals, hold -> fail("the work ran again"))));
+        assertEquals(1, replays.get());
+
+        BigDecimal odd = new BigDecimal("1.001");
+        assertSame(odd, assertThrows(NoResult.class,
+                () -> client.idempotencyKey("odd").run(Site.LONG, decimals, hold -> odd)).value());
+        assertNull(assertThrows(NoResult.class, () -> client.idempotencyKey("odd").run(NEVER)).value());
+        client.idempotencyKey("text").run(hold -> "text");
+        assertThrows(NoResult.class, () -> client.idempotencyKey("text").run(Site.LONG, decimals, hold -> price));
+    }
+
+    @Test
+    void anInnerIdWithoutResultIsNotTakenForTheOuter() throws Exception {
+        Leasehold client = site.client();
+        IdempotencyKey inner = client.idempotencyKey("inner");
+        IdempotencyKey outer = client.idempotencyKey("outer");
+        assertEquals("invalid", assertThrows(LeaseholdException.class,
+                () -> outer.run(hold -> inner.run(own -> "x".repeat(9000)))).problem());
+        assertEquals("invalid", problemOf(outer.runAsync(hold -> inner.runAsync(own -> completedFuture("")))));
+        assertEquals("free", outer.run(hold -> "free"));
+    }
+
+    @Test
+    void aNestedAsynchronousCallFailsAtOnce() throws Exception {
+        IdempotencyKey id = site.client().idempotencyKey("k");
+        LockOptions brief = Site.LONG.waitAtMost(Duration.ofSeconds(1));
+        assertEquals("nested", problemOf(id.runAsync(hold -> id.runAsync(brief, own -> completedFuture("")))));
+        assertEquals("nested", id.run(hold -> problemOf(id.runAsync(brief, own -> completedFuture("")))));
+    }
+
+    private static String problemOf(CompletableFuture<?> call) {
+        Throwable failure = assertThrows(ExecutionException.class, () -> Site.await(call)).getCause();
+        return assertInstanceOf(LeaseholdException.class, failure).problem();
+    }
+
+    @Test
     void workUnderALostHoldIsNoSuccess() throws Exception {
         Leasehold client = site.client();
         IdempotencyKey id = client.idempotencyKey("k");
@@ -73,6 +141,9 @@ class RecipesTest {
     @Test
     void anInterruptAfterTheWorkLosesNoRecord() throws Exception {
         IdempotencyKey id = site.client().idempotencyKey("k");
+        assertThrows(InterruptedException.class, () -> id.run(hold -> {
+            throw new InterruptedException("work that stops early");
+        }));
         assertEquals("done", id.run(hold -> {
             Thread.currentThread().interrupt();
             return "done";

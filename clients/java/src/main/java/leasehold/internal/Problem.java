@@ -9,7 +9,7 @@ public record Problem(String name, String detail) {
     public static final Problem CANCELLED = new Problem("cancelled", "the request was cancelled");
 
     public static Problem of(Map<String, Object> answer) {
-        String type = String.valueOf(answer.get("type"));
+        String type = "no-result".equals(answer.get("reason")) ? "no-result" : String.valueOf(answer.get("type"));
         String detail = String.valueOf(answer.get("detail"));
         if (answer.get("holder") != null) {
             Map<String, Object> holder = Json.object(answer.get("holder"));

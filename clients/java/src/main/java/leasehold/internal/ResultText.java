@@ -1,0 +1,40 @@
+package leasehold.internal;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.util.concurrent.Callable;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/** The result of an idempotency key as it is stored. If it cannot be stored, it has a failure and no text. */
+public record ResultText(String text, Throwable failure) {
+    /** Other languages name the types of a result in this line. Java takes the type from its caller. */
+    private static final Pattern TYPES = Pattern.compile("leasehold-result/(\\d+)(?: [^\\n]*)?\\n");
+
+    /** The work is done, so no failure of its serializer may prevent the record. */
+    public static ResultText of(Callable<String> serializer) {
+        try {
+            String text = serializer.call();
+            if (text.getBytes(UTF_8).length > Constants.MAX_RESULT_BYTES) {
+                throw new IllegalArgumentException("a result has at most " + Constants.MAX_RESULT_BYTES + " bytes");
+            }
+            if (text.contains("\0") || !UTF_8.newEncoder().canEncode(text) || TYPES.matcher(text).lookingAt()) {
+                throw new IllegalArgumentException("its text has a NUL, half of a surrogate pair or a line of types");
+            }
+            return new ResultText(text, null);
+        } catch (Exception | LinkageError | StackOverflowError e) {
+            return new ResultText(null, e);
+        }
+    }
+
+    public static String withoutTypes(String stored) {
+        Matcher line = TYPES.matcher(stored);
+        if (!line.lookingAt()) {
+            return stored;
+        }
+        if (!line.group(1).equals("1")) {
+            throw new IllegalArgumentException("the format " + line.group(1) + " needs a newer client");
+        }
+        return stored.substring(line.end());
+    }
+}
