@@ -1,11 +1,13 @@
 #!/usr/bin/env bash
 # Packs the client and its native engine, installs them outside the checkout, and tests them there.
-# It uses the files of `cargo build --workspace --all-features`, and needs redis-server and Node 20.
+# It uses the files of `cargo build --workspace --all-features`, and needs redis-server, Node 20
+# and the servers of clients/databases.sh.
 # OLDEST_NODE may name the program of Node 18: `import` and `require` are then tried with it, too.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 source tools/install.sh
 
+databases=$PWD/clients/databases.sh
 built=$(realpath "${CARGO_TARGET_DIR:-target}/debug")
 export LEASEHOLD=${LEASEHOLD:-$built/leasehold}
 library=$built/libleasehold_node.so
@@ -48,3 +50,4 @@ server=$!
 until redis-cli -p "$port" ping &>/dev/null; do kill -0 "$server" && sleep 0.1; done
 
 XDG_CONFIG_HOME=$work WAY=native STORE="redis://127.0.0.1:$port/NUMBER" node leasehold-client.test.mjs
+"$databases" node --test-reporter=tap tests/databases/transactions.mjs

@@ -6,6 +6,8 @@ export class LeaseholdError extends Error {
   readonly status: number | null;
   /** The problem, as the gateway describes it. */
   readonly answer: { type?: string; title?: string; detail?: string; [field: string]: unknown };
+  /** For an error of a transaction: the name of its problem, such as "open" or "missing-table". */
+  readonly problem?: string;
 }
 
 /** The lock was not free, or was not granted in time. Nothing is held. */
@@ -34,6 +36,15 @@ export class Lost extends LeaseholdError {}
 
 /** A later holder has written already, so the write was refused. */
 export class Stale extends Lost {}
+
+/** The database has refused the transaction because of another one. Nothing is written: try again. */
+export class Conflict extends LeaseholdError {}
+
+/** The commit got no answer, so the work may have taken effect. Only an id makes a repetition safe. */
+export class CommitUnknown extends LeaseholdError {}
+
+/** The connection, its tables or the work do not fit a transaction. The message names the cure. */
+export class TransactionError extends LeaseholdError {}
 
 // The `name` of the next six errors is "LeaseholdError". Use `instanceof`.
 
@@ -74,7 +85,7 @@ export function now(): number;
  * The hold of the innermost block or decorated function around this code. Outside of all blocks it
  * is undefined, so `current().fence` throws there and gives no write an undefined fence.
  */
-export function current(): Held | HeldAll;
+export function current<Hold extends Held | HeldAll = Held | HeldAll>(): Hold;
 
 /**
  * Replaces a file as a whole. Throws Stale if the file has seen a greater fence. Needs the native
@@ -113,6 +124,37 @@ export function fenceSql(
   dialect: "postgres" | "mysql" | "sqlite",
   options?: { schema?: string; table?: string; key?: string; column?: string },
 ): string;
+
+/** The statements that create the tables of transactions, for a migration. */
+export function transactionTables(dialect: SqlAdapter["dialect"]): string[];
+
+/** Creates the tables of transactions, unless they exist. On MySQL, this commits an open transaction. */
+export function createTransactionTables(connection: Database): Promise<void>;
+
+/** One connection of a library other than `pg` and `mysql2`. */
+export interface SqlAdapter<Connection extends object = object> {
+  dialect: "postgres" | "mysql" | "sqlite";
+  /** The library's object for the connection. The work gets it, and only one call may use it at a time. */
+  connection: Connection;
+  /**
+   * Runs a statement on this connection, and returns its first row or all rows. It throws the error of
+   * the driver. The parameters are `$1`, `$2` and so on for PostgreSQL, and otherwise `?`.
+   */
+  run(sql: string, parameters: string[]): unknown;
+}
+
+/** A pool or a connection of `pg` or `mysql2`, or an adapter. */
+export type Database = { query(...values: any[]): unknown } | SqlAdapter;
+
+/** The connection that the work gets. With `mysql2`, it always has the promise API. */
+export type ConnectionOf<D> =
+  D extends SqlAdapter<infer C> ? C
+  : D extends { promise(): infer P } ? ConnectionOf<P>
+  : D extends { getConnection(): Promise<infer C> } ? C
+  : D extends { totalCount: number; connect(): Promise<infer C>; connect(callback: never): void } ? C
+  : D;
+
+export type TransactionOptions = HoldOptions & Pick<LockOptions, "note">;
 
 export interface HoldOptions {
   /** How long the lock lasts after its last renewal, or a crash blocks others. Default: 30000. */
@@ -244,6 +286,12 @@ export class HeldAll implements AsyncDisposable {
   [Symbol.asyncDispose](): Promise<void>;
 }
 
+/** The locks of a transaction. An idempotency key comes first. */
+export class Transaction<Connection = any> extends HeldAll {
+  /** Only the statements on this connection belong to the transaction. */
+  readonly connection: Connection;
+}
+
 /** The leadership of an election. `fence` is the term: a follower refuses a smaller one. */
 export class Leader extends Held {
   /** Changes the note. Followers see it at once. */
@@ -372,6 +420,23 @@ export class Client {
     options?: Pick<HoldOptions, "ttl" | "owner" | "signal">,
   ): Promise<void>;
   /**
+   * Locks the keys, begins a transaction, checks the fencing tokens, runs `work`, commits and releases.
+   * An error of `work` rolls back. After Stale and Conflict, nothing is written. Throws
+   * TransactionError if the connection is in a transaction, and CommitUnknown for a lost answer.
+   */
+  transaction<T, D extends Database>(
+    keys: string | readonly string[],
+    connection: D,
+    work: (transaction: Transaction<ConnectionOf<D>>) => Promise<T> | T,
+    options?: TransactionOptions,
+  ): Promise<T>;
+  /** With a `connection`, the id and its result are a row in a `transaction` of the work, which locks `keys`. */
+  withIdempotencyKey<T, D extends Database>(
+    key: string,
+    work: (transaction: Transaction<ConnectionOf<D>>) => Promise<T> | T,
+    options: IdempotencyOptions & { connection: D; keys?: string | readonly string[] },
+  ): Promise<T>;
+  /**
    * Runs `work` unless it is done for this id, and returns its result. A later caller gets what JSON
    * keeps of the result, and null for undefined. A BigInt, a Map, a Set and a Uint8Array keep their
    * types. An error of `work` frees the id.
@@ -384,10 +449,17 @@ export class Client {
     work: (held: Held) => Promise<T> | T,
     options?: IdempotencyOptions,
   ): Promise<T>;
-  /** Each call of the function is a `withIdempotencyKey`. `payload` gets the arguments of the call. */
+  /**
+   * Each call of the function is a `withIdempotencyKey`. The functions in `payload`, `keys` and
+   * `connection` get its arguments. `current<Transaction>()` has the connection of a transaction.
+   */
   idempotent(
     key: KeyOf,
-    options?: Omit<IdempotencyOptions, "payload"> & { payload?: (...values: any[]) => unknown },
+    options?: Omit<IdempotencyOptions, "payload"> & {
+      payload?: (...values: any[]) => unknown;
+      connection?: Database | ((...values: any[]) => Database);
+      keys?: string | readonly string[] | ((...values: any[]) => string | readonly string[]);
+    },
   ): Decorator;
   /** Keeps new holders from a key until `unfreeze`, or `for` a time. Returns those that go on. */
   freeze(key: string, options: FreezeOptions & { reason: string }): Promise<Party[]>;

@@ -6,7 +6,7 @@ const {
   JobFailed, JobMissed, Nested, NoResult, NotAcquired, Unavailable, Unsupported, anyOf, closedDuringWait, skipOf,
 } = require("./errors.cjs");
 const { Gateways } = require("./http/gateways.cjs");
-const { Held, HeldAll, Leader, Partition, Processing, Turn } = require("./held.cjs");
+const { Held, HeldAll, Leader, Partition, Processing, Transaction, Turn } = require("./held.cjs");
 const { HttpWay } = require("./http.cjs");
 const { OPTIONS, checkKey, checkKeys, checkOptions, share, whole } = require("./input.cjs");
 const { NativeWay, defaultStore } = require("./native.cjs");
@@ -15,11 +15,12 @@ const { fingerprintOf } = require("./payloads.cjs");
 const { encode, replay, withValue, withoutResult } = require("./results.cjs");
 const { DECISION, LINE } = require("./schema.cjs");
 const { now, sleep } = require("./time.cjs");
+const { TransactionCall } = require("./transactions/steps.cjs");
 const { NotRun, decorator, finished } = require("./work.cjs");
 
 /** @typedef {import("./way.js").LockOptions} LockOptions */
 /** @typedef {import("./way.js").JobOptions} JobOptions */
-/** @typedef {import("./way.js").IdempotencyOptions} IdempotencyOptions */
+/** @typedef {import("./way.js").Transacting} IdempotencyOptions */
 /** @typedef {import("./way.js").Beginning} Beginning */
 /** @typedef {import("./way.js").Holding} Holding */
 /** @typedef {(held: any) => unknown} Work */
@@ -205,11 +206,49 @@ class Client {
     }, options.signal).run();
   }
 
+  /**
+   * @param {string | string[]} keys @param {unknown} connection @param {Work} work
+   * @param {LockOptions} options
+   */
+  async transaction(keys, connection, work, options = {}) {
+    checkOptions(options, OPTIONS.transaction);
+    checkWork(work);
+    return this.#transact(undefined, work, { ...options, keys, connection });
+  }
+
+  /** @param {string | undefined} id @param {Work} work @param {IdempotencyOptions} options */
+  #transact(id, work, options) {
+    const closings = this.#closings;
+    return new TransactionCall(id, options).run({
+      refuseNested: async (key) => {
+        if (key === id && holdsKey(this.#way.name, key)) await this.#refuseNestedId(key, options);
+        else if (this.#isNested(key, options)) await this.#refuseNested(key, options);
+      },
+      acquire: async (keys, own) => {
+        if (closings !== this.#closings) throw closedDuringWait();
+        const claiming = this.#claiming(own);
+        return keys.length > 1 ? this.#way.acquireAll(keys, claiming) : [await this.#way.acquire(keys[0], claiming)];
+      },
+      hold: async (leases, block) => {
+        const held = await this.#deliver(new Transaction(leases, this.#open), closings);
+        try {
+          return await this.#inside(held, block, options);
+        } finally {
+          await held.release().catch(() => {}); // The database has decided about the work.
+          held._isInBlock = false;
+        }
+      },
+    }, work);
+  }
+
   /** @param {string} key @param {Work} work @param {IdempotencyOptions} options */
   async withIdempotencyKey(key, work, options = {}) {
     checkOptions(options, OPTIONS.idempotency);
     checkKey(key);
     checkWork(work);
+    // A connection that is undefined by mistake must not lead to work without a transaction.
+    if ("connection" in options) return this.#transact(key, work, options);
+    if ("keys" in options) throw new TypeError("`keys` are checked by a transaction: give its `connection`");
     const { payload, serializer, onReplay, ...others } = options;
     const once = { ...others, fingerprint: fingerprintOf(payload) };
     if (holdsKey(this.#way.name, key)) await this.#refuseNestedId(key, once);
@@ -238,8 +277,11 @@ class Client {
     if (typeof payload !== "function") {
       throw new TypeError("`payload` is a function that gets the arguments of a call");
     }
-    return decorator(key, (name, work, call) =>
-      this.withIdempotencyKey(name, work, { ...options, payload: call(payload) }));
+    const computed = Object.entries({ payload, keys: options.keys, connection: options.connection });
+    return decorator(key, (name, work, call) => {
+      const own = computed.flatMap(([option, it]) => (typeof it === "function" ? [[option, call(it)]] : []));
+      return this.withIdempotencyKey(name, work, { ...options, ...Object.fromEntries(own) });
+    });
   }
 
   /** @param {string} key @param {import("./way.js").FreezeOptions} options */

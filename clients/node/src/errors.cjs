@@ -33,6 +33,9 @@ class Lost extends LeaseholdError {}
 class Stale extends Lost {}
 class JobFailed extends LeaseholdError {}
 class JobMissed extends LeaseholdError {}
+class Conflict extends LeaseholdError {}
+class CommitUnknown extends LeaseholdError {}
+class TransactionError extends LeaseholdError {}
 
 // Released programs know these failures by the name "LeaseholdError".
 class Invalid extends LeaseholdError { static told = "LeaseholdError"; }
@@ -45,6 +48,7 @@ class NoResult extends Invalid {}
 const CLASSES = {
   Deadlock, Denied, Disagrees, InProgress, Invalid, JobFailed, JobMissed, LeaseholdError, Lost,
   Nested, NoResult, NotAcquired, PayloadMismatch, Stale, Superseded, Unavailable, Unsupported,
+  CommitUnknown, Conflict, TransactionError,
 };
 // A bundler renames classes, and programs compare the `name` of an error.
 for (const [value, Kind] of Object.entries(CLASSES)) Object.defineProperty(Kind, "name", { value });
@@ -133,5 +137,6 @@ function skipOf(key, answer) {
 module.exports = {
   Deadlock, Denied, Disagrees, InProgress, Invalid, JobFailed, JobMissed, LeaseholdError, Lost,
   Nested, NoResult, NotAcquired, PayloadMismatch, Stale, Superseded, Unavailable, Unsupported,
+  CommitUnknown, Conflict, TransactionError,
   AWAY, anyOf, closedDuringWait, errorOf, isCount, lost, notAcquired, ours, problemOf, skipOf,
 };

@@ -186,6 +186,11 @@ class HeldAll extends Holding {
   }
 }
 
+class Transaction extends HeldAll {
+  /** @type {unknown} */
+  connection;
+}
+
 class Leader extends Held {
   /** @param {string} note */
   async proclaim(note) {
@@ -297,4 +302,4 @@ class Turn extends Held {
   }
 }
 
-module.exports = { Held, HeldAll, Holding, Leader, Partition, Processing, Turn };
+module.exports = { Held, HeldAll, Holding, Leader, Partition, Processing, Transaction, Turn };

@@ -6,16 +6,20 @@ const { Client } = require("./client.cjs");
 const {
   Deadlock, Denied, Disagrees, InProgress, Invalid, JobFailed, JobMissed, LeaseholdError, Lost,
   Nested, NoResult, NotAcquired, PayloadMismatch, Stale, Superseded, Unavailable, Unsupported,
+  CommitUnknown, Conflict, TransactionError,
 } = require("./errors.cjs");
-const { Held, HeldAll, Leader, Partition, Turn } = require("./held.cjs");
+const { Held, HeldAll, Leader, Partition, Transaction, Turn } = require("./held.cjs");
 const { checkFenced, fenceSql, writeFenced } = require("./native.cjs");
 const { redisFenceKey, staleFromRedis } = require("./redis.cjs");
 const { REDIS_FENCE_SCRIPT } = require("./schema.cjs");
 const { now } = require("./time.cjs");
+const { createTransactionTables, transactionTables } = require("./transactions/drivers.cjs");
 
 module.exports = {
-  Client, Held, HeldAll, Leader, Partition, Turn, current, now,
+  Client, Held, HeldAll, Leader, Partition, Transaction, Turn, current, now,
+  createTransactionTables, transactionTables,
   REDIS_FENCE_SCRIPT, checkFenced, fenceSql, redisFenceKey, staleFromRedis, writeFenced,
   Deadlock, Denied, Disagrees, InProgress, Invalid, JobFailed, JobMissed, LeaseholdError, Lost,
   Nested, NoResult, NotAcquired, PayloadMismatch, Stale, Superseded, Unavailable, Unsupported,
+  CommitUnknown, Conflict, TransactionError,
 };

@@ -33,6 +33,12 @@ export interface Once extends Omit<IdempotencyOptions, "payload"> {
   fingerprint?: string;
 }
 
+/** The options of a transaction, with or without an id. */
+export interface Transacting extends IdempotencyOptions {
+  connection?: unknown;
+  keys?: string | readonly string[];
+}
+
 /** The JSON of a gateway, or of the native engine. */
 export type Answer = Record<string, any>;
 

@@ -37,6 +37,12 @@ await client.withLock("deploy", () => {}, { sequence: 12 });
 await client.acquireAny(KEYS, { sequence: 12 });
 // @ts-expect-error: a freeze needs a `reason`
 await client.freeze("deploy", { for: 1_000 });
+declare const db: { query(sql: string): Promise<number> };
+export const rows: number = await client.transaction(KEYS, db, ({ connection }) => connection.query(""));
+await client.withIdempotencyKey("id", ({ connection, fences }) => connection.query(`${fences.a}`), { connection: db, keys: KEYS });
+await client.withIdempotencyKey("id", (held) => held.detach, { keep: 1_000, serializer: JSON });
+// @ts-expect-error: the locks of a transaction are exclusive
+await client.transaction("k", db, () => {}, { shared: true });
 // Programs of earlier releases make such values, and rely on these types.
 export const party: Party | null = (await client.leader("k")) ?? { fence: null, owner: "", note: "" };
 export const due: number | undefined = (await client.jobs())[0].due_unix_ms;

@@ -1,0 +1,281 @@
+// Transactions with each driver, on the servers of clients/databases.sh.
+
+import assert from "node:assert/strict";
+import { randomBytes } from "node:crypto";
+import { once } from "node:events";
+import fs from "node:fs";
+import { Readable } from "node:stream";
+import { after, test } from "node:test";
+import { setTimeout as sleep } from "node:timers/promises";
+
+import mysql from "mysql2";
+import pg from "pg";
+
+import {
+  Client, CommitUnknown, Conflict, InProgress, Invalid, Nested, NoResult, NotAcquired, PayloadMismatch, Stale,
+  TransactionError, createTransactionTables, current,
+} from "../../leasehold-client.mjs";
+import { Relay } from "../relay.mjs";
+
+const { STORE = "memory:", TEST_MARIADB_PORT, TEST_MYSQL_PORT, TEST_POSTGRES_PORT } = process.env;
+const client = new Client(STORE, { responseTimeout: 10_000 });
+const never = () => assert.fail("the work runs");
+
+const POSTGRES = `postgres://postgres@127.0.0.1:${TEST_POSTGRES_PORT}/`;
+const [MYSQL, MARIADB] = [TEST_MYSQL_PORT, TEST_MARIADB_PORT].map((port) => `mysql://root@127.0.0.1:${port}/`);
+const pgClient = (url) => new pg.Client(url).connect();
+const mysqlPool = (uri) => mysql.createPool({ uri, connectionLimit: 1 });
+const mysqlConnection = (uri) => mysql.createConnection(uri).promise();
+
+async function adapter(url) {
+  const connection = (await pgClient(url)).on("error", () => {});
+  return { dialect: "postgres", connection, run: async (...all) => (await connection.query(...all)).rows };
+}
+
+const DRIVERS = [
+  ["pg pool", POSTGRES, (url) => new pg.Pool({ connectionString: url, max: 1 })],
+  ["pg single", POSTGRES, pgClient],
+  ["adapter single", POSTGRES, adapter],
+  ["mysql pool", MYSQL, (url) => mysqlPool(url).promise()],
+  ["mysql single", MYSQL, mysql.createConnection],
+  ["mariadb pool", MARIADB, mysqlPool],
+  ["mariadb single", MARIADB, mysqlConnection],
+];
+
+const plain = (db) => (db.run ? db.connection : (db.promise?.() ?? db));
+const rows = (db, sql) => plain(db).query(sql).then((answer) => answer.rows ?? answer[0]);
+const balance = async (db) => (await rows(db, "SELECT balance FROM accounts"))[0].balance;
+
+async function deposit({ connection }) {
+  const next = (await balance(connection)) + 1;
+  await connection.query(`UPDATE accounts SET balance = ${next}`);
+  return next;
+}
+
+const depositAnd = (more) => (held) => deposit(held).then(() => more(held));
+
+const fails = (call, Kind, problem) => assert.rejects(call, (error) => {
+  if (error.constructor !== Kind || error.problem !== problem) throw error;
+  return true;
+});
+
+/** The third answer of a call comes under its lock. The third after the work of an id is that of the commit. */
+function atThirdAnswer(relay, act) {
+  let answers = 0;
+  relay.onAnswer = () => (answers += 1) === 3 && act();
+}
+
+const database = `node_${randomBytes(8).toString("hex")}`;
+const admins = new Map();
+for (const server of [POSTGRES, MYSQL, MARIADB]) {
+  const connect = server === POSTGRES ? pgClient : mysqlConnection;
+  const root = await connect(server);
+  await root.query(`CREATE DATABASE ${database}`);
+  const admin = await connect(server + database);
+  await admin.query("CREATE TABLE accounts AS SELECT 1 AS id, 0 AS balance");
+  await createTransactionTables(admin);
+  admins.set(server, { root, admin });
+}
+
+after(() => Promise.all([...admins.values()].map(async ({ root, admin }) => {
+  await admin.end();
+  await root.query(`DROP DATABASE ${database}`);
+  await root.end();
+})));
+
+/** A test for each driver whose name matches. At its end, `deposits` are committed, and "k" is free. */
+function each(drivers, title, deposits, body) {
+  for (const [name, server, connect] of DRIVERS.filter(([name]) => drivers.test(name))) {
+    test(`${name}: ${title}`, { timeout: 60_000 }, async (context) => {
+      const { admin } = admins.get(server);
+      await admin.query("UPDATE accounts SET balance = 0");
+      for (const table of ["fences", "idempotency_keys"]) await admin.query(`DELETE FROM leasehold_${table}`);
+      const [relay, opened] = [await new Relay().start(server + database), []];
+      const open = async (url = server + database) => {
+        const db = await connect(url);
+        opened.push(db);
+        return db;
+      };
+      context.after(() => Promise.allSettled(opened.map((db) => plain(db).end())).then(() => relay.kill()));
+      const db = await open(relay.address);
+      const withId = (id, work, options) => client.withIdempotencyKey(id, work, { connection: db, keys: "k", ...options });
+      await body({ db, open, admin, relay, withId, isPostgres: server === POSTGRES });
+      assert.equal(await balance(admin), deposits);
+      assert.equal(await client.isLocked("k"), false);
+    });
+  }
+}
+
+each(/./, "no update is lost", 12, async ({ open }) => {
+  await Promise.all(["k", ["l", "k"], ["k", "l", "k"]].map(async (keys) => {
+    const db = await open();
+    for (let round = 0; round < 4; round += 1) await client.transaction(keys, db, deposit);
+  }));
+});
+
+each(/pool/, "many waiters share one connection", 10, async ({ db }) => {
+  const handle = client.idempotent((id) => `ids/${id}`, { connection: db, keys: (id) => ["k", `ids/${id}`] })(
+    () => deposit(current()));
+  const results = await Promise.all(Array.from({ length: 20 }, (_, index) => handle(index % 10)));
+  assert.deepEqual(results.slice(0, 10), results.slice(10));
+});
+
+each(/./, "a stale token writes nothing", 0, async ({ db, admin }) => {
+  const fence = await client.transaction("k", db, ({ fences }) => fences.k);
+  assert.equal(Number((await rows(admin, "SELECT fence FROM leasehold_fences"))[0].fence), fence);
+  await admin.query(`UPDATE leasehold_fences SET fence = ${2n ** 62n}`);
+  await fails(client.transaction(["a", "k"], db, never), Stale, "stale");
+});
+
+each(/./, "a loss or an error rolls back", 1, async ({ withId }) => {
+  for (const react of [() => {}, (held) => held.check(), ({ signal }) => sleep(1, null, { signal })]) {
+    await fails(withId("id", depositAnd((held) => client.close().then(() => react(held)))), Stale, "lost");
+  }
+  await fails(withId("id", depositAnd(() => Promise.reject(new RangeError()))), RangeError);
+  for (const lazy of [(function* () {})(), Readable.from([]), [Promise.resolve()]]) {
+    await assert.rejects(withId("id", depositAnd(() => lazy)), TypeError);
+  }
+  await withId("id", deposit);
+});
+
+each(/./, "no work begins after a loss", 0, async ({ db, relay }) => {
+  await balance(db); // connects
+  let closing;
+  atThirdAnswer(relay, () => (closing = client.close()));
+  await fails(client.transaction("k", db, never), Stale, "lost");
+  await closing;
+});
+
+each(/pg single/, "a commit that rolls back is no success", 0, async ({ db, relay }) => {
+  const stray = () => {
+    relay.onAnswer = () => {};
+    db.query("SELECT 1 / 0").catch(() => {});
+  };
+  await fails(client.transaction("k", db, depositAnd(() => (relay.onAnswer = stray))), TransactionError, "aborted");
+});
+
+each(/./, "a loss during the commit is a success", 1, async ({ withId, relay }) => {
+  const stop = new AbortController();
+  const work = depositAnd(() => atThirdAnswer(relay, () => stop.abort(client.close())));
+  await withId("id", work, { signal: stop.signal });
+  assert.ok(stop.signal.aborted);
+  await stop.signal.reason;
+});
+
+each(/./, "an unanswered commit is unknown", 1, async ({ withId, relay, open }) => {
+  await fails(withId("id", depositAnd(() => atThirdAnswer(relay, () => relay.kill()))), CommitUnknown, "commit-unknown");
+  assert.equal(await withId("id", never, { connection: await open() }), null);
+});
+
+each(/./, "a broken connection only fails the call", 1, async ({ withId, relay, open }) => {
+  // `once` would listen for errors.
+  const cut = ({ connection }) => new Promise((resolve) => relay.kill(connection.once("end", resolve)));
+  await assert.rejects(withId("id", depositAnd(cut)), /connection|closed|ended/i);
+  await withId("id", deposit, { connection: await open() });
+});
+
+each(/pg pool/, "a broken idle connection is a warning", 2, async ({ withId, relay }) => {
+  await withId("a", deposit);
+  relay.kill();
+  assert.match((await once(process, "warning"))[0].message, /lost a connection/);
+  await relay.restart();
+  await withId("b", deposit);
+});
+
+each(/pg|adapter/, "a failed commit leaves the id free", 1, async ({ withId }) => {
+  const twice = "CREATE TEMP TABLE t (n int UNIQUE INITIALLY DEFERRED); INSERT INTO t VALUES (1), (1)";
+  await assert.rejects(withId("id", depositAnd(async ({ connection }) => void await connection.query(twice))), { code: "23505" });
+  const swallow = ({ connection }) => connection.query("SELECT 1 / 0").catch(() => {});
+  await fails(withId("id", depositAnd(swallow)), TransactionError, "aborted");
+  await withId("id", deposit);
+});
+
+each(/./, "a commit inside the work is reported", 1, async ({ withId }) => {
+  await fails(withId("id", depositAnd(({ connection }) => rows(connection, "COMMIT"))), TransactionError, "ended");
+  await fails(withId("id", never), TransactionError, "incomplete");
+});
+
+each(/single/, "an open transaction is left alone", 1, async ({ db, admin }) => {
+  const refused = (key) => fails(client.transaction(key, db, never), TransactionError, "open");
+  const held = await client.acquire("k");
+  const waiting = refused("k");
+  await refused("concurrent");
+  while ((await client.inspect("k")).waiters.length === 0) await sleep(5);
+  await rows(db, "BEGIN");
+  await deposit({ connection: plain(db) });
+  await held.release();
+  await waiting;
+  await client.withLock("k", () => refused("k"));
+  assert.equal(await balance(admin), 0);
+  await rows(db, "COMMIT");
+});
+
+each(/./, "a missing table names the cure", 1, async ({ db, admin, open }) => {
+  await admin.query("DROP TABLE leasehold_fences");
+  await fails(client.transaction("k", db, never), TransactionError, "missing-table");
+  await Promise.all([db, await open(), admin].map(createTransactionTables));
+  await client.transaction("k", db, deposit);
+});
+
+// MySQL waits for a second at least.
+each(/^(?!mysql single|mariadb pool)/, "a blocked row is a conflict", 0, async ({ db, admin, isPostgres }) => {
+  await rows(db, isPostgres ? "SET lock_timeout = 20" : "SET innodb_lock_wait_timeout = 0");
+  await admin.query("BEGIN");
+  await admin.query("INSERT INTO leasehold_fences VALUES ('k', 0)");
+  await fails(client.transaction("k", db, never), Conflict, "blocked").finally(() => admin.query("ROLLBACK"));
+});
+
+each(/./, "an id replays its own result", 5, async ({ withId }) => {
+  const [ids, replays] = [["A", "a", "😀 '?\\", "😁 '?\\"], []];
+  const onReplay = (id) => replays.push(id);
+  for (const id of ids) await withId(id, depositAnd(() => [id, 1n]), { payload: "one", onReplay });
+  for (const id of ids) assert.deepEqual(await withId(id, never, { payload: "one", onReplay }), [id, 1n]);
+  await fails(withId("a", never, { payload: "other" }), PayloadMismatch, "payload-mismatch");
+  await assert.rejects(withId("function", depositAnd(() => never)), { problem: "no-result", value: never });
+  await fails(withId("function", never, { onReplay }), NoResult, "no-result");
+  assert.deepEqual(replays, [...ids, "function"]);
+  assert.equal((await client.inspect("a")).record, null);
+});
+
+each(/^(?!adapter)/, "the connection is left as it was", 1, async ({ db, isPostgres }) => {
+  const session = isPostgres ? "pg_backend_pid(), current_setting('lock_timeout')" : "CONNECTION_ID(), @@autocommit";
+  const listeners = () => client.transaction("k", db, ({ connection }) =>
+    (isPostgres ? connection : connection.connection).listenerCount("error"));
+  const state = async () => [await rows(db, `SELECT ${session}`), await listeners()];
+  const before = await state();
+  let sibling;
+  const work = (held) => Promise.all([(sibling = deposit(held)), Promise.reject(new RangeError())]);
+  await fails(client.transaction("k", db, work), RangeError);
+  await assert.rejects(sibling, /has ended/);
+  assert.deepEqual(await state(), before);
+  await deposit({ connection: plain(db) });
+});
+
+each(/pg pool/, "an abort ends the wait for a connection", 1, async ({ db }) => {
+  const [taken, stop] = [await db.connect(), new AbortController()];
+  const call = client.transaction("k", db, never, { signal: stop.signal });
+  while (db.waitingCount === 0) await sleep(5);
+  stop.abort(new RangeError());
+  await fails(call, RangeError);
+  taken.release();
+  await client.transaction("k", db, deposit);
+});
+
+each(/pg pool/, "busy keys and mistakes run no work", 0, async ({ db, withId }) => {
+  await client.withLock("k", () => fails(withId("id", never, { wait: 0 }), NotAcquired));
+  await client.withLock("id", () => fails(withId("id", never, { wait: 0 }), InProgress), { wait: 0 });
+  await fails(withId("id", () => withId("id", never, { wait: 10_000 })), Nested);
+  await fails(withId("id", never, { keep: 99 }), Invalid);
+  for (const options of [{ connection: undefined }, { keys: undefined }]) await fails(withId("id", never, options), TypeError);
+  await fails(client.withIdempotencyKey("id", never, { keys: "k" }), TypeError);
+  await fails(client.transaction([], db, never), TypeError);
+  await fails(client.transaction("k", db, never, { shared: true }), TypeError);
+  await fails(client.transaction("k", db, ({ connection }) => connection.release()), TypeError);
+  await fails(client.transaction("k", { dialect: "postgres", connection: {}, run() {} }, never), TransactionError, "no-answer");
+});
+
+each(/pg pool/, "the example of the README runs", 20, async ({ db }) => {
+  const readme = fs.readFileSync(new URL("../../README.md", import.meta.url), "utf8");
+  const [example] = /^await createTransactionTables.*?(?=^```)/ms.exec(readme);
+  await new deposit.constructor("client", "pool", "createTransactionTables", example)(client, db, createTransactionTables);
+});
