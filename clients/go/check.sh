@@ -1,7 +1,8 @@
 #!/usr/bin/env bash
 # Lints and tests the modules. Then it builds the README's examples and a service with gocron
-# outside the checkout, and runs them. It needs root, redis-server, a C compiler, and the program of
-# `cargo build --workspace --all-features`. Arguments go to `go test`.
+# outside the checkout, and runs them. It needs root, redis-server, a C compiler, libsqlite3-dev, the
+# servers of ../databases.sh, and the program of `cargo build --workspace --all-features`.
+# Arguments go to `go test`.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 source tools/install.sh
@@ -35,6 +36,9 @@ staticcheck . ./internal/...
 # Most tests wait for leases, so many run at once.
 go test -vet=off -count=1 -parallel=24 -timeout=15m "$@" . ./internal/bubble
 go -C embedded test -vet=off -count=1 "$@" .
+# The tag links the system's SQLite, whose source would compile for minutes.
+drivers=(-tags=libsqlite3 -gcflags='github.com/...=-N -l -dwarf=false')
+../databases.sh go -C drivers test "${drivers[@]}" -vet=off -count=1 -parallel=12 "$@" .
 ./check-modules.sh
 paths=("$(go list -m)" "$(go -C embedded list -m)")
 
@@ -42,7 +46,7 @@ cp -R examples/gocron "$work/service"
 mkdir "$work/service/readme"
 awk '/^```/ && inside { exit } inside; /^```go/ { inside = 1 }' README.md >"$work/service/readme/main.go"
 {
-    printf 'package main\nimport ("context"; "errors"; "fmt"; "testing"; "time"; leasehold "%s")\n' "${paths[0]}"
+    printf 'package main\nimport ("context"; "database/sql"; "errors"; "fmt"; "testing"; "time"; leasehold "%s")\n' "${paths[0]}"
     sed -n '/^func main/d; /^func /,/^}/p' README.md
     # Each example that needs only a client is a test.
     sed -n 's/^func \(.*\)(ctx context.Context, client \*leasehold.Client) error {$/\1/p' README.md | while read -r name; do

@@ -32,6 +32,14 @@ var (
 	ErrLost = errors.New("leasehold: hold lost")
 	// ErrStale means that a resource has seen a greater fencing token. It also matches [ErrLost].
 	ErrStale = fmt.Errorf("%w: stale fencing token", ErrLost)
+	// ErrConflict means that a [Transaction] met another one, and has written nothing. Try again.
+	ErrConflict = errors.New("leasehold: conflict")
+	// ErrCommitUnknown means that a commit was not confirmed, and may have taken effect. Only an
+	// [IdempotentTransaction] is then safe to repeat.
+	ErrCommitUnknown = errors.New("leasehold: commit unknown")
+	// ErrTransaction means that a [Transaction] cannot protect its work, for example because a table
+	// is missing or a transaction is already open. A retry does not help.
+	ErrTransaction = errors.New("leasehold: unusable transaction")
 	// ErrNotLeader means that an [Elector] does not lead.
 	ErrNotLeader = errors.New("leasehold: not the leader")
 	// ErrUnavailable means that the store or the child did not answer, or that the child died. Try again.
@@ -72,6 +80,24 @@ var problemKinds = map[string]error{
 	"payload-mismatch": ErrPayloadMismatch,
 	"superseded":       ErrSuperseded,
 }
+
+var transactionKinds = map[string]error{
+	"stale":            ErrStale,
+	"conflict":         ErrConflict,
+	"commit-unknown":   ErrCommitUnknown,
+	"transaction":      ErrTransaction,
+	"payload-mismatch": ErrPayloadMismatch,
+	"no-result":        ErrNoResult,
+}
+
+// A TransactionError names the problem of a [Transaction]. It matches an error of this package, such
+// as [ErrConflict], and any error of the driver that has caused it.
+type TransactionError struct {
+	Problem string // such as "blocked", "open" or "missing-table"
+	error
+}
+
+func (e *TransactionError) Unwrap() error { return e.error }
 
 // isPassing reports whether another try may succeed. The program has started before, so its failure
 // may be a lack of memory or of processes.

@@ -67,6 +67,7 @@ has_go() { [[ $(go env GOVERSION 2>/dev/null) == "go$GO_VERSION"* ]]; }
 
 needs_of_go() {
     echo "conda:$STATICCHECK"
+    echo libsqlite3-dev:/usr/include/sqlite3.h
     has_go || echo "conda:go-nocgo=$GO_VERSION"
 }
 
