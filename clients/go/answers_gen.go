@@ -39,6 +39,8 @@ type Party struct {
 
 // Status is a key with its holders and its waiters.
 type Status struct {
+	// true for an idempotency key whose work is done. Otherwise it is absent.
+	Done *bool `json:"done"`
 	// The holders.
 	Holders []Party `json:"holders"`
 	// The key.
@@ -161,7 +163,7 @@ type rebalance struct {
 	Join string `json:"join"`
 	// The partitions to hand over: finish their work, and then release their locks.
 	Release []string `json:"release"`
-	// What the worker remembers. Send it unchanged with the next request.
+	// The state of the worker. Send it unchanged with the next request.
 	State string `json:"state"`
 	// How many partitions the worker lacks.
 	Wanted int `json:"wanted"`

@@ -9,7 +9,7 @@ import "time"
 const waitOps = "acquire acquire_all acquire_any campaign begin idempotent take"
 
 // withinOps has the requests with the field within.
-const withinOps = "acquire acquire_all campaign begin"
+const withinOps = "acquire acquire_all campaign begin idempotent"
 
 // payloadOps has the requests with the field fingerprint.
 const payloadOps = "idempotent"
@@ -144,6 +144,12 @@ func Since(t time.Time) Option {
 // users of the key give the same number.
 func Slots(n int) Option {
 	return Option{"acquire acquire_all acquire_any", "slots", n}
+}
+
+// StoredSlots is an option for a lock, several locks or a pool. Use the key as a semaphore whose
+// number of slots "leasehold slots" has set in the store.
+func StoredSlots() Option {
+	return Option{"acquire acquire_all acquire_any", "stored_slots", true}
 }
 
 // TooLongAfter is an option for a job. The job counts as "too_long" when a run takes longer than

@@ -678,6 +678,8 @@ export interface LeaderInfo {
 
 /** A key with its holders and its waiters. */
 export interface Line {
+  /** `true` for an idempotency key whose work is done. Otherwise it is absent. */
+  done?: boolean | null;
   /** The holders. */
   holders: Party[];
   /** The key. */

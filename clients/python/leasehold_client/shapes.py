@@ -58,6 +58,8 @@ class LineHead(TypedDict):
 class Line(LineHead, total=False):
     """A key with its holders and its waiters."""
 
+    #: `true` for an idempotency key whose work is done. Otherwise it is absent.
+    done: bool | None
     #: How many other holders there are, which `most` left out.
     more_holders: int
     #: How many others wait.

@@ -222,10 +222,10 @@ impl Call {
                 }))
             }
             Operation::Idempotent => {
-                let request = self.request()?;
-                Work::replying(
-                    async move { engine.idempotent(&key, &request, &options, wait).await },
-                )
+                let (request, outer) = (self.request()?, self.outer(handles));
+                Work::replying(leasehold::inside(outer, async move {
+                    Box::pin(engine.idempotent(&key, &request, &options, wait)).await
+                }))
             }
             Operation::Leader
             | Operation::Jobs

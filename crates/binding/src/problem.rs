@@ -24,11 +24,12 @@ pub struct Problem {
     /// The failure, its place, and the way out.
     pub detail: String,
     holder: Option<Box<Party>>,
+    reason: Option<&'static str>,
 }
 
 impl Problem {
     fn new(kind: Kind, detail: String) -> Self {
-        Self { name: kind.name(), status: kind.parts().0, detail, holder: None }
+        Self { name: kind.name(), status: kind.parts().0, detail, holder: None, reason: None }
     }
 
     /// A mistake of the caller.
@@ -48,7 +49,7 @@ impl Problem {
 
     pub(crate) fn cancelled() -> Self {
         let detail = "the request was cancelled".to_owned();
-        Self { name: "cancelled", status: 499, detail, holder: None }
+        Self { name: "cancelled", status: 499, detail, holder: None, reason: None }
     }
 
     /// The loss of a hold whose key is not known any more.
@@ -76,11 +77,16 @@ impl Problem {
         Self::new(Kind::Lost, detail)
     }
 
-    /// The body that a gateway would answer with: `type`, `status`, `detail` and `holder`.
+    /// The body that a gateway would answer with: `type`, `status`, `detail`, `holder`, and perhaps
+    /// a `reason`.
     #[must_use]
     pub fn answer(&self) -> Value {
-        let Self { name, status, detail, holder } = self;
-        json!({ "type": format!("/problems#{name}"), "status": status, "detail": detail, "holder": holder })
+        let Self { name, status, detail, holder, reason } = self;
+        let mut answer = json!({ "type": format!("/problems#{name}"), "status": status, "detail": detail, "holder": holder });
+        if let Some(reason) = *reason {
+            answer["reason"] = reason.into();
+        }
+        answer
     }
 }
 
@@ -93,7 +99,8 @@ impl From<ForeignHolder<'_>> for Problem {
 impl From<Error> for Problem {
     fn from(error: Error) -> Self {
         // This form has the causes.
-        Self::new(ErrorCodes::of(&error).engine, format!("{error:?}"))
+        let problem = Self::new(ErrorCodes::of(&error).engine, format!("{error:?}"));
+        Self { reason: ErrorCodes::reason(&error), ..problem }
     }
 }
 

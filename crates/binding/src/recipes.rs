@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use leasehold::{Attempt, Delivery, IdempotencyKey, Lock};
+use leasehold::{Attempt, Delivery, Lock};
 use leasehold_operations::{FreezeRequest, IdempotentRequest, LockRequest};
 use leasehold_operations::{RebalanceRequest, StoredResult};
 use serde_json::{Value, json};
@@ -50,7 +50,7 @@ impl Engine {
         let client = self.claimant(&[key], options).await?;
         let id = request.key(&client, key)?;
         let attempt = || self.promptly(&client, id.lock(), id.attempt());
-        Ok(match IdempotencyKey::repeat(wait, attempt).await? {
+        Ok(match id.begin_by(wait, attempt).await? {
             Delivery::Done(result) => Reply::Value(json!(StoredResult { result })),
             Delivery::First(work) => {
                 let (key, fence) = (work.guard().key().clone(), work.guard().fence().get());

@@ -7,6 +7,7 @@ pub(crate) mod guardian;
 pub(crate) mod holds;
 pub(crate) mod hooks;
 pub(crate) mod job;
+pub(crate) mod payload;
 pub(crate) mod result;
 pub(crate) mod signals;
 pub(crate) mod supervise;

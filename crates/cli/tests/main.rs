@@ -12,6 +12,7 @@ mod guide;
 #[cfg(all(feature = "serve", feature = "sqlite", feature = "redis"))]
 mod history;
 mod hooks;
+mod idempotent;
 #[cfg(all(feature = "serve", feature = "sqlite", feature = "redis"))]
 mod incidents;
 #[cfg(all(feature = "kubernetes", feature = "cron"))]

@@ -525,3 +525,27 @@ fn each_field_of_the_schema_is_known() {
         }
     }
 }
+
+#[test]
+fn an_id_tells_of_nesting_and_of_a_missing_result() {
+    let lab = Lab::new();
+    let mut pipe = Pipe::open(&lab);
+    let hold = pipe.hold(json!({ "op": "idempotent", "key": "k", "ttl_ms": HOUR }));
+    let inner = json!({ "op": "idempotent", "key": "k", "within": [hold], "wait_ms": 5000 });
+    assert_eq!(kind(&pipe.ask(inner)), "/problems#nested");
+    let large = pipe.ask(json!({ "op": "finish", "hold": hold, "result": "x".repeat(8001) }));
+    assert_eq!(kind(&large), "/problems#invalid");
+    assert_eq!(large["problem"]["reason"], "no-result");
+    assert_eq!(pipe.ask(json!({ "op": "inspect", "key": "k" }))["value"]["done"], true);
+}
+
+#[test]
+fn a_wait_for_an_id_warns_of_an_outage() {
+    let server = Redis::start();
+    let lab = Lab::at(server.url());
+    let mut pipe = Pipe::open(&lab);
+    server.kill();
+    pipe.send(json!({ "id": 1, "op": "idempotent", "key": "k", "wait_ms": 20_000 }).to_string());
+    let first = pipe.line();
+    assert!(first.to_string().contains("the store is in trouble"), "{first}");
+}

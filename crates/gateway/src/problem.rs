@@ -28,13 +28,18 @@ pub(crate) struct Problem {
     /// The status of the answer.
     status: u16,
     /// The failure, its place, and the way out.
-    detail: String,
+    #[schema(value_type = String)]
+    detail: Box<str>,
+    /// `no-result` if the work for an idempotency key is recorded without its result.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    reason: Option<&'static str>,
     /// The present holder, if the lock is not free and the store knows the holder.
     #[serde(skip_serializing_if = "Option::is_none")]
     holder: Option<Box<Party>>,
     /// The place in the queue, if the request keeps it. Go on with it at any gateway of the store.
     #[serde(skip_serializing_if = "Option::is_none")]
-    place: Option<String>,
+    #[schema(value_type = Option<String>)]
+    place: Option<Box<str>>,
     /// The state of the rate, if it has no permit.
     #[serde(skip_serializing_if = "Option::is_none")]
     decision: Option<Box<Decision>>,
@@ -53,7 +58,8 @@ impl Problem {
             title,
             status,
             // The detail may repeat a long input of the caller.
-            detail: leasehold::input::message(&detail.into()),
+            detail: leasehold::input::message(&detail.into()).into(),
+            reason: None,
             holder: None,
             place: None,
             decision: None,
@@ -78,7 +84,7 @@ impl Problem {
     }
 
     pub(crate) fn with_place(self, place: String) -> Self {
-        Self { place: Some(place), ..self }
+        Self { place: Some(place.into()), ..self }
     }
 
     pub(crate) fn with_decision(self, decision: Decision, retry_after: Duration) -> Self {
@@ -116,7 +122,11 @@ impl From<Error> for Problem {
     fn from(error: Error) -> Self {
         // The sentence has the causes, and neither passwords nor tokens.
         let problem = Self::new(ErrorCodes::of(&error).gateway, format!("{error:?}"));
-        Self { retry_after: error.quarantine().or(problem.retry_after), ..problem }
+        Self {
+            reason: ErrorCodes::reason(&error),
+            retry_after: error.quarantine().or(problem.retry_after),
+            ..problem
+        }
     }
 }
 

@@ -128,6 +128,9 @@ pub struct Why {
     /// The greatest `sequence` that has had the key. A smaller one is superseded.
     #[serde(skip_serializing_if = "Option::is_none")]
     greatest_sequence: Option<u64>,
+    /// `true` for an idempotency key whose work is done. Otherwise it is absent.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    done: Option<bool>,
     /// Whether the gateway could read all queues in time. If not, a holder that waits for another
     /// key may seem to work.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -147,7 +150,16 @@ impl Why {
         let links = why.links.iter().map(|link| Link::new(link, show)).collect();
         let quarantine_ms = why.quarantine.map(millis_up);
         let (freeze, greatest_sequence) = (why.freeze.as_ref().map(show), why.greatest_sequence);
-        Self { links, deadlock, closed_by, quarantine_ms, freeze, greatest_sequence, is_complete }
+        Self {
+            links,
+            deadlock,
+            closed_by,
+            quarantine_ms,
+            freeze,
+            greatest_sequence,
+            done: why.is_done.then_some(true),
+            is_complete,
+        }
     }
 }
 

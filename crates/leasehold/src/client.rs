@@ -276,7 +276,27 @@ impl Client {
         keys.push(key.clone());
         let mut why = WaitGraph::of_keys(store, keys, Duration::MAX).await?.why(&key);
         why.greatest_sequence = self.greatest_sequence(&key).await?;
+        why.is_done = self.is_done(&key).await?;
         Ok(why)
+    }
+
+    /// Whether `key` is an [idempotency key](crate::IdempotencyKey) whose work is done. `false` also
+    /// if this client cannot read records.
+    ///
+    /// # Errors
+    ///
+    /// If the store cannot be reached.
+    pub async fn is_done(&self, key: &Key) -> Result<bool> {
+        let written = match crate::records::reading(self.handle_of(key), key).await {
+            Ok(reading) => reading.written,
+            Err(error) if error.is_transient() && error.quarantine().is_none() => {
+                return Err(error);
+            }
+            // The store may keep no records, or the user may have no right to them.
+            Err(_) => None,
+        };
+        let primitive = written.and_then(|it| crate::records::primitive(&it.value));
+        Ok(primitive.is_some_and(|it| it == "idempotency"))
     }
 
     /// The greatest [sequence number](Lock::newest_wins) that has had `key`. `None` also if this

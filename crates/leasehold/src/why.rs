@@ -59,6 +59,9 @@ pub struct Why {
     /// The greatest sequence number that has had the key. Lines do not show it, so only
     /// [`Client::why`](crate::Client::why) gives it.
     pub greatest_sequence: Option<u64>,
+    /// Whether the key is an idempotency key whose work is done. Only
+    /// [`Client::why`](crate::Client::why) gives it.
+    pub is_done: bool,
     /// The link that the last link waits for.
     circle: Option<usize>,
 }

@@ -29,6 +29,9 @@ pub struct Inspection {
     /// key without holders is then not known to be free.
     #[serde(skip_serializing_if = "Option::is_none")]
     quarantine_ms: Option<u64>,
+    /// `true` for an idempotency key whose work is done. Otherwise it is absent.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    done: Option<bool>,
     /// The record that an election, a job, slots or a rate keeps for the key. `leasehold` names its
     /// format.
     record: Option<Map<String, Value>>,
@@ -48,7 +51,9 @@ impl Inspection {
         let waiters = line.waiters.iter().map(Party::shown).collect();
         let (key, quarantine_ms) =
             (key.to_string(), line.quarantine.map(leasehold_json::millis_up));
-        Ok(Self { key, holders, waiters, more_holders, more_waiters, quarantine_ms, record })
+        let format = record.as_ref().and_then(|record| record["leasehold"].as_str());
+        let done = format.is_some_and(|it| it.starts_with("idempotency/")).then_some(true);
+        Ok(Self { key, holders, waiters, more_holders, more_waiters, quarantine_ms, done, record })
     }
 }
 

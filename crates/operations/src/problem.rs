@@ -111,6 +111,13 @@ impl ErrorCodes {
         Self::of_kind(error.kind())
     }
 
+    /// The member `reason` of the problem, for an error that callers must tell from others of its
+    /// kind.
+    #[must_use]
+    pub fn reason(error: &Error) -> Option<&'static str> {
+        error.is_no_result().then_some("no-result")
+    }
+
     /// The answers to an error of this kind.
     #[must_use]
     pub const fn of_kind(kind: ErrorKind) -> Self {

@@ -26,8 +26,9 @@ impl IdempotentRequest {
         client: &Client,
         key: impl TryInto<Key, Error: Display>,
     ) -> Result<IdempotencyKey> {
-        let keep = self.keep_ms.map_or(IdempotencyKey::DEFAULT_KEEP, Duration::from_millis);
-        let key = client.idempotency_key(key)?.keep(keep)?;
+        let key = client.idempotency_key(key)?;
+        let key =
+            self.keep_ms.iter().try_fold(key, |key, ms| key.keep(Duration::from_millis(*ms)))?;
         self.fingerprint.iter().try_fold(key, |key, hash| key.fingerprint(hash))
     }
 }
@@ -80,7 +81,7 @@ pub struct Rebalance {
     join: Option<String>,
     /// The warnings for the log of the worker.
     warnings: Vec<String>,
-    /// What the worker remembers. Send it unchanged with the next request.
+    /// The state of the worker. Send it unchanged with the next request.
     state: String,
 }
 

@@ -103,7 +103,7 @@ impl Schema {
         let fields = self.add::<IdempotentRequest>();
         let value = "a grant: do the work. Or the stored `result`, or the problem `in-progress` or \
                      `payload-mismatch`.";
-        self.operation("idempotent", &format!("key {HOLD}"), fields, value);
+        self.operation("idempotent", &format!("key {HOLD} within"), fields, value);
         self.plain("adopt", "key token", "a grant for the hold that another process has detached");
     }
 
@@ -118,8 +118,8 @@ impl Schema {
                      After a problem, another client may run the job too.";
         self.plain("end", "hold ok code", value);
         let value = "`null`: the work for an idempotency key is recorded and its hold is released. \
-                     After `invalid`, it is recorded without its result. After another problem, \
-                     another client may repeat it.";
+                     After `invalid` with the `reason` `no-result`, it is recorded without its \
+                     result. After another problem, another client may repeat it.";
         self.plain("finish", "hold result", value);
         self.plain("proclaim", "hold note", "`null`: the leader has the new note");
         self.plain("detach", "hold", "the token of a hold that is `detached`. The renewals end.");
@@ -127,7 +127,8 @@ impl Schema {
     }
 
     fn others(&mut self) {
-        let fields = self.add::<RateRequest>();
+        let mut fields = self.add::<RateRequest>();
+        fields.remove("total_wait_ms");
         let value = "`allowed`, `remaining`, `retry_after_ms`, `reset_after_ms`, and `alone` for a \
                      local decision";
         self.operation("take", "key wait_ms away", fields, value);

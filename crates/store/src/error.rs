@@ -24,6 +24,7 @@ pub struct Error(Box<Inner>);
 struct Inner {
     kind: ErrorKind,
     effect: Effect,
+    is_no_result: bool,
     attempt: &'static str,
     detail: String,
     store: Option<String>,
@@ -64,8 +65,8 @@ pub enum ErrorKind {
     /// The wait was part of a deadlock, and gave way. Release the holds around it, and begin again.
     /// Only a lock that asked for it fails in this way.
     Deadlock,
-    /// The caller holds the key of the job that it asks for, so the job would never run. Give the
-    /// job another key.
+    /// The caller holds the key of the job or the id that it asks for, so the work would never run.
+    /// Give the inner work another key.
     Nested,
     /// A job failed, and has no retry left.
     JobFailed,
@@ -77,6 +78,10 @@ pub enum ErrorKind {
     PayloadMismatch,
     /// A newer request for a lock has taken the place of this one. Do not do its work.
     Superseded,
+    /// Another transaction of the database was in the way. Nothing is written: begin again.
+    Conflict,
+    /// The database did not answer a commit, so the work may have taken effect.
+    CommitUnknown,
 }
 
 impl ErrorKind {
@@ -105,6 +110,7 @@ impl Error {
         Self(Box::new(Inner {
             kind,
             effect: Effect::None,
+            is_no_result: false,
             attempt,
             detail: detail.into(),
             store: None,
@@ -150,6 +156,13 @@ impl Error {
         self
     }
 
+    /// The same error, for work that is [recorded without its result](Error::is_no_result).
+    #[must_use]
+    pub fn no_result(mut self) -> Self {
+        self.0.is_no_result = true;
+        self
+    }
+
     /// The same error, at a store. The name of the store must not contain a password.
     #[must_use]
     pub fn at(mut self, store: &(impl fmt::Display + ?Sized)) -> Self {
@@ -181,6 +194,13 @@ impl Error {
     #[must_use]
     pub fn effect(&self) -> Effect {
         self.0.effect
+    }
+
+    /// Whether the work for an idempotency key is done and recorded, and only its result is missing.
+    /// Acknowledge the message then. The kind of such an error is [`ErrorKind::Invalid`].
+    #[must_use]
+    pub fn is_no_result(&self) -> bool {
+        self.0.is_no_result
     }
 
     /// The store where the failure happened, without its password.
@@ -264,7 +284,7 @@ impl fmt::Display for Error {
 impl fmt::Debug for Error {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         if f.alternate() {
-            let Inner { kind, effect, attempt, detail, store, key, source } = &*self.0;
+            let Inner { kind, effect, attempt, detail, store, key, source, .. } = &*self.0;
             return f
                 .debug_struct("Error")
                 .field("kind", kind)

@@ -10,6 +10,8 @@ use crate::exit;
 
 /// List the keys that somebody holds or waits for
 ///
+/// An idempotency key whose work is done has no holder, and is not listed: use `inspect`.
+///
 /// With --json, each line is an object: {"key"}, or with --long the output of `inspect --json`.
 #[derive(Debug, Group)]
 pub(crate) struct LsArgs {
@@ -33,7 +35,7 @@ pub(crate) struct LsArgs {
 /// "foreign"}. `fence` is the fencing token. `age_ms` is how long it has held or waited. `left_ms`
 /// is how long until it lapses unless it is renewed. A foreign holder is another program. An
 /// unknown value is null. While the store may have forgotten holders, "quarantine_ms" says for how
-/// long.
+/// long. An idempotency key whose work is done has "done": true.
 #[derive(Debug, Group)]
 pub(crate) struct InspectArgs {
     /// The key
@@ -56,7 +58,7 @@ pub(crate) struct InspectArgs {
 ///
 /// With --json: {"key", "links": [{"key", "holder", "waiter"}], "deadlock": [KEYS], "closed_by"}.
 /// `closed_by` is the waiter that closed the cycle. Holders, waiters and "quarantine_ms" are as in
-/// `inspect`. A key may also have a "freeze" and a "greatest_sequence".
+/// `inspect`. A key may also have a "freeze", a "greatest_sequence" and "done".
 #[derive(Debug, Group)]
 pub(crate) struct WhyArgs {
     /// The key

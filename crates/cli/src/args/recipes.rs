@@ -15,6 +15,9 @@ use crate::{duration, exit};
 /// remembered, and later callers exit with 0 at once. After a failure or a death, the next caller
 /// runs CMD. A caller that comes meanwhile waits.
 ///
+/// The exit code decides also after TERM or another signal: 0 means done. So CMD must fail if it
+/// stops early. Write `trap 'exit 143' TERM`, and never `trap 'exit 0' TERM`.
+///
 /// CMD may write a result of up to 8000 bytes into the file that LEASEHOLD_RESULT names. The first
 /// caller and all later ones print it to stdout.
 #[derive(Debug, Group)]
@@ -26,9 +29,14 @@ pub(crate) struct IdempotentArgs {
     /// How long the id is remembered after the success
     #[arg(long, value_name = "DURATION", default_value = "1d", value_parser = duration::parse)]
     pub(crate) keep: Duration,
-    /// A file with the payload. The same id with other contents exits with 65
+    /// A file with the payload, or - for stdin. The same id with other contents exits with 65
+    ///
+    /// If the file is stdin, CMD still gets all of it as its input.
     #[arg(long, value_name = "FILE")]
     pub(crate) payload: Option<PathBuf>,
+    /// The exit code if an earlier call has done the work
+    #[arg(long, value_name = "CODE", default_value_t = 0)]
+    pub(crate) exit_code_replay: u8,
     #[command(flatten)]
     pub(crate) wait: WaitArgs,
     #[command(flatten)]
@@ -97,6 +105,11 @@ pub(crate) struct UnfreezeArgs {
 /// fencing tokens of the new store are greater than all of the old one. Stop the clients first: it
 /// exits with 75 while either store has locks. The old store keeps its data, so the command is safe
 /// to kill and to repeat.
+///
+/// It first prints its plan. Before it overwrites or deletes records, it saves them in an undo file.
+///
+/// With --json: {"from", "to", "plan": [{"prefix", "kind", "copy", "overwrite", "delete", "present",
+/// "keep", "skip"}], "done", "error", "undo_file", "old_fence", "new_fence"}.
 #[derive(Debug, Group)]
 #[command(after_long_help = exit::ELSEWHERE)]
 #[expect(clippy::struct_excessive_bools, reason = "each is a flag of the command")]
@@ -119,4 +132,26 @@ pub(crate) struct MoveArgs {
     /// greatest token that it has seen
     #[arg(long)]
     pub(crate) allow_lower_fences: bool,
+    /// Print the plan, say whether it would be refused, and change no record
+    #[arg(long)]
+    pub(crate) dry_run: bool,
+    /// Leave the keys with this prefix alone in both stores, as those of a fleet that stays. Can be
+    /// repeated
+    #[arg(long, value_name = "PREFIX", value_parser = clap::builder::NonEmptyStringValueParser::new())]
+    pub(crate) exclude_prefix: Vec<String>,
+    /// Also move the fleets whose URLs have a longer prefix
+    #[arg(long)]
+    pub(crate) all_prefixes: bool,
+    /// Let --overwrite and --delete act even if a URL seems to be wrong
+    #[arg(long)]
+    pub(crate) force: bool,
+    /// The undo file, which must not exist [default: a new file in the user's state directory]
+    #[arg(long, value_name = "FILE")]
+    pub(crate) undo_file: Option<PathBuf>,
+    /// Put the records of an undo file back into the new store, or without one into --store
+    #[arg(long, value_name = "FILE", conflicts_with_all = ["delete", "exclude_prefix", "all_prefixes"])]
+    pub(crate) restore: Option<PathBuf>,
+    /// Print JSON
+    #[arg(long)]
+    pub(crate) json: bool,
 }

@@ -28,16 +28,19 @@ pub(crate) struct LineOutput<'a> {
     waiters: Vec<leasehold_json::Party>,
     #[serde(skip_serializing_if = "Option::is_none")]
     quarantine_ms: Option<u64>,
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    done: bool,
 }
 
 impl<'a> LineOutput<'a> {
-    pub(crate) fn new(key: &'a str, store: &'a str, line: &Line) -> Self {
+    pub(crate) fn new(key: &'a str, store: &'a str, line: &Line, done: bool) -> Self {
         Self {
             key,
             store,
             holders: line.holders.iter().map(shown).collect(),
             waiters: line.waiters.iter().map(shown).collect(),
             quarantine_ms: line.quarantine.map(leasehold_json::millis_up),
+            done,
         }
     }
 }
@@ -52,19 +55,21 @@ pub(crate) async fn inspect(args: &InspectArgs, common: &Common, output: Output)
     let store = client.store();
     let name = store.to_string();
     let head = look(store.as_ref(), &args.key, args.json).await?;
+    let is_done = client.is_done(&args.key).await?;
     if args.json {
-        output.json(&LineOutput::new(args.key.as_str(), &name, &head.line))?;
+        output.json(&LineOutput::new(args.key.as_str(), &name, &head.line, is_done))?;
     } else {
-        output.print(&human(args.key.as_str(), &name, &head))?;
+        output.print(&human(args.key.as_str(), &name, &head, is_done))?;
     }
     Ok(Outcome::OK)
 }
 
 /// Describes a key without a known holder. It may be held at another store, so the text names the
 /// store that was asked.
-pub(crate) fn without_holder(store: &str, quarantine: Option<Duration>) -> String {
+pub(crate) fn without_holder(store: &str, quarantine: Option<Duration>, is_done: bool) -> String {
     let store = printable(store);
     match quarantine {
+        _ if is_done => format!("done at {store}: the work for this id is not repeated"),
         None => format!("free at {store}"),
         Some(left) => format!("unknown at {store}: {}", describe_quarantine(left)),
     }
@@ -77,12 +82,12 @@ pub(crate) async fn look(store: &dyn Store, key: &Key, json: bool) -> leasehold:
 }
 
 /// Writes the line of a key for people.
-pub(crate) fn human(key: &str, store: &str, head: &LineHead) -> String {
+pub(crate) fn human(key: &str, store: &str, head: &LineHead, is_done: bool) -> String {
     let LineHead { line, more_holders, more_waiters } = head;
     let mut text = format!("{STRONG}{}{STRONG:#}", printable(key));
     // Writing to a `String` cannot fail.
     if line.holders.is_empty() {
-        let _ = write!(text, "  {}", without_holder(store, line.quarantine));
+        let _ = write!(text, "  {}", without_holder(store, line.quarantine, is_done));
     }
     text.push('\n');
     for holder in &line.holders {
@@ -157,7 +162,7 @@ mod tests {
         let line = Line::new(vec![holder], vec![party("b:2"), party("c\x1b:3")]);
         let shown = |most| {
             let head = line.clone().head(most);
-            anstream::adapter::strip_str(&human("jobs\n", "memory:", &head)).to_string()
+            anstream::adapter::strip_str(&human("jobs\n", "memory:", &head, false)).to_string()
         };
         let first = "jobs\\n\n  \
                      held by a:1  for 12s, lapses in 29s unless renewed, fence 7\n  \
@@ -165,7 +170,9 @@ mod tests {
         let second = "  2. c\\u{1b}:3  waiting 12s, lapses in 29s unless renewed\n";
         assert_eq!(shown(2), format!("{first}{second}"));
         assert_eq!(shown(1), format!("{first}  and 1 more\n"));
-        assert!(human("k", "memory:", &LineHead::default()).ends_with("  free at memory:\n"));
+        assert!(
+            human("k", "memory:", &LineHead::default(), false).ends_with("  free at memory:\n")
+        );
     }
 
     #[test]

@@ -40,10 +40,12 @@ pub(crate) async fn ls(args: &LsArgs, common: &Common, output: Output) -> exit::
             (false, true) => output.json(&Listed { key: shown })?,
             (true, json) => {
                 let head = inspect::look(store.as_ref(), &key, json).await?;
+                // The work for an id may have ended since the list was read.
+                let is_done = head.line.holders.is_empty() && client.is_done(&key).await?;
                 if json {
-                    output.json(&inspect::LineOutput::new(shown, &name, &head.line))?;
+                    output.json(&inspect::LineOutput::new(shown, &name, &head.line, is_done))?;
                 } else {
-                    output.print(&inspect::human(shown, &name, &head))?;
+                    output.print(&inspect::human(shown, &name, &head, is_done))?;
                 }
             }
         }

@@ -9,12 +9,13 @@ use leasehold_operations::event_of;
 use serde::Serialize;
 use tokio::sync::Notify;
 
+use super::inspect::without_holder;
 use super::plain_client;
 use super::why::describe_deadlock;
 use crate::args::{Common, WatchArgs};
 use crate::exec::waiting::describe;
 use crate::exit::{self, Failure, Outcome};
-use crate::output::{FAINT, Output, STRONG, printable};
+use crate::output::{FAINT, Output, STRONG};
 
 /// A shorter interval would only put load on the store.
 const SHORTEST: Duration = Duration::from_millis(10);
@@ -64,7 +65,9 @@ async fn tell_changes(
                 }
                 for change in changes(seen.as_ref(), &line) {
                     let (event, party) = event_of(change);
-                    printer.print(event, party, &in_words(change, &store))?;
+                    let is_done = matches!(change, Change::Free)
+                        && client.is_done(&args.key).await.unwrap_or_default();
+                    printer.print(event, party, &in_words(change, &store, is_done))?;
                 }
                 if !line.waiters.is_empty() {
                     awaited.notify_one();
@@ -106,7 +109,7 @@ async fn tell_deadlocks(client: &Client, printer: &Printer<'_>, awaited: &Notify
     }
 }
 
-fn in_words(change: Change<'_>, store: &str) -> String {
+fn in_words(change: Change<'_>, store: &str, is_done: bool) -> String {
     let held = |words: &str, party: &Party| {
         let fence = party.fence.map(|fence| format!("  {FAINT}fence {fence}{FAINT:#}"));
         format!("{words} {}{}", describe(party), fence.unwrap_or_default())
@@ -118,7 +121,7 @@ fn in_words(change: Change<'_>, store: &str) -> String {
         Change::GaveUp(party) => {
             format!("{} waits no longer", describe(party))
         }
-        Change::Free => format!("free at {}", printable(store)),
+        Change::Free => without_holder(store, None, is_done),
     }
 }
 

@@ -50,7 +50,8 @@ fn human(key: &str, store: &str, why: &Why) -> String {
     let mut text = String::new();
     // Writing to a `String` cannot fail.
     if why.links.is_empty() {
-        let _ = writeln!(text, "{}  {}", name(key), without_holder(store, why.quarantine));
+        let _ =
+            writeln!(text, "{}  {}", name(key), without_holder(store, why.quarantine, why.is_done));
     }
     for link in &why.links {
         let holder = format!("{}{}", describe(&link.holder), facts(&link.holder, "for"));

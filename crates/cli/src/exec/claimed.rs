@@ -18,6 +18,7 @@ use crate::exec::execution::{self, CommandHold, Execution};
 use crate::exec::guardian::Guardian;
 use crate::exec::hooks::Monitor;
 use crate::exec::job;
+use crate::exec::payload::Payload;
 use crate::exec::result::{self, WithResult};
 use crate::exec::signals::Signals;
 use crate::exec::waiting::{self, Asked, Need};
@@ -37,7 +38,7 @@ pub(crate) enum CommandClaim<'a> {
     /// The members of a pool: at least one.
     Any(&'a [Key], &'a Sharing),
     /// The id, and its payload.
-    Idempotent(&'a IdempotentArgs, Option<&'a [u8]>),
+    Idempotent(&'a IdempotentArgs, Option<&'a Payload>),
     Office(&'a Key),
     /// The job, and when this host asked for it.
     Job(&'a OnceArgs, Moment),
@@ -143,10 +144,10 @@ impl CommandClaim<'_> {
 fn id_of(
     client: &Client,
     args: &IdempotentArgs,
-    payload: Option<&[u8]>,
+    payload: Option<&Payload>,
 ) -> leasehold::Result<IdempotencyKey> {
     let id = client.idempotency_key(args.key.clone())?.keep(args.keep)?;
-    Ok(payload.into_iter().fold(id, IdempotencyKey::payload))
+    Ok(payload.into_iter().fold(id, |id, payload| id.payload(&payload.bytes)))
 }
 
 /// The result of the locks.
@@ -282,10 +283,14 @@ impl Work<'_> {
     async fn run(
         &self,
         hold: CommandHold,
-        guardian: Guardian,
+        mut guardian: Guardian,
         signals: &mut Signals,
     ) -> exit::Result {
         let (client, settings, output) = (&self.client, &self.settings, self.output);
+        if let CommandClaim::Idempotent(_, Some(Payload { input: Some(input), .. })) = self.claimed
+        {
+            guardian.input = Some(input.try_clone()?);
+        }
         let execution = Execution { guardian, hold, signals, settings, client, output };
         let mut running = execution.run(self.command).boxed_local();
         if let Some(file) = &self.metrics {
@@ -306,7 +311,7 @@ impl Work<'_> {
     }
 
     /// Waits until this caller does the work for an id, or the work is done.
-    async fn claim_id(&self, id: &IdempotencyKey) -> Result<Taken, Failure> {
+    async fn claim_id(&self, id: &IdempotencyKey, replay: Outcome) -> Result<Taken, Failure> {
         let wait = match self.settings.wait {
             Patience::Forever => None,
             Patience::For(wait) => Some(wait),
@@ -316,7 +321,7 @@ impl Work<'_> {
         let attempt = async || {
             let attempt = id.attempt().await;
             if let Err(error) = &attempt
-                && (error.is_transient() || error.kind() == ErrorKind::InProgress)
+                && error.kind() == ErrorKind::InProgress
                 && may_wait
                 && !has_told.replace(true)
             {
@@ -324,14 +329,14 @@ impl Work<'_> {
             }
             attempt
         };
-        match IdempotencyKey::repeat(wait, attempt).await {
+        match id.begin_by(wait, attempt).await {
             Ok(Delivery::First(work)) => {
                 Ok(Taken::Hold(Box::new(CommandHold::Idempotent(WithResult::new(work)?))))
             }
             Ok(Delivery::Done(stored)) => {
                 self.output.note(format_args!("{:?} is done already", id.lock().key().as_str()));
                 result::print(stored.as_deref(), self.output);
-                Ok(Taken::Nothing(Outcome::OK))
+                Ok(Taken::Nothing(replay))
             }
             Err(error) if error.kind() == ErrorKind::InProgress && may_wait => {
                 Err(Failure::new(exit::TIMEOUT, error.to_string()))
@@ -349,7 +354,7 @@ impl Work<'_> {
         if let CommandClaim::Idempotent(args, payload) = self.claimed {
             let id = id_of(client, args, *payload)?;
             return tokio::select! {
-                taken = self.claim_id(&id) => taken,
+                taken = self.claim_id(&id, Outcome::Code(args.exit_code_replay)) => taken,
                 signal = signals.end() => Ok(Taken::Nothing(Outcome::Interrupted(signal))),
             };
         }

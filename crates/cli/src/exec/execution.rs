@@ -119,8 +119,7 @@ impl CommandHold {
             Self::Idempotent(once) if work == CommandEnd::Finished(Ended::Exited(0)) => {
                 let result = once.read();
                 let recorded = once.work.finish(result.as_deref()).await;
-                if recorded.is_ok()
-                    || recorded.as_ref().is_err_and(|it| it.kind() == ErrorKind::Invalid)
+                if recorded.is_ok() || recorded.as_ref().is_err_and(leasehold::Error::is_no_result)
                 {
                     result::print(result.filter(|_| recorded.is_ok()).as_deref(), output);
                     return Ok(Released::Held);
@@ -218,12 +217,7 @@ impl Execution<'_> {
         let mut result = supervisor.watch().await?;
         // The guardian ends while the store answers.
         self.guardian.process.close();
-        // systemd signals all processes at once, and the command may be the first to react.
-        let is_job = self.hold.is_recorded();
-        // On Windows, perhaps only the guardian has heard the console.
-        let heard = result.interrupted.then_some(Signal::INT);
-        let signal = is_job.then(|| self.signals.asked_to_end().or(heard)).flatten();
-        result.interrupted |= signal.is_some();
+        let signal = self.interruption(&mut result);
         let held = self.release(finished(&result)).await?;
         if result.lost || !held {
             on_lost.start();
@@ -240,6 +234,32 @@ impl Execution<'_> {
             }
             (outcome, _) => outcome,
         })
+    }
+
+    /// Decides whether a signal has left recorded work undone, and returns that signal.
+    fn interruption(&mut self, result: &mut SupervisionResult) -> Option<Signal> {
+        if !self.hold.is_recorded() {
+            return None;
+        }
+        // On Windows, perhaps only the guardian has heard the console.
+        let heard = result.interrupted.then_some(Signal::INT);
+        // systemd signals all processes at once, and the command may be the first to react.
+        let signal = self.signals.asked_to_end().or(heard)?;
+        let CommandHold::Idempotent(once) = &self.hold else {
+            result.interrupted = true;
+            return Some(signal);
+        };
+        // The exit code alone decides about an id, because a repetition may pay twice.
+        result.interrupted = false;
+        let is_done = finished(result) == CommandEnd::Finished(Ended::Exited(0));
+        if is_done && once.read().is_some_and(|it| it.is_empty()) {
+            self.output.warn_anyway(format_args!(
+                "the command exited with 0 after a signal, so {:?} counts as done; if it stopped \
+                 early, run `leasehold forget` for this id, and let the command fail at a signal",
+                once.work.guard().key().as_str()
+            ));
+        }
+        None
     }
 
     /// The variables that the command gets.
@@ -277,8 +297,20 @@ impl Execution<'_> {
         // If the success of a job is not written down, the job runs again. So the release waits for
         // as long as the success can be written.
         let patience = if done { self.hold.all().first().remaining().max(usual) } else { usual };
-        let release = tokio::time::timeout(patience, self.hold.end(work, self.output));
-        let ended = self.signals.last(release).await;
+        let is_done_id = done && matches!(self.hold, CommandHold::Idempotent(_));
+        let mut release =
+            Box::pin(tokio::time::timeout(patience, self.hold.end(work, self.output)));
+        let mut ended = None;
+        // Only a second signal gives up the record of an id, whenever the first one comes.
+        if is_done_id && self.signals.asked_to_end().is_none() {
+            ended = tokio::select! {
+                ended = &mut release => Some(ended),
+                _ = self.signals.end() => None,
+            };
+        }
+        if ended.is_none() {
+            ended = self.signals.last(release).await;
+        }
         let ended = match ended {
             Some(ended) => ended.map_err(|_| "the store did not confirm the release"),
             None => Err("a signal ended the wait for the release"),

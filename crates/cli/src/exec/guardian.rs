@@ -12,6 +12,7 @@
 //! - When the guardian dies, `leasehold` ends the command.
 
 use std::ffi::OsString;
+use std::fs::File;
 use std::io;
 use std::time::Duration;
 
@@ -55,6 +56,8 @@ pub(crate) enum StartResult {
 #[derive(Debug)]
 pub(crate) struct Guardian {
     pub(crate) process: tree::Guardian,
+    /// The input of the command, in place of that of this process.
+    pub(crate) input: Option<File>,
     /// The bytes of a message that is not complete yet.
     read: Vec<u8>,
 }
@@ -62,7 +65,7 @@ pub(crate) struct Guardian {
 impl Guardian {
     /// Starts a guardian. It gets ready while the lock is being acquired.
     pub(crate) fn start() -> io::Result<Self> {
-        Ok(Self { process: tree::Guardian::start(NAME)?, read: Vec::new() })
+        Ok(Self { process: tree::Guardian::start(NAME)?, input: None, read: Vec::new() })
     }
 
     /// Waits until the guardian ignores signals. Until then, a signal to its group would end it.
@@ -83,7 +86,10 @@ impl Guardian {
         let added = added.iter().map(|(name, value)| format!("{name}={value}").into());
         let packed = command::pack(&words.iter().cloned().chain(added).collect::<Vec<_>>());
         let order = GuardianOrder::Start { length: packed.len(), arguments: words.len() };
-        self.tell_with(order, Attach::Streams)?;
+        self.tell_with(
+            order,
+            self.input.as_ref().map_or(Attach::Streams, Attach::StreamsWithInput),
+        )?;
         self.process.write_all(&packed).await?;
         match self.answer().await {
             Ok(GuardianReport::Started { id }) => {
@@ -182,7 +188,7 @@ mod tests {
     /// A line of the shell in the place of a guardian.
     fn guardian(script: &str) -> Guardian {
         let process = tree::Guardian::start_as(Command::new("sh").args(["-c", script])).unwrap();
-        Guardian { process, read: Vec::new() }
+        Guardian { process, input: None, read: Vec::new() }
     }
 
     /// Once, the user read "Broken pipe", and that the command could not be run.

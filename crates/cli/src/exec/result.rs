@@ -33,9 +33,11 @@ impl WithResult {
 
 /// Prints the result of work that is done. The work stays done if nobody reads it.
 pub(crate) fn print(result: Option<&str>, output: Output) {
-    match result.map(|result| output.print(result)) {
-        Some(Ok(())) => {}
-        Some(Err(failure)) => output.warn_anyway(failure),
+    match result.map(IdempotencyKey::plain_result) {
+        Some(Some(plain)) => output.print(plain).unwrap_or_else(|it| output.warn_anyway(it)),
+        Some(None) => output.warn_anyway(
+            "the work is done, but a newer leasehold wrote its result; update leasehold here",
+        ),
         None => output.warn_anyway(format_args!(
             "the work is done, but has no stored result: that is a text of at most {} bytes",
             IdempotencyKey::MAX_RESULT

@@ -3,7 +3,7 @@
 use leasehold_testbed::Redis;
 use serde_json::{Value, json};
 
-use crate::lab::Lab;
+use crate::lab::{Lab, eventually};
 use crate::serve::gateway::over_each;
 
 #[test]
@@ -19,7 +19,7 @@ fn the_work_for_an_id_ends_at_any_gateway_and_only_once() {
         let turn = second.post(begin, &ask).body["turn"].clone();
         assert_eq!(first.post(finish, &end(&failed, "stale")).problem(), "lost");
         // The answer was lost, so the client sends the request again.
-        for gateway in [&first, &second] {
+        for gateway in [&second, &second, &first] {
             assert_eq!(gateway.post(finish, &end(&turn, "ch_1")).status, 200);
         }
         assert_eq!(first.post(begin, &ask).body, json!({ "turn": null, "result": "ch_1" }));
@@ -30,6 +30,50 @@ fn the_work_for_an_id_ends_at_any_gateway_and_only_once() {
         assert_eq!(lab.run(&["idempotent", "evt", "--", "false"]).stdout, "ch_1");
         for gateway in [&first, &second] {
             assert_eq!(gateway.get("/v1/locks/evt/history").body["holds"], json!([]));
+        }
+    });
+}
+
+#[test]
+fn finish_remembers_the_values_of_begin() {
+    over_each(|lab| {
+        let [first, second] = [lab.gateway(&[]), lab.gateway(&[])];
+        let begin = |id: &str, ask: Value| first.post(&format!("/v1/idempotency/{id}/begin"), &ask);
+        let long = json!({ "fingerprint": "aa", "keep_ms": 600_000 });
+        for (id, ask, mut end) in [
+            ("omitted", long.clone(), json!({})),
+            ("contradicted", long.clone(), json!({ "fingerprint": "bb", "keep_ms": 100 })),
+            ("extended", json!({ "keep_ms": 100 }), long),
+            ("brief-finish", json!({}), json!({ "keep_ms": 100 })),
+            ("brief-begin", json!({ "keep_ms": 100 }), json!({})),
+        ] {
+            let turn = begin(id, ask).body["turn"].take();
+            end["token"] = turn["token"].clone();
+            end["fence"] = turn["fence"].clone();
+            assert_eq!(second.post(&format!("/v1/idempotency/{id}/finish"), &end).status, 200);
+        }
+        for id in ["brief-finish", "brief-begin"] {
+            eventually(id, || begin(id, json!({})).body["turn"].is_object().then_some(()));
+        }
+        for id in ["omitted", "contradicted", "extended"] {
+            assert_eq!(begin(id, json!({ "fingerprint": "bb" })).problem(), "payload-mismatch");
+            let replay = begin(id, json!({ "fingerprint": "aa" }));
+            assert_eq!(replay.body, json!({ "turn": null, "result": null }), "{id}");
+        }
+    });
+}
+
+#[test]
+fn only_recorded_work_has_the_reason_no_result() {
+    over_each(|lab| {
+        let gateway = lab.gateway(&[]);
+        let turn = gateway.post("/v1/idempotency/k/begin", &json!({})).body["turn"].take();
+        let (token, fence, large) = (&turn["token"], &turn["fence"], "x".repeat(8001));
+        let recorded = (600_000, Some("no-result"));
+        for (keep, reason) in [(0, None), recorded, recorded] {
+            let end = json!({ "token": token, "fence": fence, "result": large, "keep_ms": keep });
+            let answer = gateway.post("/v1/idempotency/k/finish", &end);
+            assert_eq!((answer.problem(), answer.body["reason"].as_str()), ("invalid", reason));
         }
     });
 }

@@ -134,6 +134,7 @@ macro_rules! each_case {
                 a_note_changes_under_a_guard,
                 a_semaphore_lets_in_its_limit_and_names_another,
                 the_number_of_stored_slots_changes_while_they_are_held,
+                a_new_number_of_stored_slots_reaches_the_waiters,
                 a_wait_for_stored_slots_outlasts_trouble;
             many needs nothing:
                 claims_entered_in_one_step_all_hold_or_none_is_left,
@@ -167,6 +168,7 @@ macro_rules! each_case {
                 of_many_deliveries_one_does_the_work,
                 an_id_is_in_progress_until_it_fails_or_is_lost,
                 an_id_that_is_finished_after_the_read_is_done,
+                a_detached_finish_may_be_repeated_anywhere,
                 records_are_listed_with_their_time,
                 only_the_newest_waiter_is_granted;
             recipes needs nothing:
@@ -308,6 +310,7 @@ macro_rules! each_case {
                 processes_together_stay_within_the_bound;
             contention needs records:
                 a_store_takes_in_one_step_what_the_core_would,
+                cheap_calls_do_not_starve_a_waiter_for_many_permits,
                 contention_is_not_taken_for_a_store_that_is_away;
             examination needs nothing:
                 an_examination_measures_and_judges,

@@ -168,8 +168,11 @@ export const lock = {
 
   draw(line, elapsed, key, query) {
     const isHeld = line.holders.length > 0;
+    const known = line.done
+      ? ["done", "The work for this idempotency key is done. Later callers do not repeat it."]
+      : ["free", "Nobody holds this key."];
     const [state, withoutHolder] = line.quarantine_ms === undefined
-      ? ["free", "Nobody holds this key."]
+      ? known
       : ["unknown", "The store may have forgotten a holder, and grants nothing new for "
         + `${span(line.quarantine_ms)}.`];
     const room = document.getElementById("view").clientWidth - 40;

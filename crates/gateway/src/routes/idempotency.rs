@@ -30,9 +30,9 @@ pub(crate) struct BeginOnce {
     wait_ms: Option<u64>,
     /// The name of the caller, for others to read.
     owner: Option<String>,
-    /// How long the id will be remembered. It is only checked here: give it to `finish` too.
+    /// How long the id is remembered after its work is done. Default: a day.
     keep_ms: Option<u64>,
-    /// The SHA-256 of the payload, in lower-case hexadecimal digits. Give it to `finish` too.
+    /// The SHA-256 of the payload, in lower-case hexadecimal digits.
     fingerprint: Option<String>,
 }
 
@@ -74,8 +74,9 @@ pub(crate) async fn begin(
         Duration::from_millis(wait_ms.unwrap_or_default()).min(gateway.settings.longest_wait);
     let _seat = (!wait.is_zero()).then(|| gateway.admission.join(&caller.name)).transpose()?;
     let _room = gateway.sessions.admit().await?;
+    let lock = id.detached_lock();
     let claim = || async {
-        let claimed = client.try_claim(id.lock()).await?;
+        let claimed = client.try_claim(&lock).await?;
         gateway.sessions.remember(&claimed, true);
         gateway.sessions.log.claimed(
             HoldKind::Lock,
@@ -124,9 +125,9 @@ pub(crate) struct FinishOnce {
     fence: u64,
     /// The result for later callers: a text of at most 8000 bytes.
     result: Option<String>,
-    /// How long the id is remembered. Default: a day.
+    /// How long the id is remembered, unless `begin` gave a longer time. Default: as in `begin`.
     keep_ms: Option<u64>,
-    /// The same as in `begin`.
+    /// The SHA-256 of the payload. It counts only if `begin` gave none.
     fingerprint: Option<String>,
 }
 
@@ -140,7 +141,7 @@ pub(crate) struct FinishOnce {
     responses(
         (status = 200, description = "The work is recorded", body = Ended),
         (status = 410, description = "The hold was lost before, and the work may be repeated"),
-        (status = 422, description = "The work is recorded, but its result was too large"),
+        (status = 422, description = "With the `reason` `no-result`, the work is recorded without its result"),
     ),
 )]
 pub(crate) async fn finish(

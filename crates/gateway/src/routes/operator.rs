@@ -83,6 +83,7 @@ pub(crate) async fn why(
     let readable = others.only(|key| caller.can(Verb::Read, key.as_str()));
     let mut why = gateway.ask(readable.why_now(gateway.client.store().as_ref(), &key)).await?;
     why.greatest_sequence = gateway.ask(gateway.client.greatest_sequence(&key)).await?;
+    why.is_done = gateway.ask(gateway.client.is_done(&key)).await?;
     Ok(Json(Why::new(&why, Party::shown, Some(others.are_complete))))
 }
 

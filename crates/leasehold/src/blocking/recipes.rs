@@ -23,7 +23,7 @@ impl Client {
     ) -> Result<String, E> {
         let first = match self.runtime.wait(key.begin(None))? {
             Delivery::First(first) => first,
-            Delivery::Done(result) => return Ok(result.ok_or_else(|| key.without_result())?),
+            Delivery::Done(result) => return Ok(key.replayed(result.as_deref())?),
         };
         let held = within::running(first.guard(), Polled::by_this_thread());
         let result = within::HELD.sync_scope(held, || work(first.guard()));

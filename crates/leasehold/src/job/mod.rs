@@ -287,19 +287,9 @@ impl Job {
 
     /// A caller that holds the key would take its own hold for the run of another client.
     async fn refuse_nesting(&self) -> Result<()> {
-        let (handle, key) = (self.lock.handle(), self.lock.key());
-        let outer = || crate::why::outer_names(&handle.settings().terms.owner);
-        let mut is_nested = within::holds_key_of(&self.lock);
-        if !is_nested && outer().next().is_some() {
-            let holder = Box::pin(handle.holder(key)).await.or_else(|error| {
-                // The request for the lock tells of a quarantine.
-                if error.quarantine().is_some() { Ok(None) } else { Err(error) }
-            })?;
-            is_nested = holder.is_some_and(|it| outer().any(|name| name == it.owner.as_str()));
-        }
         let detail = "it is nested in a hold of its own key, so it would never run; give the job \
                       another key than the lock or the job around it";
-        if is_nested {
+        if within::is_nested(&self.lock).await? {
             return Err(self.lock.error(ErrorKind::Nested, "begin the job", detail));
         }
         Ok(())

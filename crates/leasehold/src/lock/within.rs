@@ -5,11 +5,12 @@ use std::sync::Arc;
 
 use leasehold_core::line::{self, Share};
 use leasehold_core::{Fence, Key};
+use leasehold_store::error::Result;
 
 use super::Lock;
 use crate::guard::Guard;
 use crate::session::{Entry, WatchSettings};
-use crate::why::NamedHold;
+use crate::why::{NamedHold, outer_names};
 
 tokio::task_local! {
     pub(crate) static HELD: Vec<Held>;
@@ -136,6 +137,23 @@ pub(crate) fn keeping(holds: Vec<OuterHold>, polled: Polled) -> Vec<Held> {
 /// Whether the present code is inside a hold.
 pub(super) fn is_inside() -> bool {
     HELD.try_with(|held| held.iter().any(Held::is_around)).unwrap_or_default()
+}
+
+/// Whether a scope around the present code holds the key of `lock`, or a `leasehold` around this
+/// process.
+pub(crate) async fn is_nested(lock: &Lock) -> Result<bool> {
+    if holds_key_of(lock) {
+        return Ok(true);
+    }
+    let outer = || outer_names(&lock.handle().settings().terms.owner);
+    if outer().next().is_none() {
+        return Ok(false);
+    }
+    let holder = Box::pin(lock.handle().holder(lock.key())).await.or_else(|error| {
+        // The request for the lock tells of a quarantine.
+        if error.quarantine().is_some() { Ok(None) } else { Err(error) }
+    })?;
+    Ok(holder.is_some_and(|it| outer().any(|name| name == it.owner.as_str())))
 }
 
 /// Whether the present code is inside a hold on the key of `lock`.

@@ -1,10 +1,11 @@
 //! Work that is done once for an id, such as the handling of a message.
 
 use std::fmt::{self, Write as _};
+use std::sync::Arc;
 use std::time::Duration;
 
 use leasehold_core::recipes::idempotency::{Answer, Found, answer};
-use leasehold_core::{Ahead, Fence, Key, Provided, Record};
+use leasehold_core::{Ahead, Fence, Key, Note, Provided, Record};
 use leasehold_store::error::{Error, ErrorKind, Result};
 use leasehold_store::random;
 use serde::{Deserialize, Serialize};
@@ -20,8 +21,13 @@ use crate::{clock, records};
 const KIND: &str = "idempotency/1";
 const ATTEMPT: &str = "process";
 
-/// The note of the lock begins with this, and ends with the fingerprint.
+/// The note of the lock is `payload FINGERPRINT`. That of a detached hold may begin with
+/// `keep_ms NUMBER `. The token cannot carry these, because older gateways must read it.
 const NOTE: &str = "payload ";
+const NOTE_OF_KEEP: &str = "keep_ms ";
+
+/// The first line of a typed result begins with this, and with the number of its format.
+const TYPED_RESULT: &str = "leasehold-result/";
 
 /// The first and the longest pause of a caller that waits for another caller's work.
 const PAUSES: (Duration, Duration) = (Duration::from_millis(20), Duration::from_millis(500));
@@ -34,6 +40,24 @@ struct Done {
     fingerprint: String,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     result: Option<String>,
+}
+
+/// The `keep` and the fingerprint in the note of a holder.
+fn read_note(note: &Note) -> (Option<Duration>, &str) {
+    let (keep, rest) = match note.as_str().strip_prefix(NOTE_OF_KEEP) {
+        Some(rest) => rest.split_once(' ').unwrap_or((rest, "")),
+        None => ("", note.as_str()),
+    };
+    (keep.parse().ok().map(Duration::from_millis), rest.strip_prefix(NOTE).unwrap_or_default())
+}
+
+#[derive(Clone)]
+struct ReplayCallback(Arc<dyn Fn() + Send + Sync>);
+
+impl fmt::Debug for ReplayCallback {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("ReplayCallback")
+    }
 }
 
 /// An idempotency key: its work is done once, and later callers get the stored result.
@@ -52,7 +76,9 @@ struct Done {
 pub struct IdempotencyKey {
     lock: Lock,
     keep: Duration,
+    is_keep_given: bool,
     fingerprint: String,
+    on_replay: Option<ReplayCallback>,
 }
 
 /// The next step of a caller with an id.
@@ -60,7 +86,8 @@ pub struct IdempotencyKey {
 pub enum Delivery<T = Processing> {
     /// The caller does the work.
     First(T),
-    /// The work is done. This is its result, unless that could not be stored.
+    /// The work is done. This is its result, unless that could not be stored. A client in another
+    /// language may have stored [types](IdempotencyKey::plain_result) with it.
     Done(Option<String>),
 }
 
@@ -86,7 +113,13 @@ impl Client {
         records::ensure_records(self.store(), ATTEMPT, lock.key())?;
         records::ensure_not_internal(self.store(), ATTEMPT, lock.key())?;
         self.check_record(ATTEMPT, lock.key())?;
-        Ok(IdempotencyKey { lock, keep: IdempotencyKey::DEFAULT_KEEP, fingerprint: String::new() })
+        Ok(IdempotencyKey {
+            lock,
+            keep: IdempotencyKey::DEFAULT_KEEP,
+            is_keep_given: false,
+            fingerprint: String::new(),
+            on_replay: None,
+        })
     }
 }
 
@@ -105,7 +138,7 @@ impl IdempotencyKey {
     /// [`ErrorKind::Invalid`] unless the time is from 100 ms to ten years.
     pub fn keep(self, keep: Duration) -> Result<Self> {
         match Record::new(&[], keep) {
-            Ok(_) => Ok(Self { keep, ..self }),
+            Ok(_) => Ok(Self { keep, is_keep_given: true, ..self }),
             Err(error) => Err(self.error(ErrorKind::Invalid, format!("`keep`: {error}"))),
         }
     }
@@ -139,7 +172,52 @@ impl IdempotencyKey {
 
     fn with_fingerprint(self, fingerprint: String) -> Self {
         let noted = self.lock.clone().note(&format!("{NOTE}{fingerprint}"));
-        Self { lock: noted.unwrap_or(self.lock), fingerprint, keep: self.keep }
+        Self { lock: noted.unwrap_or(self.lock), fingerprint, ..self }
+    }
+
+    /// The same key, which calls `callback` when a caller finds the work done by an earlier call.
+    #[must_use]
+    pub fn on_replay(self, callback: impl Fn() + Send + Sync + 'static) -> Self {
+        Self { on_replay: Some(ReplayCallback(Arc::new(callback))), ..self }
+    }
+
+    /// Calls the callback of [`IdempotencyKey::on_replay`].
+    pub(crate) fn report_replay(&self) {
+        if let Some(ReplayCallback(callback)) = &self.on_replay {
+            callback();
+        }
+    }
+
+    /// A stored result without the first line in which another language names its types. `None` if
+    /// the result has a newer format.
+    #[must_use]
+    pub fn plain_result(stored: &str) -> Option<&str> {
+        let typed = stored.strip_prefix(TYPED_RESULT).and_then(|rest| {
+            let (line, json) = rest.split_once('\n')?;
+            Some((line.split_once(' ')?.0.parse::<u64>().ok()?, json))
+        });
+        typed.map_or(Some(stored), |(format, json)| (format == 1).then_some(json))
+    }
+
+    /// The answer to a caller that needs the result of work that is done.
+    pub(crate) fn replayed(&self, stored: Option<&str>) -> Result<String> {
+        let plain = Self::plain_result(stored.ok_or_else(|| self.without_result())?);
+        let detail =
+            "the work is done, but a newer leasehold wrote its result; update leasehold here";
+        plain.map(str::to_owned).ok_or_else(|| self.error(ErrorKind::Invalid, detail).no_result())
+    }
+
+    /// [The lock](IdempotencyKey::lock) for a detached hold. Its note also has `keep`, which
+    /// [`IdempotencyKey::finish_detached`] reads in any process.
+    #[must_use]
+    pub fn detached_lock(&self) -> Lock {
+        let keep = format!("{NOTE_OF_KEEP}{}", self.keep.as_millis());
+        let note = match self.fingerprint.as_str() {
+            _ if !self.is_keep_given => return self.lock.clone(),
+            "" => keep,
+            fingerprint => format!("{keep} {NOTE}{fingerprint}"),
+        };
+        self.lock.clone().note(&note).unwrap_or_else(|_| self.lock.clone())
     }
 
     /// The lock that the first caller holds during its work.
@@ -154,14 +232,15 @@ impl IdempotencyKey {
     ///
     /// # Errors
     ///
-    /// The error of `work`, or one of [`IdempotencyKey::begin`] and [`Processing::finish`].
+    /// The error of `work`, or one of [`IdempotencyKey::begin`] and [`Processing::finish`]. If
+    /// [`Error::is_no_result`], the work is done.
     pub async fn run<E: From<Error>>(
         &self,
         work: impl AsyncFnOnce(&Guard) -> Result<String, E>,
     ) -> Result<String, E> {
         let first = match self.begin(None).await? {
             Delivery::First(first) => first,
-            Delivery::Done(result) => return Ok(result.ok_or_else(|| self.without_result())?),
+            Delivery::Done(result) => return Ok(self.replayed(result.as_deref())?),
         };
         let guard = first.guard();
         let result = tokio::select! {
@@ -185,9 +264,10 @@ impl IdempotencyKey {
     /// # Errors
     ///
     /// [`ErrorKind::InProgress`] if another caller still works after the wait,
-    /// [`ErrorKind::PayloadMismatch`], and the errors of [`Lock::try_lock`].
+    /// [`ErrorKind::PayloadMismatch`], [`ErrorKind::Nested`] inside a hold of the same key, and the
+    /// errors of [`Lock::try_lock`].
     pub async fn begin(&self, wait: Option<Duration>) -> Result<Delivery> {
-        Self::repeat(wait, || self.attempt()).await
+        self.begin_by(wait, || self.attempt()).await
     }
 
     /// [`IdempotencyKey::begin`] without a wait.
@@ -214,7 +294,11 @@ impl IdempotencyKey {
         let hold = match claim.await? {
             Attempt::Held(hold) => hold,
             Attempt::Refused(ahead) => {
-                return self.done().await?.ok_or_else(|| self.held_by(&ahead));
+                return match self.done().await? {
+                    Some(done) => Ok(done),
+                    None if within::is_nested(&self.lock).await? => Err(self.nested()),
+                    None => Err(self.held_by(&ahead)),
+                };
             }
         };
         if self.lock.handle().store().guarantees().seals {
@@ -230,7 +314,22 @@ impl IdempotencyKey {
         }
     }
 
-    /// Repeats an attempt as [`IdempotencyKey::begin`] does.
+    /// Like [`IdempotencyKey::begin`], for a caller that makes each attempt in its own way.
+    pub async fn begin_by<T, F: Future<Output = Result<T>>>(
+        &self,
+        wait: Option<Duration>,
+        attempt: impl Fn() -> F,
+    ) -> Result<T> {
+        let shared = &self.lock.handle().shared;
+        let note = move |answer: &Result<T>| {
+            if wait != Some(Duration::ZERO) {
+                shared.note_wait(answer);
+            }
+        };
+        Self::repeat(wait, move || futures::FutureExt::inspect(attempt(), note)).await
+    }
+
+    /// Like [`IdempotencyKey::begin_by`], for a caller that logs trouble with the store itself.
     pub async fn repeat<T, F: Future<Output = Result<T>>>(
         wait: Option<Duration>,
         attempt: impl Fn() -> F,
@@ -251,6 +350,9 @@ impl IdempotencyKey {
     /// [`Processing::finish`] for a detached hold with this fencing token. The caller then releases
     /// the grant, unless the store [seals](crate::store::Guarantees::seals). It may be repeated.
     /// Returns `false` if the work is recorded [without its result](IdempotencyKey::without_result).
+    ///
+    /// The fingerprint of [the hold](IdempotencyKey::detached_lock) comes before that of this key.
+    /// If both were given a `keep`, the longer time counts.
     pub async fn finish_detached(
         &self,
         grant: &Grant,
@@ -258,26 +360,52 @@ impl IdempotencyKey {
         result: Option<&str>,
     ) -> Result<bool> {
         let (handle, key) = (self.lock.handle(), self.lock.key());
-        let (record, stored) = self.record(fence, result);
+        let head = handle.shared.answered("inspect", handle.store().head(key, 1)).await;
+        let holder = head.map_err(|error| error.about(key))?.line.holders.pop();
+        let holder = holder.filter(|holder| holder.claim.as_ref() == Some(grant.claim_id()));
+        let begun = holder.map(|holder| self.as_begun(&holder.note));
+        let (record, stored) = begun.as_ref().unwrap_or(self).record(fence, result);
+        let result = result.filter(|_| stored.is_ok());
+        if begun.is_none() && self.is_recorded(fence, result).await? {
+            return Ok(stored.is_ok());
+        }
         let is_written = match grant.provided_held() {
             Provided::Held(session, claim) if handle.store().guarantees().seals => {
                 let sealing = handle.store().seal(session, claim, &record);
                 handle.shared.answered("write the record of", sealing).await?
             }
-            provided => {
-                let is_own = |found: leasehold_core::Written| *found.value == *record.value();
-                records::write(handle, key, provided, &record).await?
-                    || records::reading(handle, key).await?.written.is_some_and(is_own)
-            }
+            provided => records::write(handle, key, provided, &record).await?,
         };
-        if is_written { Ok(stored.is_ok()) } else { Err(self.not_recorded(ErrorKind::Lost)) }
+        // Another copy of the request may have been faster.
+        if is_written || self.is_recorded(fence, result).await? {
+            return Ok(stored.is_ok());
+        }
+        Err(self.not_recorded(ErrorKind::Lost))
+    }
+
+    /// This key with the values in the note of its hold. Those of a plain lock may not be valid.
+    fn as_begun(&self, note: &Note) -> Self {
+        let (keep, fingerprint) = read_note(note);
+        let begun = self.clone().fingerprint(fingerprint).unwrap_or_else(|_| self.clone());
+        let keep = keep.filter(|keep| !self.is_keep_given || *keep > self.keep);
+        keep.and_then(|keep| begun.clone().keep(keep).ok()).unwrap_or(begun)
+    }
+
+    /// Whether the holder with this fencing token has recorded this result.
+    async fn is_recorded(&self, fence: Fence, result: Option<&str>) -> Result<bool> {
+        let written = records::reading(self.lock.handle(), self.lock.key()).await?.written;
+        let done = written.and_then(|it| records::parse::<Done>(&it.value, KIND).ok()?);
+        Ok(done.is_some_and(|done| done.fence == fence.get() && done.result.as_deref() == result))
     }
 
     async fn done<T>(&self) -> Result<Option<Delivery<T>>> {
         let (done, _) = records::read::<Done>(self.lock.handle(), self.lock.key(), KIND).await?;
         let Some(done) = done else { return Ok(None) };
         match answer(Found::Recorded(&done.fingerprint), &self.fingerprint) {
-            Answer::Done => Ok(Some(Delivery::Done(done.result))),
+            Answer::Done => {
+                self.report_replay();
+                Ok(Some(Delivery::Done(done.result)))
+            }
             _ => Err(self.mismatch()),
         }
     }
@@ -303,7 +431,13 @@ impl IdempotencyKey {
              of at most {} bytes; return a smaller result, such as the id of what was made",
             Self::MAX_RESULT
         );
-        self.error(ErrorKind::Invalid, detail)
+        self.error(ErrorKind::Invalid, detail).no_result()
+    }
+
+    fn nested(&self) -> Error {
+        let detail = "it is nested in a hold of its own key, so it would wait for itself; give the \
+                      inner work another id";
+        self.error(ErrorKind::Nested, detail)
     }
 
     fn held_by(&self, ahead: &Ahead) -> Error {
@@ -318,7 +452,7 @@ impl IdempotencyKey {
             let detail = format!("it cannot begin during {by} ({note}); ask again later, or wait");
             return self.error(ErrorKind::InProgress, detail);
         }
-        let other = holder.and_then(|holder| holder.note.as_str().strip_prefix(NOTE));
+        let other = holder.map(|holder| read_note(&holder.note).1);
         if answer(Found::Held(other.unwrap_or_default()), &self.fingerprint) == Answer::Mismatch {
             return self.mismatch();
         }
@@ -358,7 +492,7 @@ impl Processing {
     ///
     /// # Errors
     ///
-    /// [`ErrorKind::Invalid`] if the result is [too large](IdempotencyKey::MAX_RESULT): the work is
+    /// [`Error::is_no_result`] if the result is [too large](IdempotencyKey::MAX_RESULT): the work is
     /// then recorded without it. After any other error, another caller may repeat the work.
     pub async fn finish(self, result: Option<&str>) -> Result<()> {
         let Self { key, guard } = self;

@@ -295,6 +295,14 @@ impl Shared {
         metrics::request(attempt, answer).await
     }
 
+    /// Tells the log when the requests of a waiter begin to fail, and when the store answers again.
+    pub(crate) fn note_wait<T>(&self, answer: &Result<T>) {
+        match answer {
+            Err(error) if error.is_transient() => self.waiting.is(error),
+            _ => self.waiting.is_over(),
+        }
+    }
+
     fn unanswered(&self, limit: Duration, attempt: &'static str) -> Error {
         let detail = format!("no answer within {limit:.1?}");
         Error::new(ErrorKind::Unavailable, attempt, detail).at(&self.store).outcome_unknown()

@@ -19,6 +19,15 @@ pub use windows::{
     allow_writes_in_background, channel, has_escapes, has_room, is_in_background, reader_is_gone,
 };
 
+/// The standard input as a file without a buffer. Both have the same position.
+pub fn input() -> std::io::Result<std::fs::File> {
+    #[cfg(unix)]
+    let duplicate = std::io::stdin().as_fd().try_clone_to_owned();
+    #[cfg(windows)]
+    let duplicate = std::io::stdin().as_handle().try_clone_to_owned();
+    duplicate.map(Into::into)
+}
+
 /// The number of columns of a terminal. Some terminals do not know it.
 #[must_use]
 pub fn columns(terminal: impl Stream) -> usize {

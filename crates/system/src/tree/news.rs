@@ -8,6 +8,8 @@ use crate::command::Ended;
 pub enum Attach<'a> {
     /// The standard input, output and error of this process.
     Streams,
+    /// The same, with this file in place of the standard input.
+    StreamsWithInput(&'a std::fs::File),
     /// A file that shows others that this process lives.
     Lifeline(&'a Lifeline),
 }

@@ -81,6 +81,7 @@ impl Guardian {
         let (input, output, errors) = (io::stdin(), io::stdout(), io::stderr());
         let files = match files {
             Attach::Streams => vec![input.as_fd(), output.as_fd(), errors.as_fd()],
+            Attach::StreamsWithInput(input) => vec![input.as_fd(), output.as_fd(), errors.as_fd()],
             Attach::Lifeline(lifeline) => vec![lifeline.as_fd()],
         };
         let mut space = [MaybeUninit::uninit(); rustix::cmsg_space!(ScmRights(3))];

@@ -86,16 +86,18 @@ impl Guardian {
     pub fn send_with(&self, message: &[u8], files: Attach<'_>) -> io::Result<()> {
         match files {
             Attach::Lifeline(lifeline) => self.send_handles(message, &[lifeline.as_handle()]),
-            Attach::Streams => {
+            Attach::Streams | Attach::StreamsWithInput(_) => {
                 // A service may have no standard streams.
                 let nothing = File::options().read(true).write(true).open("NUL")?;
                 let (input, output, errors) = (io::stdin(), io::stdout(), io::stderr());
-                let streams =
-                    [input.as_handle(), output.as_handle(), errors.as_handle()].map(|it| {
-                        let is_open =
-                            !it.as_raw_handle().is_null() && it.try_clone_to_owned().is_ok();
-                        if is_open { it } else { nothing.as_handle() }
-                    });
+                let input = match files {
+                    Attach::StreamsWithInput(file) => file.as_handle(),
+                    _ => input.as_handle(),
+                };
+                let streams = [input, output.as_handle(), errors.as_handle()].map(|it| {
+                    let is_open = !it.as_raw_handle().is_null() && it.try_clone_to_owned().is_ok();
+                    if is_open { it } else { nothing.as_handle() }
+                });
                 self.send_handles(message, &streams)
             }
         }

@@ -103,7 +103,7 @@ fn confirm(args: &BreakArgs, store: &str, line: &Line, output: Output) -> Result
         let message = "there is no terminal to ask on; pass --yes to break the hold without asking";
         return Err(Failure::new(exit::USAGE, message));
     }
-    output.draw(&human(args.key.as_str(), store, &line.clone().head(ON_SCREEN)));
+    output.draw(&human(args.key.as_str(), store, &line.clone().head(ON_SCREEN), false));
     output.draw("Break this hold? Its holder may still be acting. [y/N] ");
     let mut answer = String::new();
     io::stdin().lock().read_line(&mut answer)?;

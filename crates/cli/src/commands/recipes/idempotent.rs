@@ -3,6 +3,7 @@
 use crate::args::{Common, IdempotentArgs};
 use crate::config::settings::Flags;
 use crate::exec::claimed::{self, CommandClaim};
+use crate::exec::payload::Payload;
 use crate::exit::{self, Failure};
 use crate::output::Output;
 
@@ -16,7 +17,7 @@ pub(crate) async fn idempotent(
         return Err(Failure::new(exit::USAGE, message));
     }
     let read = |path: &std::path::PathBuf| {
-        std::fs::read(path).map_err(|error| {
+        Payload::read(path).map_err(|error| {
             Failure::new(
                 exit::USAGE,
                 format!("cannot read the payload {}: {error}", path.display()),
@@ -24,7 +25,7 @@ pub(crate) async fn idempotent(
         })
     };
     let payload = args.payload.as_ref().map(read).transpose()?;
-    let claim = CommandClaim::Idempotent(&args, payload.as_deref());
+    let claim = CommandClaim::Idempotent(&args, payload.as_ref());
     let flags = Flags::of_a_lock(&args.lock, args.wait.patience());
     let outcome = claimed::run(claim, flags, &args.command, common, output).await;
     outcome.map_err(|failure| args.lock.codes.apply(failure))

@@ -6,8 +6,8 @@ use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::Duration;
 
 use leasehold::{
-    Attempt, Client, Delivery, Error, ErrorKind, Forgotten, Guard, IdempotencyKey, Lock, Partition,
-    Partitions, Pool, Processing, Property, clock,
+    Attempt, Claimed, Client, Delivery, Error, ErrorKind, Forgotten, Guard, IdempotencyKey, Lock,
+    Partition, Partitions, Pool, Processing, Property, clock,
 };
 use leasehold_core::{Provided, Record};
 
@@ -46,10 +46,17 @@ async fn until_waiters(client: &Client, on: &str, count: usize) {
 
 pub(crate) async fn of_many_deliveries_one_does_the_work(bench: &dyn Bench) {
     let runs = Arc::new(AtomicU32::new(0));
+    let replays = Arc::new(AtomicU32::new(0));
     let deliver = |number: u32| {
         let (id, runs) = (id(&patient(bench)).payload(b"body"), Arc::clone(&runs));
+        let replays = Arc::clone(&replays);
+        let counting = id.clone().on_replay(move || {
+            replays.fetch_add(1, Ordering::SeqCst);
+        });
         spawn(async move {
-            let Delivery::First(work) = id.begin(None).await? else { return Ok(stored(&id).await) };
+            let Delivery::First(work) = counting.begin(None).await? else {
+                return Ok(stored(&id).await);
+            };
             runs.fetch_add(1, Ordering::SeqCst);
             let result = number.to_string();
             work.finish(Some(&result)).await.map(|()| Some(result))
@@ -60,6 +67,7 @@ pub(crate) async fn of_many_deliveries_one_does_the_work(bench: &dyn Bench) {
         results.insert(soon("a delivery", delivery).await.expect("ends").expect("has a result"));
     }
     assert_eq!((runs.load(Ordering::SeqCst), results.len()), (1, 1), "{results:?}");
+    assert_eq!(replays.load(Ordering::SeqCst), 7);
     let client = patient(bench);
     let other = id(&client).payload(b"another body").attempt().await;
     assert_eq!(other.expect_err("differs").kind(), ErrorKind::PayloadMismatch);
@@ -83,11 +91,32 @@ pub(crate) async fn an_id_is_in_progress_until_it_fails_or_is_lost(bench: &dyn B
     let successor = first(&id(&alice)).await;
     assert_eq!(lost.finish(Some("stale")).await.expect_err("is lost").kind(), ErrorKind::Lost);
     let large = "x".repeat(IdempotencyKey::MAX_RESULT + 1);
-    assert_eq!(
-        successor.finish(Some(&large)).await.expect_err("is large").kind(),
-        ErrorKind::Invalid
-    );
+    let (inner, outer) = (id(&alice), [successor.guard()]);
+    let nested = soon("the refusal", leasehold::inside(outer, inner.begin(None))).await;
+    let nested = nested.expect_err("would wait for itself");
+    assert_eq!((nested.kind(), nested.is_no_result()), (ErrorKind::Nested, false));
+    let error = successor.finish(Some(&large)).await.expect_err("is large");
+    assert_eq!((error.kind(), error.is_no_result()), (ErrorKind::Invalid, true));
     assert_eq!(stored(&id(&bob)).await, None, "the work is done all the same");
+}
+
+pub(crate) async fn a_detached_finish_may_be_repeated_anywhere(bench: &dyn Bench) {
+    let [alice, bob] = [patient(bench), patient(bench)];
+    let lock = id(&alice).payload(b"a").keep(DAY).expect("a time").detached_lock();
+    let Claimed::Held(grant, _) = alice.try_claim(&lock).await.expect("answers") else {
+        panic!("the id is new")
+    };
+    let fence = grant.fence().expect("a fence");
+    for client in [&bob, &bob, &alice, &alice] {
+        let other = id(client).payload(b"b");
+        assert_eq!(other.attempt().await.expect_err("differs").kind(), ErrorKind::PayloadMismatch);
+        assert!(other.finish_detached(&grant, fence, Some("ch_1")).await.expect("is recorded"));
+        // A gateway takes these steps, and ignores their errors.
+        let _ = client.release(&grant).await;
+        let _ = client.end(&grant).await;
+    }
+    assert_eq!(stored(&id(&bob).payload(b"a")).await.as_deref(), Some("ch_1"));
+    assert!(bob.is_done(&key("id")).await.expect("answers"));
 }
 
 /// Another caller does all of its work between the read and the claim of this one.

@@ -18,6 +18,11 @@ public final class Line extends Answer {
         return new Line(json);
     }
 
+    /** {@code true} for an idempotency key whose work is done. Otherwise it is absent. */
+    public Optional<Boolean> done() {
+        return optional("done", Boolean.class::cast);
+    }
+
     /** The holders. */
     public List<PartyDetails> holders() {
         return required("holders", listOf(value -> PartyDetails.of(Json.object(value))));

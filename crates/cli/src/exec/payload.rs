@@ -1,0 +1,54 @@
+//! The payload of `leasehold idempotent`. It may be the input that the command needs too.
+
+use std::fs::{self, File};
+use std::io::{self, Read as _, Seek as _, SeekFrom, Write as _};
+use std::path::Path;
+use std::time::Duration;
+
+use leasehold_system::files::Facts;
+use leasehold_system::stdio;
+
+/// The names of stdin. Not each system gives them the identity of the open file.
+const STDIN: [&str; 3] = ["-", "/dev/stdin", "/dev/fd/0"];
+
+/// The pause before the next read of an empty input that the parent has made non-blocking.
+const POLL: Duration = Duration::from_millis(5);
+
+pub(crate) struct Payload {
+    pub(crate) bytes: Vec<u8>,
+    /// A copy of stdin for the command, if stdin cannot be read twice.
+    pub(crate) input: Option<File>,
+}
+
+impl Payload {
+    pub(crate) fn read(path: &Path) -> io::Result<Self> {
+        if !is_stdin(path) {
+            return Ok(Self { bytes: fs::read(path)?, input: None });
+        }
+        let mut stdin = stdio::input()?;
+        if path != Path::new("-") && stdin.metadata()?.is_file() {
+            // On macOS, a read of /dev/stdin moves the position of stdin.
+            let position = stdin.stream_position()?;
+            let bytes = fs::read(path)?;
+            stdin.seek(SeekFrom::Start(position))?;
+            return Ok(Self { bytes, input: None });
+        }
+        let mut bytes = Vec::new();
+        while let Err(error) = stdin.read_to_end(&mut bytes) {
+            if error.kind() != io::ErrorKind::WouldBlock {
+                return Err(error);
+            }
+            std::thread::sleep(POLL);
+        }
+        let mut copy = tempfile::tempfile()?;
+        copy.write_all(&bytes)?;
+        copy.rewind()?;
+        Ok(Self { bytes, input: Some(copy) })
+    }
+}
+
+fn is_stdin(path: &Path) -> bool {
+    let is_same_file =
+        || -> io::Result<bool> { Ok(Facts::of(&stdio::input()?)?.id == Facts::at(path)?.id) };
+    STDIN.map(Path::new).contains(&path) || is_same_file().unwrap_or_default()
+}

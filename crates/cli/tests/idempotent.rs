@@ -1,0 +1,94 @@
+//! `leasehold idempotent`: signals, nesting, the payload on stdin, and ids that are done.
+
+use std::process::Command;
+
+use crate::lab::{Finished, LEASEHOLD, Lab, Process};
+
+/// Runs a script in which `$L` is the program.
+fn shell(lab: &Lab, script: &str) -> Finished {
+    Process::of(lab.prepare(Command::new("sh").args(["-c", script]).env("L", LEASEHOLD))).finish()
+}
+
+#[test]
+fn a_command_that_exits_with_0_after_a_signal_is_done() {
+    let lab = Lab::new();
+    for (signal, result) in [("TERM", "ch_1"), ("HUP", "")] {
+        let script = format!(
+            "trap 'go=1' {signal}; echo $$ > begun; until test $go; do sleep 0.02; done; \
+             printf '{result}' > $LEASEHOLD_RESULT"
+        );
+        let deliver = || lab.start(&["idempotent", signal, "--", "sh", "-c", &script]);
+        let (first, _) = lab.until_new("begun", deliver);
+        first.signal(signal);
+        let first = first.finish();
+        assert_eq!(first.stderr.contains("counts as done"), result.is_empty(), "{first:?}");
+        for done in [first, lab.run(&["idempotent", signal, "--", "false"])] {
+            assert_eq!((done.code, done.stdout.as_str()), (Some(0), result), "{done:?}");
+        }
+    }
+}
+
+#[test]
+fn an_id_inside_a_hold_of_its_key_fails_at_once() {
+    let lab = Lab::new();
+    for outer in ["idempotent k", "run k", "idempotent k -- $L idempotent other"] {
+        let nested = shell(&lab, &format!("$L {outer} -- $L idempotent k --wait 5s -- true"));
+        assert!(nested.code == Some(95) && nested.stderr.contains("nested"), "{nested:?}");
+    }
+    assert_eq!(shell(&lab, "$L idempotent k -- $L idempotent other -- echo ran").stdout, "ran\n");
+}
+
+#[test]
+fn a_payload_on_stdin_is_the_input_of_the_command_too() {
+    let lab = Lab::new();
+    // It is larger than the buffer of a pipe.
+    std::fs::write(lab.path("body"), [0, 255, b'\n'].repeat(50_000)).unwrap();
+    std::os::unix::fs::symlink("/dev/stdin", lab.path("link")).unwrap();
+    for name in ["/dev/stdin", "/dev/fd/0", "-", "link", "body"] {
+        for source in ["cat body |", "< body"] {
+            let id = format!("$L idempotent '{source} {name}' --payload");
+            let script = format!("{source} {id} {name} -- cmp - body && {id} body -- false");
+            let done = shell(&lab, &script);
+            assert_eq!(done.code, Some(0), "{script}: {done:?}");
+        }
+    }
+    let other = shell(&lab, "echo other | $L idempotent '< body -' --payload - -- true");
+    assert_eq!(other.code, Some(65), "{other:?}");
+}
+
+#[cfg(all(feature = "serve", feature = "sqlite", feature = "redis"))]
+#[test]
+fn an_id_that_is_done_is_not_called_free() {
+    let (lab, cases) = (Lab::new(), [("paid", "true", "done at"), ("failed", "false", "free at")]);
+    let gateway = lab.gateway(&[]);
+    for (key, command, state) in cases {
+        lab.run(&["idempotent", key, "--", command]);
+        for (verb, route) in [("inspect", ""), ("why", "/why")] {
+            let shown = lab.run(&[verb, key]);
+            assert!(shown.stdout.contains(state), "{shown:?}");
+            let served = gateway.get(&format!("/v1/locks/{key}{route}")).body;
+            for answer in [lab.run(&[verb, key, "--json"]).json(), served] {
+                assert_eq!(answer["done"].as_bool(), (key == "paid").then_some(true), "{answer}");
+            }
+        }
+    }
+}
+
+#[test]
+fn a_replay_can_have_its_own_exit_code() {
+    let lab = Lab::new();
+    let deliver = || lab.run(&["idempotent", "k", "--exit-code-replay", "9", "--", "true"]).code;
+    assert_eq!([deliver(), deliver()], [Some(0), Some(9)]);
+}
+
+#[test]
+fn a_typed_result_is_printed_as_plain_json() {
+    let lab = Lab::new();
+    for (format, printed) in [("1", "[1]"), ("2", ""), ("x", "leasehold-result/x node t\n[1]")] {
+        let script = format!("printf 'leasehold-result/{format} node t\\n[1]' > $LEASEHOLD_RESULT");
+        lab.run(&["idempotent", format, "--", "sh", "-c", &script]);
+        let replay = lab.run(&["idempotent", format, "--", "false"]);
+        assert_eq!((replay.code, replay.stdout.as_str()), (Some(0), printed), "{replay:?}");
+        assert_eq!(replay.stderr.contains("newer"), printed.is_empty(), "{replay:?}");
+    }
+}
