@@ -25,4 +25,5 @@ cp -R clients/cases "$place/clients"
 cd "$place/clients/python"
 BUILT=${CARGO_TARGET_DIR:-$root/target}/debug \
     LEASEHOLD=$place/site/bin/leasehold CHECKOUT=$root WHEELS=$place/wheels PYTHONPATH=$place/site \
-    BUILDER=$peers/../wheels/bin/python "$peers/bin/python" -m tests.native "$@"
+    BUILDER=$peers/../wheels/bin/python \
+    "$root/clients/databases.sh" "$peers/bin/python" -m tests.native "$@"

@@ -29,6 +29,8 @@ from .client import Client
 from .engine import check_fenced, fence_sql, write_fenced
 from .errors import (
     Cancelled,
+    CommitUnknown,
+    Conflict,
     Deadlock,
     Denied,
     Disagrees,
@@ -44,6 +46,7 @@ from .errors import (
     PayloadMismatch,
     Stale,
     Superseded,
+    TransactionError,
     Unavailable,
     Unsupported,
     logger,
@@ -57,13 +60,24 @@ from .recipes.partitions import Partition
 from .recipes.redis_fences import redis_fence_key, redis_refusal
 from .shapes import Decision, History, JobStatus, KeyEvent, Line, Party, PastHold, PastRun
 from .system import now as now
+from .transactions.block import TransactionBlock
+from .transactions.locking import Transaction
+from .transactions.tables import (
+    create_transaction_tables,
+    create_transaction_tables_async,
+    prune_idempotency_keys,
+    prune_idempotency_keys_async,
+    transaction_tables_sql,
+)
 from .version import __version__ as __version__
-from .wishes import IdempotencyOptions, RateOptions, Serializer, Skip
+from .wishes import IdempotencyOptions, RateOptions, Serializer, Skip, TransactionOptions
 
 __all__ = [
     "Block",
     "Cancelled",
     "Client",
+    "CommitUnknown",
+    "Conflict",
     "Deadlock",
     "Decision",
     "Denied",
@@ -103,14 +117,23 @@ __all__ = [
     "Stale",
     "Stream",
     "Superseded",
+    "Transaction",
+    "TransactionBlock",
+    "TransactionError",
+    "TransactionOptions",
     "Turn",
     "Unavailable",
     "Unsupported",
     "check_fenced",
+    "create_transaction_tables",
+    "create_transaction_tables_async",
     "current_hold",
     "fence_sql",
+    "prune_idempotency_keys",
+    "prune_idempotency_keys_async",
     "redis_fence_key",
     "redis_refusal",
+    "transaction_tables_sql",
     "write_fenced",
 ]
 

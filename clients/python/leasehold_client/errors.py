@@ -20,6 +20,9 @@ def logger() -> logging.Logger:
 class Error(Exception):
     """A request failed. The message says what to do."""
 
+    #: The name of the problem of a fenced transaction, such as "blocked" or "open".
+    problem: str | None = None
+
     def __init__(
         self, message: str, status: int | None = None, answer: Answer | None = None
     ) -> None:
@@ -73,6 +76,20 @@ class Stale(Lost):
     """The resource has seen a greater fencing token: a later holder has written to it."""
 
 
+class Conflict(Error):
+    """A transaction met another one in the database. Nothing is written, so try again."""
+
+
+class CommitUnknown(Error):
+    """A commit was not confirmed, so the work may have taken effect. Only a call with an
+    idempotency key is safe to repeat."""
+
+
+class TransactionError(Error):
+    """The connection, the tables or the work do not allow a fenced transaction. The message names
+    the cure."""
+
+
 class JobFailed(Error):
     """The job failed, and is not repeated in this period or for this version."""
 
@@ -90,6 +107,7 @@ class NoResult(Invalid):
     """The work for this idempotency key is done, but its result is not stored or cannot be read.
     Acknowledge the message."""
 
+    problem = "no-result"
     #: The value of the work, for the caller that has done the work. It stays in its process.
     value: Any = None
 
@@ -124,6 +142,9 @@ KINDS: dict[str, type[Error]] = {
     "job-missed": JobMissed,
     "lost": Lost,
     "stale": Stale,
+    "conflict": Conflict,
+    "commit-unknown": CommitUnknown,
+    "transaction": TransactionError,
     "invalid": Invalid,
     "unsupported": Unsupported,
     "disagrees": Disagrees,

@@ -17,6 +17,7 @@ from .outer import caller, note_block, open_blocks
 from .process import this_process
 from .steps import Result, Steps, call_soon, running_task, started
 from .system import process_id
+from .transactions.for_django import warn_of_open_transaction
 from .way import Grip, Way, release_all
 
 Hold = TypeVar("Hold", bound="Held")
@@ -37,6 +38,8 @@ class Held:
 
     #: The fencing token: greater for each later holder. Send it to what the lock protects.
     fence = cast("int", FenceAttribute())
+    #: In a fenced transaction, the connection or the session for the work.
+    connection: Any = None
 
     _lost: threading.Event | None = None
     _is_released = False
@@ -52,6 +55,8 @@ class Held:
     _statement: object = None
     _is_unused = False
     _is_detached = False
+    #: Whether its end is independent of a commit.
+    _is_plain = True
     _idempotency_key: str | None = None
     _interruption: Interruption | None = None
 
@@ -206,6 +211,8 @@ class Held:
         """Each end of the hold passes here, so that an exception cannot leave it half done."""
         try:
             self._forget()
+            if "django.db" in sys.modules and self._is_plain and not self._is_detached:
+                warn_of_open_transaction(self.key)
             return (yield from steps)
         except Error:
             raise

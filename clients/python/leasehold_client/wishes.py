@@ -38,6 +38,14 @@ class PoolTerms(TermOptions, total=False):
     detached: bool
 
 
+class TransactionOptions(WaitTerms, total=False):
+    """The options of `transaction`. `newest` and `sequence` are for one key."""
+
+    note: str | None
+    newest: bool | None
+    sequence: int | None
+
+
 class Serializer(Protocol):
     """Turns a result into a text and back, as the module `json` does."""
 

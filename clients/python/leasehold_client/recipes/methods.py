@@ -1,4 +1,4 @@
-"""The methods of the client for idempotency keys, pools, partitions and freezes."""
+"""The methods of the client for transactions, idempotency keys, pools, partitions and freezes."""
 
 from __future__ import annotations
 
@@ -6,6 +6,7 @@ import contextlib
 import functools
 import threading
 from collections.abc import Awaitable, Callable, Iterable
+from types import FunctionType, MethodType
 from typing import TYPE_CHECKING, Any, TypeVar, cast
 
 from ..blocks import Block, refuse_cancel
@@ -16,7 +17,8 @@ from ..errors import Cancelled
 from ..generated.options import PoolOptions
 from ..holds import Held
 from ..shapes import Party
-from ..wishes import DEFAULT_TTL, IdempotencyOptions
+from ..transactions.block import IdempotentTransaction, TransactionBlock
+from ..wishes import DEFAULT_TTL, IdempotencyOptions, TransactionOptions
 from ..work import decorator, finished
 from .idempotency import begin_processing
 from .partitions import Partition, PartitionWorker
@@ -33,21 +35,48 @@ class Recipes:
 
     _calls: Calls
 
+    def transaction(
+        self, keys: str | Iterable[str], connection: Any, **options: Unpack[TransactionOptions]
+    ) -> TransactionBlock:
+        """A `with` block that locks one or several keys, begins a transaction, and lets the
+        database check the fencing tokens. Its end commits and then releases. An exception rolls
+        back. The options are those of `acquire`.
+
+        `connection` belongs to Django, SQLAlchemy or a driver of DB-API, and has no open
+        transaction. After Stale and Conflict, nothing is written. After CommitUnknown, the work may
+        have taken effect.
+        """
+        return TransactionBlock(self._calls, keys, connection, options)
+
     def idempotent(
         self,
         key: str | Callable[..., str],
         *,
         payload: Callable[..., object] | None = None,
+        connection: Any = None,
+        keys: str | Iterable[str] | Callable[..., str | Iterable[str]] = (),
         **options: Unpack[IdempotencyOptions],
     ) -> Callable[[Function], Function]:
         """A decorator: each call is one of `run_idempotent`. `key` and `payload` are functions of
-        the same arguments. The function gets its hold from `current_hold()`."""
+        the same arguments, and `connection` and `keys` may be such functions. The function gets its
+        hold from `current_hold()`."""
         if payload is not None and not callable(payload):
             raise TypeError("`payload` is a function of the same arguments as the work")
+        named = keys if callable(keys) or isinstance(keys, str) else list(keys)
+        # A sessionmaker and a connection of sqlite3 are callable, too.
+        is_function = isinstance(connection, (FunctionType, MethodType, functools.partial))
 
         def call_by(method: Any, key: str, work: functools.partial[Any]) -> Any:
-            given = None if payload is None else payload(*work.args, **work.keywords)
-            return method(key, lambda _: work(), payload=given, **options)
+            def ask(function: Any) -> Any:
+                return function(*work.args, **work.keywords)
+
+            given = {"payload": None if payload is None else ask(payload)}
+            if connection is not None or named:
+                given["connection"] = ask(connection) if is_function else connection
+                given["keys"] = ask(named) if callable(named) else named
+                if given["connection"] is None:
+                    raise TypeError(f"the transaction for {key!r} needs a `connection`, not None")
+            return method(key, lambda _: work(), **given, **options)
 
         call = functools.partial(call_by, self.run_idempotent)
         return decorator(key, call, functools.partial(call_by, self.run_idempotent_async))
@@ -58,6 +87,8 @@ class Recipes:
         work: Callable[[Held], Value],
         *,
         payload: object = None,
+        connection: Any = None,
+        keys: str | Iterable[str] = (),
         **options: Unpack[IdempotencyOptions],
     ) -> Value:
         """Calls `work(held)` unless it is done for this id, and returns its value or the stored
@@ -69,11 +100,20 @@ class Recipes:
                  Default: for ever, also through trouble
         serializer  has `dumps` and `loads`, for results of other than the usual types
         on_replay   is called with the id if the work was done before
+        connection  lets the id commit with the work, as in `transaction`. The work finds it in
+                    `held.connection`
+        keys        further locks, whose fencing tokens this transaction checks
         The others are those of `acquire`.
 
         Raises Lost if the work may not be recorded. Raises NoResult, also for later callers, if the
         work is done but its value is too large or cannot be encoded.
         """
+        if connection is not None or keys:
+            fenced = IdempotentTransaction(self._calls, key, payload, connection, keys, options)
+            with fenced as locks:
+                if fenced.is_due:
+                    fenced.record(finished(key, work(locks)))
+            return cast("Value", fenced.result())
         stored: list[Value] = []
         with Block(begin_processing, (self._calls, key, payload, stored.append), options) as held:
             if held is None:
@@ -87,10 +127,18 @@ class Recipes:
         work: Callable[[Held], Awaitable[Value]],
         *,
         payload: object = None,
+        connection: Any = None,
+        keys: str | Iterable[str] = (),
         **options: Unpack[IdempotencyOptions],
     ) -> Value:
         """`run_idempotent` for asyncio. Work that has returned is recorded, also if the task is
         cancelled then."""
+        if connection is not None or keys:
+            fenced = IdempotentTransaction(self._calls, key, payload, connection, keys, options)
+            async with fenced as locks:
+                if fenced.is_due:
+                    fenced.record(finished(key, await work(locks), True))
+            return cast("Value", fenced.result())
         stored: list[Value] = []
         block = Block(begin_processing, (self._calls, key, payload, stored.append), options)
         async with block as held:

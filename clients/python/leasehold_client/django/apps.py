@@ -1,0 +1,41 @@
+"""Fits the app into Django's test runner."""
+
+from __future__ import annotations
+
+import functools
+from collections.abc import Callable
+from typing import Any
+
+from django.apps import AppConfig
+from django.conf import settings
+from django.db import connections, router
+from django.db.models.signals import pre_migrate
+
+from ..transactions.tables import create_transaction_tables
+from .store import OPENED, store_setting
+
+
+class LeaseholdConfig(AppConfig):
+    name = "leasehold_client.django"
+    label = "leasehold"
+
+    def ready(self) -> None:
+        pre_migrate.connect(create_without_migrations, sender=self)
+        if (store := store_setting()) in connections:
+            # PostgreSQL neither drops nor copies a database with clients, and Django has no signal.
+            creation = connections[store].creation
+            for name in ("destroy_test_db", "clone_test_db"):
+                setattr(creation, name, functools.partial(disconnected, getattr(creation, name)))
+
+
+def disconnected(method: Callable[..., Any], *arguments: Any, **options: Any) -> Any:
+    while OPENED:
+        OPENED.popitem()[1].close()
+    return method(*arguments, **options)
+
+
+def create_without_migrations(sender: AppConfig, using: str, **_: object) -> None:
+    """Tests may turn migrations off. Django would then make incomplete tables from the models."""
+    modules, label = settings.MIGRATION_MODULES, sender.label
+    if label in modules and modules[label] is None and router.allow_migrate(using, label):
+        create_transaction_tables(connections[using])

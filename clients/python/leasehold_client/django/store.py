@@ -1,0 +1,84 @@
+"""The client whose store the settings name."""
+
+from __future__ import annotations
+
+import os
+from typing import Any, cast
+from urllib.parse import quote, urlencode
+
+from django.conf import settings
+from django.core.exceptions import ImproperlyConfigured
+from django.db import DEFAULT_DB_ALIAS, connections
+
+from ..calls import Calls
+from ..client import Client
+
+#: These OPTIONS concern only Django's own sessions. The store obeys or refuses the others.
+SESSION_OPTIONS = {
+    *("assume_role", "client_encoding", "context", "cursor_factory", "isolation_level", "pool"),
+    *("prepare_threshold", "server_side_binding", "autocommit", "charset", "collation", "conv"),
+    *("init_command", "local_infile", "read_timeout", "sql_mode", "use_unicode", "write_timeout"),
+}
+#: The clients of this process, by their URLs.
+OPENED: dict[str, Client] = {}
+
+
+def store_setting() -> str:
+    store = getattr(settings, "LEASEHOLD_STORE", DEFAULT_DB_ALIAS)
+    if not isinstance(store, str) or (store not in connections and ":" not in store):
+        raise ImproperlyConfigured(
+            'LEASEHOLD_STORE is a key of DATABASES, such as "default", or the URL of a store or a '
+            'gateway, such as "redis://localhost"'
+        )
+    return store
+
+
+def database_url(connection: Any) -> str:
+    given, vendor = connection.settings_dict, connection.vendor
+    if vendor == "sqlite" and connection.is_in_memory_db():
+        return "memory:"
+    if vendor == "sqlite" and not str(given["NAME"]).startswith("file:"):
+        # In the same file, a transaction would block the renewals of its own locks.
+        return f"sqlite:{os.path.realpath(given['NAME'])}.leasehold"
+    options = {name: it for name, it in given["OPTIONS"].items() if name not in SESSION_OPTIONS}
+    if vendor not in ("postgresql", "mysql") or "read_default_file" in options:
+        raise ImproperlyConfigured(
+            f"the settings of the database {connection.alias!r} give no URL for the locks: let "
+            "LEASEHOLD_STORE be the URL of a store"
+        )
+    host = given["HOST"] or ""
+    if vendor == "mysql":
+        if tls := options.pop("ssl", None):
+            options.update({f"ssl-{name}": it for name, it in tls.items()})
+        if socket := options.pop("unix_socket", host if host.startswith("/") else None):
+            options["socket"], host = socket, ""
+        host = host or "localhost"
+    user, password, name, port = (
+        quote(str(given[it] or ""), safe="") for it in ("USER", "PASSWORD", "NAME", "PORT")
+    )
+    hosts = [f"[{it}]" if ":" in it and "/" not in it else quote(it, "") for it in host.split(",")]
+    servers = ",".join(f"{it}:{port}" if port else it for it in hosts)
+    login = f"{user}:{password}@" if password else user and f"{user}@"
+    query = urlencode({key: it for key, it in options.items() if it is not None}, quote_via=quote)
+    return f"{vendor}://{login}{servers}/{name}{query and '?'}{query}"
+
+
+class CallsOfSettings:
+    """Reads the settings at each call. The test runner changes the name of the database after
+    the modules with decorators are imported."""
+
+    def __getattr__(self, name: str) -> Any:
+        store = store_setting()
+        url = database_url(connections[store]) if store in connections else store
+        return getattr((OPENED.get(url) or OPENED.setdefault(url, Client(url)))._calls, name)
+
+
+class ClientOfSettings(Client):
+    def __init__(self) -> None:
+        self._calls = cast("Calls", CallsOfSettings())
+
+    def __reduce__(self) -> str:
+        return "client"
+
+
+client: Client = ClientOfSettings()

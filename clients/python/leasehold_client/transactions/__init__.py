@@ -1,0 +1,1 @@
+"""Fenced transactions on the connection of the application."""

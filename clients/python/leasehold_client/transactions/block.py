@@ -1,0 +1,227 @@
+"""A block that locks, begins, checks the fencing tokens, commits and releases."""
+
+from __future__ import annotations
+
+import contextlib
+import threading
+from collections.abc import Callable, Coroutine, Iterable
+from typing import Any
+
+from ..blocks import refuse_cancel
+from ..calls import Calls
+from ..claims import Claim
+from ..drivers import need_asyncio, run, run_async
+from ..errors import Invalid, Lost, NoResult, Stale
+from ..introspection import statement_of, watched
+from ..outer import caller
+from ..recipes.idempotency import fingerprint_of
+from ..recipes.results import ResultCodec
+from ..steps import Steps, running_task
+from ..wishes import DEFAULT_TTL, check_times, listed_keys
+from .adapter import run_blocking
+from .locking import Transaction, lock_for_transaction
+from .protocol import Attempt
+
+DEFAULT_KEEP, MIN_KEEP, MAX_KEEP = 86_400, 0.1, 3653 * 86_400  # seconds
+MAX_ROW_WAIT = 3600.0  # seconds
+
+
+class TransactionBlock:
+    """A fenced transaction for one `with` or `async with` block."""
+
+    _attempt: Attempt
+
+    def __init__(
+        self, calls: Calls, keys: str | Iterable[str], connection: Any, options: Any
+    ) -> None:
+        self._calls, self._connection, self._options = calls, connection, options
+        self._keys = [keys] if isinstance(keys, str) else list(dict.fromkeys(keys))
+        self._ids: list[str] = []
+        self._claim, self._maker, self._use = Claim(), running_task(), threading.Lock()
+
+    def __enter__(self) -> Transaction:
+        statement, locking = statement_of(self), self._prepare(False)
+        try:
+            run_blocking(self._attempt.refuse_open())
+            held = self._claim.take(locking, self._options.get("cancel"))
+            held._statement = statement and statement(self._abandon)
+            run_blocking(self._begin(held))
+            return held
+        except BaseException:
+            run_blocking(self._end(False))
+            raise
+
+    @watched
+    def __exit__(self, kind: object, error: BaseException | None, traceback: object) -> None:
+        is_lost = self._reports_loss(error)
+        run_blocking(self._end(error is None))
+        if is_lost:
+            raise self._attempt.problem("lost") from error
+
+    async def __aenter__(self) -> Transaction:
+        refuse_cancel(self._options)
+        task, locking = need_asyncio(), self._prepare(True)
+        try:
+            await self._attempt.refuse_open()
+            held = await self._claim.take_async(locking, task)
+            await self._begin(held)
+            held._interrupt_on_loss(task, self._maker)
+            return held
+        except BaseException:
+            await uninterrupted(lambda: self._end(False))
+            raise
+
+    async def __aexit__(self, kind: object, error: BaseException | None, traceback: object) -> None:
+        is_lost = self._claim.held._interruption.end(error) or self._reports_loss(error)
+        await uninterrupted(lambda: self._end(error is None))
+        if is_lost:
+            raise self._attempt.problem("lost") from error
+
+    def _prepare(self, is_async: bool) -> Steps[Transaction]:
+        if not self._use.acquire(blocking=False):
+            raise RuntimeError("call `transaction` again: its result is for one block")
+        listed_keys({*self._ids, *self._keys})
+        self._attempt = Attempt(self._connection, is_async, self._ids, self._keys)
+        self._attempt.adapter.on_commit = self._before_hooks
+        return lock_for_transaction(self._calls, self._ids, self._keys, **self._options)
+
+    async def _begin(self, held: Transaction) -> None:
+        attempt, ttl = self._attempt, float(self._options.get("ttl", DEFAULT_TTL))
+        attempt.fences = held.fences
+        attempt.values["row_wait_ms"] = str(max(1, round(min(ttl, MAX_ROW_WAIT) * 1000)))
+        held._enter(caller(), self._options)
+        await attempt.begin()
+        await attempt.run_phase("before")
+        held.connection = attempt.adapter.connection
+        if not attempt.stored:
+            self._check_holds()
+
+    def _check_holds(self) -> None:
+        if self._claim.held.remaining() <= 0.0:
+            raise self._attempt.problem("lost")
+
+    def _reports_loss(self, error: BaseException | None) -> bool:
+        is_loss = isinstance(error, Lost) and not isinstance(error, Stale)
+        return is_loss and self._claim.held.remaining() <= 0.0
+
+    async def _end(self, has_returned: bool) -> None:
+        attempt = self._attempt
+        try:
+            if has_returned and not attempt.stored:
+                await attempt.step("after", attempt.adapter.flush())
+                self._encode_result()
+                self._check_holds()
+                await attempt.run_phase("after")
+                await attempt.step("commit", attempt.adapter.commit())
+        finally:
+            try:
+                await attempt.close()
+            finally:
+                await self._release()
+
+    def _encode_result(self) -> None:
+        """Only the work for an id has a result."""
+
+    async def _release(self) -> None:
+        if (held := self._claim.held) is None:
+            self._claim.abandon()
+            return
+        held._runner = None
+        with contextlib.suppress(Exception):  # after an error, the caller would repeat the work
+            if self._attempt.adapter.is_async:
+                await run_async(held._release())
+            else:
+                run(held._release())
+
+    def _before_hooks(self) -> None:
+        """A hook of the application may fail, take long, or lock the same key."""
+        self._attempt.is_committed = True
+        run_blocking(self._release())
+
+    def _abandon(self, _statement: object = None) -> None:
+        """The exception of a signal handler has cut `__exit__` off."""
+        if not self._claim.held._is_over():
+            run_blocking(self._end(False))
+
+
+class IdempotentTransaction(TransactionBlock):
+    """Its block does the work if it `is_due`, and passes the value to `record`."""
+
+    _value: Any = None
+    _text: str | NoResult = ""
+
+    def __init__(
+        self,
+        calls: Calls,
+        key: str,
+        payload: object,
+        connection: Any,
+        keys: str | Iterable[str],
+        options: Any,
+    ) -> None:
+        keep, serializer = options.pop("keep", None), options.pop("serializer", None)
+        self._codec = ResultCodec(key, serializer, options.pop("on_replay", None))
+        super().__init__(calls, keys, connection, options)
+        check_times(keep=keep)
+        if keep is not None and not MIN_KEEP <= keep <= MAX_KEEP:
+            raise Invalid(f"`keep` is from 0.1 seconds to ten years, and not {keep}", 422)
+        self._ids, self._keep_ms = [key], str(round((keep or DEFAULT_KEEP) * 1000))
+        self._fingerprint = fingerprint_of(payload) or ""
+
+    @property
+    def is_due(self) -> bool:
+        return not self._attempt.stored
+
+    def record(self, value: object) -> None:
+        if hasattr(value, "add_done_callback"):
+            said = f"the work of {self._ids[0]!r} returned a future, which may end after the commit"
+            raise TypeError(f"{said}: wait for it inside the work")
+        self._value = value
+
+    def result(self) -> Any:
+        """The answer for the caller, after the block."""
+        if not self.is_due:
+            return self._codec.replay(*self._attempt.stored)
+        if isinstance(self._text, NoResult):
+            raise self._text
+        return self._value
+
+    async def _begin(self, held: Transaction) -> None:
+        self._attempt.values.update(keep_ms=self._keep_ms, fingerprint=self._fingerprint)
+        await super()._begin(held)
+
+    def _encode_result(self) -> None:
+        text = self._text = self._codec.encode(self._value)
+        has_result, result = ("yes", text) if isinstance(text, str) else ("no", "")
+        self._attempt.values.update(has_result=has_result, result=result)
+
+
+async def uninterrupted(end: Callable[[], Coroutine[Any, Any, None]]) -> None:
+    """Runs the end of a transaction whole, so that its caller learns the outcome. A cancellation
+    reaches the task at its next `await`, unless the task or its `asyncio.timeout` ends before."""
+    import asyncio
+
+    task, has_begun, was_cancelled = need_asyncio(), False, False
+
+    async def ending() -> None:
+        nonlocal has_begun
+        has_begun = True
+        await end()
+
+    def cancel_again() -> None:
+        if not hasattr(task, "uncancel"):  # before Python 3.11
+            task.cancel()
+        elif task.cancelling() > 0:
+            task.uncancel()
+            task.cancel()
+
+    while not has_begun:  # the end of the loop may cancel the new task before its first step
+        inner = asyncio.ensure_future(ending())
+        while not inner.done():
+            try:
+                await asyncio.wait([inner])
+            except asyncio.CancelledError:
+                was_cancelled = True
+    if was_cancelled:
+        task.get_loop().call_soon(cancel_again)
+    inner.result()

@@ -1,0 +1,97 @@
+"""Transactions on a connection of Django, and the warning about plain holds in its transactions."""
+
+from __future__ import annotations
+
+import sys
+import threading
+from collections.abc import Sequence
+from typing import Any
+
+from ..logs import warn
+from .adapter import Adapter, Refusal, dialect_named
+from .for_dbapi import driver_in_transaction
+
+#: The first warning of the process takes this lock, and keeps it.
+DJANGO_WARNING = threading.Lock()
+
+
+def in_atomic_block(connection: Any) -> bool:
+    """The blocks of `TestCase` do not count. Only `durable` tells them from the others."""
+    if not connection.in_atomic_block:
+        return False
+    from django.db import transaction
+
+    try:
+        with transaction.atomic(connection.alias, savepoint=False, durable=True):
+            return False
+    except RuntimeError:
+        return True
+
+
+def warn_of_open_transaction(key: str) -> None:
+    connections = getattr(sys.modules.get("django.db"), "connections", None)
+    if connections is None or DJANGO_WARNING.locked():
+        return
+    if sys.modules["django"].VERSION < (4, 1) or not sys.modules["django.conf"].settings.configured:
+        return
+    is_open = any(map(in_atomic_block, connections.all(initialized_only=True)))
+    if is_open and DJANGO_WARNING.acquire(blocking=False):
+        warn(
+            "the hold of %r ends inside an open transaction of Django, so the next holder may read "
+            "old data, and a rollback leaves an id done: use `client.transaction(key, connection)` "
+            "or `client.idempotent(key, connection=connection)` in place of `atomic`",
+            key,
+        )
+
+
+class DjangoAdapter(Adapter):
+    cures = {
+        "open": "in Django, this call replaces `atomic` and needs autocommit; with "
+        "ATOMIC_REQUESTS, give the view `@transaction.non_atomic_requests`",
+        "missing-table": 'in Django, add "leasehold_client.django" to INSTALLED_APPS, and migrate',
+    }
+    _atomic: Any = None
+
+    def __init__(self, given: Any) -> None:
+        from django.db import connections
+
+        self.connection = connections[given.alias]  # the ORM uses that of this thread
+        self.dialect = dialect_named(self.connection.vendor)
+
+    def is_open(self) -> bool | None:
+        own = self.connection
+        if own.in_atomic_block:
+            return in_atomic_block(own)
+        if own.connection is None:  # a waiter must not take a connection from a pool
+            return not own.settings_dict["AUTOCOMMIT"]
+        return not own.get_autocommit() or driver_in_transaction(self.dialect.name, own.connection)
+
+    async def begin(self) -> None:
+        from django.db import transaction
+
+        is_test = self.connection.in_atomic_block
+        atomic = transaction.atomic(self.connection.alias, durable=True)
+        atomic.__enter__()
+        self._atomic = atomic
+        if not is_test:  # a test would count this hook among its own
+            transaction.on_commit(self.on_commit, self.connection.alias)
+
+    async def execute(self, sql: str, values: Sequence[str] = (), answers: bool = False) -> Any:
+        with self.connection.cursor() as cursor:
+            cursor.execute(sql.replace("?", "%s"), values)
+            return cursor.fetchone() if answers else cursor.rowcount
+
+    async def flush(self) -> None:
+        if self.connection.get_rollback():  # `atomic` would roll back without an error
+            raise Refusal("aborted")
+
+    async def commit(self) -> None:
+        atomic, self._atomic = self._atomic, None
+        atomic.__exit__(None, None, None)
+
+    async def close(self) -> None:
+        if self._atomic is not None:
+            self._atomic.__exit__(Refusal, Refusal(), None)
+
+    def driver_error(self, error: BaseException) -> BaseException:
+        return error.__cause__ or error

@@ -1,0 +1,71 @@
+"""The locks of a fenced transaction."""
+
+from __future__ import annotations
+
+from typing import Any
+
+from ..calls import Calls
+from ..errors import InProgress, NotAcquired, held_by
+from ..generated.options import acquire_all_fields, acquire_fields
+from ..holds import HeldAll
+from ..outer import refuse_nested_id
+from ..steps import Cancel, Steps, started
+from ..system import now
+from ..way import Grip, release_all
+from ..wishes import DEFAULT_TTL, MOST_OUTER, LockWish, Terms
+
+
+class Transaction(HeldAll):
+    """The locks around a transaction. `connection` runs its statements, and `fences` has the
+    fencing token of each key. `key` and `fence` are those of the id, or else of the first key."""
+
+    _is_plain = False
+
+
+def lock_for_transaction(
+    calls: Calls,
+    ids: list[str],
+    keys: list[str],
+    *,
+    ttl: float = DEFAULT_TTL,
+    wait: float | None = None,
+    owner: str | None = None,
+    cancel: Cancel | None = None,
+    max_hold: float | None = None,
+    fail_on_deadlock: bool = False,
+    **options: Any,
+) -> Steps[Transaction]:
+    """Locks the id, if there is one, and then the keys, within one wait."""
+    for name in ("shared", "slots", "units", "detached"):
+        if options.pop(name, None):
+            raise TypeError(f"a transaction needs exclusive locks of its own: leave `{name}` out")
+    keys = [it for it in keys if it not in ids]
+    fields = acquire_fields(**options) if len(ids + keys) == 1 else acquire_all_fields(**options)
+    wish = LockWish(fields, bool(fail_on_deadlock))
+    for key in ids + keys:
+        way, wish = calls.ready(key, wish, wait, cancel)
+    terms, begun = Terms(float(ttl), owner or None, max_hold, False), now()
+    grips: list[Grip] = []
+    try:
+        for key in ids:
+            refuse_nested_id(way, key, wait)
+            first = terms._replace(max_hold=None) if keys else terms  # the work begins later
+            grips.append((yield from way.acquire(key, wish, first, wait)))
+            wish = wish._replace(within=(*wish.within, (key, grips[0]))[-MOST_OUTER:])
+            wait = wait and max(0.0, round(begun + wait - now(), 3))
+        if len(keys) == 1:
+            grips.append((yield from way.acquire(keys[0], wish, terms, wait)))
+        elif keys:
+            grips += yield from way.acquire_all(keys, wish, terms, wait)
+    except NotAcquired as error:
+        if ids and not grips and type(error) is NotAcquired:
+            said = f"the work for {ids[0]!r} is in progress{held_by(error.answer)}; ask again later"
+            raise InProgress(said, error.status, error.answer) from None
+        yield from release_all(grips)
+        raise
+    except BaseException:
+        started(release_all(grips))
+        raise
+    held = Transaction(way, ids + keys, grips)
+    held._idempotency_key = next(iter(ids), None)
+    return held

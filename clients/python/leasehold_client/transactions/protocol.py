@@ -1,0 +1,141 @@
+"""The steps of crates/operations/TRANSACTIONS.md that concern the database."""
+
+from __future__ import annotations
+
+import contextlib
+import os
+from collections.abc import Awaitable, Mapping
+from typing import Any
+
+from ..errors import KINDS, Error
+from ..generated.sql import SQL_PROBLEMS
+from .adapter import Adapter, Refusal, packages_of
+from .for_dbapi import DBAPI_DRIVERS, DbapiAdapter
+from .for_django import DjangoAdapter
+from .for_sqlalchemy import SqlalchemyAdapter
+
+PROBLEMS_BY_NAME = {it.name: it for it in SQL_PROBLEMS}
+#: The call that uses each connection, by the `id` of the connection.
+CONNECTIONS_IN_USE: dict[int, Attempt] = {}
+
+
+def adapter_for(connection: Any) -> Adapter:
+    for package in packages_of(connection):
+        if package == "django" and hasattr(connection, "vendor"):
+            return DjangoAdapter(connection)
+        if package == "sqlalchemy" and hasattr(connection, "begin"):
+            return SqlalchemyAdapter(connection)
+        if package in DBAPI_DRIVERS and hasattr(connection, "cursor"):
+            return DbapiAdapter(connection, package)
+    raise TypeError(
+        "`connection` is a connection of Django, psycopg, psycopg2, PyMySQL, mysqlclient, "
+        "mysql-connector or sqlite3, or an engine, a connection, a session or a sessionmaker of "
+        f"SQLAlchemy, and not {type(connection).__name__}"
+    )
+
+
+class Attempt:
+    """One transaction for an id, for keys, or for both."""
+
+    is_committed = _has_begun = False
+    #: The stored result of an id that is done. The tuple has None if no result was stored.
+    stored: tuple[str | None, ...] = ()
+
+    def __init__(self, connection: Any, is_async: bool, ids: list[str], keys: list[str]) -> None:
+        self.adapter = adapter_for(connection)
+        if self.adapter.is_async and not is_async:
+            raise TypeError("the connection is for asyncio: use `async with`, or the async call")
+        if is_async and not self.adapter.is_async:
+            raise TypeError(
+                "the connection would block the event loop: give an async connection, or make the "
+                "plain call in a thread, as with `sync_to_async` of Django"
+            )
+        self._names = list(dict.fromkeys(ids + keys))
+        self._subjects = {"once": [""], "id": ids, "key": sorted(keys)}
+        self.values = {"attempt": os.urandom(16).hex()}
+        self.fences: dict[str, int] = {}
+
+    def problem(self, name: str, key: str = "", detail: str = "") -> Error:
+        _, kind, message = PROBLEMS_BY_NAME[name]
+        named = ", ".join(map(repr, [key] if key else self._names)) or "the tables"
+        message = message.format(key=named, detail=detail, dialect=self.adapter.dialect.name)
+        cure = self.adapter.cures.get(name)
+        error = KINDS[kind](f"{message}; {cure}" if cure else message)
+        error.problem = name
+        return error
+
+    async def refuse_open(self) -> None:
+        own = self.adapter.exclusive
+        is_taken = own is not None and CONNECTIONS_IN_USE.setdefault(id(own), self) is not self
+        is_open = is_taken or self.adapter.is_open()
+        if is_open is None:
+            await self.run_phase("probe")
+        elif is_open:
+            raise self.problem("open")
+
+    async def begin(self) -> None:
+        await self.refuse_open()
+        self._has_begun = True
+        await self.step("before", self.adapter.begin())
+
+    async def run_phase(self, phase: str) -> None:
+        for statement in getattr(self.adapter.dialect, phase):
+            for key in self._subjects[statement.each]:
+                known = {**self.values, "key": key, "fence": str(self.fences.get(key))}
+                values = [
+                    known[it[:-4]].encode().hex() if it.endswith("_hex") else known[it]
+                    for it in statement.parameters
+                ]
+                running = self.adapter.execute(statement.sql, values, statement.answers)
+                row = await self.step(phase, running, key)
+                if statement.answers:
+                    self._read(row, key)
+                if self.stored:
+                    return
+
+    def _read(self, row: Any, key: str) -> None:
+        answer = next(iter(row.values() if isinstance(row, Mapping) else row or ()), "")
+        text = answer.decode() if isinstance(answer, (bytes, bytearray)) else str(answer)
+        word, _, detail = text.partition(" ")
+        if word in ("done", "done-hex"):
+            self.stored = (detail if word == "done" else bytes.fromhex(detail).decode(),)
+        elif word == "no-result":
+            self.stored = (None,)
+        elif word != "ok":
+            raise self.problem(word if word in PROBLEMS_BY_NAME else "no-answer", key, detail)
+
+    async def step(self, phase: str, running: Awaitable[Any], key: str = "") -> Any:
+        """Gives the error of an adapter its meaning."""
+        try:
+            return await running
+        except Refusal as refusal:
+            raise self.problem(str(refusal)) from None
+        except Exception as error:
+            if self.is_committed or (name := self._problem_of(phase, error)) is None:
+                raise
+            raise self.problem(name, key) from error
+
+    def _problem_of(self, phase: str, error: Exception) -> str | None:
+        dialect, cause = self.adapter.dialect, self.adapter.driver_error(error)
+        if dialect.name == "mysql":
+            code = getattr(cause, "errno", None) or next(iter(cause.args), "")
+        else:
+            code = getattr(cause, "sqlstate", None) or getattr(cause, "pgcode", None) or ""
+        described = f"[{code}] {cause}"
+        for rule in dialect.errors:
+            if rule.phase == phase and any(sign in described for sign in rule.signs):
+                return rule.problem
+        is_refused = any(sign in described for sign in dialect.refused_commits)
+        return "commit-unknown" if phase == "commit" and not is_refused else None
+
+    async def close(self) -> None:
+        """Rolls back unless the transaction is committed. It may be repeated."""
+        has_begun, self._has_begun = self._has_begun, False
+        try:
+            # The adapter discards a connection that fails here, and the first error says more.
+            with contextlib.suppress(Exception):
+                if has_begun:
+                    await self.adapter.close()
+        finally:
+            if CONNECTIONS_IN_USE.get(id(self.adapter.exclusive)) is self:
+                del CONNECTIONS_IN_USE[id(self.adapter.exclusive)]

@@ -1,0 +1,74 @@
+"""The tests of the project that django_app.py makes from the recipe."""
+
+from __future__ import annotations
+
+import contextlib
+import io
+import pickle
+import uuid
+
+from bank.models import Account
+from bank.views import add, transfer
+from django.core.management import call_command
+from django.db import IntegrityError, connection, transaction
+from django.test import TestCase, TransactionTestCase
+from leasehold_client import TransactionError
+from leasehold_client.django import client
+
+MESSAGE = {"id": "same in each test", "from": 1, "to": 2, "amount": 3}
+MUTEX = client.mutex("made before the test database")
+
+
+class Cases:
+    def setUp(self) -> None:
+        Account.objects.bulk_create([Account(1, 10), Account(2, 0)])
+        self.assertEqual([transfer(MESSAGE), transfer(MESSAGE)], [7, 7])
+        self.assertEqual([add(1, 0), add(2, 0)], [7, 3])
+
+    def test_a_view_needs_non_atomic_requests(self) -> None:
+        self.assertEqual(self.client.post("/1", {"amount": 2}).json(), {"balance": 9})
+        with self.assertRaisesRegex(TransactionError, "non_atomic_requests"):
+            self.client.post("/atomic", {"amount": 2})
+
+    def test_a_swallowed_error_is_no_success(self) -> None:
+        with self.assertRaisesRegex(TransactionError, "rolled back"):
+            with client.transaction("a", connection), contextlib.suppress(IntegrityError):
+                Account.objects.create(pk=1, balance=add(1, 1))
+        self.assertEqual(add(1, 0), 7)
+
+
+class RolledBack(Cases, TestCase):
+    def test_only_the_first_plain_hold_in_atomic_warns(self) -> None:
+        with self.assertNoLogs("leasehold"), MUTEX:
+            self.assertIs(pickle.loads(pickle.dumps(client)), client)
+        with self.assertLogs("leasehold") as log:
+            for _ in range(2):
+                with transaction.atomic():
+                    if connection.vendor == "sqlite":
+                        client.run_idempotent(uuid.uuid4().hex, lambda _: None)
+                    else:
+                        client.acquire("plain").release()
+        (line,) = log.output
+        self.assertIn("client.transaction(", line)
+
+
+class Committed(Cases, TransactionTestCase):
+    def test_the_error_of_a_hook_is_no_unknown_commit(self) -> None:
+        def hook() -> None:
+            with client.transaction("a", connection):
+                add(1, 1)
+            raise ConnectionError
+
+        with self.assertRaises(ConnectionError), client.transaction("a", connection):
+            add(1, 1)
+            transaction.on_commit(hook)
+        self.assertEqual(add(1, 0), 9)
+
+    def test_the_commands_of_the_app_and_of_django_work(self) -> None:
+        out, past = io.StringIO(), 0 if connection.vendor == "sqlite" else "2001-01-01"
+        call_command("makemigrations", check=True, dry_run=True, verbosity=0)
+        call_command("dumpdata", "leasehold", all=True, stdout=out)
+        with connection.cursor() as cursor:
+            cursor.execute("UPDATE leasehold_idempotency_keys SET expires_at = %s", [past])
+        call_command("leasehold_prune", stdout=out)
+        self.assertRegex(out.getvalue(), r"^\[\]\s*Expired idempotency keys deleted: 1$")

@@ -1,0 +1,66 @@
+"""The recipe for Django, as its page has it, under Django's test runner."""
+
+from __future__ import annotations
+
+import os
+import pathlib
+import re
+import subprocess
+import sys
+import tempfile
+import unittest
+import uuid
+from typing import Any
+
+from tests.native._databases import address, database
+from tests.site import PATIENCE
+
+SETTINGS = """
+import pymysql
+pymysql.install_as_MySQLdb()
+SECRET_KEY, ROOT_URLCONF, INSTALLED_APPS = "test", "bank.urls", ["bank"]
+"""
+MODELS = """
+from django.db import models
+class Account(models.Model):
+    id = models.IntegerField(primary_key=True)
+    balance = models.IntegerField()
+"""
+URLS = """
+from django.urls import path
+from .views import deposit
+urlpatterns = [path("<int:number>", deposit), path("atomic", lambda request: deposit(request, 1))]
+"""
+
+
+class DjangoTest(unittest.TestCase):
+    def passes(self, engine: str, more: str = "", *flags: str, **given: Any) -> None:
+        page = pathlib.Path(os.environ["CHECKOUT"], "docs/recipes/django.md").read_text()
+        settings, views = re.findall(r"^```python\n(.*?)^```", page, re.S | re.M)
+        given.update(engine=f"django.db.backends.{engine}", atomic_requests=True)
+        databases = {"default": {name.upper(): it for name, it in given.items()}}
+        files = {"__init__": "", "models": MODELS, "urls": URLS, "views": views}
+        files["settings"] = f"{SETTINGS}{settings}DATABASES = {databases}\n{more}"
+        files["tests"] = pathlib.Path(__file__).with_name("_django_cases.py").read_text()
+        with tempfile.TemporaryDirectory() as folder:
+            pathlib.Path(folder, "bank").mkdir()
+            for name, text in files.items():
+                pathlib.Path(folder, "bank", f"{name}.py").write_text(text)
+            command = [sys.executable, "-m", "django", "test", "--settings=bank.settings", *flags]
+            done = subprocess.run(
+                command, cwd=folder, capture_output=True, text=True, timeout=3 * PATIENCE
+            )
+        self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
+        self.assertIn("Ran 7 tests", done.stderr)
+
+    def test_the_locks_are_in_a_test_database_that_is_dropped(self) -> None:
+        given = {"password": "p@/ %?", "options": {"sslmode": "disable", "isolation_level": 3}}
+        self.passes("postgresql", name=uuid.uuid4().hex, **given, **address("postgres"))
+
+    def test_the_setting_may_be_a_url(self) -> None:
+        with database("mysql") as name:
+            store = f"LEASEHOLD_STORE = {os.environ['STORE']!r}"
+            self.passes("mysql", store, name=name, **address("mysql"))
+
+    def test_a_file_works_without_migrations(self) -> None:
+        self.passes("sqlite3", name="data", test={"NAME": "test", "MIGRATE": False})
