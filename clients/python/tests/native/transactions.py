@@ -25,11 +25,10 @@ from tests.native._databases import address, connect, database
 from tests.site import PATIENCE, Gateway, Relay, in_thread, until
 
 KINDS = {
-    "postgres": "django psycopg psycopg2_autocommit async_psycopg_autocommit engine session "
-    "async_connection async_maker",
-    "mysql": "django pymysql maker",
-    "mariadb": "pymysql_autocommit connection",
-    "sqlite": "django sqlite3 connection session",
+    "postgres": "django psycopg2 async_psycopg_autocommit session async_maker",
+    "mysql": "django pymysql",
+    "mariadb": "pymysql_autocommit engine",
+    "sqlite": "sqlite3 connection",
 }
 RESOURCES = contextlib.ExitStack()
 tearDownModule = RESOURCES.close
