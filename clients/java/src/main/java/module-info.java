@@ -2,6 +2,7 @@
 // The libraries of the adapters are automatic modules, and the modules of the platforms are compiled later.
 @SuppressWarnings({"requires-automatic", "module"})
 module leasehold {
+    requires static java.sql;
     requires static net.javacrumbs.shedlock.core;
     requires static spring.integration.core;
 
@@ -9,6 +10,7 @@ module leasehold {
     exports leasehold.answers;
     exports leasehold.concurrent;
     exports leasehold.fence;
+    exports leasehold.jdbc;
     exports leasehold.shedlock;
     exports leasehold.spring;
     exports leasehold.internal to leasehold.linux.x86_64, leasehold.linux.aarch64, leasehold.darwin.x86_64,

@@ -35,6 +35,7 @@ final class Connection {
     private final ThreadSet threads = new ThreadSet();
     /** The present child, and the stalled children that keep their holds. */
     private final List<Session> sessions = new CopyOnWriteArrayList<>();
+    private final List<Consumer<Hold>> releaseListeners = new CopyOnWriteArrayList<>();
     private final Scopes scopes = new Scopes();
     private final ReentrantLock starting = new ReentrantLock();
     private volatile Session session;
@@ -74,6 +75,20 @@ final class Connection {
         return log;
     }
 
+    void onRelease(Consumer<Hold> listener) {
+        releaseListeners.add(listener);
+    }
+
+    private void announceRelease(Hold hold) {
+        for (Consumer<Hold> listener : releaseListeners) {
+            try {
+                listener.accept(hold);
+            } catch (RuntimeException e) {
+                log.error("a listener failed at the release of " + hold, e);
+            }
+        }
+    }
+
     Session session() {
         Session present = session;
         if (!isClosed && present.takesCalls() && !present.needsReplacement()) {
@@ -96,7 +111,7 @@ final class Connection {
     }
 
     private void start() {
-        session = Session.start(settings, log, threads);
+        session = Session.start(settings, log, threads, this::announceRelease);
         sessions.add(session);
     }
 

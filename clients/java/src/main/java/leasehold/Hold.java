@@ -152,7 +152,7 @@ public sealed class Hold implements AutoCloseable permits Leader, Run {
             throw lostException();
         }
         try {
-            session.finish(lease, request).joinWithin(LONGEST_REQUEST);
+            session.finish(this, request).joinWithin(LONGEST_REQUEST);
         } catch (UnavailableException e) {
             // The hold has ended, so the caller cannot try again.
             throw new LostException("lost", what + " \"" + key + "\" may not be recorded, so another process may run"
@@ -161,11 +161,11 @@ public sealed class Hold implements AutoCloseable permits Leader, Run {
     }
 
     final boolean sendRelease() {
-        return wasHeld(session.finish(lease, Fields.op("release")));
+        return wasHeld(session.finish(this, Fields.op("release")));
     }
 
     private CompletableFuture<Boolean> sendReleaseAsync() {
-        Call call = session.finish(lease, Fields.op("release"));
+        Call call = session.finish(this, Fields.op("release"));
         return lease.whyLost() == null ? session.later(call, this::wasHeld) : CompletableFuture.completedFuture(false);
     }
 

@@ -14,9 +14,11 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 import leasehold.LeaseholdException.NoResult;
+import leasehold.internal.Bridge;
 import leasehold.internal.Constants;
 import leasehold.internal.Fields;
 import leasehold.internal.Json;
+import leasehold.internal.Problem;
 import leasehold.internal.ResultText;
 import leasehold.internal.Threads;
 
@@ -25,12 +27,42 @@ import leasehold.internal.Threads;
  * immutable: each method returns a copy.
  *
  * <p>The work and its record are two steps. After a death between them, the next caller does the work again.
+ * {@code leasehold.jdbc.Database} makes them one transaction.
  */
 public final class IdempotencyKey {
     private final Connection connection;
     private final String key;
     private final Fields request;
     private final Runnable onReplay;
+
+    static {
+        Bridge.install(new Bridge() {
+            @Override
+            public LeaseholdException exception(String kind, Problem problem, Object value) {
+                return LeaseholdException.of(kind, problem, value);
+            }
+
+            @Override
+            public Fields fields(LockOptions options) {
+                return options.fields().withWait(options.waitOr(Fields.FOREVER));
+            }
+
+            @Override
+            public Fields fields(IdempotencyKey id) {
+                return id.request;
+            }
+
+            @Override
+            public <T> T replay(IdempotencyKey id, String stored, Serializer<T> serializer) {
+                return id.replay(stored, serializer);
+            }
+
+            @Override
+            public LeaseholdException notDone(IdempotencyKey id, NoResult inner) {
+                return id.notDone(inner);
+            }
+        });
+    }
 
     /** Converts a result to the stored text and back. Write JSON if other languages read the result. */
     public interface Serializer<T> {

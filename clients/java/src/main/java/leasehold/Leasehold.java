@@ -15,6 +15,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.locks.ReadWriteLock;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 import leasehold.answers.Frozen;
@@ -311,6 +312,11 @@ public final class Leasehold implements AutoCloseable {
      */
     public void bindToThread(Hold hold) {
         connection.scopes().bind(hold);
+    }
+
+    /** Adds a listener for adapters. The thread that releases a hold or records its work calls it just before. */
+    public void onRelease(Consumer<Hold> listener) {
+        connection.onRelease(Objects.requireNonNull(listener, "listener"));
     }
 
     /** Runs a job if it is due, and does not wait for another process that runs it. */

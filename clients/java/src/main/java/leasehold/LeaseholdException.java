@@ -43,21 +43,55 @@ public class LeaseholdException extends RuntimeException {
         }
     }
 
+    /** Another transaction was in the way. Nothing is written, so try again. */
+    public static final class Conflict extends LeaseholdException {
+        private static final long serialVersionUID = 1L;
+
+        private Conflict(String problem, String message) {
+            super(problem, message);
+        }
+    }
+
+    /** A commit was not confirmed, and may have taken effect. Only a call with an id is safe to repeat. */
+    public static final class CommitUnknown extends LeaseholdException {
+        private static final long serialVersionUID = 1L;
+
+        private CommitUnknown(String problem, String message) {
+            super(problem, message);
+        }
+    }
+
+    /** A fenced transaction is used or set up wrongly. The message has the cure. */
+    public static final class TransactionError extends LeaseholdException {
+        private static final long serialVersionUID = 1L;
+
+        private TransactionError(String problem, String message) {
+            super(problem, message);
+        }
+    }
+
     LeaseholdException(String problem, String message) {
         super(message);
         this.problem = problem;
     }
 
     static LeaseholdException of(Problem problem) {
+        return of(problem.name(), problem, null);
+    }
+
+    static LeaseholdException of(String kind, Problem problem, Object value) {
         String name = problem.name();
-        return switch (name) {
+        return switch (kind) {
             case "held", "nested", "deadlock" -> new NotAcquiredException(name, problem.detail());
             case "in-progress" -> new NotAcquiredException.InProgress(name, problem.detail());
             case "lost", "stale" -> new LostException(name, problem.detail());
             case "store-away", "child-away" -> new UnavailableException(name, problem.detail());
             case "superseded" -> new Superseded(name, problem.detail());
             case "payload-mismatch" -> new PayloadMismatch(name, problem.detail());
-            case "no-result" -> new NoResult(problem.detail(), null);
+            case "no-result" -> new NoResult(problem.detail(), value);
+            case "conflict" -> new Conflict(name, problem.detail());
+            case "commit-unknown" -> new CommitUnknown(name, problem.detail());
+            case "transaction" -> new TransactionError(name, problem.detail());
             default -> new LeaseholdException(name, problem.detail());
         };
     }

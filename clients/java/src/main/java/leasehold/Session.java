@@ -11,6 +11,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 import leasehold.internal.Fields;
@@ -37,6 +38,7 @@ final class Session {
 
     private final Pipe pipe;
     private final Log log;
+    private final Consumer<Hold> onRelease;
     private final LongSupplier wallClock;
     private final Map<Long, Lease> leases = new ConcurrentHashMap<>();
     private final Set<Call> calls = ConcurrentHashMap.newKeySet();
@@ -67,9 +69,10 @@ final class Session {
     record Settings(Program program, Fields open, Duration responseTimeout, LongSupplier wallClock) {
     }
 
-    private Session(Settings settings, Log log, ThreadSet threads) {
+    private Session(Settings settings, Log log, ThreadSet threads, Consumer<Hold> onRelease) {
         pipe = new Pipe(settings.program(), LeaseholdException::of);
         this.log = log;
+        this.onRelease = onRelease;
         wallClock = settings.wallClock();
         this.threads = threads;
         signals = new Signals(threads);
@@ -81,8 +84,8 @@ final class Session {
      * Starts a child, and does not wait for it. The store goes through the pipe, because every user can read the
      * arguments of a process.
      */
-    static Session start(Settings settings, Log log, ThreadSet threads) {
-        Session session = new Session(settings, log, threads);
+    static Session start(Settings settings, Log log, ThreadSet threads, Consumer<Hold> onRelease) {
+        Session session = new Session(settings, log, threads, onRelease);
         session.pipe.send(Fields.op("open").with("protocol", PROTOCOL).with(settings.open()), session::open);
         session.timer.start();
         session.pipe.start(threads, session::notice, session::end);
@@ -156,6 +159,11 @@ final class Session {
                 call.settle(answer);
             }
         });
+    }
+
+    Call finish(Hold hold, Fields request) {
+        onRelease.accept(hold);
+        return finish(hold.lease(), request);
     }
 
     /** Sends the {@code release}, {@code end} or {@code finish} of a lease that has ended, also in a closed client. */

@@ -22,7 +22,7 @@ class ReadmeTest {
         assertTrue(example.contains("redis://localhost:6379"));
         Path source = Files.writeString(folder.resolve("Example.java"),
                 example.replace("redis://localhost:6379", site.url()));
-        Process program = site.start(Site.java(source.toString()));
+        Process program = site.start(Site.java("--limit-modules", "jdk.compiler,jdk.zipfs", source.toString()));
         assertEquals(0, site.end(program));
         assertTrue(program.inputReader().readLine().matches("fencing token \\d+"));
     }

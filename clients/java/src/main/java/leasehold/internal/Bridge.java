@@ -1,0 +1,43 @@
+package leasehold.internal;
+
+import java.lang.invoke.MethodHandles;
+import leasehold.IdempotencyKey;
+import leasehold.LeaseholdException;
+import leasehold.LockOptions;
+
+/**
+ * The private parts of the package {@code leasehold} that {@code leasehold.jdbc} needs. The packages are apart so that
+ * plain locks work in a runtime without {@code java.sql}.
+ */
+public abstract class Bridge {
+    private static volatile Bridge installed;
+
+    public static Bridge get() {
+        try {
+            MethodHandles.lookup().ensureInitialized(IdempotencyKey.class);
+        } catch (IllegalAccessException e) {
+            throw new AssertionError(e);
+        }
+        return installed;
+    }
+
+    public static void install(Bridge bridge) {
+        installed = bridge;
+    }
+
+    /** The kind chooses the class. {@code value} is for the kind {@code no-result}. */
+    public abstract LeaseholdException exception(String kind, Problem problem, Object value);
+
+    /** These include {@code wait_ms} if the wait has a limit. */
+    public abstract Fields fields(LockOptions options);
+
+    public abstract Fields fields(IdempotencyKey id);
+
+    public abstract <T> T replay(IdempotencyKey id, String stored, IdempotencyKey.Serializer<T> serializer);
+
+    public abstract LeaseholdException notDone(IdempotencyKey id, LeaseholdException.NoResult inner);
+
+    public final LeaseholdException exception(String problem, String message) {
+        return exception(problem, new Problem(problem, message), null);
+    }
+}

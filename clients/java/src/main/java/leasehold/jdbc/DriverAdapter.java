@@ -1,0 +1,122 @@
+package leasehold.jdbc;
+
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.util.Collections;
+import java.util.IdentityHashMap;
+import java.util.Set;
+import javax.sql.DataSource;
+
+/** A transaction by the calls of JDBC, on the caller's connection or on a connection of a pool. */
+final class DriverAdapter implements Adapter {
+    private static final String ACTIVE_TRANSACTION = "25001";
+    /** Two calls on one connection would commit each other's work. */
+    private static final Set<Connection> IN_USE =
+            Collections.synchronizedSet(Collections.newSetFromMap(new IdentityHashMap<>()));
+
+    private final Statements statements;
+    /** Null if the caller gave a connection. */
+    private final DataSource pool;
+    private Connection connection;
+    private boolean isReserved;
+    private boolean hadAutoCommit;
+    private boolean needsRollback;
+
+    DriverAdapter(Statements statements, DataSource pool, Connection connection) {
+        this.statements = statements;
+        this.pool = pool;
+        this.connection = connection;
+    }
+
+    /** The outcome of the transaction is settled, and must reach the caller. */
+    static void ignoringFailure(AutoCloseable cleanup) {
+        try {
+            cleanup.close();
+        } catch (Exception e) {
+            System.getLogger("leasehold").log(System.Logger.Level.DEBUG, "a transaction was not cleaned up", e);
+        }
+    }
+
+    @Override
+    public boolean isInTransaction() throws SQLException {
+        if (connection == null) {
+            return false;
+        }
+        isReserved = isReserved || IN_USE.add(connection);
+        if (!isReserved) {
+            return true;
+        }
+        statements.use(connection);
+        if (connection.getAutoCommit()) {
+            return pool == null && statements.findsOpenTransaction();
+        }
+        if (!statements.isDialect("postgres")) {
+            return statements.findsOpenTransaction();
+        }
+        try {
+            // The probe would begin a transaction. JDBC forbids this call during a transaction.
+            connection.setReadOnly(connection.isReadOnly());
+            return false;
+        } catch (SQLException e) {
+            if (!ACTIVE_TRANSACTION.equals(e.getSQLState())) {
+                throw e;
+            }
+            return true;
+        }
+    }
+
+    @Override
+    public String cure() {
+        return "in JDBC, give each call a connection of its own, with auto-commit on";
+    }
+
+    @Override
+    public Connection begin() throws SQLException {
+        if (pool != null) {
+            connection = pool.getConnection();
+            // The data source of a framework may hand out the connection of the caller's transaction.
+            statements.refuseOpenTransaction(this);
+        }
+        hadAutoCommit = connection.getAutoCommit();
+        needsRollback = true;
+        try {
+            connection.setAutoCommit(false);
+        } catch (SQLException e) {
+            statements.throwIfKnown("before", e, null);
+            throw e;
+        }
+        return connection;
+    }
+
+    @Override
+    public void commit(LastStep lastStep) throws SQLException {
+        lastStep.run();
+        if (statements.isDialect("sqlite")) {
+            // This driver begins again inside `commit`. In its mode IMMEDIATE, a good commit could so look refused.
+            try (Statement statement = connection.createStatement()) {
+                statement.execute("COMMIT");
+                statement.execute("BEGIN");
+            }
+        } else {
+            connection.commit();
+        }
+        needsRollback = false;
+    }
+
+    @Override
+    public void end() {
+        if (needsRollback) {
+            Adapter.rollBackOrClose(connection);
+        }
+        if (hadAutoCommit) {
+            ignoringFailure(() -> connection.setAutoCommit(true));
+        }
+        if (isReserved) {
+            IN_USE.remove(connection);
+            if (pool != null) {
+                ignoringFailure(connection);
+            }
+        }
+    }
+}

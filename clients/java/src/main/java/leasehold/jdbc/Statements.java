@@ -1,0 +1,186 @@
+package leasehold.jdbc;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.sql.Connection;
+import java.sql.PreparedStatement;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.util.Arrays;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.UUID;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import leasehold.LeaseholdException;
+import leasehold.internal.Bridge;
+import leasehold.internal.Problem;
+
+/** Runs the statements of {@link Sql} for one transaction, and reads their answers and errors. */
+final class Statements {
+    private static final int LONGEST_CHAIN = 32;
+
+    private final List<String> ids;
+    private final List<String> keys;
+    private final Map<String, Object> values = new HashMap<>();
+    private Connection connection;
+    private Sql.Dialect dialect;
+    private Transaction transaction;
+
+    /** The id is done. Its result is null if it is not stored. */
+    record Done(String result) {
+    }
+
+    /** {@code ids} has one id or none. */
+    Statements(List<String> ids, List<String> keys, Map<String, Object> parameters) {
+        this.ids = ids;
+        this.keys = keys.stream().sorted(Comparator.comparing(key -> key.getBytes(UTF_8), Arrays::compareUnsigned))
+                .toList();
+        values.putAll(parameters);
+        values.put("attempt", UUID.randomUUID().toString().replace("-", ""));
+    }
+
+    void use(Connection given) throws SQLException {
+        if (given != connection) {
+            dialect = Tables.dialect(given.getMetaData().getDatabaseProductName());
+            connection = given;
+        }
+    }
+
+    boolean isDialect(String name) {
+        return dialect.name().equals(name);
+    }
+
+    void refuseOpenTransaction(Adapter adapter) throws SQLException {
+        if (adapter.isInTransaction()) {
+            throw Bridge.get().exception(row("open").kind(),
+                    new Problem("open", problem("open").getMessage() + "; " + adapter.cure()), null);
+        }
+    }
+
+    boolean findsOpenTransaction() throws SQLException {
+        try {
+            run("probe", dialect.probe());
+            return false;
+        } catch (LeaseholdException e) {
+            if (!e.problem().equals("open")) {
+                throw e;
+            }
+            return true;
+        }
+    }
+
+    /** Returns null if the work may begin. */
+    Done before(Transaction begun) throws SQLException {
+        transaction = begun;
+        use(begun.connection());
+        return run("before", dialect.before());
+    }
+
+    void after(String result) throws SQLException {
+        values.put("has_result", result == null ? "no" : "yes");
+        values.put("result", Objects.toString(result, ""));
+        run("after", dialect.after());
+    }
+
+    private Done run(String phase, List<Sql.Statement> statements) throws SQLException {
+        for (Sql.Statement statement : statements) {
+            List<String> subjects = switch (statement.each()) {
+                case "id" -> ids;
+                case "key" -> keys;
+                default -> Collections.singletonList(null);
+            };
+            for (String key : subjects) {
+                String[] answer = execute(phase, statement, key).split(" ", 2);
+                String detail = answer.length == 2 ? answer[1] : "";
+                if (!answer[0].equals("ok")) {
+                    return switch (answer[0]) {
+                        case "done" -> new Done(detail);
+                        case "done-hex" -> new Done(new String(HexFormat.of().parseHex(detail), UTF_8));
+                        case "no-result" -> new Done(null);
+                        default -> throw problem(answer[0], key, detail, null, null);
+                    };
+                }
+            }
+        }
+        return null;
+    }
+
+    private String execute(String phase, Sql.Statement statement, String key) throws SQLException {
+        try (PreparedStatement prepared = connection.prepareStatement(statement.sql())) {
+            for (int i = 0; i < statement.parameters().size(); i++) {
+                prepared.setString(i + 1, parameter(statement.parameters().get(i), key));
+            }
+            if (!statement.answers()) {
+                prepared.execute();
+                return "ok";
+            }
+            try (ResultSet rows = prepared.executeQuery()) {
+                return rows.next() ? Objects.toString(rows.getString(1), "") : "";
+            }
+        } catch (SQLException e) {
+            throwIfKnown(phase, e, key);
+            throw e;
+        }
+    }
+
+    private String parameter(String name, String key) {
+        if (name.endsWith("_hex")) {
+            return HexFormat.of().formatHex(parameter(name.replace("_hex", ""), key).getBytes(UTF_8));
+        }
+        return switch (name) {
+            case "key" -> key;
+            case "fence" -> Long.toString(transaction.fence(key));
+            default -> values.get(name).toString();
+        };
+    }
+
+    void throwIfKnown(String phase, Exception error, String key) {
+        for (Sql.ErrorRule rule : dialect.errors()) {
+            if (rule.phase().equals(phase) && rule.signs().stream().anyMatch(describe(error)::contains)) {
+                throw problem(rule.problem(), key, "", null, error);
+            }
+        }
+    }
+
+    /** Returns only if the database has refused the commit for a reason that the caller gets unchanged. */
+    void judgeCommit(Exception error) {
+        throwIfKnown("commit", error, null);
+        if (dialect.refusedCommits().stream().noneMatch(describe(error)::contains)) {
+            throw problem("commit-unknown", null, "", null, error);
+        }
+    }
+
+    /** A framework wraps the error of the driver. A chain of causes may be a circle. */
+    private String describe(Throwable error) {
+        return Stream.iterate(error, Objects::nonNull, Throwable::getCause).limit(LONGEST_CHAIN)
+                .filter(SQLException.class::isInstance).map(SQLException.class::cast).findFirst()
+                .map(e -> "[" + (isDialect("postgres") ? e.getSQLState() : e.getErrorCode()) + "] " + e.getMessage())
+                .orElse("");
+    }
+
+    LeaseholdException problem(String name) {
+        return problem(name, null, "", null, null);
+    }
+
+    /** Without a key, the message names the id and all keys. */
+    LeaseholdException problem(String name, String key, String detail, Object value, Throwable cause) {
+        Sql.Problem row = row(name);
+        Stream<String> names = key == null ? Stream.concat(ids.stream(), keys.stream()).distinct() : Stream.of(key);
+        String message = row.message().replace("{detail}", detail)
+                .replace("{dialect}", dialect == null ? "" : dialect.name())
+                .replace("{key}", names.collect(Collectors.joining("\", \"", "\"", "\"")));
+        LeaseholdException problem = Bridge.get().exception(row.kind(), new Problem(row.name(), message), value);
+        problem.initCause(cause);
+        return problem;
+    }
+
+    private static Sql.Problem row(String name) {
+        return Sql.PROBLEMS.stream().filter(row -> row.name().equals(name)).findAny().orElseGet(() -> row("no-answer"));
+    }
+}
