@@ -147,6 +147,16 @@ def java() -> list[str]:
     return [*lines, f"/** {ABOUT} */", "final class Sql {", body, "}"]
 
 
+def spring_scripts() -> dict[str, list[str]]:
+    """The tables for spring.sql.init. The name makes each file a repeatable migration of Flyway."""
+    folder = "clients/java/spring-boot-starter/src/main/resources/db/leasehold"
+    dialects = tomllib.loads((ROOT / SOURCE).read_text(encoding="utf-8"))["dialects"]
+    return {
+        f"{folder}/{name}/R__leasehold.sql": [f"-- {NOTICE}", *(f"{sql};" for sql in row["tables"])]
+        for name, row in dialects.items()
+    }
+
+
 def rust() -> list[str]:
     types = ("&'static str", "bool", "&'static [@]", "@")
     syntax = Syntax(types, "&[…]", "@ {…}", "@: ", is_camel=False)
@@ -166,6 +176,7 @@ def files(_: Schema) -> dict[str, str]:
         "clients/node/src/transactions/sql.cjs": node(),
         "clients/go/sql_gen.go": go(),
         "clients/java/src/main/java/leasehold/jdbc/Sql.java": java(),
+        **spring_scripts(),
         "crates/leasehold/src/transaction/sql.rs": rust(),
     }
     return {path: "\n".join([*lines, ""]) for path, lines in texts.items()}

@@ -1,9 +1,11 @@
 #!/usr/bin/env bash
 # Lints the starter, and runs its tests on Spring Boot 3.5 and then, with the same classes, on Spring Boot 4.
 # It uses the program of `cargo build --workspace --all-features`, and needs redis-server, a JDK 17 and Maven.
+# The tests of leasehold.jdbc are here too, because they share the drivers and the servers of clients/databases.sh.
 # The arguments go to Maven, as in `check.sh -Dtest=ShutdownTest`.
 set -euo pipefail
 cd "$(dirname "$0")/../../.."
+[[ -n ${TEST_POSTGRES_PORT-} ]] || exec clients/databases.sh clients/java/spring-boot-starter/check.sh "$@"
 
 LEASEHOLD=$(realpath -m "${LEASEHOLD:-${CARGO_TARGET_DIR:-target}/debug/leasehold}")
 [[ -e $LEASEHOLD ]] || cargo build --locked --workspace --all-features
@@ -14,7 +16,7 @@ export MAVEN_OPTS="${MAVEN_OPTS:-} -XX:TieredStopAtLevel=1 -XX:+UseSerialGC"
 
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
-tar -C clients/java --exclude target -c pom.xml checkstyle.xml src/main spring-boot-starter \
+tar -C clients/java --exclude target -c pom.xml README.md checkstyle.xml src/main spring-boot-starter \
     examples/spring-boot/{pom.xml,src/main} | tar -C "$work" -x
 cd "$work"
 

@@ -15,7 +15,7 @@ import org.springframework.core.env.Environment;
 import org.springframework.core.type.AnnotationMetadata;
 import org.springframework.transaction.ConfigurableTransactionManager;
 
-/** The beans behind {@link Locked} and {@link OncePerPeriod}. They have no switch, which would unlock the methods. */
+/** The beans behind the annotations. They have no switch, which would unlock the methods. */
 @Configuration(proxyBeanMethods = false)
 @Import(AnnotationConfiguration.Proxies.class)
 class AnnotationConfiguration {
@@ -35,6 +35,12 @@ class AnnotationConfiguration {
     @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
     static Advisor leaseholdJobAdvisor(Plans plans, BeanFactory beans) {
         return new JobInterceptor(plans, beans).advisor();
+    }
+
+    @Bean
+    @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
+    static Advisor leaseholdIdempotentAdvisor(Plans plans, BeanFactory beans) {
+        return new EffectInterceptor(plans, beans).advisor();
     }
 
     /** Spring Boot makes no proxies after {@code spring.aop.auto=false}. */

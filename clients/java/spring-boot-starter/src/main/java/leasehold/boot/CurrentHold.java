@@ -6,7 +6,7 @@ import java.util.List;
 import leasehold.Hold;
 import org.aopalliance.intercept.Joinpoint;
 
-/** The hold of the {@link Locked} or {@link OncePerPeriod} method that runs in this thread. */
+/** The hold of the {@link Locked}, {@link Idempotent} or {@link OncePerPeriod} method that runs in this thread. */
 public final class CurrentHold {
     private static final ThreadLocal<Deque<List<Hold>>> HOLDS = new ThreadLocal<>();
 

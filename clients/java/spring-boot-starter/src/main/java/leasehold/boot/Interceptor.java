@@ -14,7 +14,7 @@ import org.springframework.beans.factory.BeanFactory;
 import org.springframework.util.ReflectionUtils;
 import org.springframework.util.function.SingletonSupplier;
 
-/** What the advice of both annotations has in common. */
+/** The common part of the advice of all annotations. */
 abstract class Interceptor implements MethodInterceptor {
     private final Class<? extends Annotation> annotation;
     private final int order;

@@ -18,6 +18,7 @@ import org.springframework.context.expression.MethodBasedEvaluationContext;
 import org.springframework.core.DefaultParameterNameDiscoverer;
 import org.springframework.core.ParameterNameDiscoverer;
 import org.springframework.core.env.PropertyResolver;
+import org.springframework.expression.EvaluationContext;
 import org.springframework.expression.Expression;
 import org.springframework.expression.ExpressionException;
 import org.springframework.expression.ParserContext;
@@ -36,7 +37,7 @@ import org.springframework.util.ClassUtils;
 import org.springframework.util.ObjectUtils;
 
 /**
- * The key of a {@link Locked} method. SpEL turns an unknown variable into null, and null into the text "null". Two
+ * The key of an annotated method. SpEL turns an unknown variable into null, and null into the text "null". Two
  * callers would then disagree about the key of one thing, so each part of a key is checked by itself.
  */
 final class Key {
@@ -48,10 +49,16 @@ final class Key {
 
     private final Method method;
     private final String source;
+    private final boolean isId;
     /** Each part is a {@link String} or a {@link SpelNode}. */
     private final List<Object> parts = new ArrayList<>();
 
     Key(Method method, String annotated, PropertyResolver properties) {
+        this(method, annotated, properties, false);
+    }
+
+    Key(Method method, String annotated, PropertyResolver properties, boolean isId) {
+        this.isId = isId;
         this.method = method;
         source = properties.resolveRequiredPlaceholders(annotated);
         if (source.isBlank()) {
@@ -68,6 +75,26 @@ final class Key {
         } else {
             addText(source);
         }
+        if (isId && method.getParameterCount() > 0 && parts.stream().allMatch(String.class::isInstance)) {
+            throw new IllegalArgumentException("its key is the same for all calls, so only the first would run; name"
+                    + " the message in it, as in payments/#{#id}");
+        }
+    }
+
+    /** Reads another expression of the same method. Returns null for an empty text. */
+    Expression expression(String text) {
+        if (text.isEmpty()) {
+            return null;
+        }
+        SpelExpression expression = PARSER.parseRaw(text.replaceFirst("^#\\{(.*)}$", "$1"));
+        checkVariables(expression.getAST());
+        return expression;
+    }
+
+    EvaluationContext context(Object bean, Object[] arguments, BeanFactory beans) {
+        var context = new MethodBasedEvaluationContext(bean, method, arguments, NAMES);
+        context.setBeanResolver(new BeanFactoryResolver(beans));
+        return context;
     }
 
     boolean isAlways(String key) {
@@ -76,8 +103,7 @@ final class Key {
 
     /** Returns the keys of one call: one key, or one for each element of a collection. */
     List<String> of(Object bean, Object[] arguments, BeanFactory beans) {
-        var context = new MethodBasedEvaluationContext(bean, method, arguments, NAMES);
-        context.setBeanResolver(new BeanFactoryResolver(beans));
+        var context = context(bean, arguments, beans);
         List<String> keys = List.of("");
         for (Object part : parts) {
             List<String> texts = part instanceof SpelNode node ? evaluate(node, new ExpressionState(context))
@@ -115,6 +141,9 @@ final class Key {
     }
 
     private List<String> textsOf(String name, Object value) {
+        if (isId && (isSeveral(value) || ObjectUtils.isEmpty(value))) {
+            throw new IllegalArgumentException(refusal(name + " is empty or a collection; give each message one id"));
+        }
         if (isSeveral(value)) {
             return Arrays.stream(value instanceof Collection<?> all ? all.toArray() : ObjectUtils.toObjectArray(value))
                     .flatMap(each -> textsOf("an element of " + name, each).stream()).toList();
@@ -159,7 +188,8 @@ final class Key {
     }
 
     private String refusal(String why) {
-        return Plans.nameOf(method) + " is not called, because its @Locked key \"" + source + "\" has no value: " + why;
+        return Plans.nameOf(method) + " is not called, because its " + (isId ? "@Idempotent" : "@Locked") + " key \""
+                + source + "\" has no value: " + why;
     }
 
     private void add(Expression expression) {

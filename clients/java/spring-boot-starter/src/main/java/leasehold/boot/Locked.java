@@ -38,4 +38,10 @@ public @interface Locked {
 
     /** Whether the method is a reader, which runs together with other readers. */
     boolean shared() default false;
+
+    /**
+     * Whether the method is a fenced transaction: lock, begin, check the fencing tokens in the database, call, commit
+     * and release. Any exception rolls back, and a call inside an open transaction is refused.
+     */
+    boolean transaction() default false;
 }

@@ -7,6 +7,8 @@ import leasehold.Hold;
 import leasehold.LockOptions;
 import leasehold.LostException;
 import leasehold.NotAcquiredException;
+import leasehold.internal.boot.CachedEntities;
+import leasehold.internal.boot.Results;
 import org.aopalliance.intercept.MethodInvocation;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.core.Ordered;
@@ -17,29 +19,31 @@ final class LockedInterceptor extends Interceptor {
     /** Outside a transaction of the same method, which would read old data and keep a connection during the wait. */
     static final int ORDER = Ordered.LOWEST_PRECEDENCE - 100;
 
-    private static final boolean HAS_TRANSACTIONS = has("org.springframework.transaction.TransactionManager");
-    private static final boolean HAS_HIBERNATE = has("org.springframework.orm.jpa.EntityManagerHolder")
+    static final boolean HAS_TRANSACTIONS = has("org.springframework.transaction.TransactionManager");
+    static final boolean HAS_HIBERNATE = has("org.springframework.orm.jpa.EntityManagerHolder")
             && has("jakarta.persistence.EntityManager") && has("org.hibernate.Session");
 
     private final Plans plans;
     private final BeanFactory beans;
+    private final EffectInterceptor fenced;
 
     LockedInterceptor(Plans plans, BeanFactory beans) {
         super(Locked.class, ORDER, beans);
         this.plans = plans;
         this.beans = beans;
+        fenced = new EffectInterceptor(plans, beans);
     }
 
     @Override
     Object invoke(MethodInvocation call, Method method) throws Throwable {
         Plans.Lock plan = plans.lock(method);
-        List<String> keys = plan.keys().stream()
-                .flatMap(key -> key.of(call.getThis(), call.getArguments(), beans).stream()).toList();
-        if (keys.isEmpty()) {
-            throw new IllegalArgumentException(Plans.nameOf(method) + " is not called, because the collection of its"
-                    + " @Locked keys is empty; skip the call if there is nothing to lock");
+        if (plan.isFenced()) {
+            // The advice of the id has taken these keys too.
+            return plan.hasId() ? call.proceed() : fenced.invoke(call, method);
         }
-        if (HAS_HIBERNATE && keys.stream().anyMatch(key -> client().lock(key, plan.options()).getHoldCount() == 0)) {
+        List<String> keys = plan.keysOf(call, method, beans);
+        boolean takesKey = keys.stream().anyMatch(key -> client().lock(key, plan.options()).getHoldCount() == 0);
+        if (HAS_HIBERNATE && takesKey) {
             CachedEntities.refuse(method);
         }
         List<FencedLock> locks = acquire(keys, plan.options(), method);
@@ -50,6 +54,9 @@ final class LockedInterceptor extends Interceptor {
         Object result;
         try {
             isLeftToTransaction = HAS_TRANSACTIONS && Transactions.releaseAfterCompletion(holds, release);
+            if (isLeftToTransaction && takesKey) {
+                beans.getBean(Transactions.class).warnOnce(keys.get(0));
+            }
             // A key that the thread had already may have been lost during the wait for the others.
             holds.forEach(Hold::check);
             result = CurrentHold.proceedUnder(holds, call);
@@ -67,7 +74,7 @@ final class LockedInterceptor extends Interceptor {
         return result;
     }
 
-    private static boolean has(String className) {
+    static boolean has(String className) {
         return ClassUtils.isPresent(className, LockedInterceptor.class.getClassLoader());
     }
 

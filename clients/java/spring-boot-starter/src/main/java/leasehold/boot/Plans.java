@@ -11,11 +11,19 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiFunction;
+import java.util.function.Function;
 import java.util.stream.Stream;
+import leasehold.Hold;
+import leasehold.IdempotencyKey;
+import leasehold.IdempotencyKey.Serializer;
 import leasehold.Leasehold;
 import leasehold.LeaseholdException;
 import leasehold.LockOptions;
 import leasehold.Schedule;
+import leasehold.internal.boot.FencedMethod;
+import leasehold.internal.boot.Results;
+import leasehold.internal.boot.Serializers;
+import org.aopalliance.intercept.MethodInvocation;
 import org.springframework.aop.support.AopUtils;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.BeanFactoryAware;
@@ -24,9 +32,12 @@ import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.beans.factory.support.RootBeanDefinition;
 import org.springframework.boot.convert.DurationStyle;
+import org.springframework.core.MethodClassKey;
 import org.springframework.core.PriorityOrdered;
 import org.springframework.core.annotation.AnnotationUtils;
+import org.springframework.core.annotation.MergedAnnotations;
 import org.springframework.core.env.Environment;
+import org.springframework.expression.Expression;
 import org.springframework.expression.ExpressionException;
 import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
@@ -36,7 +47,11 @@ final class Plans implements BeanPostProcessor, PriorityOrdered, BeanFactoryAwar
     private static final String SCHEDULER_LOCK = "net.javacrumbs.shedlock.spring.annotation.SchedulerLock";
     /** Its advice is outside all others. That of Spring Retry is inside the job, where it works. */
     private static final String RETRYABLE = "org.springframework.resilience.annotation.Retryable";
-    private static final List<Class<? extends Annotation>> TYPES = List.of(Locked.class, OncePerPeriod.class);
+    /** Their advice is inside a fenced transaction. */
+    private static final List<String> INNER_RETRIES = List.of("org.springframework.retry.annotation.Retryable",
+            "io.github.resilience4j.retry.annotation.Retry");
+    private static final List<Class<? extends Annotation>> TYPES = List.of(Locked.class, OncePerPeriod.class,
+            Idempotent.class);
 
     private final Environment environment;
     private final Map<Class<?>, List<Use>> uses = new ConcurrentHashMap<>();
@@ -44,21 +59,52 @@ final class Plans implements BeanPostProcessor, PriorityOrdered, BeanFactoryAwar
     private final Set<String> names = ConcurrentHashMap.newKeySet();
     private final Map<Method, Lock> locks = new ConcurrentHashMap<>();
     private final Map<Method, Job> jobs = new ConcurrentHashMap<>();
+    private final Map<Method, Id> ids = new ConcurrentHashMap<>();
+    private final Map<MethodClassKey, Effect> effects = new ConcurrentHashMap<>();
     /** The bean and the method that have the key of a job. */
     private final Map<String, String> jobOwners = new ConcurrentHashMap<>();
     private final Set<Use> judgedByEngine = ConcurrentHashMap.newKeySet();
     private ConfigurableListableBeanFactory beans;
     private volatile boolean hasStarted;
 
-    record Lock(List<Key> keys, LockOptions options) {
+    record Lock(List<Key> keys, LockOptions options, boolean isFenced, boolean hasId) {
+        List<String> keysOf(MethodInvocation call, Method method, BeanFactory beans) {
+            List<String> all = keys.stream()
+                    .flatMap(key -> key.of(call.getThis(), call.getArguments(), beans).stream()).toList();
+            if (all.isEmpty()) {
+                throw new IllegalArgumentException(nameOf(method) + " is not called, because the collection of its"
+                        + " @Locked keys is empty; skip the call if there is nothing to lock");
+            }
+            return all;
+        }
+    }
+
+    /** An option that the annotation does not set is null. */
+    record Id(Key key, Expression payload, Expression onReplay, Duration keep, LockOptions options) {
+        IdempotencyKey named(Leasehold client, String name) {
+            return keep == null ? client.idempotencyKey(name) : client.idempotencyKey(name).keep(keep);
+        }
+    }
+
+    /** An id, a fenced transaction with its locks, or both. A part that the method lacks is null. */
+    record Effect(Id id, Serializer<Object> serializer, FencedMethod fenced, Lock lock, boolean hasOwnTransaction) {
+        LockOptions options() {
+            return id != null ? id.options() : lock.options();
+        }
+
+        Object run(Leasehold client, IdempotencyKey named, List<String> keys, Function<List<Hold>, Object> body)
+                throws InterruptedException {
+            return fenced != null ? fenced.call(client, named, keys, options(), serializer, body)
+                    : named.run(options(), serializer, hold -> body.apply(List.of(hold)));
+        }
     }
 
     /** The schedule is empty if the method is switched off. */
     record Job(String key, Optional<Schedule> schedule, LockOptions options) {
     }
 
-    /** One of the two annotations on a method. */
-    private record Use(Method method, Class<? extends Annotation> type) {
+    /** One of the annotations on a method. */
+    private record Use(Method method, Class<?> bean, Class<? extends Annotation> type) {
         IllegalStateException refusal(RuntimeException why) {
             return new IllegalStateException("@" + type.getSimpleName() + " does not work on " + nameOf(method) + ": "
                     + why.getMessage(), why);
@@ -117,8 +163,8 @@ final class Plans implements BeanPostProcessor, PriorityOrdered, BeanFactoryAwar
         hasStarted = true;
         for (String name : names) {
             if (beans.containsSingleton(name) && !AopUtils.isAopProxy(beans.getSingleton(name))) {
-                throw new IllegalStateException("the bean \"" + name + "\" has no proxy, so its @Locked or"
-                        + " @OncePerPeriod methods would take no lock; move them to a bean that is no aspect, and"
+                throw new IllegalStateException("the bean \"" + name + "\" has no proxy, so its @Locked, @Idempotent"
+                        + " or @OncePerPeriod methods would take no lock; move them to a bean that is no aspect, and"
                         + " that no BeanPostProcessor needs");
             }
         }
@@ -133,7 +179,7 @@ final class Plans implements BeanPostProcessor, PriorityOrdered, BeanFactoryAwar
         List<Use> all = new ArrayList<>();
         for (Method method : ReflectionUtils.getUniqueDeclaredMethods(bean, ReflectionUtils.USER_DECLARED_METHODS)) {
             TYPES.stream().filter(Placement.annotations(method)::isPresent)
-                    .forEach(type -> all.add(new Use(method, type)));
+                    .forEach(type -> all.add(new Use(method, bean, type)));
         }
         all.forEach(use -> use.check(() -> checkMethod(use, bean)));
         return all;
@@ -142,6 +188,8 @@ final class Plans implements BeanPostProcessor, PriorityOrdered, BeanFactoryAwar
     private void checkMethod(Use use, Class<?> bean) {
         if (use.type() == Locked.class) {
             lock(use.method());
+        } else if (use.type() == Idempotent.class) {
+            id(use.method());
         } else if (job(use.method()).schedule().isPresent() && (Placement.annotations(bean).isPresent(RETRYABLE)
                 || Placement.annotations(use.method()).isPresent(RETRYABLE))) {
             throw new IllegalArgumentException("it or its class has @Retryable, whose second call would be skipped and"
@@ -171,7 +219,10 @@ final class Plans implements BeanPostProcessor, PriorityOrdered, BeanFactoryAwar
             return;
         }
         use.check(() -> {
-            if (use.type() == Locked.class) {
+            if (use.type() == Idempotent.class || use.type() == Locked.class && isFenced(use.method())) {
+                Effect effect = effect(use.method(), use.bean());
+                dryRun(key -> client.tryAcquire(key, effect.options()));
+            } else if (use.type() == Locked.class) {
                 dryRun(key -> client.tryAcquire(key, lock(use.method()).options()));
             } else {
                 Job job = job(use.method());
@@ -213,6 +264,44 @@ final class Plans implements BeanPostProcessor, PriorityOrdered, BeanFactoryAwar
         return jobs.computeIfAbsent(method, absent -> read(method, OncePerPeriod.class, this::readJob));
     }
 
+    private Id id(Method method) {
+        return ids.computeIfAbsent(method, absent -> read(method, Idempotent.class, this::readId));
+    }
+
+    /** This may create beans, so it must not run inside {@code computeIfAbsent}. */
+    Effect effect(Method method, Class<?> bean) {
+        MethodClassKey key = new MethodClassKey(method, bean);
+        if (!effects.containsKey(key)) {
+            effects.put(key, readEffect(method, bean));
+        }
+        return effects.get(key);
+    }
+
+    private Effect readEffect(Method method, Class<?> bean) {
+        MergedAnnotations own = Placement.annotations(method);
+        Id id = own.isPresent(Idempotent.class) ? id(method) : null;
+        Serializer<Object> serializer = id == null ? null : Serializers.of(method, bean, beans);
+        if (!isFenced(method)) {
+            return new Effect(id, serializer, null, null,
+                    LockedInterceptor.HAS_TRANSACTIONS && Transactions.isDeclared(method, bean));
+        }
+        if (!LockedInterceptor.has("org.springframework.jdbc.core.JdbcTemplate")) {
+            throw new IllegalArgumentException("`transaction` needs spring-jdbc; add spring-boot-starter-jdbc");
+        }
+        if (INNER_RETRIES.stream().anyMatch(it -> own.isPresent(it) || Placement.annotations(bean).isPresent(it))) {
+            throw new IllegalArgumentException("its retry would run inside the transaction, which would commit the"
+                    + " writes of all tries; move the retry to the bean that calls it");
+        }
+        return new Effect(id, serializer, new FencedMethod(method, bean, beans),
+                own.isPresent(Locked.class) ? lock(method) : null, false);
+    }
+
+    private static boolean isFenced(Method method) {
+        Locked locked = Placement.onlyOne(method, Locked.class);
+        Idempotent id = Placement.onlyOne(method, Idempotent.class);
+        return locked != null && locked.transaction() || id != null && id.transaction();
+    }
+
     private static <A extends Annotation, P> P read(Method method, Class<A> type, BiFunction<Method, A, P> reader) {
         try {
             if ((method.getModifiers() & (Modifier.PRIVATE | Modifier.STATIC | Modifier.FINAL)) != 0) {
@@ -222,7 +311,7 @@ final class Plans implements BeanPostProcessor, PriorityOrdered, BeanFactoryAwar
             Results.checkDeclared(method);
             return reader.apply(method, Placement.onlyOne(method, type));
         } catch (IllegalArgumentException | ExpressionException e) {
-            throw new Use(method, type).refusal(e);
+            throw new Use(method, method.getDeclaringClass(), type).refusal(e);
         }
     }
 
@@ -233,7 +322,37 @@ final class Plans implements BeanPostProcessor, PriorityOrdered, BeanFactoryAwar
         }
         List<Key> keys = (locked.keys().length > 0 ? Stream.of(locked.keys()) : Stream.of(locked.key()))
                 .map(key -> new Key(method, key, environment)).toList();
-        return new Lock(keys, locked.shared() ? options.shared() : options);
+        if (locked.shared() && isFenced(method)) {
+            throw new IllegalArgumentException("a transaction holds its keys alone; remove `shared`");
+        }
+        return new Lock(keys, locked.shared() ? options.shared() : options, isFenced(method),
+                Placement.annotations(method).isPresent(Idempotent.class));
+    }
+
+    private Id readId(Method method, Idempotent id) {
+        if (Placement.annotations(method).isPresent(OncePerPeriod.class)) {
+            throw new IllegalArgumentException("it has @OncePerPeriod too; keep only one of them");
+        }
+        Key key = new Key(method, id.key(), environment, true);
+        Locked locked = isFenced(method) ? Placement.onlyOne(method, Locked.class) : null;
+        LockOptions options = locked == null ? options(id.waitAtMost(), id.ttl(), id.maxHold())
+                : options(either("waitAtMost", id, locked), either("ttl", id, locked), either("maxHold", id, locked));
+        Duration keep = resolve(id.keep()).isEmpty() ? null : time("keep", resolve(id.keep()));
+        // The engine checks this only for a legal key, so a dry run cannot ask it.
+        if (keep != null && (keep.toMillis() < 100 || keep.compareTo(Duration.ofDays(3653)) > 0)) {
+            throw new IllegalArgumentException("`keep` is " + keep + "; give a time from 100 ms to ten years");
+        }
+        return new Id(key, key.expression(resolve(id.payload())), key.expression(resolve(id.onReplay())), keep,
+                options);
+    }
+
+    /** The id and the keys of a transaction have one wait and one TTL, which either annotation may set. */
+    private static String either(String name, Idempotent id, Locked locked) {
+        Object usual = AnnotationUtils.getDefaultValue(id, name);
+        return (String) Stream.of(id, locked).map(annotation -> AnnotationUtils.getValue(annotation, name))
+                .filter(value -> !value.equals(usual)).distinct().reduce((first, second) -> {
+                    throw new IllegalArgumentException("its @Locked has another `" + name + "`; set it only once");
+                }).orElse(usual);
     }
 
     private Job readJob(Method method, OncePerPeriod job) {

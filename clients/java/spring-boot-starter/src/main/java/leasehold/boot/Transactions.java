@@ -1,23 +1,69 @@
 package leasehold.boot;
 
+import java.lang.reflect.Method;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Supplier;
 import leasehold.Hold;
+import leasehold.Leasehold;
 import leasehold.LostException;
+import org.apache.commons.logging.LogFactory;
 import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.core.PriorityOrdered;
 import org.springframework.transaction.ConfigurableTransactionManager;
 import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.TransactionExecution;
 import org.springframework.transaction.TransactionExecutionListener;
+import org.springframework.transaction.UnexpectedRollbackException;
+import org.springframework.transaction.annotation.AnnotationTransactionAttributeSource;
 import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
-/** Lets no transaction commit under a lost lock. Only this class needs spring-tx. */
+/** Watches the transactions beside plain locks and ids, and lets none commit under a lost lock. It needs spring-tx. */
 final class Transactions implements BeanPostProcessor, PriorityOrdered, TransactionExecutionListener {
+    /** Whether the last transaction of this thread was rolled back. It is set only inside a plain id. */
+    private static final ThreadLocal<Boolean> WAS_ROLLED_BACK = new ThreadLocal<>();
+
+    private final AtomicBoolean hasWarned = new AtomicBoolean();
+
+    static boolean isDeclared(Method method, Class<?> bean) {
+        return new AnnotationTransactionAttributeSource(false).getTransactionAttribute(method, bean) != null;
+    }
+
+    /** After {@code setRollbackOnly}, a {@code @Transactional} method returns as if its work were done. */
+    static Object refuseSilentRollback(Method method, Supplier<Object> body) {
+        boolean isOutermost = WAS_ROLLED_BACK.get() == null;
+        WAS_ROLLED_BACK.set(false);
+        try {
+            Object result = body.get();
+            if (WAS_ROLLED_BACK.get()) {
+                throw new UnexpectedRollbackException("the transaction of " + Plans.nameOf(method) + " was rolled"
+                        + " back, so its id is not done; let the method throw an exception");
+            }
+            return result;
+        } finally {
+            if (isOutermost) {
+                WAS_ROLLED_BACK.remove();
+            }
+        }
+    }
+
+    private static boolean isOpen() {
+        return TransactionSynchronizationManager.isSynchronizationActive()
+                && TransactionSynchronizationManager.isActualTransactionActive();
+    }
+
+    void warnOnce(String key) {
+        if (!hasWarned.getAndSet(true)) {
+            LogFactory.getLog(Locked.class).warn("The lock or id \"" + key + "\" does not cover the whole transaction"
+                    + " around it, so an update or a message can be lost. Give the method that begins the transaction"
+                    + " @Locked(transaction = true) or @Idempotent(transaction = true). This is logged only once");
+        }
+    }
+
     /** Leaves the release to the transaction around the call. Returns false if there is none. */
     static boolean releaseAfterCompletion(List<Hold> holds, Runnable release) {
-        if (!TransactionSynchronizationManager.isSynchronizationActive()
-                || !TransactionSynchronizationManager.isActualTransactionActive()) {
+        if (!isOpen()) {
             return false;
         }
         TransactionSynchronizationManager.registerSynchronization(new TransactionSynchronization() {
@@ -50,6 +96,13 @@ final class Transactions implements BeanPostProcessor, PriorityOrdered, Transact
     public Object postProcessBeforeInitialization(Object bean, String name) {
         if (bean instanceof ConfigurableTransactionManager manager && bean instanceof PlatformTransactionManager) {
             manager.addListener(this);
+        } else if (bean instanceof Leasehold client) {
+            client.onRelease(hold -> {
+                // The new option is no cure for a job or a leader.
+                if (hold.getClass() == Hold.class && isOpen()) {
+                    warnOnce(hold.key());
+                }
+            });
         }
         return bean;
     }
@@ -58,5 +111,21 @@ final class Transactions implements BeanPostProcessor, PriorityOrdered, Transact
     @Override
     public void beforeCommit(TransactionExecution transaction) {
         CurrentHold.checkAll();
+    }
+
+    @Override
+    public void afterCommit(TransactionExecution transaction, Throwable failure) {
+        noteEnd(false);
+    }
+
+    @Override
+    public void afterRollback(TransactionExecution transaction, Throwable failure) {
+        noteEnd(true);
+    }
+
+    private static void noteEnd(boolean isRollback) {
+        if (WAS_ROLLED_BACK.get() != null) {
+            WAS_ROLLED_BACK.set(isRollback);
+        }
     }
 }

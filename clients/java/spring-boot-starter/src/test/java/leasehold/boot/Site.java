@@ -17,6 +17,7 @@ import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import leasehold.Leasehold;
+import org.slf4j.LoggerFactory;
 import org.slf4j.bridge.SLF4JBridgeHandler;
 import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
 import org.springframework.boot.autoconfigure.aop.AopAutoConfiguration;
@@ -25,6 +26,7 @@ import org.springframework.boot.autoconfigure.task.TaskSchedulingAutoConfigurati
 import org.springframework.boot.builder.SpringApplicationBuilder;
 import org.springframework.boot.logging.LoggingSystem;
 import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.context.annotation.AnnotationConfigApplicationContext;
 import org.springframework.util.FileSystemUtils;
 
 /** The things of one test: a store, applications, and a client that stands for another instance. */
@@ -36,6 +38,8 @@ final class Site implements AutoCloseable {
         // Each application would set up the one logging system of the JVM anew.
         System.setProperty(LoggingSystem.SYSTEM_PROPERTY, LoggingSystem.NONE);
         SLF4JBridgeHandler.removeHandlersForRootLogger();
+        // While one thread starts SLF4J, the others would get substitutes for their loggers.
+        LoggerFactory.getILoggerFactory();
     }
 
     private final Deque<AutoCloseable> things = new ConcurrentLinkedDeque<>();
@@ -92,6 +96,16 @@ final class Site implements AutoCloseable {
     /** Starts an application, and returns its bean of this class. */
     <T> T start(Class<T> bean, String... properties) {
         return start(List.of(bean), properties).getBean(bean);
+    }
+
+    /** A context with only the annotations and a client, which starts fast. The caller refreshes it. */
+    AnnotationConfigApplicationContext plainContext(Class<?>... beans) {
+        var context = keep(new AnnotationConfigApplicationContext());
+        context.register(AnnotationConfiguration.class);
+        context.register(beans);
+        context.registerBean(Leasehold.class,
+                Leasehold.builder().store("memory:").responseTimeout(Duration.ofMinutes(1))::open);
+        return context;
     }
 
     Process startRedis(Path socket, String... options) throws IOException {

@@ -1,15 +1,16 @@
-package leasehold.boot;
+package leasehold.internal.boot;
 
 import java.lang.reflect.Method;
 import org.hibernate.Session;
 import org.springframework.orm.jpa.EntityManagerHolder;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
+import org.springframework.util.ClassUtils;
 
 /**
  * Spring Boot keeps one persistence context for a whole web request. A new transaction then gets the entities that the
  * request has read before its lock, and overwrites the changes of other holders. Only this class needs Hibernate.
  */
-final class CachedEntities {
+public final class CachedEntities {
     private CachedEntities() {
     }
 
@@ -17,7 +18,7 @@ final class CachedEntities {
      * Throws if a persistence context outside a transaction has entities. Clearing it would silently drop the changes
      * that the caller makes to them.
      */
-    static void refuse(Method method) {
+    public static void refuse(Method method) {
         if (TransactionSynchronizationManager.isActualTransactionActive()) {
             return;
         }
@@ -25,8 +26,8 @@ final class CachedEntities {
             if (resource instanceof EntityManagerHolder holder
                     && holder.getEntityManager().getDelegate() instanceof Session session
                     && session.getStatistics().getEntityCount() > 0) {
-                throw new IllegalStateException(Plans.nameOf(method) + " is not called, because JPA would give it"
-                        + " entities that were read before its lock, and updates would be lost; set"
+                throw new IllegalStateException(ClassUtils.getQualifiedMethodName(method) + " is not called, because"
+                        + " JPA would give it entities that were read before its lock, and updates would be lost; set"
                         + " spring.jpa.open-in-view=false, or call EntityManager.clear() before this call");
             }
         }

@@ -1,4 +1,4 @@
-package leasehold.boot;
+package leasehold.internal.boot;
 
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
@@ -19,7 +19,7 @@ import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
 
 /** Refuses the results whose work goes on after the method has returned, and so after the release of its lock. */
-final class Results {
+public final class Results {
     /** These are names, because most applications lack some of the classes. */
     private static final Set<String> NAMES = Set.of("java.util.concurrent.Future", "java.util.concurrent.Callable",
             "java.util.concurrent.CompletionStage", "java.util.concurrent.Flow$Publisher",
@@ -47,7 +47,7 @@ final class Results {
     private Results() {
     }
 
-    static void checkDeclared(Method method) {
+    public static void checkDeclared(Method method) {
         Class<?>[] parameters = method.getParameterTypes();
         if (parameters.length > 0 && parameters[parameters.length - 1].getName()
                 .equals("kotlin.coroutines.Continuation")) {
@@ -77,15 +77,15 @@ final class Results {
             ReflectionUtils.doWithFields(raw, field -> checkType(ResolvableType.forField(field, type), seen),
                     field -> !Modifier.isStatic(field.getModifiers()));
         } else if (raw == Optional.class || Iterable.class.isAssignableFrom(raw) || Map.class.isAssignableFrom(raw)
-                || HAS_WEB && HttpEntity.class.isAssignableFrom(raw)) {
+                || isHttpEntity(raw)) {
             Arrays.stream(type.getGenerics()).forEach(content -> checkType(content, seen));
         }
     }
 
     /** The declared type may be as general as {@code Object}. */
-    static void checkFinished(Method method, Object result) {
+    public static void checkFinished(Method method, Object result) {
         if (result instanceof Future<?> future ? !future.isDone() : result != null && isDeferred(result)) {
-            throw new IllegalStateException("the @Locked method " + Plans.nameOf(method) + " returned an unfinished "
+            throw new IllegalStateException(ClassUtils.getQualifiedMethodName(method) + " returned an unfinished "
                     + result.getClass().getName() + CURE);
         }
         if (result instanceof Optional<?> optional) {
@@ -95,6 +95,10 @@ final class Results {
         } else if (HAS_WEB && result instanceof HttpEntity<?> entity) {
             checkFinished(method, entity.getBody());
         }
+    }
+
+    static boolean isHttpEntity(Class<?> type) {
+        return HAS_WEB && HttpEntity.class.isAssignableFrom(type);
     }
 
     private static boolean isDeferred(Object result) {

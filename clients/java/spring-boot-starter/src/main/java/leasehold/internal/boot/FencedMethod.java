@@ -1,0 +1,106 @@
+package leasehold.internal.boot;
+
+import java.lang.reflect.Method;
+import java.sql.SQLException;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.Function;
+import javax.sql.DataSource;
+import leasehold.Hold;
+import leasehold.IdempotencyKey;
+import leasehold.Leasehold;
+import leasehold.LockOptions;
+import leasehold.jdbc.Database;
+import org.springframework.beans.factory.BeanFactory;
+import org.springframework.beans.factory.NoSuchBeanDefinitionException;
+import org.springframework.beans.factory.annotation.BeanFactoryAnnotationUtils;
+import org.springframework.jdbc.UncategorizedSQLException;
+import org.springframework.jdbc.datasource.DataSourceTransactionManager;
+import org.springframework.jdbc.support.SQLExceptionSubclassTranslator;
+import org.springframework.orm.jpa.JpaTransactionManager;
+import org.springframework.transaction.PlatformTransactionManager;
+import org.springframework.transaction.TransactionDefinition;
+import org.springframework.transaction.TransactionManager;
+import org.springframework.transaction.annotation.AnnotationTransactionAttributeSource;
+import org.springframework.transaction.annotation.TransactionManagementConfigurer;
+import org.springframework.transaction.interceptor.DefaultTransactionAttribute;
+import org.springframework.transaction.interceptor.TransactionAttribute;
+import org.springframework.transaction.support.DefaultTransactionDefinition;
+import org.springframework.util.ClassUtils;
+import org.springframework.util.StringUtils;
+
+/** A method with {@code transaction = true}. Its {@code @Transactional} gives the manager and the settings. */
+public final class FencedMethod {
+    private static final List<Integer> JOINING = List.of(TransactionDefinition.PROPAGATION_REQUIRED,
+            TransactionDefinition.PROPAGATION_SUPPORTS, TransactionDefinition.PROPAGATION_MANDATORY);
+
+    private final DefaultTransactionDefinition definition;
+    private final PlatformTransactionManager manager;
+    private final DataSource source;
+
+    public FencedMethod(Method method, Class<?> bean, BeanFactory beans) {
+        TransactionAttribute declared = Objects.requireNonNullElseGet(
+                new AnnotationTransactionAttributeSource(false).getTransactionAttribute(method, bean),
+                DefaultTransactionAttribute::new);
+        if (declared.isReadOnly() || !JOINING.contains(declared.getPropagationBehavior())) {
+            throw new IllegalArgumentException("its @Transactional is read-only or would leave the fenced transaction;"
+                    + " give the method a @Transactional without `readOnly` and `propagation`");
+        }
+        definition = new DefaultTransactionDefinition(declared);
+        definition.setPropagationBehavior(TransactionDefinition.PROPAGATION_REQUIRED);
+        definition.setName(ClassUtils.getQualifiedMethodName(method));
+        TransactionManager found = managerOf(declared.getQualifier(), bean, beans);
+        source = sourceOf(found);
+        if (source == null) {
+            throw new IllegalArgumentException("it needs one JdbcTransactionManager or JpaTransactionManager with a"
+                    + " DataSource; declare such a bean, or name it in a @Transactional on the method");
+        }
+        manager = (PlatformTransactionManager) found;
+    }
+
+    /** This is the order in which {@code @Transactional} looks for its manager. Returns null if there is none. */
+    private static TransactionManager managerOf(String qualifier, Class<?> bean, BeanFactory beans) {
+        boolean isNamed = StringUtils.hasText(qualifier);
+        String name = isNamed ? qualifier : BeanFactoryAnnotationUtils.getQualifierValue(bean);
+        try {
+            if (StringUtils.hasText(name)) {
+                return BeanFactoryAnnotationUtils.qualifiedBeanOfType(beans, TransactionManager.class, name);
+            }
+        } catch (NoSuchBeanDefinitionException e) {
+            if (isNamed) {
+                return null;
+            }
+        }
+        var configurer = beans.getBeanProvider(TransactionManagementConfigurer.class).getIfUnique();
+        return configurer != null ? configurer.annotationDrivenTransactionManager()
+                : beans.getBeanProvider(TransactionManager.class).getIfUnique();
+    }
+
+    private static DataSource sourceOf(Object manager) {
+        if (manager instanceof DataSourceTransactionManager jdbc) {
+            return jdbc.getDataSource();
+        }
+        return ClassUtils.isPresent("org.springframework.orm.jpa.JpaTransactionManager",
+                FencedMethod.class.getClassLoader()) && manager instanceof JpaTransactionManager jpa
+                ? jpa.getDataSource() : null;
+    }
+
+    static RuntimeException translate(TransactionDefinition definition, SQLException error) {
+        RuntimeException known = new SQLExceptionSubclassTranslator().translate(definition.getName(), null, error);
+        return known != null ? known : new UncategorizedSQLException(definition.getName(), null, error);
+    }
+
+    /** The id and its serializer may be null. */
+    public Object call(Leasehold client, IdempotencyKey id, List<String> keys, LockOptions options,
+            IdempotencyKey.Serializer<Object> serializer, Function<List<Hold>, Object> body)
+            throws InterruptedException {
+        Database database = Database.through(client, () -> new ManagerAdapter(manager, source, definition));
+        Database.Work<Object, RuntimeException> work = transaction -> body.apply(transaction.holds());
+        try {
+            return id == null ? database.transaction(keys, options, work)
+                    : database.idempotent(id, keys, options, serializer, work);
+        } catch (SQLException e) {
+            throw translate(definition, e);
+        }
+    }
+}

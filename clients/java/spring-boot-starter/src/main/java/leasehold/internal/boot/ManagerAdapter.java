@@ -1,0 +1,124 @@
+package leasehold.internal.boot;
+
+import java.sql.Connection;
+import java.sql.SQLException;
+import javax.sql.DataSource;
+import leasehold.LostException;
+import leasehold.jdbc.Adapter;
+import org.apache.commons.logging.LogFactory;
+import org.springframework.dao.OptimisticLockingFailureException;
+import org.springframework.jdbc.datasource.ConnectionHolder;
+import org.springframework.transaction.IllegalTransactionStateException;
+import org.springframework.transaction.PlatformTransactionManager;
+import org.springframework.transaction.TransactionDefinition;
+import org.springframework.transaction.TransactionStatus;
+import org.springframework.transaction.UnexpectedRollbackException;
+import org.springframework.transaction.support.TransactionSynchronization;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
+
+/** One fenced transaction of a transaction manager, in which {@code JdbcTemplate} and JPA take part. */
+final class ManagerAdapter implements Adapter, TransactionSynchronization {
+    private final PlatformTransactionManager manager;
+    private final DataSource source;
+    private final TransactionDefinition definition;
+    private TransactionStatus status;
+    private Connection connection;
+    private boolean isCommitted;
+    /** Spring would replace this exception by that of a failed rollback. */
+    private RuntimeException refusal;
+
+    ManagerAdapter(PlatformTransactionManager manager, DataSource source, TransactionDefinition definition) {
+        this.manager = manager;
+        this.source = source;
+        this.definition = definition;
+    }
+
+    @Override
+    public boolean isInTransaction() {
+        return TransactionSynchronizationManager.isActualTransactionActive();
+    }
+
+    @Override
+    public String cure() {
+        return "in Spring, remove @Transactional from the callers of " + definition.getName() + ", or move the"
+                + " annotation with `transaction = true` to the outermost of them";
+    }
+
+    @Override
+    public Connection begin() {
+        TransactionStatus begun = manager.getTransaction(definition);
+        if (!begun.isNewTransaction()) {
+            manager.commit(begun);
+            throw new IllegalTransactionStateException("a transaction is open already; " + cure());
+        }
+        status = begun;
+        if (!(TransactionSynchronizationManager.getResource(source) instanceof ConnectionHolder holder)) {
+            throw new IllegalTransactionStateException("the transaction of " + definition.getName() + " has no JDBC"
+                    + " connection; give its manager the JpaDialect of your provider");
+        }
+        connection = holder.getConnection();
+        TransactionSynchronizationManager.registerSynchronization(this);
+        return connection;
+    }
+
+    @Override
+    public void commit(LastStep lastStep) {
+        refuseRollbackOnly();
+        // Being registered last, this follows the callbacks of the application, which may still write.
+        TransactionSynchronizationManager.registerSynchronization(new TransactionSynchronization() {
+            @Override
+            public void beforeCommit(boolean isReadOnly) {
+                try {
+                    refuseRollbackOnly();
+                    status.flush();
+                    lastStep.run();
+                } catch (SQLException e) {
+                    refusal = FencedMethod.translate(definition, e);
+                    throw refusal;
+                } catch (RuntimeException e) {
+                    refusal = e;
+                    throw e;
+                }
+            }
+        });
+        try {
+            manager.commit(status);
+        } catch (RuntimeException e) {
+            throw refusal != null ? refusal : e;
+        }
+    }
+
+    private void refuseRollbackOnly() {
+        if (status.isRollbackOnly()) {
+            throw new UnexpectedRollbackException("the transaction of " + definition.getName() + " was marked as"
+                    + " rollback-only, so its work is not done; let the method throw an exception");
+        }
+    }
+
+    /** Spring also reports a rollback after a commit without an answer, so that status proves nothing. */
+    @Override
+    public boolean knowsOutcome(Exception failure) {
+        return isCommitted || failure instanceof LostException || failure instanceof UnexpectedRollbackException
+                || failure instanceof OptimisticLockingFailureException;
+    }
+
+    @Override
+    public void afterCompletion(int outcome) {
+        isCommitted = outcome == STATUS_COMMITTED;
+        if (outcome == STATUS_UNKNOWN) {
+            // Spring next turns auto-commit on, which would commit a transaction that is still open.
+            Adapter.rollBackOrClose(connection);
+        }
+    }
+
+    @Override
+    public void end() {
+        try {
+            if (status != null && !status.isCompleted()) {
+                manager.rollback(status);
+            }
+        } catch (RuntimeException e) {
+            LogFactory.getLog(ManagerAdapter.class).warn("The rollback of " + definition.getName() + " failed", e);
+        }
+    }
+}

@@ -1,0 +1,115 @@
+package leasehold.internal.boot;
+
+import java.lang.reflect.Method;
+import java.lang.reflect.Type;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.Future;
+import java.util.function.Function;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import leasehold.IdempotencyKey.Serializer;
+import org.springframework.beans.factory.BeanFactory;
+import org.springframework.core.GenericTypeResolver;
+import org.springframework.core.ResolvableType;
+import org.springframework.core.convert.support.DefaultConversionService;
+import org.springframework.util.ClassUtils;
+
+/** Stores the result of a method as JSON. The declared type of the method decides how it is read. */
+public final class Serializers {
+    /** Reflection serves Jackson 3 and 2, which have the same methods in different packages. */
+    private static final List<String> JACKSONS = List.of("tools.jackson.databind.", "com.fasterxml.jackson.databind.");
+    /** A string of JSON, and the colon after it if it is a name. */
+    private static final Pattern STRING = Pattern.compile("(\"(?:[^\"\\\\]++|\\\\.)*+\")(\\s*:)?");
+    private static final ClassLoader LOADER = Serializers.class.getClassLoader();
+
+    private interface Conversion<A, B> {
+        B of(A value) throws Exception;
+    }
+
+    private record Pair(Conversion<Object, String> writer, Conversion<String, Object> reader)
+            implements Serializer<Object> {
+        @Override
+        public String write(Object value) throws Exception {
+            return writer.of(value);
+        }
+
+        @Override
+        public Object read(String text) throws Exception {
+            return reader.of(text);
+        }
+    }
+
+    private Serializers() {
+    }
+
+    public static Serializer<Object> of(Method method, Class<?> bean, BeanFactory beans) {
+        Type type = GenericTypeResolver.resolveType(method.getGenericReturnType(), bean);
+        Class<?> raw = ResolvableType.forType(type).toClass();
+        if (ClassUtils.isVoidType(raw)) {
+            return new Pair(String::valueOf, text -> null);
+        }
+        if (raw == String.class) {
+            return new Pair(value -> Serializer.STRING.write((String) value), Serializer.STRING::read);
+        }
+        if (List.of(Boolean.class, Integer.class, Long.class).contains(ClassUtils.resolvePrimitiveIfNecessary(raw))) {
+            return new Pair(String::valueOf,
+                    text -> DefaultConversionService.getSharedInstance().convert(Serializer.STRING.read(text), raw));
+        }
+        if (raw == Object.class || Future.class.isAssignableFrom(raw) || Results.isHttpEntity(raw)) {
+            throw new IllegalArgumentException("its " + raw.getSimpleName() + " cannot be replayed; return a value"
+                    + " such as a record, and throw an exception if the work is not done");
+        }
+        for (String jackson : JACKSONS) {
+            Function<String, Class<?>> classes = name -> ClassUtils.resolveClassName(jackson + name, LOADER);
+            Object mapper = ClassUtils.isPresent(jackson + "ObjectMapper", LOADER)
+                    ? beans.getBeanProvider(classes.apply("ObjectMapper")).getIfUnique() : null;
+            try {
+                if (mapper != null) {
+                    return through(mapper, type, classes);
+                }
+            } catch (ReflectiveOperationException e) {
+                throw new IllegalArgumentException("Jackson cannot store a " + type + "; return a simpler value", e);
+            }
+        }
+        throw new IllegalArgumentException("its result needs Jackson; declare one ObjectMapper bean, or return void, a"
+                + " String, a boolean, an int or a long");
+    }
+
+    private static Serializer<Object> through(Object mapper, Type type, Function<String, Class<?>> classes)
+            throws ReflectiveOperationException {
+        Class<?> mappers = classes.apply("ObjectMapper");
+        Class<?> readers = classes.apply("ObjectReader");
+        Class<?> features = classes.apply("DeserializationFeature");
+        Object javaType = mappers.getMethod("constructType", Type.class).invoke(mapper, type);
+        Object writer = mappers.getMethod("writerFor", classes.apply("JavaType")).invoke(mapper, javaType);
+        Object usual = mappers.getMethod("readerFor", classes.apply("JavaType")).invoke(mapper, javaType);
+        // A replay must not have other digits.
+        Object exact = readers.getMethod("with", features)
+                .invoke(usual, features.getField("USE_BIG_DECIMAL_FOR_FLOATS").get(null));
+        Object reader = readers.getMethod("without", features)
+                .invoke(exact, features.getField("ACCEPT_FLOAT_AS_INT").get(null));
+        Method write = classes.apply("ObjectWriter").getMethod("writeValueAsString", Object.class);
+        Method read = readers.getMethod("readValue", String.class);
+        return new Pair(value -> (String) write.invoke(writer, value), text -> {
+            Object value = read.invoke(reader, text);
+            // Spring Boot lets Jackson drop unknown fields, and fill missing fields with null or zero.
+            if (!namesIn(text).equals(namesIn((String) write.invoke(writer, value)))) {
+                throw new IllegalArgumentException("the stored result has other fields than a " + type);
+            }
+            return value;
+        });
+    }
+
+    /** The names of all fields in a text of JSON, at any depth. */
+    private static Set<String> namesIn(String json) throws Exception {
+        Set<String> names = new HashSet<>();
+        for (Matcher found = STRING.matcher(json); found.find();) {
+            if (found.group(2) != null) {
+                names.add(Serializer.STRING.read(found.group(1)));
+            }
+        }
+        return names;
+    }
+}

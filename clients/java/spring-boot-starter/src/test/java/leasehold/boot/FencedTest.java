@@ -1,0 +1,172 @@
+package leasehold.boot;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.springframework.transaction.interceptor.TransactionAspectSupport.currentTransactionStatus;
+import static org.springframework.transaction.support.TransactionSynchronizationManager.registerSynchronization;
+
+import jakarta.persistence.Entity;
+import jakarta.persistence.EntityManager;
+import jakarta.persistence.EntityManagerFactory;
+import jakarta.persistence.Id;
+import java.util.List;
+import java.util.concurrent.Callable;
+import leasehold.Hold;
+import leasehold.Leasehold;
+import leasehold.LeaseholdException.TransactionError;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.springframework.core.io.ClassPathResource;
+import org.springframework.dao.DataAccessException;
+import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.jdbc.datasource.DataSourceUtils;
+import org.springframework.jdbc.datasource.init.ResourceDatabasePopulator;
+import org.springframework.jdbc.support.JdbcTransactionManager;
+import org.springframework.mock.web.MockHttpServletRequest;
+import org.springframework.orm.jpa.JpaTransactionManager;
+import org.springframework.orm.jpa.LocalContainerEntityManagerFactoryBean;
+import org.springframework.orm.jpa.SharedEntityManagerCreator;
+import org.springframework.orm.jpa.persistenceunit.PersistenceManagedTypes;
+import org.springframework.orm.jpa.support.OpenEntityManagerInViewInterceptor;
+import org.springframework.orm.jpa.vendor.HibernateJpaVendorAdapter;
+import org.springframework.transaction.PlatformTransactionManager;
+import org.springframework.transaction.UnexpectedRollbackException;
+import org.springframework.transaction.annotation.EnableTransactionManagement;
+import org.springframework.transaction.annotation.Transactional;
+import org.springframework.transaction.support.TransactionSynchronization;
+import org.springframework.transaction.support.TransactionTemplate;
+import org.springframework.web.context.request.ServletWebRequest;
+
+/** The option {@code transaction} of the annotations, on real databases. */
+class FencedTest {
+    @AutoClose
+    private final Site site = new Site();
+    private Ledger ledger;
+    private Bank bank;
+
+    @Entity(name = "balances")
+    static class Balance {
+        @Id
+        private int id;
+        private int amount;
+    }
+
+    @EnableTransactionManagement
+    static class Managed {
+    }
+
+    static class Bank {
+        @Locked(keys = {"a", "b"}, transaction = true, waitAtMost = "forever")
+        public String locked(Callable<String> work) throws Exception {
+            return work.call();
+        }
+
+        @Idempotent(key = "#id", payload = "#payload", transaction = true)
+        @Locked(keys = {"a", "b"})
+        @Transactional
+        public String once(String id, String payload, Callable<String> work) throws Exception {
+            return work.call();
+        }
+
+        @Locked(key = "a")
+        public Hold plain() {
+            return CurrentHold.get();
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"postgres, false", "mysql, false", "mariadb, false", "postgres, true", "mysql, true"})
+    void theAnnotationsPassAllCases(String server, boolean isJpa) throws Throwable {
+        ledger = new Ledger(site, server);
+        EntityManagerFactory factory = isJpa ? entityManagerFactory() : null;
+        PlatformTransactionManager manager = isJpa ? new JpaTransactionManager(factory)
+                : new JdbcTransactionManager(ledger.pool());
+        var context = site.plainContext(Managed.class, Bank.class);
+        context.registerBean(PlatformTransactionManager.class, () -> manager);
+        context.refresh();
+        bank = context.getBean(Bank.class);
+        var tables = new ClassPathResource("db/leasehold/" + server.replace("mariadb", "mysql") + "/R__leasehold.sql");
+        new FencedCases(server, context.getBean(Leasehold.class), ledger, (id, payload, body) -> {
+            Callable<String> work = () -> body.apply(DataSourceUtils.getConnection(ledger.pool()));
+            return id == null ? bank.locked(work) : bank.once(id, payload, work);
+        }).play(() -> new ResourceDatabasePopulator(tables).execute(ledger.pool()));
+
+        ledger.run("update balances set amount = 0");
+        new TransactionTemplate(manager).executeWithoutResult(status -> {
+            deposit();
+            assertThatThrownBy(() -> bank.locked(this::deposit)).isInstanceOf(TransactionError.class)
+                    .hasMessageContaining("remove @Transactional");
+        });
+        callbacksAndMarksNeverSplitIdAndEffect();
+        assertThat(ledger.balance()).isEqualTo(2);
+        assertThat(bank.locked(() -> String.valueOf(bank.plain() == CurrentHold.get()))).isEqualTo("true");
+        if (isJpa) {
+            entitiesTakePart(factory);
+        }
+        assertThat(context.getBean(Leasehold.class).openHolds()).isZero();
+    }
+
+    private void callbacksAndMarksNeverSplitIdAndEffect() throws Exception {
+        assertThrows(UnexpectedRollbackException.class, () -> bank.once("marked", "", () -> {
+            currentTransactionStatus().setRollbackOnly();
+            return deposit();
+        }));
+        RuntimeException failure = new IllegalStateException("a callback");
+        for (boolean isEarly : List.of(true, false)) {
+            assertThatThrownBy(() -> bank.once("marked", "", () -> {
+                registerSynchronization(new TransactionSynchronization() {
+                    @Override
+                    public void beforeCommit(boolean isReadOnly) {
+                        if (isEarly) {
+                            throw failure;
+                        }
+                    }
+
+                    @Override
+                    public void afterCommit() {
+                        throw failure;
+                    }
+                });
+                return deposit();
+            })).isSameAs(failure);
+        }
+        assertThat(bank.once("marked", "", () -> "again")).isEqualTo("deposited");
+    }
+
+    private void entitiesTakePart(EntityManagerFactory factory) throws Exception {
+        EntityManager entities = SharedEntityManagerCreator.createSharedEntityManager(factory);
+        ledger.run("alter table balances add constraint covered check (amount >= 0)");
+        assertThatThrownBy(() -> bank.once("entity", "", () -> {
+            entities.find(Balance.class, 1).amount = -1;
+            return "overdrawn";
+        })).as("a flush that fails is no unknown commit").isInstanceOf(DataAccessException.class);
+        Callable<String> deposit = () -> String.valueOf(++entities.find(Balance.class, 1).amount);
+        var inView = new OpenEntityManagerInViewInterceptor();
+        inView.setEntityManagerFactory(factory);
+        var request = new ServletWebRequest(new MockHttpServletRequest());
+        inView.preHandle(request);
+        try {
+            bank.once("entity", "", deposit);
+            assertThatThrownBy(() -> bank.locked(deposit)).hasMessageContaining("open-in-view=false");
+        } finally {
+            inView.afterCompletion(request, null);
+        }
+        assertThat(ledger.balance()).isEqualTo(3);
+    }
+
+    private String deposit() {
+        new JdbcTemplate(ledger.pool()).update("update balances set amount = amount + 1");
+        return "deposited";
+    }
+
+    private EntityManagerFactory entityManagerFactory() {
+        var factory = new LocalContainerEntityManagerFactoryBean();
+        factory.setDataSource(ledger.pool());
+        factory.setJpaVendorAdapter(new HibernateJpaVendorAdapter());
+        factory.setManagedTypes(PersistenceManagedTypes.of(Balance.class.getName()));
+        factory.afterPropertiesSet();
+        return site.keep(factory.getObject());
+    }
+}
