@@ -127,7 +127,7 @@ impl<'a> Group<'a> {
     }
 }
 
-/// What a worker knows at the beginning of a step. Partitions are given by their indexes.
+/// The knowledge of a worker at the beginning of a step. Partitions are given by their indexes.
 #[derive(Debug)]
 pub struct Situation<'a> {
     /// The number of all partitions.
@@ -144,7 +144,7 @@ pub struct Situation<'a> {
     pub pause: Duration,
 }
 
-/// What the store says about a partition.
+/// The state of a partition in the store.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Seen {
     /// Nobody holds it.
@@ -183,13 +183,13 @@ pub struct Plan {
     pub wanted: usize,
     /// The note of a new claim on the group's key, which replaces the worker's claim.
     pub join: Option<String>,
-    /// What to log.
+    /// The warnings to log.
     pub warnings: Vec<Warning>,
     /// The pause before the next step.
     pub again: Duration,
 }
 
-/// What a worker remembers between its steps. No safety depends on it.
+/// The state that a worker keeps between its steps. No safety depends on it.
 #[derive(Debug, Clone, Default)]
 pub struct Worker {
     /// The sum of its steps and pauses. Each step may run on another machine, so no clock is used.

@@ -76,7 +76,7 @@ pub struct Rebalance {
     pub state: String,
 }
 
-/// What a worker that takes its locks by itself tells [`PartitionGroup::step`].
+/// The input of [`PartitionGroup::step`], from a worker that takes its locks by itself.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct WorkerReport {

@@ -40,7 +40,7 @@ public final class Rebalance extends Answer {
         return required("release", listOf(String.class::cast));
     }
 
-    /** What the worker remembers. Send it unchanged with the next request. */
+    /** The state of the worker. Send it unchanged with the next request. */
     public String state() {
         return required("state", String.class::cast);
     }
