@@ -26,7 +26,7 @@ func (a *arguments) add(name string, value any) {
 	n := int(number)
 	option, known := map[string]Option{
 		"ttl_ms": TTL(ms(n)), "wait_ms": Wait(ms(n)), "max_hold_ms": MaxHold(ms(n)), "owner": Owner(text), "note": Note(text),
-		"shared": Shared(), "slots": Slots(n), "units": Units(n), "detached": Detached(),
+		"shared": Shared(), "slots": Slots(n), "stored_slots": StoredSlots(), "units": Units(n), "detached": Detached(),
 		"fail_on_deadlock": FailOnDeadlock(), "permits": Permits(n), "burst": Burst(n), "away": FailOpen(),
 		"every_ms": Every(ms(n)), "cron": Cron(text), "version": Version(text), "zone": Zone(text),
 		"retries": Retries(n), "no_later_than_ms": NoLaterThan(ms(n)), "too_long_after_ms": TooLongAfter(ms(n)),
@@ -413,6 +413,8 @@ func (s *stage) programStep(verb string, a arguments) (result any) {
 		result = s.client(a.texts[0])
 	case "why", "resume":
 		result, _ = operate(verb, a.texts[0])
+	case "slots":
+		result, _ = operate(verb, a.texts[0], a.texts[1])
 	case "pause":
 		result, _ = operate(verb, a.texts[0], "--reason", "it moves")
 	case "deadlock":

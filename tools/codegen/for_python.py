@@ -14,6 +14,7 @@ KINDS = {"string": "str", "integer": "int", "number": "float", "boolean": "bool"
 OWN = "key keys ttl_ms wait_ms owner max_hold_ms detached within on_deadlock".split()
 #: The released options whose default is not None. They are not sent if they are false or empty.
 DEFAULTS = {"shared": "False", "migration": "False", "at_least_ms": "0.0", "retries": "0"}
+DEFAULTS |= {"stored_slots": "False"}
 #: `migrate` has no schedule, and its version is an argument.
 SCHEDULE = "every_ms cron zone version no_later_than_ms".split()
 #: The options that the methods of an operation take in another way.

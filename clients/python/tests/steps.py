@@ -80,6 +80,9 @@ class Program:
     def resume(self, key):
         return self._operate("resume", key)
 
+    def slots(self, key: str, count: str) -> int:
+        return self._operate("slots", key, count)
+
     def _operate(self, *arguments):
         command = [os.environ["LEASEHOLD"], *arguments, "--store", os.environ["STORE"]]
         return subprocess.run(command, capture_output=True, timeout=PATIENCE).returncode

@@ -2,9 +2,9 @@
 
 use std::time::Duration;
 
-use leasehold::{Away, Decision, ErrorKind, Limiter, clock};
+use leasehold::{Away, Limiter};
 use leasehold_json as shape;
-use leasehold_operations::RateRequest;
+use leasehold_operations::{RateRequest, take_within};
 use serde_json::{Value, json};
 
 use crate::engine::Engine;
@@ -27,7 +27,6 @@ impl Engine {
         let limiter = self.limiter(key, request, is_open)?;
         let decision = match wait {
             None => limiter.acquire(request.permits()).await?,
-            Some(Duration::ZERO) => limiter.try_acquire(request.permits()).await?,
             Some(wait) => take_within(&limiter, request.permits(), wait).await?,
         };
         let mut answer = json!(shape::Decision::from(&decision));
@@ -51,26 +50,5 @@ impl Engine {
         }
         recent.insert(name, limiter.clone());
         Ok(limiter)
-    }
-}
-
-async fn take_within(
-    limiter: &Limiter,
-    permits: u32,
-    wait: Duration,
-) -> leasehold::Result<Decision> {
-    let began = clock::now();
-    let tried = limiter.try_acquire(permits).await;
-    let wait = wait.saturating_sub(clock::now().since(began));
-    match tried {
-        _ if wait.is_zero() => return tried,
-        Ok(decision) if decision.allowed || decision.retry_after > wait => return Ok(decision),
-        Err(error) if !error.is_transient() => return Err(error),
-        _ => {}
-    }
-    match limiter.acquire_within(permits, wait).await {
-        // The refusal says when to ask again.
-        Err(error) if error.kind() == ErrorKind::TimedOut => limiter.try_acquire(permits).await,
-        taken => taken,
     }
 }

@@ -7,6 +7,7 @@
 pub(crate) mod feeds;
 pub(crate) mod leaders;
 pub(crate) mod limiters;
+pub(crate) mod rate_waits;
 pub(crate) mod reading;
 pub(crate) mod scan;
 

@@ -14,6 +14,7 @@ use tokio_util::sync::CancellationToken;
 use crate::cache::Cache;
 use crate::cache::feeds::Feeds;
 use crate::cache::limiters::RecentLimiters;
+use crate::cache::rate_waits::RateWaits;
 use crate::holds::clients::RecentClients;
 use crate::holds::sessions::Sessions;
 use crate::problem::Problem;
@@ -91,6 +92,7 @@ pub(crate) struct Gateway {
     pub(crate) clients: RecentClients,
     pub(crate) feeds: Arc<Feeds>,
     pub(crate) limiters: Mutex<RecentLimiters>,
+    pub(crate) rate_waits: Arc<RateWaits>,
     pub(crate) trouble: Arc<StoreTrouble>,
 }
 
@@ -110,6 +112,7 @@ impl Gateway {
             clients: RecentClients::default(),
             feeds: Arc::new(Feeds::new(Arc::clone(&trouble))),
             limiters: Mutex::default(),
+            rate_waits: Arc::default(),
             trouble,
         })
     }

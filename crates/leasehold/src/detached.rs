@@ -1,6 +1,7 @@
 //! Work on holds that outlive the process that took them, for scripts.
 
 mod claim;
+mod wait;
 mod waiter_record;
 
 use std::sync::Arc;

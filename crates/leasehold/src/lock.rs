@@ -21,8 +21,9 @@ use self::within::Polled;
 use crate::clock;
 use crate::guard::{Guard, Released};
 use crate::recorder::Recorder;
+use crate::records;
 use crate::session::{self, Acquired, Handle, Hold, Observer, Request, Wait, Wanted};
-use crate::{records, slot_count};
+use crate::slot_count::{self, SlotShare};
 
 /// A lock: a key and a share of it, across all processes that use the same store.
 /// [`Client::mutex`](crate::Client::mutex) and the writer of an [`RwLock`](crate::RwLock) want the
@@ -58,6 +59,8 @@ pub struct Lock {
     recorder: Option<Arc<Recorder>>,
     /// Whether a wait may end with an error to resolve a deadlock.
     gives_way: bool,
+    /// Whether the place of a detached claim ends when the number of stored slots changes.
+    pub(crate) ends_outdated_place: bool,
     purpose: Purpose,
     contest: Option<Contest>,
 }
@@ -103,6 +106,7 @@ impl Lock {
             takes_over,
             recorder,
             gives_way,
+            ends_outdated_place: false,
             purpose,
             contest,
         }
@@ -167,8 +171,16 @@ impl Lock {
         Ok(Self { share, slots: None, ..self.clone() })
     }
 
-    /// The same lock for a claim that exists. If the number of slots has changed since, the claim
-    /// keeps its share.
+    /// The share with which a claim waits, if the store keeps the number of slots.
+    pub(crate) fn slot_share(
+        &self,
+        share: Share,
+        read_at: Option<Moment>,
+    ) -> Option<SlotShare<'_>> {
+        Some(SlotShare { handle: &self.handle, key: &self.key, units: self.slots?, share, read_at })
+    }
+
+    /// The same lock with a known share of the stored slots.
     pub(crate) fn as_claimed(&self, share: Share) -> Self {
         match self.slots {
             Some(_) => Self { share, slots: None, ..self.clone() },
@@ -232,6 +244,15 @@ impl Lock {
     #[must_use]
     pub const fn fail_on_deadlock(mut self) -> Self {
         self.gives_way = true;
+        self
+    }
+
+    /// The same lock on [stored slots](crate::Slots), for [`Client::claim`](crate::Client::claim).
+    /// When the number of slots changes, a call with a `place` fails with [`ErrorKind::Lost`].
+    /// Release the place then, and begin again. Without this, a place keeps its old share.
+    #[must_use]
+    pub const fn fail_on_outdated_place(mut self) -> Self {
+        self.ends_outdated_place = true;
         self
     }
 
@@ -416,8 +437,29 @@ impl Lock {
         Ok(Attempt::Held(self.guard(hold, asked)))
     }
 
+    /// A store cannot change the share of a waiter, so a new number of slots needs a new claim.
     async fn acquire_slots(&self, enter: Enter, taken: &[Guard]) -> Result<Attempt> {
-        self.with_present_share(enter).await?.acquire(enter, taken).await
+        let present = self.with_present_share(enter).await?;
+        let wanted = self.slot_share(present.share, Some(clock::now()));
+        let Some(mut wanted) = wanted.filter(|_| enter == Enter::Wait) else {
+            return present.acquire(enter, taken).await;
+        };
+        loop {
+            let lock = self.as_claimed(wanted.share);
+            let granted = tokio::select! {
+                biased;
+                guard = lock.lock_after(taken) => Ok(guard?),
+                slots = wanted.changed() => Err(slots),
+            };
+            match granted {
+                Err(slots) => wanted.follow(slots)?,
+                Ok(guard) => match wanted.outdated().await {
+                    Some(slots) => wanted.follow(slots)?,
+                    None if guard.check().is_ok() => return Ok(Attempt::Held(guard)),
+                    None => {}
+                },
+            }
+        }
     }
 
     /// A try announces nothing, because it must not end a waiter if it is refused.

@@ -15,10 +15,10 @@ const ATTEMPT: &str = "set the number of slots of";
 ///
 /// Each holder has a fraction of the whole: a third if there are three slots, and a fifth after the
 /// number was changed to five. The fractions of all holders never add up to more than the whole, so
-/// a change needs no agreement. No holder is cut off, and later claims use the new number. A claim
-/// that already waits keeps its old fraction.
+/// a change needs no agreement. No holder is cut off, and each keeps its fraction. A waiter
+/// notices the new number within about a second, and joins the queue again with its new fraction.
 ///
-/// It costs one read more than a [`Semaphore`](crate::Semaphore), whose callers must all give the
+/// It costs more reads than a [`Semaphore`](crate::Semaphore), whose callers must all give the
 /// same number. Do not use a semaphore or a lock of readers and writers on the same key.
 ///
 /// ```
@@ -63,7 +63,7 @@ impl Slots {
         slot_count::read(self.whole.handle(), self.whole.key()).await
     }
 
-    /// Sets the number of slots for all later claims.
+    /// Sets the number of slots for all waiters and later claims.
     ///
     /// # Cancel safety
     ///

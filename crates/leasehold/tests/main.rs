@@ -14,9 +14,13 @@ mod losses;
 #[cfg(feature = "simulation")]
 mod many;
 #[cfg(feature = "simulation")]
+mod moving;
+#[cfg(feature = "simulation")]
 mod outage;
 #[cfg(feature = "simulation")]
 mod partitions;
+#[cfg(feature = "simulation")]
+mod quotas;
 #[cfg(feature = "simulation")]
 mod response;
 mod session;

@@ -34,7 +34,7 @@ pub use locks::{Ended, Granted, LockRequest, OnDeadlock, Within, objects, releas
 pub use operator::{BreakRequest, ForeignHolder, HistoryRequest, Inspection, record_of};
 pub use origin::{Environment, Origin, SettingError, Sourced, process_environment};
 pub use problem::{ANSWER, ErrorCodes, Kind};
-pub use rates::RateRequest;
+pub use rates::{RateRequest, take_within};
 pub use recipes::{
     FreezeRequest, Frozen, IdempotentRequest, Rebalance, RebalanceRequest, StoredResult,
 };

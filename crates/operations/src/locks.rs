@@ -30,6 +30,8 @@ pub struct LockRequest {
     pub shared: Option<bool>,
     /// Let so many hold the key at a time. All users of the key give the same number.
     pub slots: Option<u32>,
+    /// Use the key as a semaphore whose number of slots `leasehold slots` has set in the store.
+    pub stored_slots: Option<bool>,
     /// How many of the slots to take. Default: 1.
     pub units: Option<u32>,
     /// The `place` of an earlier answer. The request is otherwise the same as before.
@@ -74,13 +76,20 @@ pub enum OnDeadlock {
 /// owner to `client`, and does the waiting.
 impl LockRequest {
     /// The fields that an office does not have.
-    pub const SHARE: [&str; 3] = ["shared", "slots", "units"];
+    pub const SHARE: [&str; 4] = ["shared", "slots", "stored_slots", "units"];
     /// The fields that only the request for a single lock has.
     pub const ONE_KEY: [&str; 2] = ["newest", "sequence"];
 
     /// The lock of `key`.
     pub fn lock(&self, client: &Client, key: impl TryInto<Key, Error: Display>) -> Result<Lock> {
+        let is_stored = self.stored_slots == Some(true);
         let lock = match (self.shared == Some(true), self.slots, self.units) {
+            (false, None, units) if is_stored => {
+                client.slots(key)?.units(units.unwrap_or(1)).fail_on_outdated_place()
+            }
+            _ if is_stored => {
+                return invalid("with `stored_slots`, leave out `shared` and `slots`");
+            }
             (false, None, None) => client.mutex(key)?,
             (true, None, None) => client.rwlock(key)?.reader().clone(),
             (false, Some(slots), units) => {
@@ -114,7 +123,9 @@ impl LockRequest {
         client: &Client,
         key: impl TryInto<Key, Error: Display>,
     ) -> Result<(Election, Lock)> {
-        if self.shared == Some(true) || self.slots.or(self.units).is_some() {
+        if [self.shared, self.stored_slots].contains(&Some(true))
+            || self.slots.or(self.units).is_some()
+        {
             return invalid("an election has one leader; leave out `shared`, `slots` and `units`");
         }
         if self.is_newest() {

@@ -1,11 +1,13 @@
 //! The request for the permits of a rate.
 
-use leasehold::{Away, Client, Limiter, Result};
+use std::time::Duration;
+
+use leasehold::{Away, Client, Decision, ErrorKind, Limiter, Result, clock};
 use serde::Deserialize;
 use utoipa::ToSchema;
 
 /// The permits that a caller wants.
-#[derive(Debug, Deserialize, ToSchema)]
+#[derive(Debug, Default, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 #[schema(as = Take)]
 pub struct RateRequest {
@@ -17,6 +19,12 @@ pub struct RateRequest {
     pub burst: Option<u32>,
     /// How many permits to take, all or none. Default: 1.
     pub permits: Option<u32>,
+    /// How long to wait for the permits. The gateway answers after 50 s at the latest, or after its
+    /// `--longest-wait`. Default: 0.
+    pub wait_ms: Option<u64>,
+    /// The rest of a wait that takes several requests. The caller keeps its turn if it asks the same
+    /// gateway again within a second. Default: `wait_ms`.
+    pub total_wait_ms: Option<u64>,
 }
 
 impl RateRequest {
@@ -30,5 +38,23 @@ impl RateRequest {
     #[must_use]
     pub fn permits(&self) -> u32 {
         self.permits.unwrap_or(1)
+    }
+}
+
+/// Waits for permits. If they cannot be there in time, the refusal comes at once.
+pub async fn take_within(limiter: &Limiter, permits: u32, wait: Duration) -> Result<Decision> {
+    let began = clock::now();
+    let tried = limiter.try_acquire(permits).await;
+    let wait = wait.saturating_sub(clock::now().since(began));
+    match tried {
+        _ if wait.is_zero() => return tried,
+        Ok(decision) if decision.allowed || decision.retry_after > wait => return Ok(decision),
+        Err(error) if !error.is_transient() => return Err(error),
+        _ => {}
+    }
+    match limiter.acquire_within(permits, wait).await {
+        // The refusal says when to ask again.
+        Err(error) if error.kind() == ErrorKind::TimedOut => limiter.try_acquire(permits).await,
+        taken => taken,
     }
 }

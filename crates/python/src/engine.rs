@@ -140,7 +140,7 @@ impl Engine {
 
     fn take(&self, key: String, request: RateTuple, wait: Option<f64>) -> Call {
         let (engine, (rate, burst, permits, is_open)) = (self.shared(), request);
-        let request = RateRequest { rate, burst, permits: Some(permits) };
+        let request = RateRequest { rate, burst, permits: Some(permits), ..RateRequest::default() };
         Call::of(
             async move { engine.take(&key, &request, is_open, wait.map(seconds)).await.map(json) },
         )

@@ -82,6 +82,7 @@ class Rates {
   #meters = new Map();
   #mostMeters = 1_000;
   #aloneUntil = -Infinity;
+  #pollsUntil = -Infinity;
 
   /** @param {import("./leases.cjs").Link} link */
   constructor(link) {
@@ -111,7 +112,8 @@ class Rates {
         let decision;
         try {
           const body = { rate, permits, burst };
-          decision = await this.#ask(key, body, until, signal, meter, place !== null);
+          const waits = place !== null && now() >= this.#pollsUntil;
+          decision = await this.#ask(key, body, until, signal, meter, waits);
         } catch (thrown) {
           const error = ours(thrown, signal);
           if (!AWAY.includes(error.status) || now() >= until) throw error;
@@ -156,7 +158,9 @@ class Rates {
         return { ...decision, allowed: false };
       }
       // The gateway may be too old for a wait, or have too many waiters.
-      if (left && ([400, 422, 429].includes(error.status ?? 0) || problemOf(error.answer) === "overloaded")) {
+      const isFull = error.status === 429 || problemOf(error.answer) === "overloaded";
+      if (left && (isFull || error.message.includes("expected one of"))) {
+        this.#pollsUntil = now() + POLL;
         return this.#ask(key, body, until, signal, meter, false);
       }
       // A gateway that refuses its store's login will not be back by itself.

@@ -24,6 +24,8 @@ class LockOptions(HoldOptions, PoolTerms, total=False):
     shared: bool
     #: Let so many hold the key at a time. All users of the key give the same number.
     slots: int | None
+    #: Use the key as a semaphore whose number of slots `leasehold slots` has set in the store.
+    stored_slots: bool
     #: How many of the slots to take. Default: 1.
     units: int | None
 
@@ -37,6 +39,8 @@ class PoolOptions(PoolTerms, total=False):
     shared: bool
     #: Let so many hold the key at a time. All users of the key give the same number.
     slots: int | None
+    #: Use the key as a semaphore whose number of slots `leasehold slots` has set in the store.
+    stored_slots: bool
     #: How many of the slots to take. Default: 1.
     units: int | None
 
@@ -81,6 +85,7 @@ def acquire_fields(
     sequence: int | None = None,
     shared: bool = False,
     slots: int | None = None,
+    stored_slots: bool = False,
     units: int | None = None,
 ) -> Fields:
     fields: Fields = {}
@@ -94,6 +99,8 @@ def acquire_fields(
         fields["shared"] = bool(shared)
     if slots is not None:
         fields["slots"] = whole(slots)
+    if stored_slots:
+        fields["stored_slots"] = bool(stored_slots)
     if units is not None:
         fields["units"] = whole(units)
     return fields
@@ -104,6 +111,7 @@ def acquire_all_fields(
     note: str | None = None,
     shared: bool = False,
     slots: int | None = None,
+    stored_slots: bool = False,
     units: int | None = None,
 ) -> Fields:
     fields: Fields = {}
@@ -113,6 +121,8 @@ def acquire_all_fields(
         fields["shared"] = bool(shared)
     if slots is not None:
         fields["slots"] = whole(slots)
+    if stored_slots:
+        fields["stored_slots"] = bool(stored_slots)
     if units is not None:
         fields["units"] = whole(units)
     return fields
@@ -123,6 +133,7 @@ def acquire_any_fields(
     note: str | None = None,
     shared: bool = False,
     slots: int | None = None,
+    stored_slots: bool = False,
     units: int | None = None,
 ) -> Fields:
     fields: Fields = {}
@@ -132,6 +143,8 @@ def acquire_any_fields(
         fields["shared"] = bool(shared)
     if slots is not None:
         fields["slots"] = whole(slots)
+    if stored_slots:
+        fields["stored_slots"] = bool(stored_slots)
     if units is not None:
         fields["units"] = whole(units)
     return fields

@@ -13,28 +13,45 @@ from .answers import is_decision
 from .gateways import Gateways, quoted
 from .queues import Queues
 
-UNITS = {"w": 604_800.0, "d": 86_400.0, "h": 3600.0, "m": 60.0, "s": 1.0, "ms": 0.001}
-LONG_UNITS = {"week": "w", "day": "d", "hour": "h", "hr": "h", "minute": "m", "min": "m"}
-LONG_UNITS |= {"second": "s", "sec": "s"}
+UNITS = {
+    "w|weeks?": 604_800.0,
+    "d|days?": 86_400.0,
+    "h|hrs?|hours?": 3600.0,
+    "m|mins?|minutes?": 60.0,
+    "s|secs?|seconds?": 1.0,
+    "ms|msecs?|millis?|milliseconds?": 1e-3,
+    "[uµ]s|[uµ]secs?|micros?|microseconds?": 1e-6,
+    "ns|nsecs?|nanos?|nanoseconds?": 1e-9,
+}
+PART = re.compile(r"(\d+[.,]?\d*|[.,]\d+|^)\s*([a-zµ]+)\s*(?:,\s+)?")
 LEFT_ALONE = 1.0  # seconds: how long an open limiter does not ask gateways that are away
+POLL = 20.0  # seconds: the longest wait of one request
+ENDLESS = 1e9  # seconds
 
 
 def parts_of(rate: str) -> tuple[int, float]:
-    """The permits and the period of a rate."""
-    found = re.fullmatch(r"\s*(\d+)\s*/\s*(\d+(?:\.\d+)?)?\s*(ms|[a-z]+?)s?\s*", rate)
-    unit = found and UNITS.get(LONG_UNITS.get(found[3], found[3]))
-    if not found or not unit or not int(found[1]) or not float(found[2] or 1):
-        raise Invalid(f"{rate!r} is not a rate that stays open: write it like 100/s or 5/10min")
-    return int(found[1]), float(found[2] or 1) * unit
+    """The permits and the period of a rate. Only an open limiter needs them, because it must work
+    without any gateway. `clients/cases/rates.txt` compares this parser with that of the engine."""
+    count, _, text = (part.strip() for part in rate.partition("/"))
+    text = text[2:].lower() if text[:2].lower() == "pt" else text
+    text = re.sub(r"^([^:]+):([^:]+):([^:]+)$", r"\1h\2m\3s", text)
+    period = 0.0
+    for number, name in PART.findall(text):
+        unit = next((it for names, it in UNITS.items() if re.fullmatch(names, name)), math.nan)
+        period += float(number.replace(",", ".") or 1) * unit
+    if not (count.isdecimal() and int(count) and period > 0) or PART.sub("", text):
+        raise Invalid(f"{rate!r} is not a rate such as 100/s, 5/min, 1000/h or 10/500ms")
+    return int(count), period
 
 
 class Permits:
-    """Callers that were refused queue for the key, so that small wishes starve no large one."""
+    """Callers that were refused queue for the key, and the first of them waits at a gateway."""
 
     def __init__(self, gateways: Gateways) -> None:
         self._gateways, self._queues = gateways, Queues()
         self._refusals: dict[str, Answer] = {}  # the last ones of keys that have a queue
         self._away_until = 0.0
+        self._polls_until = 0.0  # a gateway was too old for a wait, or had too many waiters
         self._paid_at: dict[tuple[str, str], float] = {}  # when the burst is whole again
 
     def take(self, key: str, wish: RateWish, wait: float | None) -> Steps[Answer]:
@@ -53,26 +70,38 @@ class Permits:
             return refusal  # a caller does not overtake those that wait
         try:
             while True:
-                decision = yield from self._ask(key, wish, until)
+                decision = yield from self._ask(key, wish, until, waits=True)
                 there_at = now() + decision["retry_after_ms"] / 1000
                 if decision["allowed"] or there_at > until:
                     return decision
-                self._refusals[key] = decision
+                if decision["retry_after_ms"]:  # with 0, the wait at the gateway goes on
+                    self._refusals[key] = decision
                 yield Wait(there_at)
         finally:
             self._refusals.pop(key, None)
 
-    def _ask(self, key: str, wish: RateWish, until: float) -> Steps[Answer]:
-        body = {"rate": wish.rate, "permits": wish.permits, "burst": wish.burst}
+    def _ask(self, key: str, wish: RateWish, until: float, waits: bool = False) -> Steps[Answer]:
         pause = Pause(2.0)
         while not wish.is_open or now() >= self._away_until:
-            path, end = f"limits/{quoted(key)}/take", now() if wish.is_open else until
+            body: Answer = {"rate": wish.rate, "permits": wish.permits, "burst": wish.burst}
+            may_wait = waits and now() >= self._polls_until
+            total = min(max(0.0, until - now()), ENDLESS) if may_wait else 0.0
+            # An open limiter must soon learn that the store is away.
+            left = min(total, LEFT_ALONE if wish.is_open else POLL)
+            if left:
+                body["wait_ms"] = math.ceil(left * 1000)
+                body["total_wait_ms"] = math.ceil(total * 1000) if total > left else None
+            path, end = f"limits/{quoted(key)}/take", now() + left if wish.is_open else until
             try:
-                patience = self._gateways.patience(end - now())
+                patience = left + self._gateways.patience(end - now() - left)
                 return (yield from self._gateways.ask(path, body, patience, None, end))[1]
             except Error as error:
                 if error._is("exceeded") and is_decision(error.answer.get("decision")):
                     return {**error.answer["decision"], "allowed": False}
+                is_full = error.status == 429 or error._is("overloaded")
+                if left and (is_full or "expected one of" in str(error)):
+                    self._polls_until = now() + POLL
+                    continue
                 if error.status not in (None, *AWAY) or (now() >= until and not wish.is_open):
                     raise
                 self._gateways.outlast(error)

@@ -48,7 +48,7 @@ OFFICE = ("elections/{}/campaign", "elections/{}/resign")
 POOL = (ACQUIRE_ANY, LOCK[1])
 #: Waiters with only these fields may queue in the process. The store has to see the others at once:
 #: a newer waiter must end an older one.
-IN_ORDER = {"note", "shared", "slots", "units"}
+IN_ORDER = {"note", "shared", "slots", "stored_slots", "units"}
 
 
 def checked_tls(
@@ -248,7 +248,8 @@ class GatewayWay:
                     if nesting.is_unknown(error, body):
                         continue
                     if error.status == 410:
-                        self._leave_later(key, body["place"] if paths is POOL else [])
+                        may_remain = paths is POOL or body.get("stored_slots")
+                        self._leave_later(key, body["place"] if may_remain else [])
                         body["place"] = None  # it lapsed
                     elif error.status not in (None, 409, 429, *AWAY) or is_final(error):
                         raise

@@ -209,6 +209,11 @@ impl Batch {
         }
     }
 
+    /// Forgets the last state of the store, because permits were given back.
+    pub const fn forget(&mut self) {
+        self.seen = None;
+    }
+
     /// The answer to a caller that gets its permits, with `left` others to spend.
     #[must_use]
     pub fn granted(&self, now: Moment, left: u32) -> Decision {

@@ -164,8 +164,33 @@ impl Meter {
         if permits > self.available() {
             return self.decision(0, self.wait_for(permits));
         }
-        self.debt += self.quota.cost(permits);
+        self.owe(permits);
         self.decision(0, Duration::ZERO)
+    }
+
+    /// Takes `permits`, also if they are not earned yet.
+    pub(super) fn owe(&mut self, permits: u32) {
+        self.debt += self.quota.cost(permits);
+    }
+
+    /// The same meter without the debt for `permits`.
+    pub(super) fn refunded(self, permits: u32) -> Self {
+        Self { debt: self.debt.saturating_sub(self.quota.cost(permits)), ..self }
+    }
+
+    /// How long after the meter's time all reserved permits are earned.
+    pub(super) fn backlog(&self) -> Duration {
+        self.wait_for(0)
+    }
+
+    /// How much later the time of this meter is.
+    pub(super) const fn since(&self, earlier: &Self) -> Duration {
+        Duration::from_nanos(self.at.saturating_sub(earlier.at))
+    }
+
+    /// The record that keeps this meter.
+    pub(super) fn record(&self) -> Option<Record> {
+        Record::new(self.text().as_bytes(), self.keep()).ok()
     }
 
     /// The answer to a caller that can have its permits after this time. It gets them now if the

@@ -2,8 +2,8 @@
 //!
 //! [`Meter`] is the part that a fleet shares: the generic cell rate algorithm (GCRA, ITU-T I.371)
 //! in integers. [`Order`] is a request to the meter, [`Batch`] holds the permits that a process has
-//! taken, and [`Crowd`] makes a process wait when many others want the same. None of these types
-//! reads a clock.
+//! taken, and [`Crowd`] makes a process wait when many others want the same. [`Turn`] reserves
+//! permits for a waiter that others overtake. None of these types reads a clock.
 
 mod batch;
 mod crowd;
@@ -11,6 +11,7 @@ mod meter;
 mod order;
 mod quota;
 mod text;
+mod turn;
 
 pub use batch::{Batch, RECHECK};
 pub use crowd::Crowd;
@@ -18,3 +19,4 @@ pub use meter::{Decision, Meter, Now, Parts};
 pub use order::{Drawn, Numbers, Offer, Order, Taken};
 pub use quota::{ANSWER, Quota, Rate, RateError, WINDOW};
 pub use text::KIND;
+pub use turn::{Booking, Reservation, Turn};

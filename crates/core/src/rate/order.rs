@@ -96,6 +96,11 @@ impl Order {
         (order, covered)
     }
 
+    /// Takes `permits`, also if they are not earned yet.
+    pub(super) fn reserving(quota: Quota, permits: u32) -> Self {
+        Self { quota, offers: vec![Offer { take: permits, step: 1, room: 0, stride: 1, more: 0 }] }
+    }
+
     /// Adds permits ahead of demand, for the case that the store can serve all calls in the queue.
     /// They are for up to `calls` further calls of `each` permits. The order takes at most half of
     /// the permits that are left then, because the other half is for other processes.
@@ -171,11 +176,9 @@ impl Order {
     pub fn draw(&self, written: Option<Meter>, now: Now) -> (Drawn, Option<Record>) {
         let (mut meter, turned) = Meter::opened(self.quota, written, now);
         let taken = self.pick(meter.available());
-        meter.take(taken);
+        meter.owe(taken);
         let burst = written.map(|meter| meter.quota().burst());
-        let record = (taken > 0 || turned)
-            .then(|| Record::new(meter.text().as_bytes(), meter.keep()).ok())
-            .flatten();
+        let record = (taken > 0 || turned).then(|| meter.record()).flatten();
         (Drawn { meter, taken, burst }, record)
     }
 

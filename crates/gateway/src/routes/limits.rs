@@ -1,6 +1,7 @@
 //! Rates: the permits that all callers of a key share.
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use axum::Json;
 use axum::extract::State;
@@ -9,7 +10,7 @@ use axum::response::{IntoResponse, Response};
 use futures::stream::{self, StreamExt};
 use leasehold::{Away, Error, Limiter};
 use leasehold_json::Decision;
-use leasehold_operations::RateRequest;
+use leasehold_operations::{RateRequest, take_within};
 use serde::Serialize;
 use utoipa::ToSchema;
 
@@ -25,7 +26,8 @@ const MOST_LISTED: usize = 200;
 
 /// Take permits of a rate
 ///
-/// All permits are taken, or none, without waiting. The headers `RateLimit-Limit`,
+/// All permits are taken, or none. With `wait_ms` the request waits for its turn, which cheaper
+/// requests cannot take away. The headers `RateLimit-Limit`,
 /// `RateLimit-Remaining` and `RateLimit-Reset` (in seconds) have the same numbers. After a lost
 /// answer the permits count as taken.
 #[utoipa::path(
@@ -59,8 +61,14 @@ pub(crate) async fn take(
     let limiter = body.limiter(&gateway.client, key.as_str(), Away::Closed)?;
     gateway.limiters.lock().keep(&limiter);
     let permits = body.permits();
-    let decision = limiter.try_acquire(permits).await?;
-    gateway.limiters.lock().count(&limiter, permits, decision.allowed);
+    let decision = match body.wait_ms {
+        None | Some(0) => limiter.try_acquire(permits).await?,
+        Some(wait_ms) => Box::pin(wait(&gateway, &caller, &limiter, &body, wait_ms)).await?,
+    };
+    // A wait that goes on is not refused yet.
+    if decision.allowed || !decision.retry_after.is_zero() {
+        gateway.limiters.lock().count(&limiter, permits, decision.allowed);
+    }
     let shown = Decision::from(&decision);
     let mut response = if decision.allowed {
         Json(shown).into_response()
@@ -81,6 +89,48 @@ pub(crate) async fn take(
         response.headers_mut().insert(name, HeaderValue::from(number));
     }
     Ok(response)
+}
+
+/// Waits for permits. If the wait is longer than this request, the refusal says to ask again at once.
+async fn wait(
+    gateway: &Gateway,
+    caller: &Caller,
+    limiter: &Limiter,
+    request: &RateRequest,
+    wait_ms: u64,
+) -> Result<leasehold::Decision, Problem> {
+    let _seat = gateway.admission.join(&caller.name)?;
+    let total = Duration::from_millis(request.total_wait_ms.unwrap_or_default().max(wait_ms));
+    let longest = Duration::from_millis(wait_ms).min(gateway.settings.longest_wait);
+    let (own, permits) = (limiter.clone(), request.permits());
+    if longest.is_zero() {
+        return Ok(limiter.try_acquire(permits).await?);
+    }
+    let name = (caller.name.clone(), limiter.key().clone(), limiter.quota(), permits);
+    let resumed = gateway.rate_waits.resume(&name);
+    let ends_by_itself = resumed.is_none() && total <= longest;
+    let mut waiting =
+        resumed.unwrap_or_else(|| Box::pin(async move { take_within(&own, permits, total).await }));
+    let interrupted = async {
+        tokio::select! {
+            () = tokio::time::sleep(longest), if !ends_by_itself => {}
+            () = gateway.closing.cancelled() => {}
+        }
+        limiter.peek().await
+    };
+    let mut refusal = tokio::select! {
+        biased;
+        decision = &mut waiting => return Ok(decision?),
+        seen = interrupted => seen?,
+    };
+    refusal.allowed = false;
+    if total > longest {
+        gateway.rate_waits.park(name, waiting);
+        refusal.retry_after = Duration::ZERO;
+    } else {
+        refusal.retry_after = refusal.retry_after.max(Duration::from_millis(1));
+    }
+    Ok(refusal)
 }
 
 /// Some rates.

@@ -26,7 +26,7 @@ use crate::lock::{Lock, watch};
 use crate::metrics::{WaitMetrics, WaitOutcome};
 use crate::session::{Claimant, Handle, close_later, frozen, heard, pursue};
 
-const ATTEMPT: &str = "claim";
+pub(super) const ATTEMPT: &str = "claim";
 
 /// How long a notice may delay the answer to its claim.
 const NOTICE: Duration = Duration::from_secs(1);
@@ -63,47 +63,17 @@ impl Client {
         self.begin(&lock, Enter::Try, std::future::ready(())).await
     }
 
-    /// Claims `lock` for a detached hold, and waits for it until `patience` is ready.
-    ///
-    /// If the claim still waits then, it keeps its [place](Claimed::Waiting) for the rest of its
-    /// lease: by default more than half of the TTL, while the store works. With a TTL above 30
-    /// seconds it is 15 seconds on most stores, so that a dead waiter blocks nobody for long. To go
-    /// on, call this with the same lock and the grant of the answer as `place`, in this process or in another. A call
-    /// with a `place` may be repeated after a lost answer: a claim that holds gets the same fence
-    /// again. [`Client::release`] gives a place up.
-    ///
-    /// A claim that is in line answers as soon as `patience` is ready, whatever the store does.
-    /// Before that, the store gets the time for one answer.
-    ///
-    /// A store without [`Property::Line`] has no places. It answers [`Claimed::Refused`] then.
-    ///
-    /// After an answer with a grant, this process should [end](Client::end) the session of the
-    /// claim once the claim has ended.
-    ///
-    /// # Cancel safety
-    ///
-    /// Without a `place`, nobody else knows the claim. If the future is dropped, the claim is given
-    /// up in the background. With a `place`, the claim stays for up to a TTL, because its owner may
-    /// ask again.
-    ///
-    /// # Errors
-    ///
-    /// [`ErrorKind::Lost`] if the claim has ended: begin again without a `place`.
-    /// [`ErrorKind::Invalid`] if `place` belongs to another lock or TTL. Otherwise as for
-    /// [`Lock::lock`], and if the store was in trouble when `patience` was ready. After
-    /// [`ErrorKind::Deadlock`] and [`ErrorKind::Superseded`], release the `place`.
-    pub async fn claim(
+    /// Waits with a new claim or with that of `place`. The share of `lock` is known.
+    pub(super) async fn claim_share(
         &self,
         lock: &Lock,
         place: Option<Grant>,
         patience: impl Future<Output = ()>,
     ) -> Result<Claimed> {
-        // The rare steps are on the heap, so that thousands of claims that wait stay small.
-        let Some(grant) = place else {
-            let lock = &Box::pin(lock.with_present_share(Enter::Try)).await?;
-            return self.begin(lock, Enter::Wait, patience).await;
-        };
-        self.go_on(lock, grant, patience).await
+        match place {
+            None => self.begin(lock, Enter::Wait, patience).await,
+            Some(grant) => self.go_on(lock, grant, patience).await,
+        }
     }
 
     /// Goes on with the claim of a token.
@@ -114,7 +84,6 @@ impl Client {
         patience: impl Future<Output = ()>,
     ) -> Result<Claimed> {
         let share = Share::from(&grant.claim);
-        let lock = &lock.as_claimed(share);
         // A token has whole milliseconds.
         let has_our_ttl = grant.ttl().as_millis() == self.timing().ttl().as_millis();
         if grant.key() != lock.key() || share != lock.share() || !has_our_ttl {

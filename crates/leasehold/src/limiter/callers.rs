@@ -6,7 +6,9 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use leasehold_core::backoff::Backoff;
-use leasehold_core::rate::{Batch, Crowd, Drawn, Meter, Order};
+use leasehold_core::rate::{
+    Batch, Booking, Crowd, Drawn, Meter, Order, RECHECK, Reservation, Turn,
+};
 use leasehold_core::{Decision, Key, Moment, Quota, Rate};
 use leasehold_store::error::{Error, Result};
 use leasehold_store::random;
@@ -59,6 +61,8 @@ pub(super) struct LimiterState {
     pub(super) alone: Meter,
     /// How this process waits when many others want the same permits.
     crowd: Crowd,
+    /// The wait of the first call, and its reservation.
+    turn: Turn,
     /// Whether the present exchange began because the last known state promised permits.
     pub(super) hopeful: bool,
     /// The other rate and burst that was reported.
@@ -71,6 +75,8 @@ pub(super) struct LimiterState {
 pub(super) struct PermitCall {
     pub(super) permits: u32,
     pub(super) waits: bool,
+    /// When the caller gives up its wait.
+    pub(super) until: Option<Moment>,
     pub(super) away: Away,
     /// Whether the present exchange also asks for the permits of this call.
     pub(super) planned: bool,
@@ -83,6 +89,8 @@ pub(super) enum NextStep {
     Ask,
     /// Ask the store, but not before this time.
     WaitUntil(Moment),
+    /// Give back the permits of a caller that has given up.
+    Refund(Reservation),
     /// No caller needs the store. The task no longer serves the queue.
     End,
 }
@@ -98,6 +106,7 @@ impl Callers {
             backoff: random::backoff(LEFT_ALONE),
             alone: Meter::new(quota, 0),
             crowd: Crowd::new(random::seed()),
+            turn: Turn::default(),
             hopeful: false,
             told: None,
             warned: false,
@@ -120,6 +129,10 @@ impl Callers {
         let now = clock::now();
         let mut state = self.state.lock();
         let state = &mut *state;
+        if state.turn.reserved() > 0 {
+            state.hopeful = false;
+            return Order::new(self.quota, [], 0).0;
+        }
         state.hopeful = state.has_seen_enough(now);
         let queue = state.queue.iter().map(|caller| caller.permits);
         let (order, covered) = state.batch.order(now, queue);
@@ -134,6 +147,10 @@ impl Callers {
         let ours = self.quota;
         let theirs = (rate, burst);
         let mut state = self.state.lock();
+        if ours.rate() != rate {
+            // The time of a reservation is right only for one rate.
+            state.turn.end();
+        }
         if (ours.rate(), ours.burst()) != theirs && state.told != Some(theirs) {
             state.told = Some(theirs);
             drop(state);
@@ -154,6 +171,12 @@ impl Callers {
         if let Some((error, _)) = &away {
             state.serve_alone(now, error);
         }
+        if !state.queue.front().is_some_and(|first| first.waits && state.turn.suits(first.permits))
+            && let Some(reservation) = state.turn.end()
+            && away.is_none()
+        {
+            return NextStep::Refund(reservation);
+        }
         let Some(first) = state.queue.front() else {
             state.served = false;
             return NextStep::End;
@@ -166,16 +189,9 @@ impl Callers {
         if !first.waits {
             return NextStep::Ask;
         }
-        if let Some(until) = state.crowd.until(now) {
-            return NextStep::WaitUntil(until);
-        }
-        let (permits, queued) = (first.permits, state.queued());
-        match state.batch.wait_for(now, permits, queued) {
-            Some(wait) if !wait.is_zero() => {
-                NextStep::WaitUntil(now + wait.min(leasehold_core::rate::RECHECK))
-            }
-            _ => NextStep::Ask,
-        }
+        let permits = first.permits;
+        let due = state.next_question(now, permits);
+        if due > now { NextStep::WaitUntil(due) } else { NextStep::Ask }
     }
 
     /// The task ends early, because its runtime is shut down. The waiting callers get an error.
@@ -197,7 +213,8 @@ impl Callers {
         } else if state.hopeful && !state.queue.is_empty() {
             state.crowd.lost(now);
         }
-        let mut left = state.batch.arrive(now, began, meter, taken);
+        let earned = state.turn.answered(now, drawn, self.store.guarantees().clock_uncertainty);
+        let mut left = state.batch.arrive(now, began, meter, earned);
         let (mut stays, mut queued) = (VecDeque::new(), 0_u32);
         let (mut blocked, mut missed) = (false, false);
         for caller in std::mem::take(&mut state.queue) {
@@ -229,7 +246,10 @@ impl Callers {
             }
         }
         state.queue = stays;
-        state.batch.keep(began, left, taken);
+        // Reserved permits may be late already, so their rest does not go into the stock.
+        if earned == taken {
+            state.batch.keep(began, left, taken);
+        }
     }
 
     /// Other clients were faster for the whole time. Calls that do not wait are refused, because
@@ -275,6 +295,29 @@ impl Callers {
 }
 
 impl LimiterState {
+    /// The reservation that the next exchange asks for.
+    pub(super) fn booking(&self, now: Moment) -> Option<Booking> {
+        let waiters = self.queue.iter().take_while(|it| it.waits && !it.answer.is_closed());
+        self.turn.booking(now, waiters.map(|caller| caller.permits), self.queue.front()?.until)
+    }
+
+    /// When to ask the store, if the first call waits for `permits`.
+    fn next_question(&mut self, now: Moment, permits: u32) -> Moment {
+        self.turn.waits(now);
+        let look = self.turn.next_look(now, permits);
+        if self.turn.reserved() > 0 {
+            return look.unwrap_or(now);
+        }
+        if let Some(until) = self.crowd.until(now) {
+            return until;
+        }
+        if self.booking(now).is_some() {
+            return now;
+        }
+        let wait = self.batch.wait_for(now, permits, self.queued()).unwrap_or_default();
+        look.into_iter().fold(now + wait.min(RECHECK), Moment::min)
+    }
+
     /// The sum of the permits that the queue needs.
     pub(super) fn queued(&self) -> u32 {
         self.needed_by(|_| true)
@@ -304,7 +347,8 @@ impl LimiterState {
     pub(super) fn refuse(&self, now: Moment, permits: u32, queued: u32) -> Option<Decision> {
         match self.crowd.until(now) {
             Some(until) => Some(self.batch.held_back(now, permits, until)),
-            None => self.batch.refuse(now, permits, queued),
+            // The debt of the meter has the reserved permits already.
+            None => self.batch.refuse(now, permits, queued.saturating_sub(self.turn.reserved())),
         }
     }
 

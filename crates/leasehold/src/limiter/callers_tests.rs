@@ -18,7 +18,8 @@ fn callers() -> Callers {
 /// Adds a caller to the queue and plans an exchange for it.
 fn queue(callers: &Callers, permits: u32, waits: bool) -> Outcome {
     let (answer, outcome) = oneshot::channel();
-    let caller = PermitCall { permits, waits, away: Away::Closed, planned: true, answer };
+    let caller =
+        PermitCall { permits, waits, until: None, away: Away::Closed, planned: true, answer };
     callers.state.lock().queue.push_back(caller);
     outcome
 }
@@ -71,7 +72,7 @@ fn away(kind: ErrorKind) -> Error {
 
 fn caller(permits: u32, away: Away) -> (PermitCall, Outcome) {
     let (answer, outcome) = oneshot::channel();
-    (PermitCall { permits, waits: false, away, planned: false, answer }, outcome)
+    (PermitCall { permits, waits: false, until: None, away, planned: false, answer }, outcome)
 }
 
 #[test]

@@ -4,8 +4,8 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use leasehold_core::rate::{ANSWER, Drawn, KIND, Meter, Now, Order, Taken};
-use leasehold_core::{Decision, Moment, Provided, Version};
+use leasehold_core::rate::{ANSWER, Booking, Drawn, KIND, Meter, Now, Order, Reservation, Taken};
+use leasehold_core::{Decision, Moment, Provided, Record, Version};
 use leasehold_store::error::{Error, ErrorKind, Result};
 use leasehold_store::random;
 use tokio::sync::oneshot;
@@ -32,10 +32,11 @@ pub(super) async fn ask(
     callers: &Arc<Callers>,
     permits: u32,
     waits: bool,
+    until: Option<Moment>,
     away: Away,
 ) -> Result<Decision> {
     let (answer, outcome) = oneshot::channel();
-    let caller = PermitCall { permits, waits, away, planned: false, answer };
+    let caller = PermitCall { permits, waits, until, away, planned: false, answer };
     if let Some(outcome) = enqueue(callers, caller)? {
         return outcome;
     }
@@ -142,6 +143,11 @@ async fn serve(mut turn: ServiceTurn) {
                 () = clock::sleep_until(moment) => {}
                 () = callers.changed.notified() => {}
             },
+            NextStep::Refund(reservation) => {
+                // If this fails, the permits are lost like those of a dead waiter.
+                let _ = within(REPEATED, refund(Arc::clone(&callers), reservation)).await;
+                callers.state.lock().batch.forget();
+            }
             NextStep::Ask => match bring(&callers).await {
                 Ok(Some((began, drawn))) => callers.settle(began, drawn),
                 Ok(None) => callers.yield_to_others(),
@@ -184,8 +190,15 @@ async fn bring(callers: &Arc<Callers>) -> Result<Option<(Moment, Drawn)>> {
     let (mut contended, mut failures, mut began) = (false, 0, start);
     loop {
         let patience = (start + ANSWER).since(clock::now());
-        let taking = metrics::request(ATTEMPT, take(Arc::clone(callers), callers.plan()));
-        let answer = within(patience, taking).await;
+        let (order, asking) = (callers.plan(), Arc::clone(callers));
+        let booking = callers.state.lock().booking(clock::now());
+        let taking = async move {
+            match booking {
+                Some(booking) => reserve(&asking, booking, contended).await,
+                None => take(&asking, order).await,
+            }
+        };
+        let answer = within(patience, metrics::request(ATTEMPT, taking)).await;
         // If this process was paused, an answer may be here and still be too late. Its permits
         // belong to a time that has passed.
         let pause = match answer.filter(|_| clock::now() <= start + ANSWER) {
@@ -238,22 +251,50 @@ fn late() -> Error {
 
 /// Takes the planned permits: in one step of the store, or by a read and a write. `None` means that
 /// another client wrote in between.
-async fn take(callers: Arc<Callers>, order: Order) -> Result<Option<Drawn>> {
+async fn take(callers: &Callers, order: Order) -> Result<Option<Drawn>> {
     if let Taken::Drawn(drawn) = callers.store.take(&callers.key, &order).await? {
         if let Some(burst) = drawn.burst {
             callers.compare(order.quota().rate(), burst);
         }
         return Ok(Some(drawn));
     }
-    let (version, written, now) = read(&callers).await?;
+    let (version, written, now) = read(callers).await?;
     let (drawn, record) = order.draw(written, now);
-    if let Some(record) = record {
-        let provided = Provided::Unchanged(version);
-        if !callers.store.write(&callers.key, provided, &record).await? {
-            return Ok(None);
-        }
+    Ok(write(callers, version, record).await?.then_some(drawn))
+}
+
+/// Reserves permits if the backlog allows it. `None` means that another client wrote in between.
+async fn reserve(callers: &Callers, booking: Booking, contended: bool) -> Result<Option<Drawn>> {
+    let (version, written, now) = read(callers).await?;
+    if written.is_some_and(|meter| meter.quota().rate() != callers.quota.rate()) {
+        // The read has ended the turn, so the repetition is a plain order.
+        return Ok(None);
     }
-    Ok(Some(drawn))
+    let (meter, _) = Meter::opened(callers.quota, written, now);
+    let order = booking.order(&meter);
+    if contended
+        && booking.may_insist(&meter)
+        && let Taken::Drawn(drawn) = callers.store.take(&callers.key, &order).await?
+    {
+        return Ok(Some(drawn));
+    }
+    let (drawn, record) = order.draw(written, now);
+    Ok(write(callers, version, record).await?.then_some(drawn))
+}
+
+async fn refund(callers: Arc<Callers>, reservation: Reservation) -> Result<bool> {
+    let (version, written, _) = read(&callers).await?;
+    write(&callers, version, written.and_then(|meter| reservation.refund(meter))).await
+}
+
+/// Writes the record, if there is one. `false` if another client has replaced this version.
+async fn write(
+    callers: &Callers,
+    version: Option<Version>,
+    record: Option<Record>,
+) -> Result<bool> {
+    let Some(record) = record else { return Ok(true) };
+    callers.store.write(&callers.key, Provided::Unchanged(version), &record).await
 }
 
 /// The record's version and meter, and the time by the clock that the fleet uses.

@@ -9,10 +9,10 @@ use std::fmt;
 use std::sync::{Arc, Weak};
 use std::time::Duration;
 
-use leasehold_core::Key;
 use leasehold_core::duration::exact;
 pub use leasehold_core::rate::{ANSWER, WINDOW};
 pub use leasehold_core::{Decision, Quota, Rate, RateError};
+use leasehold_core::{Key, Moment};
 use leasehold_store::error::{Error, ErrorKind, Result};
 use leasehold_store::store::Store;
 use parking_lot::Mutex;
@@ -103,14 +103,15 @@ impl Limiter {
     /// store, unless it is away and the limiter stays [open](Away::Open). If the outcome is
     /// unknown, the permits count as taken.
     pub async fn try_acquire(&self, permits: u32) -> Result<Decision> {
-        self.ask(permits, false).await
+        self.ask(permits, false, None).await
     }
 
     /// Waits until `permits` are there, and takes them. The calls of one client are served in their
-    /// order. Between processes, chance decides. A large request may have to wait as long as small
-    /// requests of other processes use up the rate.
+    /// order. A call that other processes overtake reserves its permits, so that cheap calls cannot
+    /// starve it.
     ///
-    /// Cancel safe like [`Limiter::try_acquire`]. The call leaves the queue.
+    /// Cancel safe like [`Limiter::try_acquire`]. The call leaves the queue. Its reserved permits
+    /// go back, unless another process has reserved permits after them.
     ///
     /// # Errors
     ///
@@ -118,7 +119,7 @@ impl Limiter {
     /// away by waiting. While the store is away, the call goes on waiting or decides alone: see
     /// [`Away`].
     pub async fn acquire(&self, permits: u32) -> Result<Decision> {
-        self.ask(permits, true).await
+        self.ask(permits, true, None).await
     }
 
     /// Like [`Limiter::acquire`], but waits at most for `wait`, and at least for one answer of the
@@ -141,7 +142,8 @@ impl Limiter {
         }
         exchange::runtime(&self.shared)?;
         let left = wait.saturating_sub(clock::now().since(begun));
-        if let Ok(outcome) = tokio::time::timeout(left, self.acquire(permits)).await {
+        let waiting = self.ask(permits, true, Some(begun + wait.min(Quota::MAX_REFILL)));
+        if let Ok(outcome) = tokio::time::timeout(left, waiting).await {
             return outcome;
         }
         let error = match self.shared.trouble() {
@@ -171,9 +173,9 @@ impl Limiter {
         exchange::peek(&self.shared, self.away).await
     }
 
-    async fn ask(&self, permits: u32, waits: bool) -> Result<Decision> {
+    async fn ask(&self, permits: u32, waits: bool, until: Option<Moment>) -> Result<Decision> {
         self.check(permits)?;
-        let decision = exchange::ask(&self.shared, permits, waits, self.away).await;
+        let decision = exchange::ask(&self.shared, permits, waits, until, self.away).await;
         metrics::decided(&self.limiters.groups, self.key(), permits, &decision);
         decision
     }

@@ -1,10 +1,11 @@
 //! A client's access to one store: its session, the claims in it, and the orders to its task.
 
+use std::collections::HashMap;
 use std::fmt;
 use std::num::NonZeroU32;
 use std::pin::pin;
-use std::sync::Arc;
 use std::sync::atomic::Ordering;
+use std::sync::{Arc, Weak};
 use std::time::Duration;
 
 use leasehold_core::advice::Experience;
@@ -32,6 +33,9 @@ const CLOSING: Duration = Duration::from_secs(5);
 /// How long the drop of a client waits for the release of its idle holds.
 const RETURNING: Duration = Duration::from_secs(1);
 
+/// The number of slots that the waiters for a key read last, and when they asked for it.
+pub(crate) type LastSlotCount = tokio::sync::Mutex<(Option<u32>, Moment)>;
+
 /// A client's access to one store.
 pub(crate) struct Handle {
     pub(crate) shared: Arc<Shared>,
@@ -45,6 +49,8 @@ pub(crate) struct Handle {
     opening: Flights<(), (), Error>,
     /// The tasks that add keys to lists.
     pub(crate) listing: TaskTracker,
+    /// The keys with stored slots that tasks wait for.
+    pub(crate) slot_counts: Mutex<HashMap<Key, Weak<LastSlotCount>>>,
 }
 
 impl Handle {
@@ -82,6 +88,7 @@ impl Handle {
             unspawned: Mutex::new(receiver),
             opening: Flights::default(),
             listing: TaskTracker::new(),
+            slot_counts: Mutex::default(),
         })
     }
 

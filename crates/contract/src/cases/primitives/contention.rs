@@ -205,3 +205,13 @@ pub(crate) async fn contention_is_not_taken_for_a_store_that_is_away(bench: &dyn
     }
     panic!("four clients got hardly more than the burst, or this machine stalls too much");
 }
+
+pub(crate) async fn cheap_calls_do_not_starve_a_waiter_for_many_permits(bench: &dyn Bench) {
+    let [large, cheap] =
+        [(); 2].map(|()| limiter(&client(bench.handle(), PATIENT), "k", "10/s", 15, Away::Closed));
+    soon("the burst", cheap.acquire(15)).await.expect("answers");
+    tokio::select! {
+        turn = soon("its turn", large.acquire(15)) => assert!(turn.expect("answers").allowed),
+        () = async { while cheap.acquire(1).await.is_ok() {} } => panic!("a cheap call failed"),
+    }
+}

@@ -1,11 +1,12 @@
 //! Readers and writers, and semaphores, as a program uses them. A store that does not count refuses
 //! to make them.
 
+use std::future::{pending, ready};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::Duration;
 
-use leasehold::{Client, ErrorKind, Guard, Released, Wait};
+use leasehold::{Claimed, Client, ErrorKind, Guard, Released, Wait};
 use leasehold_core::Enter;
 
 use crate::Bench;
@@ -310,4 +311,31 @@ pub(crate) async fn a_wait_for_stored_slots_outlasts_trouble(bench: &dyn Bench) 
     chaos.once(Call::Read, Fault::Fail);
     let error = one.try_lock().await.expect_err("a try does not wait");
     assert!(error.is_transient(), "{error}");
+}
+
+pub(crate) async fn a_new_number_of_stored_slots_reaches_the_waiters(bench: &dyn Bench) {
+    let [alice, bob] = [client(bench.handle(), PATIENT), client(bench.handle(), PATIENT)];
+    let (slots, lock) = (alice.slots("k").expect("slots"), bob.slots("k").expect("slots").units(1));
+    slots.set(1).await.expect("is written down");
+    let lock = lock.fail_on_outdated_place();
+    let first = held("the only slot", slots.acquire()).await;
+    let claimed = bob.claim(&lock, None, ready(())).await.expect("answers");
+    let Claimed::Waiting(place, ..) = claimed else { panic!("{claimed:?}") };
+    let operator = async {
+        line_is(&alice, "k", 1, 3).await;
+        slots.set(2).await.expect("is written down");
+        let error = bob.claim(&lock, Some(place.clone()), pending()).await.expect_err("outdated");
+        assert_eq!(error.kind(), ErrorKind::Lost, "{error}");
+        bob.release(&place).await.expect("answers");
+        until("both waiters ask for a half", || async {
+            let line = alice.store().inspect(&key("k")).await.expect("answers");
+            line.waiters.iter().map(|waiter| waiter.units).eq([MAX / 2; 2])
+        })
+        .await;
+        first.release().await.expect("releases");
+    };
+    let all = async { tokio::join!(lock.lock(), bob.claim(&lock, None, pending()), operator) };
+    let (guard, claimed, ()) = soon("two holders", Box::pin(all)).await;
+    assert!(guard.is_ok() && matches!(claimed, Ok(Claimed::Held(..))), "{guard:?} {claimed:?}");
+    assert!(slots.try_acquire().await.expect("answers").is_none(), "two of two are held");
 }

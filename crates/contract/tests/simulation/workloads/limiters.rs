@@ -30,16 +30,19 @@ impl Workload for Limiters {
         // Many calls in a row make the client take batches.
         for _ in 0..if task.is_troubled() { task.dice.pick(&[1, 4, 30]) } else { 1 } {
             let asked = task.now().time;
+            // Cheap calls overtake a large call, which then reserves its permits.
+            let is_large = task.is_troubled() && task.dice.one_in(12);
+            let count = if is_large { task.dice.pick(&[5, PERMITS / 2]) } else { 1 };
             let decision = if task.only_tries() {
-                limiter.try_acquire(1).await?
+                Some(limiter.try_acquire(count).await?)
             } else {
-                limiter.acquire_within(1, task.patience()).await?
+                task.may_cancel(limiter.acquire_within(count, task.patience())).await?
             };
-            if !decision.allowed {
+            if !decision.is_some_and(|decision| decision.allowed) {
                 break;
             }
             task.reach(&["Client::limiter", "Limiter"]);
-            self.permits.borrow_mut().push((asked, task.now().time));
+            self.permits.borrow_mut().extend((0..count).map(|_| (asked, task.now().time)));
             if !task.is_troubled() {
                 // The rule about progress allows time for one permit.
                 break;

@@ -80,6 +80,11 @@ public final class LockOptions {
         return with("slots", value);
     }
 
+    /** Use the key as a semaphore whose number of slots {@code leasehold slots} has set in the store. */
+    public LockOptions storedSlots() {
+        return with("stored_slots", true);
+    }
+
     /**
      * How long the hold lasts after each renewal. Default: 30 seconds. If the holder's machine fails, the others wait
      * for this time at most.
@@ -118,12 +123,14 @@ public final class LockOptions {
     }
 
     boolean isExclusive() {
-        return fields.get("shared") == null && (fields.get("slots") == null || fields.get("slots").equals(1));
+        return fields.get("shared") == null && fields.get("stored_slots") == null
+                && (fields.get("slots") == null || fields.get("slots").equals(1));
     }
 
     /** Whether a hold with these options keeps out everybody whom a hold with the other options would keep out. */
     boolean covers(LockOptions other) {
         return isExclusive() || Objects.equals(fields.get("shared"), other.fields.get("shared"))
+                && Objects.equals(fields.get("stored_slots"), other.fields.get("stored_slots"))
                 && Objects.equals(fields.get("slots"), other.fields.get("slots")) && unitCount() >= other.unitCount();
     }
 

@@ -41,6 +41,7 @@ record Arguments(List<?> values, Map<String, Object> options) {
                 case "owner" -> lock.owner((String) value);
                 case "note" -> lock.note((String) value);
                 case "shared" -> lock.shared();
+                case "stored_slots" -> lock.storedSlots();
                 case "slots" -> lock.slots(option("slots", 0));
                 case "units" -> lock.units(option("units", 0));
                 case "newest" -> lock.newest();

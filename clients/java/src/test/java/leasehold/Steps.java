@@ -274,6 +274,9 @@ final class Steps {
             case "why", "resume" -> {
                 return (long) leasehold(verb, given.text(0)).waitFor();
             }
+            case "slots" -> {
+                return (long) leasehold(verb, given.text(0), given.text(1)).waitFor();
+            }
             case "pause" -> {
                 return (long) leasehold(verb, given.text(0), "--reason", "it moves").waitFor();
             }

@@ -1,0 +1,198 @@
+//! How a waiter gets its turn against other processes.
+//!
+//! Cheap calls take each permit as soon as it is earned, so many permits never come together. A
+//! waiter that is overtaken therefore *reserves* its permits: it adds them to the debt, beyond the
+//! burst. Every client then finds no permits, without knowing about reservations. The waiter spends
+//! its permits at the moment at which the meter would have given them, so the rate is kept.
+//!
+//! The permits of a dead waiter are lost. Three rules keep this loss small: only an overtaken waiter
+//! reserves, only if it will still wait when its permits are earned, and only behind a short backlog.
+
+use std::time::Duration;
+
+use super::batch::RECHECK;
+use super::meter::Meter;
+use super::order::{Drawn, Order};
+use super::quota::{ANSWER, Quota, WINDOW};
+use crate::{Moment, Record};
+
+/// How long a call waits at the head of its queue before it reserves.
+const PATIENCE: Duration = Duration::from_millis(250);
+/// The longest backlog of other reservations behind which a waiter reserves.
+const HORIZON: Duration = Duration::from_secs(10);
+/// The longest wait for a reservation that is made without a compare-and-set.
+const UNCHECKED: Duration = Duration::from_mins(1);
+
+/// The wait of the first call in the queue of one process.
+#[derive(Debug, Clone, Default)]
+pub struct Turn {
+    /// The meter in the last answer, and the arrival of this answer.
+    seen: Option<(Meter, Moment)>,
+    since: Option<Moment>,
+    is_overtaken: bool,
+    reservation: Option<Reservation>,
+}
+
+/// A request to reserve permits.
+#[derive(Debug, Clone, Copy)]
+pub struct Booking {
+    quota: Quota,
+    permits: u32,
+    /// The longest backlog that the waiter may join.
+    horizon: Duration,
+    /// The rest of the caller's wait.
+    left: Duration,
+}
+
+/// Permits that are in the debt of the meter, and are not earned yet.
+#[derive(Debug, Clone, Copy)]
+pub struct Reservation {
+    permits: u32,
+    /// The meter that the reservation wrote.
+    meter: Meter,
+}
+
+impl Turn {
+    /// Notes that the first call waits.
+    pub fn waits(&mut self, now: Moment) {
+        if self.since.is_none() {
+            self.since = Some(now);
+            // Permits that others took before the wait have overtaken nobody.
+            self.seen = self.seen.filter(|(_, at)| now.since(*at) < PATIENCE);
+        }
+    }
+
+    /// Ends the wait, and returns its reservation.
+    pub const fn end(&mut self) -> Option<Reservation> {
+        (self.since, self.is_overtaken) = (None, false);
+        self.reservation.take()
+    }
+
+    /// The number of reserved permits.
+    #[must_use]
+    pub fn reserved(&self) -> u32 {
+        self.reservation.map_or(0, |reservation| reservation.permits)
+    }
+
+    /// Whether the turn is of use to a queue whose first call waits for `permits`. Its original
+    /// caller may have given up.
+    #[must_use]
+    pub fn suits(&self, permits: u32) -> bool {
+        self.reservation.is_none_or(|reservation| {
+            (permits..=permits.max(group(reservation.meter.quota()))).contains(&reservation.permits)
+        })
+    }
+
+    /// The reservation to ask for now. `queue` has the permits of the calls that wait, and the first
+    /// call gives up at `until`.
+    #[must_use]
+    pub fn booking(
+        &self,
+        now: Moment,
+        mut queue: impl Iterator<Item = u32>,
+        until: Option<Moment>,
+    ) -> Option<Booking> {
+        let ((meter, at), waited) = (self.seen?, now.since(self.since?));
+        if !self.is_overtaken || waited < PATIENCE || self.reservation.is_some() {
+            return None;
+        }
+        let (quota, mut permits) = (meter.quota(), queue.next()?);
+        for next in queue {
+            if permits.saturating_add(next) > group(quota) {
+                break;
+            }
+            permits += next;
+        }
+        let left = until.map_or(Duration::MAX, |until| until.since(now));
+        let booking = Booking { quota, permits, horizon: horizon(waited), left };
+        booking.fits(&meter.drained_by(now.since(at))).then_some(booking)
+    }
+
+    /// When a call for `permits` has to ask the store, even though it cannot take them yet.
+    #[must_use]
+    pub fn next_look(&self, now: Moment, permits: u32) -> Option<Moment> {
+        let since = self.since?;
+        let Some((meter, at)) = self.seen else { return (permits > 1).then(|| since + PATIENCE) };
+        if let Some(Reservation { meter: written, .. }) = self.reservation {
+            return Some(at + written.backlog().saturating_sub(meter.since(&written)).min(RECHECK));
+        }
+        let regular = at + at.since(since).clamp(PATIENCE, RECHECK);
+        if !self.is_overtaken {
+            return (permits > 1).then_some(regular);
+        }
+        let allowed = at + meter.backlog().saturating_sub(horizon(now.since(since)));
+        let allowed = allowed.max(since + PATIENCE);
+        Some(if allowed > now { allowed.min(regular) } else { regular })
+    }
+
+    /// Notes an answer of the store, and returns the permits that may be spent now. Two readings of
+    /// the store's clock may be `uncertainty` apart.
+    pub fn answered(&mut self, now: Moment, drawn: Drawn, uncertainty: Duration) -> u32 {
+        let Drawn { meter, taken, .. } = drawn;
+        let before = self.seen.replace((meter, now));
+        if taken > 0 {
+            self.reservation = Some(Reservation { permits: taken, meter });
+        }
+        let Some(Reservation { permits, meter: written }) = self.reservation else {
+            let has_grown = before.is_some_and(|(before, _)| {
+                meter.reset_after() > before.drained_by(meter.since(&before)).reset_after()
+            });
+            self.is_overtaken |= self.since.is_some() && (has_grown || !meter.backlog().is_zero());
+            return 0;
+        };
+        // The store's clock decides, because the clock of this process may be faster.
+        let (passed, due) = (meter.since(&written), written.backlog());
+        let is_forgotten = meter.backlog() < due.saturating_sub(passed);
+        // After a pause of this process, others may have taken a whole burst just now.
+        let is_missed = passed > due + ANSWER + uncertainty;
+        if is_forgotten || is_missed {
+            self.reservation = None;
+        } else if passed >= due {
+            self.end();
+            return permits;
+        }
+        0
+    }
+}
+
+/// The most permits that several cheap calls reserve together.
+fn group(quota: Quota) -> u32 {
+    u32::try_from(quota.rate().gives(PATIENCE)).unwrap_or(u32::MAX).min(quota.burst())
+}
+
+/// The backlog that a waiter may join. It grows towards [`HORIZON`], so older waiters come first.
+fn horizon(waited: Duration) -> Duration {
+    HORIZON.mul_f64(waited.div_duration_f64(waited + HORIZON))
+}
+
+impl Booking {
+    fn fits(&self, meter: &Meter) -> bool {
+        let wait = meter.wait_for(self.permits);
+        meter.backlog() <= self.horizon
+            && wait + WINDOW <= self.left
+            // A record with a debt above `Meter::MOST_OWED_US` counts as damaged.
+            && wait + self.quota.time_of(self.quota.full()) <= Quota::MAX_REFILL / 2
+    }
+
+    /// The order for the meter that was just read. It takes nothing if the backlog is too long.
+    #[must_use]
+    pub fn order(&self, meter: &Meter) -> Order {
+        Order::reserving(self.quota, if self.fits(meter) { self.permits } else { 0 })
+    }
+
+    /// Whether a waiter that lost a compare-and-set may leave the order to the store's own step.
+    /// This step always wins against cheap calls, but it does not check the backlog again.
+    #[must_use]
+    pub fn may_insist(&self, meter: &Meter) -> bool {
+        meter.backlog().is_zero() && meter.wait_for(self.permits) <= UNCHECKED
+    }
+}
+
+impl Reservation {
+    /// The record that gives the permits back. `None` if another client has written the meter
+    /// since, because the time of a later reservation depends on this debt.
+    #[must_use]
+    pub fn refund(&self, written: Meter) -> Option<Record> {
+        (written == self.meter).then(|| written.refunded(self.permits).record())?
+    }
+}

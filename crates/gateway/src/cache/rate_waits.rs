@@ -1,0 +1,57 @@
+//! Waits for permits that are longer than one request.
+
+use std::collections::HashMap;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::time::Duration;
+
+use futures::future::BoxFuture;
+use leasehold::{Decision, Key, Moment, Quota, clock};
+use parking_lot::Mutex;
+
+/// How long a wait keeps its turn without a request. Its permits must be spent soon.
+const KEEP: Duration = Duration::from_secs(1);
+
+/// The caller, the rate and the permits. Equal requests may go on with each other's waits.
+pub(crate) type WaitName = (String, Key, Quota, u32);
+
+pub(crate) type RateWait = BoxFuture<'static, leasehold::Result<Decision>>;
+
+struct ParkedWait {
+    id: u64,
+    until: Moment,
+    wait: RateWait,
+}
+
+/// The waits whose callers are about to ask again.
+#[derive(Default)]
+pub(crate) struct RateWaits {
+    parked: Mutex<HashMap<WaitName, Vec<ParkedWait>>>,
+    last_id: AtomicU64,
+}
+
+impl RateWaits {
+    pub(crate) fn park(self: &Arc<Self>, name: WaitName, wait: RateWait) {
+        let (id, until) = (self.last_id.fetch_add(1, Ordering::Relaxed), clock::now() + KEEP);
+        self.parked.lock().entry(name.clone()).or_default().push(ParkedWait { id, until, wait });
+        let waits = Arc::clone(self);
+        tokio::spawn(async move {
+            tokio::time::sleep(KEEP).await;
+            drop(waits.remove(&name, |parked| parked.id == id));
+        });
+    }
+
+    pub(crate) fn resume(&self, name: &WaitName) -> Option<RateWait> {
+        self.remove(name, |parked| clock::now() < parked.until)
+    }
+
+    fn remove(&self, name: &WaitName, which: impl Fn(&ParkedWait) -> bool) -> Option<RateWait> {
+        let mut parked = self.parked.lock();
+        let waits = parked.get_mut(name)?;
+        let found = waits.remove(waits.iter().position(which)?);
+        if waits.is_empty() {
+            parked.remove(name);
+        }
+        Some(found.wait)
+    }
+}

@@ -1,0 +1,70 @@
+//! Waiters for permits and for stored slots, on a simulated clock.
+
+use std::time::Duration;
+
+use leasehold::stores::Memory;
+use leasehold::{Away, Client, Limiter, clock};
+use tokio::task::JoinHandle;
+
+fn clients() -> [Client; 2] {
+    clock::simulate();
+    let store = Memory::new();
+    [(); 2].map(|()| Client::builder().store(store.clone()).build().expect("a client"))
+}
+
+fn limiters(rate: &str) -> [Limiter; 2] {
+    clients().map(|client| client.limiter("k", rate, Away::Closed).expect("a limiter"))
+}
+
+async fn pass(millis: u64) {
+    // sleep: the clock is simulated.
+    tokio::time::sleep(Duration::from_millis(millis)).await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_large_call_waits_little_longer_than_its_permits_take() {
+    let [large, cheap] = limiters("300/3s");
+    tokio::spawn(async move { while cheap.acquire(1).await.is_ok() {} });
+    pass(1_000).await;
+    let began = clock::now();
+    large.acquire_within(300, Duration::from_secs(4)).await.expect("its turn");
+    assert!(clock::now().since(began) >= Duration::from_secs(3));
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_waiter_that_gives_up_costs_no_permits() {
+    for (hours, meanwhile) in [(1, 4), (24, 0)] {
+        let [large, cheap] = limiters("10/10h");
+        cheap.acquire(5).await.expect("permits");
+        let wait = Duration::from_hours(hours);
+        let waiting = tokio::spawn(async move { large.acquire_within(10, wait).await });
+        pass(1_000).await;
+        assert!(cheap.try_acquire(1).await.expect("answers").allowed);
+        pass(10_000).await;
+        assert_eq!(cheap.peek().await.expect("answers").remaining, meanwhile);
+        waiting.abort();
+        pass(10).await;
+        assert_eq!(cheap.peek().await.expect("answers").remaining, 4);
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_backlog_follows_the_number_of_slots_in_its_order() {
+    for (number, delay) in [(20, 0), (20, 2_000), (3, 0), (3, 2_000)] {
+        let [operator, worker] = clients().map(|client| client.slots("k").expect("slots"));
+        operator.set(10).await.expect("is written");
+        let all = operator.units(10).lock().await.expect("is free");
+        let mut backlog = Vec::new();
+        for _ in 0..50 {
+            let worker = worker.clone();
+            backlog.push(tokio::spawn(async move { worker.acquire().await.expect("a slot") }));
+            pass(15).await;
+        }
+        operator.set(number).await.expect("is written");
+        pass(delay).await;
+        all.release().await.expect("releases");
+        pass(3_000).await;
+        let holds: Vec<_> = backlog.iter().map(JoinHandle::is_finished).collect();
+        assert_eq!(holds, (0..50).map(|at| at < number).collect::<Vec<_>>(), "{number} {delay}");
+    }
+}
