@@ -174,6 +174,7 @@ class Client(Recipes):
         sequence: int | None = None,
         shared: bool = False,
         slots: int | None = None,
+        stored_slots: bool = False,
         units: int | None = None,
         # END options of acquire
         max_hold: float | None = None,
@@ -205,6 +206,7 @@ class Client(Recipes):
             sequence=sequence,
             shared=shared,
             slots=slots,
+            stored_slots=stored_slots,
             units=units,
             # END arguments of acquire
             max_hold=max_hold,
