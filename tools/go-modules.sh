@@ -46,6 +46,7 @@ rename_in() { # rename_in FOLDER…
     local any='(leasehold|[a-z0-9.-]+\.[a-z0-9-]+/[^ "]*/clients/go)' major='(/v[0-9]+)?'
     [[ $client != leasehold ]] || name=
     local imports="s#^($tab|import )(leasehold )?\"$any$major\"#\\1$name\"$client\"#
+        s#^$tab\"$any$major/idempotency\"#$tab\"$client/idempotency\"#
         s#^($tab|import )(_ )?\"$any/embedded$major\"#\\1\\2\"$embedded\"#"
     while IFS= read -r file; do
         case $file in

@@ -26,16 +26,18 @@ module=$PWD
 
 gofmt -d . ../mixed | (! grep '')
 [[ $(go list -f '{{len .CgoFiles}}' .) == 0 ]]
-go vet . ./internal/...
+go vet . ./idempotency ./internal/...
 go vet ../mixed/contender.go
 go vet ../mixed/runs/runner.go
 # vet compiles the dependencies only for their types, and go-redis is large.
 go -C bench vet -gcflags='github.com/...=-N -l -dwarf=false' .
-staticcheck . ./internal/...
+staticcheck . ./idempotency ./internal/...
 (cd embedded && go vet ./... && staticcheck ./...)
 # Most tests wait for leases, so many run at once.
 go test -vet=off -count=1 -parallel=24 -timeout=15m "$@" . ./internal/bubble
 go -C embedded test -vet=off -count=1 "$@" .
+go build -o "$work/shop" ./internal/shop
+LEASEHOLD=$LEASEHOLD_PROGRAM GORACE=halt_on_error=1 ../header/play.py internal/shop/main.go before,after "$work/shop"
 # The tag links the system's SQLite, whose source would compile for minutes.
 drivers=(-tags=libsqlite3 -gcflags='github.com/...=-N -l -dwarf=false')
 ../databases.sh go -C drivers test "${drivers[@]}" -vet=off -count=1 -parallel=12 "$@" .

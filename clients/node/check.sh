@@ -8,6 +8,7 @@ cd "$(dirname "$0")/../.."
 source tools/install.sh
 
 databases=$PWD/clients/databases.sh
+player=$PWD/clients/header/play.py
 built=$(realpath "${CARGO_TARGET_DIR:-target}/debug")
 export LEASEHOLD=${LEASEHOLD:-$built/leasehold}
 library=$built/libleasehold_node.so
@@ -50,4 +51,6 @@ server=$!
 until redis-cli -p "$port" ping &>/dev/null; do kill -0 "$server" && sleep 0.1; done
 
 XDG_CONFIG_HOME=$work WAY=native STORE="redis://127.0.0.1:$port/NUMBER" node leasehold-client.test.mjs
+node --test-reporter=tap tests/express/cases.mjs
+"$player" tests/express/shop.mjs express4-before,express4-after,express-before,express-after node tests/express/shop.mjs
 "$databases" node --test-reporter=tap tests/databases/transactions.mjs

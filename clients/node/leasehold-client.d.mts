@@ -131,6 +131,27 @@ export function transactionTables(dialect: SqlAdapter["dialect"]): string[];
 /** Creates the tables of transactions, unless they exist. On MySQL, this commits an open transaction. */
 export function createTransactionTables(connection: Database): Promise<void>;
 
+/** For Express: runs a request with an Idempotency-Key once, and replays its response to each retry. */
+export function idempotencyMiddleware(
+  client: Client,
+  options: MiddlewareOptions,
+): (req: any, res: any, next: (error?: unknown) => void) => void;
+
+export interface MiddlewareOptions extends Pick<IdempotencyOptions, "keep" | "ttl"> {
+  /** The id of the authenticated user. A request with a key and without this id is refused. */
+  caller(req: any, res: any): string | number | null | undefined | Promise<string | number | null | undefined>;
+  /** Refuses a POST, PUT, PATCH or DELETE without the header. */
+  required?: boolean;
+  /** Whether a response is stored. Others free the key: by default 401, 403, 408, 409, 425, 429 and 5xx. */
+  stores?: (status: number) => boolean;
+  /** Further names of headers to replay. */
+  headers?: readonly string[];
+  /** The bytes of the largest request. Default: 1 MiB. */
+  maxBody?: number;
+  /** Begins each key in the store. Default: "http/". */
+  prefix?: string;
+}
+
 /** One connection of a library other than `pg` and `mysql2`. */
 export interface SqlAdapter<Connection extends object = object> {
   dialect: "postgres" | "mysql" | "sqlite";

@@ -5,6 +5,7 @@ const { holdsAround, holdsKey, inside, isBlocked, isInside, watchHandlers } = re
 const {
   JobFailed, JobMissed, Nested, NoResult, NotAcquired, Unavailable, Unsupported, anyOf, closedDuringWait, skipOf,
 } = require("./errors.cjs");
+const { refusesRoute } = require("./express/middleware.cjs");
 const { Gateways } = require("./http/gateways.cjs");
 const { Held, HeldAll, Leader, Partition, Processing, Transaction, Turn } = require("./held.cjs");
 const { HttpWay } = require("./http.cjs");
@@ -281,7 +282,7 @@ class Client {
     return decorator(key, (name, work, call) => {
       const own = computed.flatMap(([option, it]) => (typeof it === "function" ? [[option, call(it)]] : []));
       return this.withIdempotencyKey(name, work, { ...options, ...Object.fromEntries(own) });
-    });
+    }, refusesRoute);
   }
 
   /** @param {string} key @param {import("./way.js").FreezeOptions} options */

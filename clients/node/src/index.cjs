@@ -8,6 +8,7 @@ const {
   Nested, NoResult, NotAcquired, PayloadMismatch, Stale, Superseded, Unavailable, Unsupported,
   CommitUnknown, Conflict, TransactionError,
 } = require("./errors.cjs");
+const { idempotencyMiddleware } = require("./express/middleware.cjs");
 const { Held, HeldAll, Leader, Partition, Transaction, Turn } = require("./held.cjs");
 const { checkFenced, fenceSql, writeFenced } = require("./native.cjs");
 const { redisFenceKey, staleFromRedis } = require("./redis.cjs");
@@ -17,7 +18,7 @@ const { createTransactionTables, transactionTables } = require("./transactions/d
 
 module.exports = {
   Client, Held, HeldAll, Leader, Partition, Transaction, Turn, current, now,
-  createTransactionTables, transactionTables,
+  createTransactionTables, idempotencyMiddleware, transactionTables,
   REDIS_FENCE_SCRIPT, checkFenced, fenceSql, redisFenceKey, staleFromRedis, writeFenced,
   Deadlock, Denied, Disagrees, InProgress, Invalid, JobFailed, JobMissed, LeaseholdError, Lost,
   Nested, NoResult, NotAcquired, PayloadMismatch, Stale, Superseded, Unavailable, Unsupported,

@@ -142,4 +142,5 @@ export interface Builtins {
   timers: typeof import("node:timers");
   util: typeof import("node:util");
   worker_threads: typeof import("node:worker_threads");
+  zlib: typeof import("node:zlib");
 }

@@ -48,8 +48,9 @@ function copyMetadata(from, to) {
  * @param {KeyOf} key
  * @param {(key: string, work: () => unknown, call: (it: Function) => unknown) => Promise<unknown>}
  * around Its `call` gives the arguments of the work to another function.
+ * @param {(wrapped: Function, values: unknown[]) => boolean} [refuses] Whether it has refused a call.
  */
-function decorator(key, around) {
+function decorator(key, around, refuses) {
   if (typeof key !== "function") checkKey(key);
   /** @param {Function} work */
   const wrap = (work) => {
@@ -57,6 +58,7 @@ function decorator(key, around) {
     if (types.isGeneratorFunction(work)) throw new TypeError(GENERATOR);
     /** @this {unknown} @param {unknown[]} values */
     async function wrapped(...values) {
+      if (refuses?.(wrapped, values)) return undefined;
       const name = typeof key === "function" ? key.apply(this, values) : key;
       return around(name, () => work.apply(this, values), (it) => it.apply(this, values));
     }

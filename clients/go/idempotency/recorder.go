@@ -1,0 +1,81 @@
+package idempotency
+
+import (
+	"bufio"
+	"net"
+	"net/http"
+	"slices"
+	"strconv"
+	"strings"
+
+	"leasehold"
+)
+
+// A recorder passes a response on and copies it. The client must not see its end before the record.
+// Without a length, the server ends it after the middleware. With a length, its last byte waits.
+type recorder struct {
+	http.ResponseWriter
+	response
+	names   []string // of the headers to copy
+	missing int64    // bytes of the body; negative without a length
+	last    []byte
+}
+
+func (r *recorder) WriteHeader(status int) {
+	if r.status == 0 && status >= http.StatusOK {
+		r.status, r.missing = status, -1
+		for name, values := range r.Header() {
+			for _, value := range values {
+				if name := strings.ToLower(name); slices.Contains(r.names, name) {
+					r.headers = append(r.headers, field{name, value})
+				}
+			}
+		}
+		if slices.Contains(bodilessStatuses, status) {
+			r.missing = 0
+		} else if length, err := strconv.ParseInt(r.Header().Get("Content-Length"), 10, 64); err == nil {
+			r.missing = length
+		}
+	}
+	r.ResponseWriter.WriteHeader(status)
+}
+
+func (r *recorder) begin() {
+	if r.status == 0 {
+		r.WriteHeader(http.StatusOK)
+	}
+}
+
+func (r *recorder) Write(chunk []byte) (int, error) {
+	r.begin()
+	size := len(chunk)
+	if slices.Contains(bodilessStatuses, r.status) {
+		return r.ResponseWriter.Write(chunk)
+	}
+	if r.missing >= 0 && int64(size) > r.missing {
+		return 0, http.ErrContentLength
+	}
+	r.body = append(r.body, chunk[:min(size, leasehold.MaxResultBytes-len(r.body))]...)
+	if r.missing -= int64(size); r.missing == 0 && size > 0 {
+		chunk, r.last = chunk[:size-1], []byte{chunk[size-1]}
+	}
+	// After the client has left, the handler goes on while its response may still be stored.
+	if n, err := r.ResponseWriter.Write(chunk); err != nil && len(r.body) == leasehold.MaxResultBytes {
+		return n, err
+	}
+	return size, nil
+}
+
+func (r *recorder) Flush() {
+	if r.begin(); r.missing != 0 {
+		_ = http.NewResponseController(r.ResponseWriter).Flush()
+	}
+}
+
+// Hijack fails, because the response would bypass the recorder.
+func (r *recorder) Hijack() (net.Conn, *bufio.ReadWriter, error) {
+	return nil, nil, http.ErrNotSupported
+}
+
+// Unwrap serves [http.ResponseController].
+func (r *recorder) Unwrap() http.ResponseWriter { return r.ResponseWriter }

@@ -1,0 +1,51 @@
+// The body of a request, before or after a body parser.
+"use strict";
+
+const { isOpaque, jsonOf } = require("../results.cjs");
+const rules = require("./rules.cjs");
+
+/** @typedef {import("node:http").IncomingMessage & { body?: unknown, rawBody?: unknown, originalUrl?: string }} Request */
+/** @typedef {import("./stored.cjs").Answer} Answer */
+
+/**
+ * Reads the body, and puts it back before the stream emits `end`. So a later parser finds it.
+ * @param {Request} req @param {number} limit @returns {Promise<Buffer | Answer>}
+ */
+const peek = (req, limit) => new Promise((resolve) => {
+  const chunks = /** @type {Buffer[]} */ ([]);
+  let size = 0;
+  const read = () => {
+    while (req.readableLength > 0 && !req.destroyed) size += chunks[chunks.push(req.read()) - 1].length;
+    if (size <= limit && !req.complete && !req.destroyed) return false;
+    req.off("readable", read).off("close", read);
+    const body = Buffer.concat(chunks);
+    req.unshift(body);
+    resolve(req.destroyed ? rules.BODY_INCOMPLETE : body);
+    return true;
+  };
+  // A read at the end of an empty body would emit `end`. The listener starts no read beside this one.
+  if (!req.complete || Number(req.headers["content-length"]) > 0) req.read(0);
+  if (!read()) req.on("readable", read).on("close", read);
+});
+
+/** @param {Request} req */
+function parsed({ body, rawBody = body, headers, readableEnded, readableDidRead }) {
+  const hasChunks = headers["transfer-encoding"] && (readableDidRead || !readableEnded);
+  if (!hasChunks && !Number(headers["content-length"])) return Buffer.alloc(0);
+  if (typeof rawBody === "string" || Buffer.isBuffer(rawBody)) return Buffer.from(rawBody);
+  // Other parsers keep a part elsewhere, such as the files of a form.
+  const json = /^[^;]*(json|urlencoded)/i.test(headers["content-type"] ?? "") && jsonOf(body, isOpaque);
+  if (json) return Buffer.from(json);
+  throw new TypeError("the body of the request is already read, and `req.body` may lack a part of it: " +
+    "put `idempotencyMiddleware` before this body parser");
+}
+
+/** The body, or a refusal. @param {Request} req @param {number} limit */
+async function bodyOf(req, limit) {
+  if (Number(req.headers["content-length"]) > limit) return rules.BODY_TOO_LARGE;
+  const isTaken = req.readableEnded || req.readableFlowing || req.readableEncoding;
+  const body = isTaken ? parsed(req) : await peek(req, limit);
+  return Buffer.isBuffer(body) && body.length > limit ? rules.BODY_TOO_LARGE : body;
+}
+
+module.exports = { bodyOf };

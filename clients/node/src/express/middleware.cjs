@@ -1,0 +1,134 @@
+// The header Idempotency-Key: decides whether a request runs, is replayed, or is refused.
+"use strict";
+
+const { InProgress, LeaseholdError, NoResult, PayloadMismatch } = require("../errors.cjs");
+const { checkOptions } = require("../input.cjs");
+const { fingerprintOf } = require("../payloads.cjs");
+const { warn } = require("../warnings.cjs");
+const { bodyOf } = require("./body.cjs");
+const { Recorder } = require("./recorder.cjs");
+const rules = require("./rules.cjs");
+const { decode, encode, netstrings } = require("./stored.cjs");
+
+/** @typedef {import("./body.cjs").Request} Request */
+/** @typedef {import("./recorder.cjs").Response} Response */
+/** @typedef {import("./stored.cjs").Answer} Answer */
+/** @typedef {{ withIdempotencyKey(key: string, work: () => unknown, options: object): Promise<unknown> }} Client */
+/** @typedef {import("../../leasehold-client.mjs").MiddlewareOptions} Options */
+/** @typedef {ReturnType<typeof settingsOf>} Settings */
+/** @typedef {(error?: unknown) => void} Next */
+
+/** Frees the id. */
+class NotStored extends Error {}
+
+/** @type {WeakMap<Request, string>} */
+const running = new WeakMap();
+
+/** @param {number} status */
+const isFinal = (status) => status < 500 && !rules.RETRY_STATUSES.includes(status);
+
+/** @param {Client} client @param {Options} options */
+function settingsOf(client, options) {
+  if (typeof options?.caller !== "function") throw new TypeError(rules.NEEDS_CALLER);
+  checkOptions(options, ["caller", "required", "stores", "headers", "maxBody", "prefix", "keep", "ttl"]);
+  const { stores = isFinal, headers = [], maxBody = rules.DEFAULT_MAX_BODY, prefix = rules.DEFAULT_PREFIX } = options;
+  if (typeof stores !== "function" || !Array.isArray(headers) || !(maxBody >= 0)) {
+    throw new TypeError("`stores` is a function of the status, `headers` an array, and `maxBody` a number of bytes");
+  }
+  const names = [...rules.SAFE_HEADERS, ...headers.map((name) => name.toLowerCase())];
+  const forbidden = names.find((name) => rules.FORBIDDEN_HEADERS.includes(name));
+  if (forbidden) throw new TypeError(`${rules.BAD_HEADER}: ${forbidden}`);
+  return { ...options, client, stores, names, maxBody, prefix };
+}
+
+/** @param {Client} client @param {Options} options @returns {(req: Request, res: Response, next: Next) => void} */
+function idempotencyMiddleware(client, options) {
+  const settings = settingsOf(client, options);
+  return (req, res, next) => {
+    const isAsked = settings.required || rules.KEY_HEADER in req.headers;
+    if (!isAsked || !rules.METHODS.includes(String(req.method))) return next();
+    serve(settings, req, res, next).then((answer) => {
+      if (!answer) return;
+      req.resume();
+      res.statusCode = answer.status;
+      for (const [name] of answer.headers) {
+        const values = answer.headers.flatMap(([it, value]) => (it === name ? value : []));
+        res.setHeader(name, values.length > 1 ? values : values[0]);
+      }
+      res.end(answer.body);
+      // Without an error, `next` would run the handler.
+    }).catch((error) => next(error || new TypeError(rules.NEEDS_CALLER)));
+  };
+}
+
+/**
+ * Returns nothing if the handler answers.
+ * @param {Settings} settings @param {Request} req @param {Response} res @param {Next} next
+ * @returns {Promise<Answer | void>}
+ */
+async function serve(settings, req, res, next) {
+  if (!(rules.KEY_HEADER in req.headers)) return rules.KEY_MISSING;
+  const given = String(req.headers[rules.KEY_HEADER]).match(rules.KEY_PATTERN);
+  if (!given) return rules.KEY_INVALID;
+  const caller = (await settings.caller(req, res)) ?? "";
+  if (caller === "") return rules.CALLER_UNKNOWN;
+  // All objects have the same text, and all halves of surrogate pairs have the same UTF-8.
+  if (typeof caller === "string" ? /\p{Surrogate}/u.test(caller) : !Number.isSafeInteger(caller)) {
+    throw new TypeError(`${rules.NEEDS_CALLER}, as a string or an integer`);
+  }
+  const [path, query = ""] = String(req.originalUrl ?? req.url).split(/\?(.*)/s);
+  const key = settings.prefix + fingerprintOf(netstrings(String(caller), String(req.method), path, given[1] ?? given[2]));
+  if (running.get(req) === key) return next(); // The middleware is installed twice.
+  const body = await bodyOf(req, settings.maxBody);
+  if (!Buffer.isBuffer(body)) return body;
+
+  const { client, keep, ttl, stores, names } = settings;
+  let [recorder, stored] = /** @type {[InstanceType<typeof Recorder>?, unknown?]} */ ([]);
+  const work = async () => {
+    if (!req.socket.readable || res.headersSent) throw new NotStored();
+    running.set(req, key);
+    const isComplete = await new Promise((resolve) => {
+      recorder = new Recorder(res, resolve);
+      next();
+    });
+    const { status, headers, body: sent } = /** @type {InstanceType<typeof Recorder>} */ (recorder);
+    // A parser gets no body after the client has left, so its refusal says nothing about the retry.
+    const isUnread = status >= 400 && status < 500 && body.length > 0 && !req.socket.readable && !req.readableEnded;
+    if (isUnread || (status && !stores(status))) throw new NotStored();
+    return isComplete ? encode(status, headers.filter(([it]) => names.includes(it)), sent) : rules.STORED_FORMAT;
+  };
+  try {
+    stored = await client.withIdempotencyKey(key, work, { payload: netstrings(query, body), wait: 0, keep, ttl });
+  } catch (error) {
+    if (!recorder && !(error instanceof NoResult)) return refusal(error);
+    if (!(error instanceof NotStored || error instanceof NoResult)) warn(`${rules.NOT_RECORDED}: ${error}`);
+  }
+  if (recorder) return recorder.flush();
+  const answer = decode(stored, String(req.headers["accept-encoding"] ?? ""));
+  return { ...answer, headers: [...answer.headers, [rules.REPLAYED_HEADER, "true"]] };
+}
+
+/** @param {unknown} error */
+function refusal(error) {
+  if (error instanceof NotStored) return rules.BODY_INCOMPLETE;
+  if (error instanceof InProgress) return rules.IN_PROGRESS;
+  if (error instanceof PayloadMismatch) return rules.PAYLOAD_MISMATCH;
+  if (!(error instanceof LeaseholdError)) throw error;
+  warn(`${rules.NOT_BEGUN}: ${error}`);
+  return rules.STORE_AWAY;
+}
+
+/**
+ * Refuses the call if Express itself asks a function of `idempotent` for an answer. Any other caller
+ * may send the result of a replay. The error goes to `next`, because a rejection would crash Express 4.
+ * @param {Function} handler @param {any[]} values
+ */
+function refusesRoute(handler, [req, res, next]) {
+  if (typeof next !== "function" || res?.headersSent !== false) return false;
+  if (!req?.route?.stack?.some?.((/** @type {any} */ layer) => layer.handle === handler)) return false;
+  next(new TypeError("`idempotent` cannot be a route of Express, because it would record a 503 as done and " +
+    "leave each replay unanswered: use `idempotencyMiddleware`, or decorate a function whose result the route sends"));
+  return true;
+}
+
+module.exports = { idempotencyMiddleware, refusesRoute };

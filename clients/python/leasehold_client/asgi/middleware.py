@@ -1,0 +1,186 @@
+"""Decides whether a request runs, is replayed, or is refused."""
+
+from __future__ import annotations
+
+import asyncio
+import hashlib
+import inspect
+import re
+from collections.abc import Awaitable, Callable, Iterable
+from urllib.parse import quote
+
+from ..client import Client
+from ..errors import Cancelled, Error, InProgress, NoResult, PayloadMismatch
+from ..generated import header as rules
+from ..logs import warn
+from ..wishes import DEFAULT_TTL, check_times
+from .recorder import Message, Receive, Recorder, Send
+from .stored import Response, decode, decode_headers, encode, netstrings, value_of
+
+#: With these extensions, a body would bypass the recorder.
+FILE_EXTENSIONS = ("http.response.pathsend", "http.response.zerocopysend")
+
+
+class NotStored(Exception):
+    """Frees the id."""
+
+
+def is_final(status: int) -> bool:
+    return status < 500 and status not in rules.RETRY_STATUSES
+
+
+class IdempotencyMiddleware:
+    """Runs a request with an Idempotency-Key once, and replays its response to each retry.
+
+    caller    gets the scope, and returns the id of the authenticated user. It may be async
+    required  refuses a POST, PUT, PATCH or DELETE without the header
+    stores    says whether a response with this status is stored. Others free the key
+    headers   further names of headers to replay
+    max_body  the bytes of the largest request
+    prefix    begins each key in the store
+    `keep` and `ttl` are those of `Client.run_idempotent`.
+    """
+
+    def __init__(
+        self,
+        app: Callable[[Message, Receive, Send], Awaitable[None]],
+        *,
+        client: Client,
+        caller: Callable[[Message], str | int | None | Awaitable[str | int | None]],
+        required: bool = False,
+        stores: Callable[[int], bool] = is_final,
+        headers: Iterable[str] = (),
+        max_body: int = rules.DEFAULT_MAX_BODY,
+        prefix: str = rules.DEFAULT_PREFIX,
+        keep: float | None = None,
+        ttl: float = DEFAULT_TTL,
+    ) -> None:
+        if not callable(caller):
+            raise TypeError(rules.NEEDS_CALLER)
+        if not callable(stores) or isinstance(headers, str):
+            raise TypeError("`stores` is a function of the status, and `headers` is a list")
+        check_times(keep=keep, ttl=ttl)
+        self._headers = {*rules.SAFE_HEADERS, *map(str.lower, headers)}
+        if forbidden := self._headers.intersection(rules.FORBIDDEN_HEADERS):
+            raise ValueError(f"{rules.BAD_HEADER}: {min(forbidden)}")
+        self.app, self._client, self._caller, self._stores = app, client, caller, stores
+        self._required, self._max_body, self._prefix = required, max_body, prefix
+        self._keep, self._ttl = keep, ttl
+        self._tasks: set[asyncio.Future[Response | None]] = set()
+
+    async def __call__(self, scope: Message, receive: Receive, send: Send) -> None:
+        is_unsafe = scope["type"] == "http" and scope["method"] in rules.METHODS
+        names = dict(decode_headers(scope["headers"])) if is_unsafe else {}
+        if not is_unsafe or not (self._required or rules.KEY_HEADER in names):
+            await self.app(scope, receive, send)
+        elif response := await self._serve(scope, receive, send):
+            status, headers, body = response
+            if status not in rules.BODILESS_STATUSES:
+                headers = [*headers, ("content-length", str(len(body)))]
+            raw = [(name.encode("latin-1"), value.encode("latin-1")) for name, value in headers]
+            await send({"type": "http.response.start", "status": status, "headers": raw})
+            await send({"type": "http.response.body", "body": body})
+
+    async def _serve(self, scope: Message, receive: Receive, send: Send) -> Response | None:
+        """Returns None if the app has answered."""
+        headers = decode_headers(scope["headers"])
+        if rules.KEY_HEADER not in dict(headers):
+            return rules.KEY_MISSING
+        if not (given := re.match(rules.KEY_PATTERN, value_of(headers, rules.KEY_HEADER))):
+            return rules.KEY_INVALID
+        caller = self._caller(scope)
+        caller = await caller if inspect.isawaitable(caller) else caller
+        if caller is None or caller == "":
+            return rules.CALLER_UNKNOWN
+        if isinstance(caller, bool) or not isinstance(caller, (str, int)):
+            raise TypeError(f"{rules.NEEDS_CALLER}, as a str or an int")
+        path = (scope.get("raw_path") or quote(scope["path"]).encode()).partition(b"?")[0]
+        parts = str(caller).encode(), scope["method"].encode(), path
+        scoped = netstrings(*parts, (given[1] or given[2]).encode())
+        key = self._prefix + hashlib.sha256(scoped).hexdigest()
+        if scope.get("leasehold.id") == key:  # the middleware is installed twice
+            await self.app(scope, receive, send)
+            return None
+
+        body, has_more = bytearray(), True
+        while has_more:
+            if (message := await receive())["type"] != "http.request":
+                return rules.BODY_INCOMPLETE
+            body += message.get("body", b"")
+            has_more = message.get("more_body", False)
+            if len(body) > self._max_body:
+                return rules.BODY_TOO_LARGE
+
+        recorder = Recorder(bytes(body), receive, send)
+        payload = netstrings(scope.get("query_string", b""), bytes(body))
+        try:
+            return await asyncio.shield(self._start(self._once(key, payload, scope, recorder)))
+        except asyncio.CancelledError:  # some servers do this when the client leaves
+            recorder.lose_client()
+            raise
+
+    async def _once(
+        self, key: str, payload: bytes, scope: Message, recorder: Recorder
+    ) -> Response | None:
+        runs: list[asyncio.Future[Response | None]] = []
+
+        async def work(_held: object) -> str:
+            offered = scope.get("extensions") or {}
+            extensions = {it: offered[it] for it in offered if it not in FILE_EXTENSIONS}
+            inner = {**scope, "extensions": extensions, "leasehold.id": key}
+            # The app has its own task, because its background tasks outlast the response.
+            runs.append(self._start(self.app(inner, recorder.receive, recorder.send)))
+            runs[0].add_done_callback(lambda _: recorder.ended.set())
+            await recorder.ended.wait()
+            is_begun = recorder.status is not None
+            if not is_begun and (runs[0].cancelled() or not runs[0].exception()):
+                return rules.STORED_FORMAT  # a thread of the app may still work
+            if not self._stores(status := recorder.status or 500):
+                raise NotStored
+            kept = [it for it in recorder.headers if it[0] in self._headers]
+            whole = encode(status, kept, recorder.body)
+            return whole if recorder.is_complete else rules.STORED_FORMAT
+
+        async def record() -> Response | None:
+            try:
+                stored = await self._client.run_idempotent_async(
+                    key, work, payload=payload, wait=0, keep=self._keep, ttl=self._ttl
+                )
+            except (NotStored, NoResult):
+                stored = rules.STORED_FORMAT
+            except Exception as error:
+                if not runs:
+                    return refusal(error)
+                warn("%s: %s", rules.NOT_RECORDED, error)
+            finally:
+                recorder.ended.set()
+            return None if runs else replay(stored, scope)
+
+        recording = self._start(record())
+        await recorder.ended.wait()
+        await asyncio.wait([recording], timeout=rules.RECORD_SECONDS)
+        recorder.recorded.set()
+        return await (runs[0] if runs else recording)
+
+    def _start(self, work: Awaitable[Response | None]) -> asyncio.Future[Response | None]:
+        """The event loop has only a weak reference to a task."""
+        self._tasks.add(task := asyncio.ensure_future(work))
+        task.add_done_callback(self._tasks.discard)
+        return task
+
+
+def replay(stored: object, scope: Message) -> Response:
+    accepted = value_of(decode_headers(scope["headers"]), "accept-encoding")
+    status, headers, body = decode(stored, accepted)
+    return status, [*headers, (rules.REPLAYED_HEADER, "true")], body
+
+
+def refusal(error: Exception) -> Response:
+    if isinstance(error, InProgress):
+        return rules.IN_PROGRESS
+    if isinstance(error, PayloadMismatch):
+        return rules.PAYLOAD_MISMATCH
+    if not isinstance(error, (Error, Cancelled)):
+        raise error
+    warn("%s: %s", rules.NOT_BEGUN, error)
+    return rules.STORE_AWAY
