@@ -203,3 +203,16 @@ fn many_writers_at_once_leave_the_greatest() {
     assert_eq!(lab.run(&["fence", "check", "r", "--fence", "39"]).code, Some(98));
     assert_eq!(lab.run(&["fence", "check", "r", "--fence", "40"]).code, Some(0));
 }
+
+#[test]
+fn the_tables_of_transactions_fit_beside_the_other_sql() {
+    let lab = Lab::new();
+    let print = |more: &[&str]| lab.run(&[&["fence", "sql", "--dialect=sqlite"], more].concat());
+    let (tables, view) = (print(&["--transactions"]).stdout, print(&[]).stdout);
+    let script = format!(
+        " {tables}{view}{tables} INSERT INTO leasehold_fence VALUES ('a', 7); \
+         SELECT fence, (SELECT count(*) FROM leasehold_idempotency_keys) FROM leasehold_fences"
+    );
+    let ran = Command::new("sqlite3").args(["-bail", ":memory:", &script]).output().unwrap();
+    assert_eq!(String::from_utf8_lossy(&ran.stdout).trim(), "7|0", "{ran:?}");
+}

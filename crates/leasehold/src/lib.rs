@@ -29,6 +29,7 @@ mod slot_count;
 mod slots;
 pub mod stores;
 mod traces;
+pub mod transaction;
 mod why;
 
 pub use client::{Client, ClientBuilder};
@@ -65,7 +66,7 @@ pub use many::AttemptAll;
 pub use operator::forget::Forgotten;
 pub use operator::history::{KeyHistory, KeyKind, PastHold};
 pub use operator::incidents::{HistoryBudget, Incident, Incidents};
-pub use operator::transfer::{TransferOptions, Transferred};
+pub use operator::transfer::{TransferOptions, TransferPlan, TransferRow, Transferred};
 pub use recipes::freeze::Frozen;
 pub use recipes::idempotency::{Delivery, IdempotencyKey, Processing};
 pub use recipes::partitions::{Partition, PartitionGroup, Partitions, Rebalance, WorkerReport};

@@ -433,9 +433,9 @@ SQL_PROBLEMS = [
         kind="stale",
         message="the database has seen a greater fencing token for {key} ({detail}), so "
         "a later holder has written, and this transaction has written nothing; "
-        "if each call fails, the key was locked in another store or below "
-        "another prefix before: let all callers use one store, and then delete "
-        "the key's row from leasehold_fences",
+        "if each call fails, the key was locked in another store, below another "
+        "prefix, or in the `memory:` of another process: let all callers use "
+        "one store, and then delete the key's row from leasehold_fences",
     ),
     SqlProblem(
         name="lost",

@@ -94,6 +94,9 @@ pub(crate) struct FenceSql {
     /// The dialect of the SQL
     #[arg(long, value_name = "NAME", default_value = "postgres", value_parser = dialects())]
     pub(crate) dialect: String,
+    /// Print only the two tables that the clients' fenced transactions need
+    #[arg(long, conflicts_with_all = ["table", "schema"])]
+    pub(crate) transactions: bool,
     /// The schema of the table and the functions, in PostgreSQL
     #[arg(long, value_name = "SCHEMA", default_value = "public")]
     pub(crate) schema: String,

@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 
 use leasehold::Fence;
 use leasehold::fence::{file, redis};
+use leasehold::transaction::Dialect;
 use leasehold_operations::{check_state_file, fence_sql, process_environment};
 use serde::Serialize;
 
@@ -27,7 +28,11 @@ pub(crate) fn fence(verb: FenceVerb, output: Output) -> exit::Result {
     match verb {
         FenceVerb::Check(args) => check(args, output),
         FenceVerb::Write(args) => write(&args, output),
-        FenceVerb::Sql(FenceSql { dialect, schema, table, key, column }) => {
+        FenceVerb::Sql(FenceSql { dialect, transactions: true, .. }) => {
+            output.print(&transaction_tables(&dialect))?;
+            Ok(Outcome::OK)
+        }
+        FenceVerb::Sql(FenceSql { dialect, schema, table, key, column, .. }) => {
             let [table, key, column] = [&table, &key, &column].map(Option::as_deref);
             output.print(&fence_sql(&dialect, &schema, table, key, column)?)?;
             Ok(Outcome::OK)
@@ -37,6 +42,21 @@ pub(crate) fn fence(verb: FenceVerb, output: Output) -> exit::Result {
             Ok(Outcome::OK)
         }
     }
+}
+
+fn transaction_tables(dialect: &str) -> String {
+    let dialect = match dialect {
+        "postgres" => Dialect::Postgres,
+        "sqlite" => Dialect::Sqlite,
+        _ => Dialect::Mysql,
+    };
+    format!(
+        "-- leasehold: the tables of fenced transactions. Safe to run again.\n\
+         -- The application needs SELECT, INSERT and UPDATE on both.\n\
+         -- To delete expired ids, repeat this statement until it deletes no row:\n--   {};\n\n{};\n",
+        dialect.prune().replace('\n', "\n--   "),
+        dialect.tables().join(";\n\n")
+    )
 }
 
 fn check(args: FenceCheck, output: Output) -> exit::Result {

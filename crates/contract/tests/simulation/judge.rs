@@ -65,6 +65,10 @@ listed! {
         IdIsProcessedOnce,
         /// A later delivery gets the result of finished work with the same payload.
         ResultIsStored,
+        /// The work of a transaction takes effect as a whole, and at most once for its id.
+        TransferIsWhole,
+        /// A transaction succeeds if it has committed, and fails if it has not, unless it says "unknown".
+        CommitIsReported,
         /// The fleet keeps to the bound of its limiter.
         RateIsKept,
         /// A worker begins a partition only after its own earlier work on it has ended.

@@ -40,6 +40,7 @@ listed! {
         Newest,
         Freezes,
         Breaks,
+        Transactions,
     }
 }
 

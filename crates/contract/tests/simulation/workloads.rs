@@ -16,6 +16,7 @@ mod newest;
 mod partitions;
 mod pools;
 mod slots;
+mod transactions;
 
 use std::rc::Rc;
 
@@ -40,5 +41,6 @@ pub(super) fn of(feature: Feature, dice: &Dice) -> Rc<dyn Workload> {
         Feature::Newest => Rc::new(newest::Newest::new(dice)),
         Feature::Freezes => Rc::new(freezes::Freezes::default()),
         Feature::Breaks => Rc::new(breaks::Breaks),
+        Feature::Transactions => Rc::new(transactions::Transactions::new()),
     }
 }

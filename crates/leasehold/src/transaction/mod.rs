@@ -1,0 +1,231 @@
+//! Fenced transactions: the locks, the check of their fencing tokens and the commit in one call.
+//!
+//! The locks may be in any store. The data are in PostgreSQL, MySQL or `SQLite`, and the
+//! application supplies the [`Connection`]. Create [the tables](Dialect::tables) first.
+//!
+//! ```
+//! # use leasehold::transaction::Connection;
+//! # async fn example<C: Connection>(
+//! #     client: leasehold::Client,
+//! #     connect: impl AsyncFn() -> leasehold::Result<C>,
+//! #     transfer: impl AsyncFn(&mut C) -> leasehold::Result<String>,
+//! # ) -> leasehold::Result<()> {
+//! let once = client.transaction(["accounts/1", "accounts/2"])?.idempotent("transfers/7")?;
+//! once.run(connect(), async |connection, _guards| transfer(connection).await).await?;
+//! # Ok(()) }
+//! ```
+
+mod connection;
+mod sql;
+mod statements;
+
+use std::fmt;
+use std::time::Duration;
+
+use futures::future::{join_all, select_all};
+use leasehold_core::{Key, Record};
+use leasehold_store::error::{Error, ErrorKind, Result};
+use leasehold_store::random;
+use sha2::{Digest as _, Sha256};
+
+pub use connection::{Connection, DatabaseError, Dialect};
+use statements::{ATTEMPT, Checked, Statements, to_hex};
+
+use crate::client::Client;
+use crate::clock;
+use crate::guard::Guard;
+use crate::lock::{Lock, within};
+use crate::recipes::idempotency::{Delivery, IdempotencyKey};
+
+/// The keys of a fenced transaction.
+#[derive(Debug, Clone)]
+pub struct Transaction {
+    client: Client,
+    locks: Vec<Lock>,
+    wait: Option<Duration>,
+}
+
+/// A transaction that takes effect once for its id. The id is a row that commits with the work.
+#[derive(Debug, Clone)]
+pub struct IdempotentTransaction {
+    transaction: Transaction,
+    id: Lock,
+    keep: Duration,
+    fingerprint: String,
+}
+
+impl Client {
+    /// A fenced transaction under the locks of `keys`. A key that is named twice counts once. This
+    /// does nothing in the store.
+    pub fn transaction<K: TryInto<Key, Error: fmt::Display>>(
+        &self,
+        keys: impl IntoIterator<Item = K>,
+    ) -> Result<Transaction> {
+        let mut locks = keys.into_iter().map(|key| self.mutex(key)).collect::<Result<Vec<_>>>()?;
+        locks.sort_by(|a, b| a.key().cmp(b.key()));
+        locks.dedup_by(|a, b| a.key() == b.key());
+        Ok(Transaction { client: self.clone(), locks, wait: None })
+    }
+}
+
+impl Transaction {
+    /// The same transaction, which waits for its locks at most for `wait`.
+    #[must_use]
+    pub fn wait(self, wait: Duration) -> Self {
+        Self { wait: Some(wait), ..self }
+    }
+
+    /// The same transaction with an idempotency key. It then needs no other key.
+    pub fn idempotent(
+        self,
+        id: impl TryInto<Key, Error: fmt::Display>,
+    ) -> Result<IdempotentTransaction> {
+        let id = self.client.mutex(id)?.recorded_by(None);
+        if self.locks.iter().any(|lock| lock.key() == id.key()) {
+            let detail = "the id is also one of the keys; give the ids a prefix of their own";
+            return Err(id.error(ErrorKind::Invalid, "process", detail));
+        }
+        let (keep, fingerprint) = (IdempotencyKey::DEFAULT_KEEP, String::new());
+        Ok(IdempotentTransaction { transaction: self, id, keep, fingerprint })
+    }
+
+    /// Locks the keys, awaits `connect`, begins, checks the fencing tokens, runs `work`, commits and
+    /// releases. The guards are in the order of their keys. At a loss, the future of `work` is dropped.
+    /// If this future is dropped during the commit, the work may have taken effect.
+    ///
+    /// # Errors
+    ///
+    /// After [`ErrorKind::CommitUnknown`] the work may have taken effect. Every other error rolls
+    /// back: that of `work`, [`ErrorKind::Stale`] after a loss, [`ErrorKind::Conflict`], and
+    /// [`ErrorKind::Invalid`] for a missing table or a connection with an open transaction. The wait
+    /// fails like [`Client::lock_all_within`].
+    pub async fn run<C: Connection, T, E: From<Error>>(
+        &self,
+        connect: impl Future<Output = Result<C, E>>,
+        work: impl AsyncFnOnce(&mut C, &[Guard]) -> Result<T, E>,
+    ) -> Result<T, E> {
+        if self.locks.is_empty() {
+            return Err(Error::new(ErrorKind::Invalid, ATTEMPT, "name at least one key").into());
+        }
+        match self.deliver(None, connect, work, |_| None).await? {
+            Delivery::First(value) => Ok(value),
+            Delivery::Done(_) => unreachable!("only the statements of an id can answer so"),
+        }
+    }
+
+    async fn deliver<C: Connection, T, E: From<Error>>(
+        &self,
+        once: Option<&IdempotentTransaction>,
+        connect: impl Future<Output = Result<C, E>>,
+        work: impl AsyncFnOnce(&mut C, &[Guard]) -> Result<T, E>,
+        result: fn(&T) -> Option<&str>,
+    ) -> Result<Delivery<T>, E> {
+        let row_wait = self.client.timing().ttl().min(Duration::from_hours(1)).as_millis();
+        let mut values = vec![("attempt", random::token()?), ("row_wait_ms", row_wait.to_string())];
+        if let Some(once) = once {
+            values.push(("fingerprint", once.fingerprint.clone()));
+            values.push(("keep_ms", once.keep.as_millis().to_string()));
+        }
+        let (id, keys) = Box::pin(self.lock(once.map(|once| &once.id))).await?;
+        let connection = connect.await?;
+        let statements =
+            Statements { connection, id: id.as_ref(), keys: &keys, values, may_be_open: false };
+        let outcome = transact(statements, work, result).await;
+        // The commit has decided. If a release fails, the TTL ends the hold.
+        let releases: Vec<_> = keys.into_iter().chain(id).map(Guard::release).collect();
+        join_all(releases).await;
+        outcome
+    }
+
+    async fn lock(&self, id: Option<&Lock>) -> Result<(Option<Guard>, Vec<Guard>)> {
+        if let Some(held) = self.locks.iter().chain(id).find(|lock| within::holds_key_of(lock)) {
+            let detail = "the caller holds this key already; let the transaction alone lock it";
+            return Err(held.error(ErrorKind::Nested, "lock", detail));
+        }
+        let began = clock::now();
+        let id = match (id, self.wait) {
+            (None, _) => None,
+            (Some(id), None) => Some(id.lock().await?),
+            (Some(id), Some(wait)) => match id.lock_within(wait).await {
+                Err(error) if error.kind() == ErrorKind::TimedOut => {
+                    let detail = "it is in progress, and may still fail; ask again later, or wait";
+                    return Err(id.error(ErrorKind::InProgress, "process", detail));
+                }
+                guard => Some(guard?),
+            },
+        };
+        let locks = self.locks.clone();
+        let keys = match self.wait.map(|wait| wait.saturating_sub(clock::now().since(began))) {
+            None => self.client.lock_all(locks).await?,
+            Some(left) => self.client.lock_all_within(locks, left).await?,
+        };
+        Ok((id, keys))
+    }
+}
+
+async fn transact<C: Connection, T, E: From<Error>>(
+    mut statements: Statements<'_, C>,
+    work: impl AsyncFnOnce(&mut C, &[Guard]) -> Result<T, E>,
+    result: fn(&T) -> Option<&str>,
+) -> Result<Delivery<T>, E> {
+    let outcome = match statements.begin().await {
+        Err(error) => Err(error.into()),
+        Ok(Checked::Done(result)) => Ok(Delivery::Done(result)),
+        Ok(Checked::Passed) => {
+            let guards: Vec<_> = statements.id.into_iter().chain(statements.keys).collect();
+            let losses: Vec<_> = guards.iter().map(|guard| Box::pin(guard.loss())).collect();
+            let holds: Vec<_> = guards.into_iter().map(within::OuterHold::from).collect();
+            let work = within::inside(holds, work(&mut statements.connection, statements.keys));
+            let ended = tokio::select! {
+                biased;
+                _ = select_all(losses) => None,
+                ended = work => Some(ended),
+            };
+            match ended {
+                // The work may have stopped inside a statement, so the connection is discarded.
+                None => return Err(statements.problem("lost", None, "").into()),
+                Some(Err(error)) => Err(error),
+                Some(Ok(value)) => {
+                    let committed = statements.commit(result(&value)).await;
+                    committed.map(|()| Delivery::First(value)).map_err(E::from)
+                }
+            }
+        }
+    };
+    statements.end().await;
+    outcome
+}
+
+impl IdempotentTransaction {
+    /// As [`IdempotencyKey::keep`].
+    pub fn keep(self, keep: Duration) -> Result<Self> {
+        let invalid = |why| self.id.error(ErrorKind::Invalid, "process", format!("`keep`: {why}"));
+        Record::new(&[], keep).map_err(invalid)?;
+        Ok(Self { keep, ..self })
+    }
+
+    /// As [`IdempotencyKey::payload`].
+    #[must_use]
+    pub fn payload(self, payload: &[u8]) -> Self {
+        Self { fingerprint: to_hex(&Sha256::digest(payload)), ..self }
+    }
+
+    /// [`Transaction::run`], unless the id is done. A result that is
+    /// [too large](IdempotencyKey::MAX_RESULT) or has a NUL is not stored, but its work is committed.
+    ///
+    /// # Errors
+    ///
+    /// Also [`ErrorKind::InProgress`] and [`ErrorKind::PayloadMismatch`]. It is safe to call again
+    /// after any error.
+    pub async fn run<C: Connection, E: From<Error>>(
+        &self,
+        connect: impl Future<Output = Result<C, E>>,
+        work: impl AsyncFnOnce(&mut C, &[Guard]) -> Result<String, E>,
+    ) -> Result<Delivery<String>, E> {
+        let stored: fn(&String) -> Option<&str> = |result| {
+            let fits = result.len() <= IdempotencyKey::MAX_RESULT && !result.contains('\0');
+            fits.then_some(result.as_str())
+        };
+        self.transaction.deliver(Some(self), connect, work, stored).await
+    }
+}
