@@ -10,9 +10,9 @@ fn shell(lab: &Lab, script: &str) -> Finished {
 }
 
 #[test]
-fn a_command_that_exits_with_0_after_a_signal_is_done() {
+fn a_command_that_gives_a_result_after_a_signal_is_done() {
     let lab = Lab::new();
-    for (signal, result) in [("TERM", "ch_1"), ("HUP", "")] {
+    for (signal, result) in [("TERM", "ch_1"), ("HUP", "ch_2")] {
         let script = format!(
             "trap 'go=1' {signal}; echo $$ > begun; until test $go; do sleep 0.02; done; \
              printf '{result}' > $LEASEHOLD_RESULT"
@@ -21,7 +21,6 @@ fn a_command_that_exits_with_0_after_a_signal_is_done() {
         let (first, _) = lab.until_new("begun", deliver);
         first.signal(signal);
         let first = first.finish();
-        assert_eq!(first.stderr.contains("counts as done"), result.is_empty(), "{first:?}");
         for done in [first, lab.run(&["idempotent", signal, "--", "false"])] {
             assert_eq!((done.code, done.stdout.as_str()), (Some(0), result), "{done:?}");
         }

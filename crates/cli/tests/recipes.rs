@@ -14,7 +14,7 @@ fn a_death_or_a_signal_leaves_an_id_to_the_next_caller() {
     let lab = Lab::new();
     let deliver = |script: &str| lab.start(&["idempotent", "evt", "--", "sh", "-c", script]);
     for signal in ["KILL", "TERM"] {
-        let script = format!("trap 'exit 143' TERM; echo $$ > begun; {UNTIL_GO}");
+        let script = format!("trap 'exit 0' TERM; echo $$ > begun; {UNTIL_GO}");
         let (ended, _) = lab.until_new("begun", || deliver(&script));
         let busy = lab.run(&["idempotent", "evt", "--try", "--", "true"]);
         assert!(busy.code == Some(75) && busy.stderr.contains("in progress"), "{busy:?}");

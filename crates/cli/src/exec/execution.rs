@@ -218,6 +218,13 @@ impl Execution<'_> {
         // The guardian ends while the store answers.
         self.guardian.process.close();
         let signal = self.interruption(&mut result);
+        let undone = match self.hold {
+            CommandHold::Idempotent(_) => {
+                "the id is not done, and the next delivery repeats the work; a command that has \
+                 finished shows this by writing to $LEASEHOLD_RESULT"
+            }
+            _ => "the job is not done, and the next host runs it",
+        };
         let held = self.release(finished(&result)).await?;
         if result.lost || !held {
             on_lost.start();
@@ -226,10 +233,9 @@ impl Execution<'_> {
         Ok(match (judge(result, held, args.exit_code_lost, output), signal) {
             // A script would go on as if the job were done.
             (Outcome::Code(0), Some(signal)) => {
-                output.warn_anyway(
-                    "the command exited with 0 after a signal, so it may have stopped early: the \
-                     job is not done, and the next host runs it",
-                );
+                output.warn_anyway(format_args!(
+                    "the command exited with 0 after a signal, so it may have stopped early: {undone}"
+                ));
                 Outcome::Interrupted(signal)
             }
             (outcome, _) => outcome,
@@ -245,21 +251,10 @@ impl Execution<'_> {
         let heard = result.interrupted.then_some(Signal::INT);
         // systemd signals all processes at once, and the command may be the first to react.
         let signal = self.signals.asked_to_end().or(heard)?;
-        let CommandHold::Idempotent(once) = &self.hold else {
-            result.interrupted = true;
-            return Some(signal);
-        };
-        // The exit code alone decides about an id, because a repetition may pay twice.
-        result.interrupted = false;
-        let is_done = finished(result) == CommandEnd::Finished(Ended::Exited(0));
-        if is_done && once.read().is_some_and(|it| it.is_empty()) {
-            self.output.warn_anyway(format_args!(
-                "the command exited with 0 after a signal, so {:?} counts as done; if it stopped \
-                 early, run `leasehold forget` for this id, and let the command fail at a signal",
-                once.work.guard().key().as_str()
-            ));
-        }
-        None
+        // Many programs exit with 0 when they stop early, so only a result shows that they finished.
+        let has_result = matches!(&self.hold, CommandHold::Idempotent(once) if once.is_written());
+        result.interrupted = !has_result;
+        result.interrupted.then_some(signal)
     }
 
     /// The variables that the command gets.

@@ -19,6 +19,10 @@ impl WithResult {
         Ok(Self { work, file: file.into_temp_path() })
     }
 
+    pub(crate) fn is_written(&self) -> bool {
+        self.file.metadata().is_ok_and(|file| file.len() > 0)
+    }
+
     /// The result. `None` if it is no text, or is too large.
     pub(crate) fn read(&self) -> Option<String> {
         let (mut result, most) = (String::new(), IdempotencyKey::MAX_RESULT);
