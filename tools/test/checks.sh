@@ -8,6 +8,9 @@ readonly TOOLS=(cargo-deny=0.19.0 mdbook=0.5.2 shellcheck=0.11.0 actionlint=1.7.
 needs_of_checks() {
     [[ $tier != short ]] || return 0
     printf '%s\n' default-jdk-headless:javac maven:mvn redis-server
+    # For clients/databases.sh.
+    printf '%s\n' 'postgresql:/usr/lib/postgresql/*/bin/postgres' mariadb-server-core:mariadbd conda:mysql-server=9
+    [[ $tier != nightly ]] || echo rabbitmq-server
     needs_of_go
     printf '%s\n' "${TOOLS[@]/#/conda:}" git curl binutils:objdump python3 python3-venv nodejs:node npm \
         uwsgi-plugin-python3:uwsgi_python3
