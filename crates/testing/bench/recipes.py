@@ -1,10 +1,11 @@
-"""Measures idempotency keys and partitions on a Redis server of its own.
+"""Measures idempotency keys, partitions and transactions on a Redis server of its own.
 
     recipes.py ids PROGRAM COUNT   the time and the memory of so many ids, through `PROGRAM pipe`
     recipes.py partitions          256 partitions and 20 workers under kills and pauses
+    recipes.py transactions COUNT  the median time of so many bare and fenced transactions
 
-The second needs `leasehold_client` with its native engine. docs/performance/README.md has the
-results.
+The last two need `leasehold_client` with its native engine. The last also needs psycopg and
+PyMySQL, and runs under clients/databases.sh. docs/performance/README.md has the results.
 """
 
 import contextlib
@@ -13,6 +14,7 @@ import multiprocessing
 import os
 import signal
 import socket
+import statistics
 import subprocess
 import sys
 import tempfile
@@ -180,6 +182,62 @@ def partitions(port: int) -> None:
             fleet.send(pid, signal.SIGKILL)
 
 
+def new_databases() -> Iterator[tuple[str, Any]]:
+    import psycopg
+    import pymysql
+
+    name = f"bench_{os.urandom(6).hex()}"
+    url = f"postgresql://postgres@127.0.0.1:{os.environ['TEST_POSTGRES_PORT']}"
+    with psycopg.connect(url, autocommit=True) as server:
+        server.execute(f"CREATE DATABASE {name}")
+    with psycopg.connect(f"{url}/{name}") as postgres:
+        yield "PostgreSQL", postgres
+    port = int(os.environ["TEST_MYSQL_PORT"])
+    with pymysql.connect(host="127.0.0.1", port=port, user="root", ssl_disabled=True) as mysql:
+        mysql.cursor().execute(f"CREATE DATABASE {name}")
+        mysql.select_db(name)
+        yield "MySQL", mysql
+
+
+def transactions(database: str, db: Any, count: int, port: int) -> None:
+    from leasehold_client import Client, create_transaction_tables
+
+    client, cursor = Client(f"redis://127.0.0.1:{port}"), db.cursor()
+    create_transaction_tables(db)
+    cursor.execute("CREATE TABLE accounts (id INT PRIMARY KEY, balance BIGINT)")
+    cursor.execute("INSERT INTO accounts VALUES (1, 0)")
+    db.commit()
+
+    def add(locking: str = "") -> int:
+        cursor.execute(f"SELECT balance FROM accounts WHERE id = 1 {locking}")
+        balance: int = cursor.fetchone()[0] + 1
+        cursor.execute("UPDATE accounts SET balance = %s WHERE id = 1", [balance])
+        return balance
+
+    def bare(_: str) -> None:
+        add("FOR UPDATE")
+        db.commit()
+
+    def fenced(_: str) -> None:
+        with client.transaction("accounts/1", db):
+            add()
+
+    def with_id(key: str) -> None:
+        client.run_idempotent(key, lambda _: add(), connection=db, keys="accounts/1", payload=key)
+
+    ways = {"bare with FOR UPDATE": bare, "fenced": fenced, "fenced with an id": with_id}
+    times: dict[str, list[float]] = {what: [] for what in ways}
+    # The ways take turns, so that a change of the machine's load hits them alike.
+    for n in range(count):
+        for what, way in ways.items():
+            began = time.perf_counter()
+            way(f"deposits/{n:012}")
+            times[what].append(1000 * (time.perf_counter() - began))
+    assert add() == len(ways) * count + 1
+    medians = (f"{what} {statistics.median(each):.2f} ms" for what, each in times.items())
+    print(f"{database}: {', '.join(medians)}")
+
+
 if __name__ == "__main__":
     match sys.argv[1:]:
         case ["ids", program, count]:
@@ -188,5 +246,9 @@ if __name__ == "__main__":
         case ["partitions"]:
             with redis_server() as own_port:
                 partitions(own_port)
+        case ["transactions", count]:
+            with redis_server() as own_port:
+                for product, connection in new_databases():
+                    transactions(product, connection, int(count), own_port)
         case _:
             sys.exit(__doc__)
