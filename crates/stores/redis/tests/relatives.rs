@@ -5,7 +5,7 @@ use std::net::TcpStream;
 use leasehold::{Client, Error, ErrorKind, Severity};
 use leasehold_core::{Enter, Left};
 use leasehold_scenes::node::{key, quiet_client};
-use leasehold_scenes::redis::imitation::{INTEGERS, refusing, with_role, with_time};
+use leasehold_scenes::redis::imitation::{INTEGERS, refusing, with_role, with_time, with_version};
 use leasehold_scenes::stalls::patient;
 use leasehold_testbed::{Port, Redis, Server, Spec, require};
 
@@ -81,6 +81,13 @@ async fn a_proxy_that_lacks_a_command_ends_a_wait() {
         let error = end_of_wait(&client, says).await;
         assert!(!error.to_string().contains("too old"), "{error:?}");
     }
+}
+
+/// Envoy with RESP3 names the version 6.0.0 for each server behind it.
+#[tokio::test]
+async fn an_old_version_may_be_that_of_a_proxy() {
+    let server = Redis::start();
+    end_of_wait(&client(&server, with_version(&server, "6.0.0").await), "Envoy names 6.0.0").await;
 }
 
 /// twemproxy hangs up at `HELLO`, as a plain proxy does whose server is down.

@@ -405,7 +405,8 @@ fn check(place: &Location, hello: &Value) -> Result<(), Failure> {
     let mut numbers = version.split('.').map_while(|number| number.parse::<u32>().ok());
     if (numbers.next().unwrap_or(0), numbers.next().unwrap_or(0)) < OLDEST {
         let detail = format!(
-            "the server is version {}; leasehold needs {}.{} or newer",
+            "the server is version {}; leasehold needs {}.{} or newer. A proxy may name a version of \
+             its own, as Envoy names 6.0.0; if one is in between, connect to the server itself",
             version.escape_debug(),
             OLDEST.0,
             OLDEST.1

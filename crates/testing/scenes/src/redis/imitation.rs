@@ -11,9 +11,14 @@ use tokio::net::{TcpListener, TcpStream};
 /// Changes the words of a command.
 type Change = Arc<dyn Fn(&mut Vec<String>) + Send + Sync>;
 
+/// A field of the answer to `HELLO`, and its new text.
+type Field = (&'static str, &'static str);
+
+const PRIMARY: Field = ("role", "master");
+
 /// The port of a server whose `HELLO` names this role, where the real server says `master`.
 pub async fn with_role(server: &Redis, role: &'static str) -> u16 {
-    listen(server, role, Arc::new(|_| {})).await
+    listen(server, ("role", role), Arc::new(|_| {})).await
 }
 
 /// The port of a server that answers each command with this beginning with the error `line`.
@@ -23,7 +28,12 @@ pub async fn refusing(server: &Redis, command: &'static str, line: &'static str)
             *words = ["EVAL", "return {err = ARGV[1]}", "0", line].map(Into::into).into();
         }
     };
-    listen(server, "master", Arc::new(refuse)).await
+    listen(server, PRIMARY, Arc::new(refuse)).await
+}
+
+/// The port of a proxy that answers `HELLO` itself, with this version.
+pub async fn with_version(server: &Redis, version: &'static str) -> u16 {
+    listen(server, ("version", version), Arc::new(|_| {})).await
 }
 
 /// The port of a server whose scripts get the value of the Lua expression `time` from `TIME`.
@@ -33,14 +43,14 @@ pub async fn with_time(server: &Redis, time: &'static str) -> u16 {
             *word = word.replace("redis.call('TIME')", time);
         }
     };
-    listen(server, "master", Arc::new(replace)).await
+    listen(server, PRIMARY, Arc::new(replace)).await
 }
 
 /// The answer of Dragonfly to `TIME`, for [`with_time`]. Redis answers with strings.
 pub const INTEGERS: &str =
     "(function() local t = redis.call('TIME') return {t[1] + 0, t[2] + 0} end)()";
 
-async fn listen(server: &Redis, role: &'static str, change: Change) -> u16 {
+async fn listen(server: &Redis, field: Field, change: Change) -> u16 {
     let (listener, behind) = (TcpListener::bind("127.0.0.1:0").await.unwrap(), server.port());
     let port = listener.local_addr().unwrap().port();
     tokio::spawn(async move {
@@ -50,7 +60,7 @@ async fn listen(server: &Redis, role: &'static str, change: Change) -> u16 {
             let (from_client, to_client) = client.into_split();
             let (from_server, to_server) = server.into_split();
             tokio::spawn(requests(from_client, to_server, Arc::clone(&change)));
-            tokio::spawn(answers(from_server, to_client, role));
+            tokio::spawn(answers(from_server, to_client, field));
         }
     });
     port
@@ -78,12 +88,13 @@ async fn length(from: &mut BufReader<OwnedReadHalf>) -> io::Result<usize> {
     line.trim_start_matches(['*', '$']).trim_end().parse().map_err(io::Error::other)
 }
 
-async fn answers(from: OwnedReadHalf, mut to: OwnedWriteHalf, role: &str) -> io::Result<()> {
+async fn answers(from: OwnedReadHalf, mut to: OwnedWriteHalf, field: Field) -> io::Result<()> {
     let (mut from, mut line) = (BufReader::new(from), Vec::new());
     while from.read_until(b'\n', &mut line).await? > 0 {
-        if line == b"role\r\n" {
-            from.read_exact(&mut vec![0; bulk("master").len()]).await?;
-            line.extend(bulk(role).bytes());
+        if line.trim_ascii_end() == field.0.as_bytes() {
+            let mut text = vec![0; length(&mut from).await? + 2];
+            from.read_exact(&mut text).await?;
+            line.extend(bulk(field.1).bytes());
         }
         to.write_all(&std::mem::take(&mut line)).await?;
     }
