@@ -1,8 +1,11 @@
-//! `leasehold move`, between real servers.
+//! `leasehold move`, between real servers, and the restore of a backup.
+
+use std::os::unix::fs::PermissionsExt as _;
+use std::process::Command;
 
 use leasehold_testbed::{Etcd, Mysql, Postgres, Redis, ZooKeeper};
 
-use crate::lab::{Finished, Lab, eventually};
+use crate::lab::{Finished, Lab, Process, SHORT_LEASE, eventually};
 
 const MIGRATION: [&str; 7] = ["once", "schema", "--version", "7", "--", "echo", "it ran"];
 
@@ -96,4 +99,87 @@ fn zookeeper_keeps_its_tokens_and_says_so() {
     assert!(refused.code == Some(64) && refused.stderr.contains("cannot be raised"), "{refused:?}");
     assert_eq!(move_to(&old, &new, &["--allow-lower-fences"]).code, Some(0));
     assert_remembers(&new);
+}
+
+#[test]
+fn a_mistyped_source_is_refused_and_a_wipe_is_restored() {
+    let (wrong, new) = (Lab::new(), used(Lab::new()));
+    for flags in [&[][..], &["--overwrite", "--delete"], &["--delete", "--dry-run"]] {
+        let Finished { code, stderr, .. } = move_to(&wrong, &new, flags);
+        assert!(code == Some(64) && stderr.contains("check both URLs"), "{stderr}");
+        assert!(!stderr.contains("--delete"), "{stderr}");
+    }
+    let forced =
+        |flags: &[&str]| move_to(&wrong, &new, &[&["--delete", "--force"], flags].concat());
+    let dry = forced(&["--dry-run", "--json"]).json();
+    let ids = dry["plan"].as_array().unwrap().iter().find(|row| row["kind"] == "idempotency");
+    assert!(ids.unwrap()["delete"] == 1 && dry["done"] == false && dry["error"].is_null(), "{dry}");
+    for file in ["missing/undo.json", "locks.db"] {
+        assert_eq!(forced(&["--undo-file", file]).code, Some(64));
+    }
+    assert_remembers(&new);
+    let wiped = forced(&["--json"]).json();
+    assert!(!new.run(&["jobs"]).stdout.contains("schema"), "{wiped}");
+    let file = wiped["undo_file"].as_str().unwrap();
+    assert_eq!(std::fs::metadata(file).unwrap().permissions().mode() & 0o077, 0);
+    let text = std::fs::read_to_string(file).unwrap();
+    for (text, code) in
+        [(&*text.replace("undo/1", "undo/2"), 65), (&text[..text.len() / 2], 65), (&text, 0)]
+    {
+        std::fs::write(file, text).unwrap();
+        let restored = new.run(&["move", "--restore", file]);
+        assert_eq!(restored.code, Some(code), "{restored:?}");
+    }
+    assert_remembers(&new);
+}
+
+/// The fleet has no record, so only its offset shows its prefix.
+#[test]
+fn a_whole_etcd_moves_with_the_offset_of_a_prefix() {
+    let servers = [Etcd::start(), Etcd::start()];
+    let [old, new] = servers.each_ref().map(|it| Lab::patient(it.url()));
+    let [before, after] =
+        servers.each_ref().map(|it| Lab::patient(format!("{}?prefix=app/", it.url())));
+    let last = fence(&Lab::new());
+    for moved in [move_to(&Lab::new(), &before, &[]), move_to(&old, &new, &[])] {
+        assert_eq!(moved.code, Some(0), "{moved:?}");
+    }
+    assert!(fence(&after) > fence(&before).max(last));
+}
+
+#[test]
+fn the_backup_on_the_page_of_postgres_keeps_the_records() {
+    let page =
+        include_str!("../../stores/postgres/README.md").split_once("\n# Backups\n").unwrap().1;
+    let mut blocks = page.split("```sh\n").skip(1).map(|it| it.split_once("```").unwrap().0);
+    let server = Postgres::start();
+    server.psql("CREATE DATABASE restored OWNER app");
+    let (old, new) = (Lab::at(server.url()), Lab::at(server.url().replace("/locks", "/restored")));
+    let mut follow_the_page = || {
+        let mut shell = Command::new("sh");
+        old.prepare(shell.args(["-ec", blocks.next().unwrap()]));
+        let done =
+            Process::of(shell.env("DATABASE_URL", old.store()).env("RESTORED_URL", new.store()))
+                .finish();
+        assert_eq!(done.code, Some(0), "{done:?}");
+    };
+    // The quarantine after the restore lasts for the longest TTL.
+    let run = |lab: &Lab, verb: &[&str]| {
+        let done =
+            lab.run(&[verb, &SHORT_LEASE, &["--", "sh", "-c", "echo $LEASEHOLD_FENCE"]].concat());
+        assert_eq!(done.code, Some(0), "{done:?}");
+        done.stdout.trim().parse::<u64>().ok()
+    };
+    let works = [&MIGRATION[..4], &["idempotent", "payments/1"]];
+    assert!(works.iter().all(|work| run(&old, work).is_some()));
+    let grant = old.run(&["acquire", "k", "--ttl=1h"]).json();
+    let token = grant["token"].as_str().unwrap();
+    follow_the_page();
+    old.run(&["release", "k", "--token", token]);
+    let last = run(&old, &["run", "k"]);
+    follow_the_page();
+    assert_eq!(new.run(&["ls"]).stdout, "");
+    assert!(run(&new, &["run", "k"]) > last);
+    assert_eq!(new.run(&["check", "k", "--token", token]).code, Some(97));
+    assert!(works.iter().all(|work| run(&new, work).is_none()));
 }

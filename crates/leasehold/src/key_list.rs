@@ -23,8 +23,8 @@ use crate::clock;
 use crate::records::{self, AT_ONCE, millis};
 use crate::session::Handle;
 
-const PAGE: &str = "list-page/1";
-const DIRECTORY: &str = "list-directory/1";
+pub(crate) const PAGE: &str = "list-page/1";
+pub(crate) const DIRECTORY: &str = "list-directory/1";
 
 /// The number of pages. They have room for 100,000 keys of 100 bytes. It is part of the format.
 const PAGES: u64 = 1024;
@@ -32,7 +32,7 @@ const PAGES: u64 = 1024;
 const ROOM: usize = Record::MAX_BYTES - 128;
 /// The bytes for keys in the first record. The rest is for the keys of a release, which has no
 /// other place for them.
-const FIRST_ROOM: usize = 14 * 1024;
+pub(crate) const FIRST_ROOM: usize = 14 * 1024;
 /// If releases have filled the first record beyond this, its keys move to the pages.
 const CROWDED: usize = 15 * 1024;
 /// How often a client tries to change the first record, before it turns to the page of its key.
@@ -41,7 +41,7 @@ const TRIES: usize = 4;
 /// have left and are still listed.
 const CHECKED: usize = 4;
 /// How long a list is incomplete after it has refused a key, at least.
-const INCOMPLETE: Duration = Duration::from_hours(24 * 8);
+pub(crate) const INCOMPLETE: Duration = Duration::from_hours(24 * 8);
 
 /// The entries of a list, and what may be missing.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -144,6 +144,11 @@ enum Added {
     /// Another client was faster.
     Again,
     NoRoom,
+}
+
+/// The number of the page for a key.
+pub(crate) fn page_of(key: &str) -> u64 {
+    hash(key) % PAGES
 }
 
 /// The bytes of a key in a record.
@@ -290,7 +295,7 @@ impl KeyList {
 
     /// Returns `false` if the page is full. The page then says so.
     async fn add_to_page(self, handle: &Handle, key: &Key, arrival: Arrival) -> Result<bool> {
-        let (number, directory) = (hash(key.as_str()) % PAGES, self.name(handle, ":pages")?);
+        let (number, directory) = (page_of(key.as_str()), self.name(handle, ":pages")?);
         let with_page = |found: Option<Directory>| {
             let mut found = found.unwrap_or_default();
             found.pages.insert(number).then_some(())?;
@@ -334,7 +339,7 @@ impl KeyList {
     pub(crate) async fn remove(self, handle: &Handle, key: &Key) -> Result<()> {
         self.remove_from_first(handle, key).await?;
         loop {
-            let mut page = self.page(handle, hash(key.as_str()) % PAGES).await?;
+            let mut page = self.page(handle, page_of(key.as_str())).await?;
             if !page.listed.keys.remove(key.as_str()) || page.write(handle).await? {
                 return Ok(());
             }

@@ -27,6 +27,7 @@ pub(crate) const AT_ONCE: usize = 32;
 pub(crate) const JOBS: &str = "leasehold:jobs";
 pub(crate) const OFFICES: &str = "leasehold:offices";
 pub(crate) const EXPERIENCES: &str = "leasehold:experiences";
+pub(crate) const DEPARTURE: &str = "leasehold:departure";
 /// The key of a lock follows these prefixes.
 pub(crate) const HISTORY_OF: &str = "leasehold:history:";
 pub(crate) const NEWEST_OF: &str = "leasehold:newest:";
@@ -82,14 +83,8 @@ pub(crate) fn ensure_records(
     Err(Error::new(ErrorKind::Unsupported, attempt, detail).at(store).about(key))
 }
 
-/// Fails if leasehold uses the record of `key` itself. A caller that wrote this record would break
-/// a list for all users of the store.
-pub(crate) fn ensure_not_internal(
-    store: &Arc<dyn Store>,
-    attempt: &'static str,
-    key: &Key,
-) -> Result<()> {
-    let name = key.as_str();
+/// Whether leasehold keeps a record of its own under this key.
+pub(crate) fn is_internal(name: &str) -> bool {
     let is_of_a_lock = [EXPERIENCE_OF, HISTORY_OF, NEWEST_OF, PAUSE_OF, WAITER_OF]
         .iter()
         .any(|it| name.starts_with(it));
@@ -97,7 +92,17 @@ pub(crate) fn ensure_not_internal(
     let is_a_page = is_page_of(JOBS) || is_page_of(OFFICES);
     let is_of_the_history = name.starts_with("leasehold:incidents") || name == "leasehold:budget";
     let is_a_list = [JOBS, OFFICES, EXPERIENCES, Shards::LIST].contains(&name);
-    if !(is_a_list || is_a_page || is_of_a_lock || is_of_the_history) {
+    is_a_list || is_a_page || is_of_a_lock || is_of_the_history || name == DEPARTURE
+}
+
+/// Fails if leasehold uses the record of `key` itself. A caller that wrote this record would break
+/// a list for all users of the store.
+pub(crate) fn ensure_not_internal(
+    store: &Arc<dyn Store>,
+    attempt: &'static str,
+    key: &Key,
+) -> Result<()> {
+    if !is_internal(key.as_str()) {
         return Ok(());
     }
     let detail = "leasehold keeps a record of its own under this key; use a key that does not begin \

@@ -15,8 +15,8 @@ use crate::{duration, exit};
 /// remembered, and later callers exit with 0 at once. After a failure or a death, the next caller
 /// runs CMD. A caller that comes meanwhile waits.
 ///
-/// The exit code decides also after TERM or another signal: 0 means done. So CMD must fail if it
-/// stops early. Write `trap 'exit 143' TERM`, and never `trap 'exit 0' TERM`.
+/// After TERM or another signal, the work is done only if CMD exits with 0 and has written a
+/// result. So write the result last, and let CMD fail if it stops early.
 ///
 /// CMD may write a result of up to 8000 bytes into the file that LEASEHOLD_RESULT names. The first
 /// caller and all later ones print it to stdout.

@@ -270,7 +270,9 @@ impl Client {
         let (now, since, budget) = (Duration::ZERO, Duration::ZERO, HistoryBudget::default());
         let mut all =
             Incidents { now, since, list: Vec::new(), budget, gaps: Vec::new(), began: None };
-        for shard in shards {
+        for mut shard in shards {
+            // A server that a move has made a shard still has the incidents of all keys.
+            shard.list.retain(|incident| !all.list.contains(incident));
             all.now = all.now.max(shard.now);
             all.list.extend(shard.list);
             all.gaps.extend(shard.gaps);

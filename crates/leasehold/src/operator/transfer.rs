@@ -1,52 +1,40 @@
-//! Moves a fleet to another store: copies the records, and raises the fencing tokens.
+//! Moves a fleet to another store: makes a plan, raises the fencing tokens, and copies the records.
 //!
 //! Each step can be repeated, and the old store keeps all that it has. So a transfer that was
 //! killed is begun again.
 
-use std::collections::BTreeSet;
-use std::sync::Arc;
+mod checks;
+mod diff;
+mod inventory;
+mod options;
+mod probe;
+mod summaries;
+mod undo;
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::fmt;
 use std::time::Duration;
 
 use futures::stream::{self, StreamExt as _, TryStreamExt as _};
-use leasehold_core::{Fence, Key, Moment, Provided, Record, Written};
+use leasehold_core::{Fence, Provided, Record};
 use leasehold_store::error::{Error, ErrorKind, Result};
 use leasehold_store::property::Property;
-use leasehold_store::store::Store;
+use serde_json::{Value, json};
 
+use self::diff::{Action, Diff, Request, Step};
+use self::inventory::{Inventory, Role};
+pub use self::options::TransferOptions;
+use self::options::{listed, refusal};
+use self::probe::Overlap;
+use self::undo::Undo;
 use crate::client::Client;
-use crate::records::{self, AT_ONCE, NEWEST_OF, PAUSE_OF, WAITER_OF};
-use crate::stores::Shards;
-use crate::{clock, job};
+use crate::clock;
+use crate::records::{self, AT_ONCE, DEPARTURE};
 
-const ATTEMPT: &str = "move to another store";
+const DEPARTURE_KIND: &str = "departure/1";
 
-/// The key that is locked to learn the present fencing token of a store.
-const PROBE: &str = "leasehold:transfer";
-
-/// The servers of one store may have different clocks, and so may have given greater tokens to
-/// other keys. This is five seconds, in the unit of the tokens that follow a clock.
-const MARGIN: u64 = 5_000_000;
-
-/// How long a transfer waits for a probe, and for the clock of the new store to pass the old tokens.
-const PATIENCE: Duration = Duration::from_secs(75);
-
-/// How many keys an error names.
-const SHOWN: usize = 5;
-
-/// The choices of a [transfer](Client::transfer_to).
-#[derive(Debug, Clone, Copy, Default)]
-#[non_exhaustive]
-#[expect(clippy::struct_excessive_bools, reason = "each is a flag of the command")]
-pub struct TransferOptions {
-    /// Replace the records of the new store that differ.
-    pub overwrite: bool,
-    /// Delete the records that only the new store has, as after a rehearsal.
-    pub delete: bool,
-    /// Keep the records that only the new store has, as those of another fleet.
-    pub merge: bool,
-    /// Go on if the new store cannot raise its fencing tokens.
-    pub allow_lower_fences: bool,
-}
+/// A record with less time than this may have ended in only one of the stores.
+const ENDING: Duration = Duration::from_secs(2);
 
 /// The result of a transfer.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -56,218 +44,285 @@ pub struct Transferred {
     pub copied: usize,
     /// How many records the new store had already.
     pub present: usize,
-    /// The last fencing token of the old store.
+    /// How many of the written records replaced another record.
+    pub overwritten: usize,
+    /// How many records were deleted.
+    pub deleted: usize,
+    /// The last fencing token of the old store. 0 after a restore.
     pub old_fence: Fence,
-    /// A fencing token of the new store. Later ones are greater.
+    /// A fencing token of the new store. Later ones are greater. 0 after a restore.
     pub new_fence: Fence,
 }
 
-/// A record of the old store, and what the new store has in its place.
-struct Pair {
-    key: Key,
-    /// When the record ends.
-    until: Moment,
-    old: Written,
-    new: Option<Written>,
+/// The numbers of the records of one kind and prefix in a [`TransferPlan`].
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct TransferRow {
+    /// The prefix of another fleet, behind that of the URL. It is empty for the fleet of the URL.
+    pub prefix: String,
+    /// The primitive that wrote the records, such as `job`. All lists have the kind `list`.
+    pub kind: String,
+    /// The new store lacks these records, or a part of these lists.
+    pub copy: usize,
+    /// These records replace others.
+    pub overwrite: usize,
+    /// These records of the new store are deleted.
+    pub delete: usize,
+    /// Both stores have these records.
+    pub present: usize,
+    /// These records of the new store stay as they are.
+    pub keep: usize,
+    /// These records of the old store do not move.
+    pub skip: usize,
 }
 
-impl Pair {
-    fn is_equal(&self) -> bool {
-        self.new.as_ref().is_some_and(|new| new.value == self.old.value)
-    }
-
-    fn differs(&self) -> bool {
-        !self.is_equal() && self.new.as_ref().is_some_and(|new| !new.value.is_empty())
-    }
+/// All writes of a transfer, before the first one is made.
+pub struct TransferPlan {
+    request: Request,
+    diff: Diff,
+    objection: Option<Error>,
 }
 
 impl Client {
     /// Copies all records to the store of `new`, and raises its fencing tokens above those of this
     /// store. All clients of both stores must be stopped. See [the guide](crate::guide::moving).
     ///
+    /// This saves no record that it overwrites or deletes. For that, use [`Client::plan_transfer`].
+    ///
     /// # Errors
     ///
-    /// [`ErrorKind::InProgress`] while either store is in use. [`ErrorKind::Invalid`] if the new
-    /// store has records that the old one lacks. [`ErrorKind::Unsupported`] if it cannot keep
-    /// the records or raise its tokens. After any error, the call may be repeated.
+    /// Those of [`Client::plan_transfer`] and [`TransferPlan::apply`]. After any error, the call may
+    /// be repeated.
     pub async fn transfer_to(&self, new: &Self, options: TransferOptions) -> Result<Transferred> {
-        if self.store().to_string() == new.store().to_string() {
-            return Err(new.refusal(ErrorKind::Invalid, "both URLs name the same store".to_owned()));
-        }
-        self.ensure_unlocked().await?;
-        new.ensure_unlocked().await?;
-        let pairs = self.pairs(new).await?;
-        let surplus = new.surplus(&pairs).await?;
-        new.ensure_agreement(&pairs, &surplus, options)?;
-        let old_fence = self.probes().await?.into_iter().max().unwrap_or(Fence::new(0));
-        let new_fence = new.raise_above(old_fence, options.allow_lower_fences).await?;
-        let missing: Vec<_> =
-            pairs.iter().filter(|it| !it.is_equal()).map(|it| new.put(it)).collect();
-        let copied = missing.len();
-        stream::iter(missing).buffer_unordered(AT_ONCE).try_collect::<()>().await?;
-        let deleting = surplus.iter().filter(|_| options.delete).map(|it| new.delete(it));
-        stream::iter(deleting.collect::<Vec<_>>())
-            .buffer_unordered(AT_ONCE)
-            .try_collect::<()>()
-            .await?;
-        // A client that was forgotten may have worked meanwhile.
-        self.ensure_unlocked().await?;
-        let later = self.pairs(new).await?;
-        let changed: Vec<_> = later.iter().filter(|it| !it.is_equal()).map(|it| &it.key).collect();
-        if !changed.is_empty() {
-            let detail = format!(
-                "the records of {} changed during the copy; stop all clients, and repeat the move \
-                 with --overwrite",
-                listed(&changed)
-            );
-            return Err(self.refusal(ErrorKind::InProgress, detail));
-        }
-        Ok(Transferred { copied, present: pairs.len() - copied, old_fence, new_fence })
+        self.plan_transfer(new, options, &[]).await?.apply().await
     }
 
-    /// Fails if this store has records that the operator has not decided about.
-    fn ensure_agreement(
+    /// Plans a [transfer](Client::transfer_to) that leaves the keys with the `excluded` prefixes alone
+    /// in both stores. It changes no record, but locks the key `leasehold:transfer` in both stores.
+    ///
+    /// # Errors
+    ///
+    /// [`ErrorKind::Invalid`] if both clients have the same store, or if a key is too long for the
+    /// new prefix. [`ErrorKind::Unsupported`] if the new store cannot keep the records.
+    pub async fn plan_transfer(
         &self,
-        pairs: &[Pair],
-        surplus: &[Pair],
+        new: &Self,
         options: TransferOptions,
-    ) -> Result<()> {
-        let differing: Vec<_> = pairs.iter().filter(|it| it.differs()).map(|it| &it.key).collect();
-        let detail = if !differing.is_empty() && !options.overwrite {
-            format!(
-                "it has other records than the old store for {}; if its clients have begun, the \
-                 move is over. If the old store has the newer records, give --overwrite",
-                listed(&differing)
-            )
-        } else if !surplus.is_empty() && !options.delete && !options.merge {
-            format!(
-                "it has records that the old store lacks, for {}, and their work would count as \
-                 done; give --delete to delete them, or --merge to keep them",
-                listed(&surplus.iter().map(|it| &it.key).collect::<Vec<_>>())
-            )
-        } else {
-            return Ok(());
-        };
-        Err(self.refusal(ErrorKind::Invalid, detail))
-    }
-
-    /// The records of this store that decide about work, and are not among `pairs`.
-    async fn surplus(&self, pairs: &[Pair]) -> Result<Vec<Pair>> {
-        let known: BTreeSet<_> = pairs.iter().map(|pair| &pair.key).collect();
-        let decides = |name: &str| {
-            !name.starts_with("leasehold:")
-                || name.starts_with(NEWEST_OF)
-                || name.starts_with(PAUSE_OF)
-        };
-        self.pairs_of(self, |key| decides(key.as_str()) && !known.contains(key)).await
-    }
-
-    async fn ensure_unlocked(&self) -> Result<()> {
-        let keys = self.store().keys("").await?;
-        // A transfer that was killed may have left its probe.
-        let held: Vec<_> = keys.iter().filter(|key| key.as_str() != PROBE).collect();
-        if held.is_empty() {
-            return Ok(());
+        excluded: &[String],
+    ) -> Result<TransferPlan> {
+        let overlap = Box::pin(Overlap::find(self, new)).await?;
+        let (old, excluded) = (Some(self.clone()), excluded.iter().cloned().collect());
+        let request = Request { old, new: new.clone(), options, excluded, overlap };
+        let diff = Diff::new(&request, Inventory::read(self).await?, Inventory::read(new).await?);
+        let written = diff.steps.iter().filter(|it| it.writes()).map(|it| &it.entry);
+        let longest = written.max_by_key(|it| it.key.as_str().len());
+        if let Some(entry) = longest {
+            // A store that cannot have this record says so before the first write.
+            records::reading(&new.handles()[entry.shard], &entry.key).await?;
         }
-        let detail = format!(
-            "it has locks or freezes on {}; stop its clients, and wait until `leasehold ls` is empty",
-            listed(&held)
-        );
-        Err(self.refusal(ErrorKind::InProgress, detail))
+        let objection = checks::objection(&request, &diff);
+        let objection = objection.map(|detail| refusal(new, ErrorKind::Invalid, detail));
+        Ok(TransferPlan { request, diff, objection })
     }
 
-    /// The records to move. The list of shards and the leases of waiters belong to their store.
-    async fn pairs(&self, new: &Self) -> Result<Vec<Pair>> {
-        self.pairs_of(new, |key| {
-            key.as_str() != Shards::LIST && !key.as_str().starts_with(WAITER_OF)
+    /// Plans to put the records of [`TransferPlan::undo`] back into this store. It deletes nothing.
+    /// A record that a client has written since the transfer needs a choice: `overwrite` replaces it,
+    /// and `merge` keeps it. `force` accepts the text of a store with another URL.
+    ///
+    /// # Errors
+    ///
+    /// [`ErrorKind::Corrupt`] if the text is damaged or has a newer format. [`ErrorKind::Invalid`] if
+    /// it is about another store.
+    pub async fn plan_restore(&self, text: &str, options: TransferOptions) -> Result<TransferPlan> {
+        let invalid =
+            |detail: String| Error::new(ErrorKind::Invalid, undo::ATTEMPT, detail).at(self.store());
+        let saved = Undo::parse(text)?;
+        if saved.store != self.store().to_string() && !options.force {
+            return Err(invalid(format!(
+                "they are those of {}; name that store, or give --force if its URL has changed",
+                saved.store
+            )));
+        }
+        let request = Request {
+            old: None,
+            new: self.clone(),
+            options: TransferOptions::default(),
+            excluded: BTreeSet::new(),
+            overlap: Overlap::default(),
+        };
+        let mut diff = Diff::new(&request, saved.inventory()?, Inventory::read(self).await?);
+        let (replacements, mut changed) = (saved.replacements(), Vec::new());
+        for step in diff.steps.iter_mut().filter(|_| !options.overwrite) {
+            let Some(lost) = step.lost() else { continue };
+            if !replacements.contains(&(lost.key.as_str(), &*undo::digest(&lost.value))) {
+                changed.extend((lost.role == Role::Work).then(|| lost.key.to_string()));
+                step.action = Action::Keep;
+            }
+        }
+        let changed = listed(changed.iter().map(String::as_str)).filter(|_| !options.merge);
+        let objection = changed.map(|keys| {
+            invalid(format!(
+                "clients have written {keys} since the move; give --merge to keep these records and \
+                 restore the others, or --overwrite to restore all"
+            ))
+        });
+        Ok(TransferPlan { request, diff, objection })
+    }
+}
+
+impl TransferPlan {
+    /// The numbers of records, in the order of their prefixes and kinds.
+    #[must_use]
+    pub fn rows(&self) -> Vec<TransferRow> {
+        let mut rows = BTreeMap::<_, TransferRow>::new();
+        for Step { action, entry, .. } in &self.diff.steps {
+            let is_list =
+                entry.role == Role::Summary && !["budget", "incidents"].contains(&&*entry.kind);
+            let kind = if is_list { "list" } else { &entry.kind };
+            let row = rows.entry((self.diff.fleet_of(entry), kind)).or_default();
+            *match action {
+                Action::Copy | Action::Merge => &mut row.copy,
+                Action::Overwrite => &mut row.overwrite,
+                Action::Delete => &mut row.delete,
+                Action::Present => &mut row.present,
+                Action::Keep => &mut row.keep,
+                Action::Skip => &mut row.skip,
+            } += 1;
+        }
+        let rows = rows.into_iter();
+        rows.map(|((prefix, kind), row)| TransferRow {
+            prefix: prefix.into(),
+            kind: kind.into(),
+            ..row
         })
-        .await
+        .collect()
     }
 
-    async fn pairs_of(&self, new: &Self, is_wanted: impl Fn(&Key) -> bool) -> Result<Vec<Pair>> {
-        if !self.store().guarantees().has(Property::Records) {
-            return Ok(Vec::new());
-        }
-        let mut kept = self.store().records("").await?;
-        kept.retain(|(key, _)| is_wanted(key));
-        let pairs = stream::iter(kept).map(|(key, left)| self.pair(new, key, left));
-        let pairs: Vec<_> = pairs.buffer_unordered(AT_ONCE).try_collect().await?;
-        Ok(pairs.into_iter().flatten().collect())
+    /// The records that the plan overwrites or deletes, as a text for [`Client::plan_restore`]; `None`
+    /// if there are none. Save it before [`TransferPlan::apply`]. It has no password, but it has the
+    /// results of idempotency keys.
+    #[must_use]
+    pub fn undo(&self) -> Option<String> {
+        undo::text(&self.request.new.store().to_string(), &self.diff.steps)
     }
 
-    async fn pair(&self, new: &Self, key: Key, left: Duration) -> Result<Option<Pair>> {
-        let until = clock::now() + left.min(Record::MAX_KEEP);
-        let (old, new) = futures::try_join!(
-            records::reading(self.handle_of(&key), &key),
-            records::reading(new.handle_of(&key), &key)
-        )?;
-        // A record that ends in a moment would look like a change after the copy.
-        let old = old.written.filter(|old| !old.value.is_empty() && left > Record::MIN_KEEP);
-        Ok(old.map(|old| Pair { key, until, old, new: new.written }))
+    /// Says whether the plan would be refused. It only reads.
+    ///
+    /// # Errors
+    ///
+    /// [`ErrorKind::InProgress`] while either store is in use. [`ErrorKind::Invalid`] if the plan needs
+    /// a choice that the options lack.
+    pub async fn check(&self) -> Result<()> {
+        checks::ensure_unlocked(&self.request).await?;
+        self.objection.clone().map_or(Ok(()), Err)
     }
 
-    async fn put(&self, Pair { key, until, old, new }: &Pair) -> Result<()> {
-        let record = Record::new(&old.value, until.since(clock::now()).max(Duration::from_secs(1)))
-            .map_err(|error| self.refusal(ErrorKind::Corrupt, error.to_string()).about(key))?;
-        let unchanged = Provided::Unchanged(new.as_ref().map(|new| new.version));
-        // If another client was faster, the comparison after the copy finds it.
-        records::write(self.handle_of(key), key, unchanged, &record).await.map(drop)
-    }
-
-    async fn delete(&self, Pair { key, old, .. }: &Pair) -> Result<()> {
-        let (handle, unchanged) = (self.handle_of(key), Provided::Unchanged(Some(old.version)));
-        records::write(handle, key, unchanged, &Record::empty()).await?;
-        job::unlist(handle, key).await
-    }
-
-    /// A new fencing token of each shard.
-    async fn probes(&self) -> Result<Vec<Fence>> {
-        let mut shards = self.store().shards();
-        if shards.is_empty() {
-            shards.push(Arc::clone(self.store()));
-        }
-        stream::iter(shards).then(probe).try_collect().await
-    }
-
-    async fn raise_above(&self, old: Fence, allows_lower: bool) -> Result<Fence> {
-        let (floor, began) = (Fence::new(old.get().saturating_add(MARGIN)), clock::now());
-        let mut has_raised = false;
-        loop {
-            let least = self.probes().await?.into_iter().min().unwrap_or(Fence::new(0));
-            if least > floor {
-                return Ok(least);
+    /// Carries out the plan. If the future is dropped or fails, make a new plan.
+    ///
+    /// # Errors
+    ///
+    /// Those of [`TransferPlan::check`]. [`ErrorKind::InProgress`] if a record has changed since the
+    /// plan was made. [`ErrorKind::Unsupported`] if the new store cannot raise its fencing tokens.
+    pub async fn apply(self) -> Result<Transferred> {
+        self.check().await?;
+        let Request { old, new, options, .. } = &self.request;
+        let (mut old_fence, mut new_fence) = (Fence::new(0), Fence::new(0));
+        if let Some(old) = old {
+            let fences = Box::pin(probe::fences(old, &self.diff.source.offsets)).await?;
+            old_fence = fences.iter().copied().max().unwrap_or(old_fence);
+            new_fence =
+                Box::pin(probe::raise_above(new, old_fence, options.allow_lower_fences)).await?;
+            // An old store that is full must not keep the fleet from leaving it.
+            if let Err(error) = note_departure(old, &fences).await {
+                tracing::warn!(%error, "the old store has no note that the fleet has left it");
             }
-            let behind = Duration::from_micros(floor.get() - least.get());
-            if has_raised && clock::now().since(began) + behind > PATIENCE {
-                let detail = format!(
-                    "its fencing tokens are at {least} and cannot be raised above {old}, so resources \
-                     would refuse its holders; correct the clocks of the stores, or give \
-                     --allow-lower-fences and reset the greatest token of each resource"
-                );
-                let refusal = self.refusal(ErrorKind::Unsupported, detail);
-                return if allows_lower { Ok(least) } else { Err(refusal) };
-            }
-            if std::mem::replace(&mut has_raised, true) {
-                tokio::time::sleep(behind + Record::MIN_KEEP).await;
-            }
-            self.store().raise_fences("", floor).await?;
         }
+        // A job is deleted only after it has left its list, so that no repetition finds it lost.
+        for deletes in [false, true] {
+            let is_due = |it: &&Step| it.writes() && (it.action == Action::Delete) == deletes;
+            let writes: Vec<_> =
+                self.diff.steps.iter().filter(is_due).map(|it| write(new, it)).collect();
+            stream::iter(writes).buffer_unordered(AT_ONCE).try_collect::<()>().await?;
+        }
+        if let Some(old) = old {
+            self.verify(old).await?;
+            note_departure(new, &[]).await?;
+        }
+        let count = |action| self.diff.steps.iter().filter(|it| it.action == action).count();
+        let [copied, merged, overwritten, deleted, present] =
+            [Action::Copy, Action::Merge, Action::Overwrite, Action::Delete, Action::Present]
+                .map(count);
+        let copied = copied + merged + overwritten;
+        Ok(Transferred { copied, present, overwritten, deleted, old_fence, new_fence })
     }
 
-    fn refusal(&self, kind: ErrorKind, detail: String) -> Error {
-        Error::new(kind, ATTEMPT, detail).at(self.store())
+    /// A client that was forgotten may have worked meanwhile.
+    async fn verify(&self, old: &Client) -> Result<()> {
+        checks::ensure_unlocked(&self.request).await?;
+        let source = Inventory::read(old).await?;
+        let later = Diff::new(&self.request, source, Inventory::read(&self.request.new).await?);
+        let open =
+            later.steps.iter().filter(|it| matches!(it.action, Action::Copy | Action::Overwrite));
+        let open =
+            open.map(|it| &it.entry).filter(|it| it.role != Role::Summary && it.left() > ENDING);
+        let Some(changed) = listed(open.map(|it| it.key.as_str())) else { return Ok(()) };
+        let detail = format!(
+            "the records of {changed} changed during the copy; stop all clients, and repeat the move \
+             with --overwrite"
+        );
+        Err(refusal(old, ErrorKind::InProgress, detail))
     }
 }
 
-async fn probe(store: Arc<dyn Store>) -> Result<Fence> {
-    let ttl = store.guarantees().min_ttl.max(Duration::from_secs(5));
-    let client = Client::builder().shared_store(store).ttl(ttl).history(false).build()?;
-    let fence = client.mutex(PROBE)?.lock_within(PATIENCE).await?.fence();
-    client.close().await.map(|()| fence)
+impl fmt::Debug for TransferPlan {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        // The bytes of the records may be secret.
+        f.debug_list().entries(self.rows()).finish()
+    }
 }
 
-fn listed(keys: &[&Key]) -> String {
-    let shown: Vec<_> = keys.iter().take(SHOWN).map(|key| format!("{key:?}")).collect();
-    let more = keys.len().checked_sub(SHOWN + 1).map(|more| format!(" and {} more", more + 1));
-    shown.join(", ") + &more.unwrap_or_default()
+/// Replaces only the record that the plan has seen, because the undo file has no other.
+async fn write(new: &Client, step: &Step) -> Result<()> {
+    let (handle, key) = (&new.handles()[step.entry.shard], &step.entry.key);
+    let record = match step.value() {
+        [] => Record::empty(),
+        value => Record::new(value, step.entry.left().max(Record::MIN_KEEP))
+            .map_err(|error| refusal(new, ErrorKind::Corrupt, error.to_string()).about(key))?,
+    };
+    let mut version = step.before.as_ref().and_then(|it| it.version);
+    // The record may have ended, and a deleted record keeps a version for a while.
+    for _ in 0..3 {
+        if records::write(handle, key, Provided::Unchanged(version), &record).await? {
+            return Ok(());
+        }
+        match records::reading(handle, key).await?.written {
+            Some(found) if *found.value == *record.value() => return Ok(()),
+            Some(found) if !found.value.is_empty() => break,
+            found => version = found.map(|it| it.version),
+        }
+    }
+    let detail = "the record changed during the copy; stop all clients, and repeat the command";
+    Err(refusal(new, ErrorKind::InProgress, detail).about(key))
+}
+
+/// Notes at each shard the fencing token with which the fleet has left it. Later work there is that
+/// of other clients, which the way back must not undo. Without `fences`, this deletes the notes.
+async fn note_departure(client: &Client, fences: &[Fence]) -> Result<()> {
+    if !client.store().guarantees().has(Property::Records) {
+        return Ok(());
+    }
+    let key = client.key(DEPARTURE)?;
+    for (shard, handle) in client.handles().iter().enumerate() {
+        let note = |known: Option<Value>| match fences.get(shard) {
+            Some(fence) => {
+                let first = known.and_then(|it| it["since"].as_u64());
+                let since = first.unwrap_or_else(|| records::millis(clock::wall()));
+                let body = json!({"fence": fence.get(), "since": since});
+                records::record(DEPARTURE_KIND, &body, Record::MAX_KEEP)
+            }
+            None => known.map(|_| Record::empty()),
+        };
+        records::change(handle, &key, DEPARTURE_KIND, note).await?;
+    }
+    Ok(())
 }

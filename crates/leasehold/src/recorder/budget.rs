@@ -19,7 +19,7 @@ use crate::clock;
 use crate::records::{self, millis};
 use crate::session::Handle;
 
-const NAME: &str = "leasehold:budget";
+pub(crate) const NAME: &str = "leasehold:budget";
 const KIND: &str = "budget/1";
 
 /// The budget in bytes, unless an operator has set another one.

@@ -41,7 +41,7 @@ pub(super) fn refresh_after(age: u64) -> Duration {
 }
 
 /// A key is cut to this length in the name of its record, so that a prefix of the store has room.
-const LONGEST_NAME: usize = 200;
+pub(crate) const LONGEST_NAME: usize = 200;
 
 /// The key of the record with the history of `key`.
 pub(crate) fn name(key: &Key) -> Option<Key> {

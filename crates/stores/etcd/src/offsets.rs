@@ -66,6 +66,20 @@ impl Offsets {
         Ok(())
     }
 
+    /// The key `PREFIX` + `leasehold:fences` for each offset below `outer`, for the list of records.
+    /// Nothing else tells a move of `outer` that these keys have greater tokens.
+    pub(super) async fn as_keys(cluster: &EtcdCluster, outer: &str) -> Result<Vec<Key>> {
+        let table = match read(cluster).await {
+            // The tokens of this user have no offset.
+            Err(error) if error.kind() == ErrorKind::Denied => Table::default(),
+            table => table?,
+        };
+        let below = table.iter().filter(|(prefix, _)| prefix.starts_with(outer) && prefix != outer);
+        Ok(below
+            .filter_map(|(prefix, _)| Key::new(&format!("{prefix}leasehold:fences")).ok())
+            .collect())
+    }
+
     /// Makes the offset of `prefix` at least `above`.
     pub(super) async fn raise(
         &self,

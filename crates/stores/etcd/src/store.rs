@@ -12,6 +12,7 @@ use leasehold_store::error::{Error, Result};
 use leasehold_store::store::{Guarantees, Store};
 
 use super::layout::LeaseId;
+use super::offsets::Offsets;
 use super::{Etcd, GUARANTEES};
 
 /// Says which key an error is about.
@@ -136,7 +137,10 @@ impl Store for Etcd {
     }
 
     async fn records(&self, prefix: &str) -> Result<Vec<(Key, Duration)>> {
-        self.cluster.records(prefix).await
+        let mut all = self.cluster.records(prefix).await?;
+        let offsets = Offsets::as_keys(&self.cluster, prefix).await?;
+        all.extend(offsets.into_iter().map(|key| (key, Duration::ZERO)));
+        Ok(all)
     }
 
     async fn raise_fences(&self, prefix: &str, above: Fence) -> Result<()> {

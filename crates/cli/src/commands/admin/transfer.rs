@@ -1,34 +1,165 @@
 //! `leasehold move`: takes the records and the fencing tokens to another store.
 
-use leasehold::{Client, TransferOptions, Transferred};
+use std::fmt::Write as _;
+use std::io::{self, Write as _};
+use std::path::{Path, PathBuf};
+
+use leasehold::{Client, TransferOptions, TransferPlan, TransferRow, Transferred};
 use leasehold_operations::process_environment;
+use leasehold_system::{files, folders};
+use serde_json::{Value, json};
 
 use crate::args::{Common, MoveArgs};
 use crate::commands::plain_client;
 use crate::exit::{self, Failure, Outcome};
-use crate::output::Output;
+use crate::output::{Output, printable};
+
+const COLUMNS: [&str; 6] = ["copy", "overwrite", "delete", "present", "keep", "skip"];
 
 pub(crate) async fn transfer(args: &MoveArgs, common: &Common, output: Output) -> exit::Result {
+    let (from, to, plan) = Box::pin(plan(args, common)).await?;
+    let rows = plan.rows();
+    output.note(format_args!("the plan for a move from {from} to {to}"));
+    match (args.json, args.dry_run) {
+        (false, true) => output.print(&table(&rows))?,
+        // Scripts read the result in the first lines of stdout.
+        (false, false) if !common.quiet => output.draw(&table(&rows)),
+        _ => {}
+    }
+    if args.restore.is_none() && rows.iter().all(|it| it.copy + it.overwrite + it.present == 0) {
+        output.warn_anyway(format_args!("{from} has no records; check its URL"));
+    }
+    let mut undo_file = None;
+    let ended = Box::pin(carry_out(plan, args, output, &mut undo_file)).await;
+    let done = ended.as_ref().ok().copied().flatten();
+    let fences = done.filter(|_| args.restore.is_none()).map(|it| (it.old_fence, it.new_fence));
+    if args.json {
+        output.json(&json!({
+            "from": from,
+            "to": to,
+            "plan": rows.iter().map(row_as_json).collect::<Vec<_>>(),
+            "done": done.is_some(),
+            "error": ended.as_ref().err().map(|failure| &failure.message),
+            "undo_file": undo_file.map(|file| file.display().to_string()),
+            "old_fence": fences.map(|(old, _)| old.get()),
+            "new_fence": fences.map(|(_, new)| new.get()),
+        }))?;
+    } else if let Some(Transferred { copied, present, overwritten, deleted, .. }) = done {
+        output.print(&format!("records: {copied} copied, {present} there already\n"))?;
+        if let Some((old, new)) = fences {
+            output.print(&format!(
+                "fencing tokens: the old store ended at {old}, and the new one is at {new}\n"
+            ))?;
+        }
+        if overwritten + deleted > 0 {
+            output.print(&format!(
+                "in the new store: {overwritten} overwritten, {deleted} deleted\n"
+            ))?;
+        }
+    }
+    if fences.is_some_and(|(old, new)| new <= old) {
+        output.warn_anyway("the new tokens are smaller: reset the greatest token of each resource");
+    }
+    ended.map(|_| Outcome::OK)
+}
+
+/// The names of the source and the target, and the plan.
+async fn plan(args: &MoveArgs, common: &Common) -> Result<(String, String, TransferPlan), Failure> {
     let variable = || process_environment("LEASEHOLD_NEW_STORE")?.into_string().ok();
-    let url = args.to.clone().or_else(variable).ok_or_else(|| {
-        Failure::new(exit::USAGE, "name the new store with --to URL, or in LEASEHOLD_NEW_STORE")
-    })?;
-    let (old, new) = (plain_client(common)?, Client::open(&url)?);
+    let new = args.to.clone().or_else(variable).map(|url| Client::open(&url)).transpose()?;
     let mut options = TransferOptions::default();
     (options.overwrite, options.allow_lower_fences) = (args.overwrite, args.allow_lower_fences);
     (options.delete, options.merge) = (args.delete, args.merge);
-    output.note(format_args!("moving from {} to {}", old.store(), new.store()));
-    let Transferred { copied, present, old_fence, new_fence, .. } =
-        Box::pin(old.transfer_to(&new, options)).await?;
-    output.print(&format!(
-        "records: {copied} copied, {present} there already\n\
-         fencing tokens: the old store ended at {old_fence}, and the new one is at {new_fence}\n"
-    ))?;
-    if copied + present == 0 {
-        output.warn_anyway(format_args!("{} has no records; check its URL", old.store()));
+    (options.all_prefixes, options.force) = (args.all_prefixes, args.force);
+    if let Some(file) = &args.restore {
+        let (new, name) =
+            (new.map_or_else(|| plain_client(common), Ok)?, file.display().to_string());
+        let text = std::fs::read_to_string(file).map_err(|error| {
+            let advice = "name the undo file as `leasehold move` has saved it";
+            Failure::new(exit::USAGE, format!("cannot read {name}: {error}; {advice}"))
+        })?;
+        return Ok((name, new.store().to_string(), new.plan_restore(&text, options).await?));
     }
-    if new_fence <= old_fence {
-        output.warn_anyway("the new tokens are smaller: reset the greatest token of each resource");
+    let new = new.ok_or_else(|| {
+        Failure::new(exit::USAGE, "name the new store with --to URL, or in LEASEHOLD_NEW_STORE")
+    })?;
+    let old = plain_client(common)?;
+    let plan = old.plan_transfer(&new, options, &args.exclude_prefix).await?;
+    Ok((old.store().to_string(), new.store().to_string(), plan))
+}
+
+/// `None` after a dry run.
+async fn carry_out(
+    plan: TransferPlan,
+    args: &MoveArgs,
+    output: Output,
+    undo_file: &mut Option<PathBuf>,
+) -> Result<Option<Transferred>, Failure> {
+    plan.check().await?;
+    if args.dry_run {
+        return Ok(None);
     }
-    Ok(Outcome::OK)
+    if let Some(text) = plan.undo() {
+        let file = args.undo_file.clone().unwrap_or_else(default_undo_file);
+        let name = file.display();
+        save(&file, &text).map_err(|error| {
+            let advice = "nothing was changed; name a new file with --undo-file";
+            Failure::new(
+                exit::USAGE,
+                format!("cannot write the undo file {name}: {error}; {advice}"),
+            )
+        })?;
+        output.warn_anyway(format_args!(
+            "this overwrites or deletes records; `leasehold move --restore {name}` with the same --to \
+             puts them back"
+        ));
+        *undo_file = Some(file);
+    }
+    Ok(Some(plan.apply().await?))
+}
+
+fn default_undo_file() -> PathBuf {
+    let folder = folders::state(&process_environment).map(|state| state.join("leasehold"));
+    let folder = folder.filter(|it| files::create_private_directory(it).is_ok());
+    let time = jiff::Timestamp::now().strftime("%Y%m%dT%H%M%SZ");
+    folder.unwrap_or_default().join(format!("move-undo-{time}-{}.json", std::process::id()))
+}
+
+/// Writes a file that only this user can read, and waits for the disk. An earlier undo file may be the
+/// only copy of its records, so it is never replaced.
+fn save(file: &Path, text: &str) -> io::Result<()> {
+    let file = std::path::absolute(file)?;
+    if file.symlink_metadata().is_ok() {
+        return Err(io::Error::other("it exists already"));
+    }
+    let mut draft = tempfile::NamedTempFile::new_in(file.parent().unwrap_or(&file))?;
+    draft.write_all(text.as_bytes())?;
+    draft.as_file().sync_all()?;
+    files::replace(&draft.into_temp_path().keep()?, &file)
+}
+
+const fn counts(row: &TransferRow) -> [usize; 6] {
+    [row.copy, row.overwrite, row.delete, row.present, row.keep, row.skip]
+}
+
+fn row_as_json(row: &TransferRow) -> Value {
+    let mut object = json!({"prefix": row.prefix, "kind": row.kind});
+    for (column, count) in COLUMNS.into_iter().zip(counts(row)) {
+        object[column] = count.into();
+    }
+    object
+}
+
+fn table(rows: &[TransferRow]) -> String {
+    let mut text = String::new();
+    let mut line = |kind: &str, cells: [String; 6], prefix: &str| {
+        let cells = cells.map(|cell| format!("{cell:>10}")).concat();
+        // Writing to a `String` cannot fail.
+        let _ = writeln!(text, "{}", format!("{kind:<12}{cells}  {prefix}").trim_end());
+    };
+    line("KIND", COLUMNS.map(str::to_uppercase), "PREFIX");
+    for row in rows {
+        line(&printable(&row.kind), counts(row).map(|it| it.to_string()), &printable(&row.prefix));
+    }
+    text
 }

@@ -3,7 +3,7 @@
 use std::rc::Rc;
 use std::time::Duration;
 
-use leasehold::{Client, Result, TransferOptions};
+use leasehold::{Client, Property, Result, TransferOptions};
 
 use crate::simulation::judge::{Judge, Rule};
 use crate::simulation::run::Run;
@@ -20,15 +20,37 @@ async fn move_and_compare(run: &Run, judge: &Judge) -> Result<()> {
     let new = client(run.link(Peer::default(), run.plan.shards))?;
     old.transfer_to(&new, TransferOptions::default()).await?;
     run.journal.reach("Client::transfer_to");
+    wipe_and_restore(run, &new).await?;
     for (key, left) in old.store().records("").await? {
-        if left > Duration::from_hours(1) && key.as_str() != "leasehold:shards" {
+        // Each shard has lists of its own, so only the answers about them can be compared.
+        if left > Duration::from_hours(1) && !key.as_str().starts_with("leasehold:") {
             let readings = [old.store().read(&key).await?, new.store().read(&key).await?];
             let [old, new] = readings.map(|it| it.written.map(|written| written.value));
             judge.check(Rule::MoveKeepsAll, old == new, format_args!("the record of {key}"));
         }
     }
+    if old.store().guarantees().has(Property::Records) {
+        let lists = [old.job_statuses("").await?, new.job_statuses("").await?];
+        let [old, new] =
+            lists.map(|jobs| jobs.into_iter().map(|it| (it.key, it.pause)).collect::<Vec<_>>());
+        judge.check(Rule::MoveKeepsAll, old == new, format_args!("{new:?} in place of {old:?}"));
+    }
     let fence = new.mutex("a")?.lock().await?.fence();
     let greater = judge.holds().into_iter().find(|hold| hold.fence >= fence);
     judge.check(Rule::MoveKeepsAll, greater.is_none(), format_args!("{fence} after {greater:?}"));
+    Ok(())
+}
+
+/// An operator insists on a move from an empty store, and then takes it back.
+async fn wipe_and_restore(run: &Run, new: &Client) -> Result<()> {
+    let mut options = TransferOptions::default();
+    (options.delete, options.force) = (true, true);
+    let plan = Client::open("memory:")?.plan_transfer(new, options, &[]).await?;
+    let Some(undo) = plan.undo() else { return Ok(()) };
+    plan.apply().await?;
+    new.plan_restore(&undo, TransferOptions::default()).await?.apply().await?;
+    for name in ["Client::plan_transfer", "Client::plan_restore", "TransferPlan"] {
+        run.journal.reach(name);
+    }
     Ok(())
 }

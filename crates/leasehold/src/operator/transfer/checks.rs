@@ -1,0 +1,184 @@
+//! The reasons to refuse a transfer. A wrong URL is named first, so that no error advises a flag that
+//! would turn the mistake into a loss.
+
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+use leasehold_core::Key;
+use leasehold_store::error::{ErrorKind, Result};
+use leasehold_store::property::Property;
+
+use super::diff::{Action, Diff, Request, Step};
+use super::inventory::{Entry, Inventory, Role};
+use super::options::{listed, refusal};
+use super::probe::PROBE;
+use super::summaries::key_of;
+use crate::clock;
+use crate::records::JOBS;
+
+/// A copy may outlive its original by this time, because stores round the time to keep a record.
+const OUTLIVES: Duration = Duration::from_mins(2);
+/// A store without a clock, such as etcd, may keep a record so many times as long as it was asked to.
+const STRETCH: u32 = 5;
+
+pub(super) async fn ensure_unlocked(request: &Request) -> Result<()> {
+    // An offset for the new store also changes the fencing tokens of all longer prefixes.
+    let follows_clock = request.new.store().guarantees().has(Property::FencesSurviveDataLoss);
+    for (client, may_share) in [(request.old.as_ref(), true), (Some(&request.new), follows_clock)] {
+        let Some(client) = client else { continue };
+        let keys = client.store().keys("").await?;
+        let is_of_others = |key: &str| request.excluded.iter().any(|it| key.starts_with(it));
+        // A transfer that was killed may have left its probe.
+        let counts = |key: &&str| !(key.ends_with(PROBE) || (may_share && is_of_others(key)));
+        if let Some(held) = listed(keys.iter().map(Key::as_str).filter(counts)) {
+            let detail = format!(
+                "it has locks or freezes on {held}; stop its clients, and wait until `leasehold ls` \
+                 is empty"
+            );
+            return Err(refusal(client, ErrorKind::InProgress, detail));
+        }
+    }
+    Ok(())
+}
+
+/// The first reason against a plan, with its cure.
+pub(super) fn objection(request: &Request, diff: &Diff) -> Option<String> {
+    nesting(request, diff)
+        .or_else(|| other_fleets(request, diff))
+        .or_else(|| wrong_url(request, diff).filter(|_| !request.options.force))
+        .or_else(|| undecided(request, diff))
+}
+
+fn keys<'a>(entries: impl IntoIterator<Item = &'a Entry>) -> Option<String> {
+    listed(entries.into_iter().map(|it| it.key.as_str()))
+}
+
+/// If one store is a prefix of the other, a key with this prefix is both an original and a copy.
+fn nesting(request: &Request, diff: &Diff) -> Option<String> {
+    let Request { overlap, options, excluded, .. } = request;
+    let is_in = |entry: &Entry, all: &BTreeSet<String>| all.iter().any(|it| entry.is_under(it));
+    let twice = diff.source.entries.iter().filter(|it| {
+        it.role != Role::Local && is_in(it, &overlap.old_in_new) && !is_in(it, excluded)
+    });
+    let mut unclear: Vec<_> = twice.collect();
+    if !overlap.new_in_old.is_empty() && options.merge && !options.force {
+        unclear.extend(surplus(diff));
+    }
+    Some(format!(
+        "one URL names a prefix inside the other, and {} could belong to either; move to an empty \
+         third store first, such as a file of SQLite, and from there to the new URL",
+        keys(unclear)?
+    ))
+}
+
+fn other_fleets(request: &Request, diff: &Diff) -> Option<String> {
+    if let Some(fleets) = listed(diff.fleets.difference(&diff.untouched).map(String::as_str)) {
+        if request.old.iter().chain([&request.new]).any(|it| it.handles().len() > 1) {
+            return Some(format!(
+                "the old store has records of other fleets, with the prefixes {fleets}, and each \
+                 fleet divides its keys among shards in its own way; give --exclude-prefix for each, \
+                 and move it with its own URL"
+            ));
+        }
+        if !request.options.all_prefixes {
+            return Some(format!(
+                "the old store has records of other fleets, with the prefixes {fleets}; check the \
+                 option `prefix` of both URLs. Give --exclude-prefix for each fleet that stays, or \
+                 --all-prefixes if their clients move too"
+            ));
+        }
+    }
+    let skipped = diff.steps.iter().filter(|it| it.action == Action::Skip);
+    let skipped: BTreeSet<_> = skipped.map(|it| it.entry.key.as_str()).collect();
+    let lists = diff.moving(&diff.source).filter(|it| it.key.as_str().starts_with(JOBS));
+    let lists: Vec<_> = lists.map(Entry::body).collect();
+    let jobs = lists.iter().filter_map(|it| it["keys"].as_array()).flatten().filter_map(key_of);
+    Some(format!(
+        "the jobs {} of this fleet begin with a prefix that does not move, so they would run again; \
+         move to a store of its own, with --all-prefixes in place of --exclude-prefix",
+        listed(jobs.filter(|job| skipped.contains(job)))?
+    ))
+}
+
+/// The records that decide about work, and that only the new store has.
+fn surplus(diff: &Diff) -> Vec<&Entry> {
+    let departure = diff.source.departures().into_values().filter_map(Entry::fence).max();
+    let notes = diff.source.departures().into_values();
+    let first = notes.filter_map(|it| it.body()["since"].as_u64()).min().map(Duration::from_millis);
+    let age = first.map_or(Duration::ZERO, |first| clock::wall().saturating_sub(first));
+    let has_outlived = |it: &Entry| {
+        let is_copy = it.kind == "limiter" || (it.kind == "idempotency" && it.fence() <= departure);
+        let longest = if it.has_clock { OUTLIVES } else { OUTLIVES + age * STRETCH };
+        departure.is_some() && it.left() <= longest && is_copy
+    };
+    let steps = diff.steps.iter().filter(|it| matches!(it.action, Action::Keep | Action::Delete));
+    let entries = steps.filter_map(|it| it.before.as_ref());
+    entries.filter(|it| it.role == Role::Work && !has_outlived(it)).collect()
+}
+
+/// Whether one store has got records from the other. Two fleets never write the same fencing token
+/// and time.
+fn are_related(diff: &Diff) -> bool {
+    let has_token = |it: &Entry| ["job", "idempotency", "election", "history"].contains(&&*it.kind);
+    let beginnings = |side: &Inventory| -> BTreeSet<u64> {
+        let ledgers = diff.moving(side).filter(|it| it.kind == "budget");
+        ledgers.filter_map(|it| it.body()["since"].as_u64()).collect()
+    };
+    diff.steps.iter().any(|it| it.action == Action::Present && has_token(&it.entry))
+        || !beginnings(&diff.source).is_disjoint(&beginnings(&diff.target))
+}
+
+fn wrong_url(Request { old, options, .. }: &Request, diff: &Diff) -> Option<String> {
+    let old = old.as_ref()?.store();
+    let surplus = if options.merge && !options.delete { Vec::new() } else { surplus(diff) };
+    let replaced = diff.steps.iter().filter(|it| it.action == Action::Overwrite);
+    let replaced: Vec<_> = replaced.filter(|it| it.entry.role == Role::Work).collect();
+    let newer =
+        replaced.iter().filter_map(|it| it.lost().filter(|own| own.fence() > it.entry.fence()));
+    let lost = surplus.iter().copied().chain(replaced.iter().filter_map(|it| it.lost()));
+    let departures = diff.target.departures();
+    // Slots and rates have no fencing token, but most stores draw all versions from one source.
+    let is_later = |it: &&Entry| {
+        departures
+            .get(&it.shard)
+            .is_some_and(|note| it.fence() > note.fence() || it.version > note.version)
+    };
+    let brought = diff.moving(&diff.source).filter(|it| it.role == Role::Work).count();
+    let reason = if diff.moving(&diff.source).next().is_none() {
+        let lost = keys(lost).or_else(|| keys(diff.steps.iter().filter_map(Step::lost)))?;
+        format!("it has records for {lost}, and the old store {old} is empty")
+    } else if let Some(later) = keys(lost.filter(is_later)) {
+        format!(
+            "it has recorded {later} after the fleet moved away from it, so it is still in use, \
+             perhaps by a fleet that needs --exclude-prefix"
+        )
+    } else if surplus.len() > brought {
+        let (count, keys) = (surplus.len(), keys(surplus)?);
+        format!("the old store {old} has only {brought} records of work, and lacks {count}: {keys}")
+    } else if are_related(diff) {
+        return None;
+    } else {
+        let keys = keys(surplus.iter().copied().chain(newer))?;
+        format!("it has records of its own for {keys}, and none in common with the old store {old}")
+    };
+    Some(format!(
+        "{reason}; check both URLs and their order. --merge keeps the records that only the new \
+         store has. Losing records needs --force, and their work then runs again"
+    ))
+}
+
+fn undecided(Request { options, .. }: &Request, diff: &Diff) -> Option<String> {
+    let replaced = diff.steps.iter().filter(|it| it.action == Action::Overwrite);
+    let differing = replaced.filter_map(Step::lost).filter(|it| it.role != Role::Summary);
+    if let Some(keys) = keys(differing).filter(|_| !options.overwrite) {
+        return Some(format!(
+            "it has other records than the old store for {keys}; if its clients have begun, the move \
+             is over. If the old store has the newer records, give --overwrite"
+        ));
+    }
+    let keys = keys(surplus(diff)).filter(|_| !options.delete && !options.merge)?;
+    Some(format!(
+        "it has records that the old store lacks, for {keys}, and their work would count as done; \
+         give --merge to keep them, or --delete if they are left from a rehearsal"
+    ))
+}

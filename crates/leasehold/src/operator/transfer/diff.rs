@@ -1,0 +1,221 @@
+//! Compares the records of two stores, and says what a transfer does with each. It has no IO.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use leasehold_core::Key;
+use serde_json::Value;
+
+use super::inventory::{Entry, Inventory, Role, Router};
+use super::options::TransferOptions;
+use super::probe::Overlap;
+use super::summaries::{self, Summaries, key_of};
+use crate::client::Client;
+use crate::recorder::budget;
+use crate::records::EXPERIENCES;
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Action {
+    Copy,
+    /// A summary of the new store gets more elements.
+    Merge,
+    Overwrite,
+    Delete,
+    /// The new store has the record already.
+    Present,
+    /// A record of the new store stays, although the old store does not have it.
+    Keep,
+    /// A record of the old store belongs to another fleet.
+    Skip,
+}
+
+pub(super) struct Step {
+    pub(super) action: Action,
+    /// The record that the action is about.
+    pub(super) entry: Entry,
+    /// The record that the new store has in its place.
+    pub(super) before: Option<Entry>,
+}
+
+impl Step {
+    pub(super) const fn writes(&self) -> bool {
+        matches!(self.action, Action::Copy | Action::Merge | Action::Overwrite | Action::Delete)
+    }
+
+    /// The bytes to write.
+    pub(super) fn value(&self) -> &[u8] {
+        if self.action == Action::Delete { &[] } else { &self.entry.value }
+    }
+
+    /// The record that this step destroys.
+    pub(super) fn lost(&self) -> Option<&Entry> {
+        self.before.as_ref().filter(|_| matches!(self.action, Action::Overwrite | Action::Delete))
+    }
+}
+
+/// A transfer, as the operator asked for it.
+#[derive(Debug, Clone)]
+pub(super) struct Request {
+    /// `None` if the records come from an undo file.
+    pub(super) old: Option<Client>,
+    pub(super) new: Client,
+    pub(super) options: TransferOptions,
+    pub(super) excluded: BTreeSet<String>,
+    pub(super) overlap: Overlap,
+}
+
+pub(super) struct Diff {
+    pub(super) source: Inventory,
+    pub(super) target: Inventory,
+    /// The known prefixes of other fleets.
+    pub(super) fleets: BTreeSet<String>,
+    /// The prefixes that the transfer leaves alone in both stores.
+    pub(super) untouched: BTreeSet<String>,
+    pub(super) steps: Vec<Step>,
+}
+
+type Places<'a> = BTreeMap<(usize, &'a Key), &'a Entry>;
+
+impl Diff {
+    pub(super) fn new(request: &Request, source: Inventory, target: Inventory) -> Self {
+        let Overlap { new_in_old, old_in_new, .. } = &request.overlap;
+        let untouched = &(new_in_old | old_in_new) | &request.excluded;
+        let mut fleets = untouched.clone();
+        fleets.extend(source.fleets().chain(target.fleets()).map(str::to_owned));
+        let mut diff = Self { source, target, fleets, untouched, steps: Vec::new() };
+        // No flag deletes a fleet of which the old store has nothing.
+        let is_absent = |fleet: &&String| !diff.moving(&diff.source).any(|it| it.is_under(fleet));
+        let absent: Vec<_> = diff.fleets.iter().filter(is_absent).cloned().collect();
+        diff.untouched.extend(absent);
+        diff.steps = diff.of_single_keys(request);
+        for shard in 0..request.new.handles().len() {
+            diff.steps.extend(diff.of_summaries(request, shard));
+        }
+        for (action, side) in [(Action::Skip, &diff.source), (Action::Keep, &diff.target)] {
+            let others = side.entries.iter().filter(|it| it.role != Role::Local && !diff.moves(it));
+            let steps: Vec<_> =
+                others.map(|it| Step { action, entry: it.clone(), before: None }).collect();
+            diff.steps.extend(steps);
+        }
+        diff
+    }
+
+    fn moves(&self, entry: &Entry) -> bool {
+        entry.role != Role::Local && !self.untouched.iter().any(|prefix| entry.is_under(prefix))
+    }
+
+    /// The records of one side that take part in the transfer.
+    pub(super) fn moving<'a>(&'a self, side: &'a Inventory) -> impl Iterator<Item = &'a Entry> {
+        side.entries.iter().filter(|it| self.moves(it))
+    }
+
+    /// The longest known prefix of a record.
+    pub(super) fn fleet_of(&self, entry: &Entry) -> &str {
+        self.fleets.iter().rfind(|prefix| entry.is_under(prefix)).map_or("", String::as_str)
+    }
+
+    fn places(&self) -> Places<'_> {
+        self.moving(&self.target).map(|it| ((it.shard, &it.key), it)).collect()
+    }
+
+    fn of_single_keys(&self, Request { old, new, options, .. }: &Request) -> Vec<Step> {
+        let router = Router::new(self.source.entries.iter().chain(&self.target.entries));
+        // After a change of the shards, a key has left a record behind that no client reads.
+        let is_read = |it: &Entry| old.as_ref().is_none_or(|old| router.belongs(it, old, it.shard));
+        let records =
+            self.moving(&self.source).filter(|it| it.role != Role::Summary && is_read(it));
+        let records: BTreeMap<_, _> = records.map(|it| (&it.key, it)).collect();
+        let (mut places, mut steps) = (self.places(), Vec::new());
+        for entry in records.into_values() {
+            let yields = entry.role == Role::Report && options.merge && !options.overwrite;
+            for shard in (0..new.handles().len()).filter(|at| router.belongs(entry, new, *at)) {
+                let before = places.remove(&(shard, &entry.key)).cloned();
+                let action = match &before {
+                    None => Action::Copy,
+                    Some(before) if before.value == entry.value => Action::Present,
+                    Some(_) if yields => Action::Keep,
+                    Some(_) => Action::Overwrite,
+                };
+                let mut entry = entry.clone();
+                entry.shard = shard;
+                steps.push(Step { action, entry, before });
+            }
+        }
+        for entry in places.into_values() {
+            if entry.role != Role::Summary && router.belongs(entry, new, entry.shard) {
+                let deletes = options.delete && entry.role == Role::Work;
+                let action = if deletes { Action::Delete } else { Action::Keep };
+                steps.push(Step { action, entry: entry.clone(), before: Some(entry.clone()) });
+            }
+        }
+        steps
+    }
+
+    fn of_summaries(&self, request: &Request, shard: usize) -> Vec<Step> {
+        // The old store still needs the summaries of a shard that both stores share.
+        let replaces = request.options.delete && !request.overlap.shared.contains(&shard);
+        let deleted = self.steps.iter().filter(|it| it.action == Action::Delete);
+        let deleted: BTreeSet<_> = deleted.map(|it| it.entry.key.as_str()).collect();
+        let is_here = |it: &&Entry| it.role == Role::Summary && it.shard == shard;
+        let (mut places, mut merged) = (self.places(), Summaries::default());
+        for entry in places.values().copied().filter(is_here).filter(|_| !replaces) {
+            let stays = |element: &Value| key_of(element).is_none_or(|key| !deleted.contains(key));
+            merged.add(entry.key.as_str(), summaries::filtered(entry, stays), entry.until);
+        }
+        self.add_source(request, shard, &mut merged);
+        let mut steps = Vec::new();
+        for entry in merged.into_entries(shard) {
+            let before = places.get(&(shard, &entry.key)).map(|it| (*it).clone());
+            let action = match &before {
+                None => Action::Copy,
+                Some(before) if before.body() == entry.body() => Action::Present,
+                Some(before) if replaces || before.role != Role::Summary => Action::Overwrite,
+                Some(_) => Action::Merge,
+            };
+            steps.push(Step { action, entry, before });
+        }
+        places
+            .retain(|_, entry| is_here(entry) && steps.iter().all(|it| it.entry.key != entry.key));
+        for entry in places.into_values() {
+            steps.push(Step {
+                action: Action::Delete,
+                entry: entry.clone(),
+                before: Some(entry.clone()),
+            });
+        }
+        steps
+    }
+
+    /// Adds the elements of the old summaries that belong at this shard of the new store.
+    fn add_source(&self, Request { old, new, .. }: &Request, shard: usize, to: &mut Summaries) {
+        let is_at = |client: &Client, key: &str, shard: usize| {
+            Key::new(key).is_ok_and(|key| client.store().shard_of(&key) == shard)
+        };
+        let moved = self.steps.iter().filter(|it| it.action != Action::Delete);
+        let moved: BTreeSet<_> = moved.map(|it| it.entry.key.as_str()).collect();
+        let all: Vec<_> = self.moving(&self.source).filter(|it| it.role == Role::Summary).collect();
+        let shards = new.handles().len() as u64;
+        for entry in &all {
+            let name = entry.key.as_str();
+            // The entry of a lost job moves too, so that monitors go on reporting the loss.
+            let counts = |key: &str| {
+                moved.contains(key) || old.as_ref().is_none_or(|old| is_at(old, key, entry.shard))
+            };
+            let mut part = match name {
+                // All shards share this list.
+                EXPERIENCES if is_at(new, name, shard) => entry.body(),
+                EXPERIENCES => continue,
+                _ => summaries::filtered(entry, |element| match key_of(element) {
+                    Some(key) => is_at(new, key, shard) && counts(key),
+                    // A sample of the budget has only a hash.
+                    None => element[0].as_u64().is_none_or(|id| id % shards == shard as u64),
+                }),
+            };
+            if name == budget::NAME
+                && let Some(whole) = summaries::whole_budget(&all)
+            {
+                part["limit"] = (whole / shards).into();
+            }
+            to.add(name, part, entry.until);
+        }
+    }
+}

@@ -1,0 +1,196 @@
+//! All records of a store, each with its fleet and its role.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+use std::time::Duration;
+
+use futures::stream::{self, StreamExt as _, TryStreamExt as _};
+use leasehold_core::{Key, Moment, Record, Version};
+use leasehold_store::error::Result;
+use leasehold_store::property::Property;
+use serde_json::Value;
+
+use crate::client::Client;
+use crate::clock;
+use crate::recorder::stored;
+use crate::records::{
+    self, AT_ONCE, DEPARTURE, EXPERIENCE_OF, HISTORY_OF, NEWEST_OF, PAUSE_OF, WAITER_OF,
+};
+use crate::session::Handle;
+use crate::stores::Shards;
+
+/// A store lists this key behind each prefix that has an offset of its fencing tokens.
+const OFFSET: &str = "leasehold:fences";
+
+/// The primitives whose records have the key that a user chose.
+const OF_USERS: [&str; 5] = ["job", "idempotency", "election", "limiter", "slots"];
+
+/// The formats that `summaries` can merge.
+const SUMMARIES: [&str; 8] = [
+    "jobs/1",
+    "offices/1",
+    "list-page/1",
+    "list-directory/1",
+    "experiences/1",
+    "incidents/1",
+    "watched/1",
+    "budget/1",
+];
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Role {
+    /// The record decides whether work runs.
+    Work,
+    /// The record only tells people about the past.
+    Report,
+    /// The record is about many keys of its shard, as a list is.
+    Summary,
+    /// The record belongs to its store, and never moves.
+    Local,
+}
+
+#[derive(Clone)]
+pub(super) struct Entry {
+    pub(super) shard: usize,
+    pub(super) key: Key,
+    pub(super) value: Arc<[u8]>,
+    pub(super) version: Option<Version>,
+    /// When the record ends.
+    pub(super) until: Moment,
+    /// Whether its store has a clock.
+    pub(super) has_clock: bool,
+    /// The primitive that wrote the record, such as `job`.
+    pub(super) kind: String,
+    pub(super) role: Role,
+    /// The length of the fleet's prefix. The key of a user does not show where the prefix ends.
+    prefix_len: Option<usize>,
+}
+
+impl Entry {
+    pub(super) fn new(shard: usize, key: Key, value: Arc<[u8]>, until: Moment) -> Self {
+        let body: Value = serde_json::from_slice(&value).unwrap_or_default();
+        let format = body["leasehold"].as_str().unwrap_or("unknown");
+        let (kind, text) = (format.split('/').next().unwrap_or_default().to_owned(), key.as_str());
+        let (is_of_user, is_summary) = (OF_USERS.contains(&&*kind), SUMMARIES.contains(&format));
+        let is_own =
+            |name: &str| records::is_internal(name) || (is_summary && name == "leasehold.jobs");
+        let mut starts = text.match_indices("leasehold").map(|(at, _)| at);
+        let prefix_len = starts.find(|at| !is_of_user && is_own(&text[*at..]));
+        let role = match prefix_len.map(|at| &text[at..]) {
+            None if is_of_user || !text.starts_with("leasehold:") => Role::Work,
+            Some(name) if name.starts_with(PAUSE_OF) || name.starts_with(NEWEST_OF) => Role::Work,
+            Some(name) if name.starts_with(WAITER_OF) || name == DEPARTURE => Role::Local,
+            Some(_) if text == Shards::LIST => Role::Local,
+            Some(_) if is_summary => Role::Summary,
+            _ => Role::Report,
+        };
+        Self { shard, key, value, version: None, until, has_clock: true, kind, role, prefix_len }
+    }
+
+    /// The prefix of the fleet, if this is a record of leasehold's own.
+    pub(super) fn fleet(&self) -> Option<&str> {
+        self.prefix_len.map(|len| &self.key.as_str()[..len])
+    }
+
+    /// Whether the clients with this prefix see the record.
+    pub(super) fn is_under(&self, prefix: &str) -> bool {
+        self.fleet().unwrap_or(self.key.as_str()).starts_with(prefix)
+    }
+
+    pub(super) fn body(&self) -> Value {
+        serde_json::from_slice(&self.value).unwrap_or_default()
+    }
+
+    /// The fencing token under which a job or an id was recorded.
+    pub(super) fn fence(&self) -> Option<u64> {
+        self.body()["fence"].as_u64()
+    }
+
+    pub(super) fn left(&self) -> Duration {
+        self.until.since(clock::now())
+    }
+}
+
+#[derive(Default)]
+pub(super) struct Inventory {
+    pub(super) entries: Vec<Entry>,
+    /// The prefixes whose fencing tokens have an offset.
+    pub(super) offsets: BTreeSet<String>,
+}
+
+impl Inventory {
+    /// Asks each shard by itself, because the name of a record does not always choose its shard.
+    pub(super) async fn read(client: &Client) -> Result<Self> {
+        let mut all = Self::default();
+        if !client.store().guarantees().has(Property::Records) {
+            return Ok(all);
+        }
+        for (shard, handle) in client.handles().iter().enumerate() {
+            let listed: BTreeMap<_, _> = handle.store().records("").await?.into_iter().collect();
+            let offsets = listed.keys().filter_map(|key| key.as_str().strip_suffix(OFFSET));
+            all.offsets.extend(offsets.map(str::to_owned));
+            let now = clock::now();
+            let reading = stream::iter(listed)
+                .map(|(key, left)| entry(handle, shard, key, now + left.min(Record::MAX_KEEP)));
+            let found: Vec<_> = reading.buffered(AT_ONCE).try_collect().await?;
+            all.entries.extend(found.into_iter().flatten());
+        }
+        Ok(all)
+    }
+
+    /// The longer prefixes that clients are known to use.
+    pub(super) fn fleets(&self) -> impl Iterator<Item = &str> {
+        let of_records = self.entries.iter().filter_map(Entry::fleet);
+        of_records.chain(self.offsets.iter().map(String::as_str)).filter(|it| !it.is_empty())
+    }
+
+    /// The note at each shard from which the fleet has moved away.
+    pub(super) fn departures(&self) -> BTreeMap<usize, &Entry> {
+        let marks = self.entries.iter().filter(|it| it.key.as_str() == DEPARTURE);
+        marks.map(|it| (it.shard, it)).collect()
+    }
+}
+
+async fn entry(handle: &Handle, shard: usize, key: Key, until: Moment) -> Result<Option<Entry>> {
+    let reading = records::reading(handle, &key).await?;
+    let written = reading.written.filter(|it| !it.value.is_empty());
+    Ok(written.map(|it| Entry {
+        version: Some(it.version),
+        has_clock: reading.at.is_some(),
+        ..Entry::new(shard, key, it.value, until)
+    }))
+}
+
+/// Finds the shard at which clients look for a record: that of the key which it is about.
+pub(super) struct Router {
+    /// The long keys, by the short form that the names of their histories and pauses have.
+    long_keys: BTreeMap<Key, Key>,
+}
+
+impl Router {
+    pub(super) fn new<'a>(entries: impl Iterator<Item = &'a Entry>) -> Self {
+        let long = entries.filter(|it| it.key.as_str().len() > stored::LONGEST_NAME);
+        let keys = long.filter_map(|it| subject(&it.key, [NEWEST_OF, EXPERIENCE_OF]));
+        Self {
+            long_keys: keys.filter_map(|key| Some((stored::name_under("", &key)?, key))).collect(),
+        }
+    }
+
+    /// A record whose key is not known belongs at each shard.
+    pub(super) fn belongs(&self, entry: &Entry, client: &Client, shard: usize) -> bool {
+        let key = match subject(&entry.key, [HISTORY_OF, PAUSE_OF]) {
+            Some(key) if key == entry.key => subject(&key, [NEWEST_OF, EXPERIENCE_OF]),
+            Some(key) if key.as_str().len() > stored::LONGEST_NAME => {
+                self.long_keys.get(&key).cloned()
+            }
+            key => key,
+        };
+        key.is_none_or(|key| client.store().shard_of(&key) == shard)
+    }
+}
+
+/// The key behind one of the prefixes, or else `name` itself.
+fn subject(name: &Key, prefixes: [&str; 2]) -> Option<Key> {
+    let rest = prefixes.iter().find_map(|prefix| name.as_str().strip_prefix(prefix));
+    Key::new(rest.unwrap_or(name.as_str())).ok()
+}

@@ -1,0 +1,128 @@
+//! The facts that a transfer learns by taking a lock: the fencing tokens of a store, and whether two
+//! URLs reach the same keys.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+use std::time::Duration;
+
+use leasehold_core::{Fence, Record};
+use leasehold_store::error::{ErrorKind, Result};
+use leasehold_store::random;
+
+use super::options::refusal;
+use crate::client::Client;
+use crate::clock;
+use crate::session::Handle;
+
+/// The key of that lock.
+pub(super) const PROBE: &str = "leasehold:transfer";
+
+/// The servers of one store may have different clocks, and so may have given greater tokens to
+/// other keys. This is five seconds, in the unit of the tokens that follow a clock.
+const MARGIN: u64 = 5_000_000;
+
+/// How long a transfer waits for a probe, and for the clock of the new store to pass the old tokens.
+const PATIENCE: Duration = Duration::from_secs(75);
+
+/// A client for one shard, with an owner that no other client has.
+fn prober(shard: &Handle) -> Result<Client> {
+    let store = Arc::clone(shard.store());
+    let ttl = store.guarantees().min_ttl.max(Duration::from_secs(5));
+    let owner = format!("leasehold move {:016x}", random::seed());
+    Client::builder().shared_store(store).ttl(ttl).owner(owner.as_str()).history(false).build()
+}
+
+/// The greatest fencing token of each shard. The keys with `offsets` have tokens of their own.
+pub(super) async fn fences(client: &Client, offsets: &BTreeSet<String>) -> Result<Vec<Fence>> {
+    let (mut all, mut prefixes) = (Vec::new(), offsets.clone());
+    prefixes.insert(String::new());
+    for shard in client.handles() {
+        let (prober, mut greatest) = (prober(shard)?, Fence::new(0));
+        for prefix in &prefixes {
+            let lock = prober.mutex(format!("{prefix}{PROBE}").as_str())?;
+            greatest = greatest.max(lock.lock_within(PATIENCE).await?.fence());
+        }
+        prober.close().await?;
+        all.push(greatest);
+    }
+    Ok(all)
+}
+
+/// Returns a fencing token of `new` after the raise.
+pub(super) async fn raise_above(new: &Client, old: Fence, allows_lower: bool) -> Result<Fence> {
+    let (floor, began) = (Fence::new(old.get().saturating_add(MARGIN)), clock::now());
+    let mut has_raised = false;
+    loop {
+        let least = fences(new, &BTreeSet::new()).await?.into_iter().min().unwrap_or(Fence::new(0));
+        if least > floor {
+            return Ok(least);
+        }
+        let behind = Duration::from_micros(floor.get() - least.get());
+        if has_raised && clock::now().since(began) + behind > PATIENCE {
+            let detail = format!(
+                "its fencing tokens are at {least} and cannot be raised above {old}, so resources \
+                 would refuse its holders; correct the clocks of the stores, or give \
+                 --allow-lower-fences and reset the greatest token of each resource"
+            );
+            let refusal = refusal(new, ErrorKind::Unsupported, detail);
+            return if allows_lower { Ok(least) } else { Err(refusal) };
+        }
+        if std::mem::replace(&mut has_raised, true) {
+            tokio::time::sleep(behind + Record::MIN_KEEP).await;
+        }
+        new.store().raise_fences("", floor).await?;
+    }
+}
+
+/// The keys that both stores reach. URLs cannot tell this, because a server has many names.
+#[derive(Debug, Clone, Default)]
+pub(super) struct Overlap {
+    /// The shards of the new store that are also shards of the old one.
+    pub(super) shared: BTreeSet<usize>,
+    /// The prefixes under which the old store sees the keys of the new one.
+    pub(super) new_in_old: BTreeSet<String>,
+    /// The prefixes under which the new store sees the keys of the old one.
+    pub(super) old_in_new: BTreeSet<String>,
+}
+
+impl Overlap {
+    pub(super) async fn find(old: &Client, new: &Client) -> Result<Self> {
+        let mut overlap = Self::default();
+        for (shard, prefix) in sightings(new, old).await? {
+            if prefix.is_empty() {
+                overlap.shared.insert(shard);
+            } else {
+                overlap.new_in_old.insert(prefix);
+            }
+        }
+        if overlap.shared.len() == old.handles().len().max(new.handles().len()) {
+            return Err(refusal(new, ErrorKind::Invalid, "both URLs name the same store"));
+        }
+        let prefixes = sightings(old, new).await?.into_iter().map(|(_, prefix)| prefix);
+        overlap.old_in_new.extend(prefixes.filter(|prefix| !prefix.is_empty()));
+        Ok(overlap)
+    }
+}
+
+/// The shards of `inner` whose locks `outer` sees, each with the prefix that they have there.
+async fn sightings(inner: &Client, outer: &Client) -> Result<Vec<(usize, String)>> {
+    let mut seen = Vec::new();
+    for (at, shard) in inner.handles().iter().enumerate() {
+        let prober = prober(shard)?;
+        let guard = prober.mutex(PROBE)?.lock_within(PATIENCE).await?;
+        for other in outer.handles() {
+            for key in other.store().keys("").await? {
+                let Some(prefix) = key.as_str().strip_suffix(PROBE) else { continue };
+                let holders = other.store().inspect(&key).await?.holders;
+                if holders.iter().any(|holder| holder.owner.as_str() == prober.owner()) {
+                    seen.push((at, prefix.to_owned()));
+                }
+            }
+        }
+        // A probe that has lapsed may have been missed.
+        guard.check()?;
+        drop(guard);
+        prober.close().await?;
+    }
+    Ok(seen)
+}

@@ -1,0 +1,136 @@
+//! Divides and joins the records that are about many keys: the lists, the incidents and the budget.
+//!
+//! Each shard has its own under the same name, and so has each of two fleets that merge. All of them
+//! are JSON objects. Their arrays are sets, and their numbers are times of which the latest counts.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+use leasehold_core::{Key, Moment, Record};
+use serde_json::{Value, json};
+
+use super::inventory::Entry;
+use crate::clock;
+use crate::key_list::{self, DIRECTORY, FIRST_ROOM, INCOMPLETE, PAGE};
+use crate::recorder::budget;
+use crate::records::{JOBS, OFFICES, millis};
+
+/// The key that an element of an array is about.
+pub(super) fn key_of(element: &Value) -> Option<&str> {
+    element.as_str().or_else(|| element[0].as_str()).or_else(|| element["key"].as_str())
+}
+
+/// The body of a summary, with the elements that `is_wanted` accepts.
+pub(super) fn filtered(entry: &Entry, is_wanted: impl Fn(&Value) -> bool) -> Value {
+    let mut body = entry.body();
+    let fields = body.as_object_mut().into_iter().flat_map(|fields| fields.values_mut());
+    for elements in fields.filter_map(Value::as_array_mut) {
+        elements.retain(&is_wanted);
+    }
+    body
+}
+
+/// The budget of all shards together, if an operator has set it.
+pub(super) fn whole_budget(summaries: &[&Entry]) -> Option<u64> {
+    let ledgers = summaries.iter().filter(|it| it.key.as_str() == budget::NAME);
+    ledgers.filter_map(|it| it.body()["limit"].as_u64()).reduce(u64::saturating_add)
+}
+
+struct Summary {
+    body: Value,
+    until: Moment,
+    /// The bytes of the largest part.
+    largest: usize,
+}
+
+/// The summaries of one shard of the new store, by their names.
+#[derive(Default)]
+pub(super) struct Summaries(BTreeMap<String, Summary>);
+
+impl Summaries {
+    pub(super) fn add(&mut self, name: &str, part: Value, until: Moment) {
+        let empty = || Summary { body: json!({}), until, largest: 0 };
+        let summary = self.0.entry(name.to_owned()).or_insert_with(empty);
+        summary.until = summary.until.max(until);
+        summary.largest = summary.largest.max(size(&part));
+        let Value::Object(fields) = part else { return };
+        for (field, new) in fields {
+            match (&mut summary.body[&field], new) {
+                (Value::Array(known), Value::Array(new)) => {
+                    let ids: BTreeSet<_> = known.iter().map(identity).collect();
+                    known.extend(new.into_iter().filter(|it| !ids.contains(&identity(it))));
+                    // Only incidents have this field.
+                    known.sort_by_key(|it| it["at"].as_u64());
+                }
+                (known, new) if known.is_null() || new.as_u64() > known.as_u64() => *known = new,
+                _ => {}
+            }
+        }
+    }
+
+    pub(super) fn into_entries(mut self, shard: usize) -> Vec<Entry> {
+        let lists = self.0.keys().filter(|name| name.ends_with(JOBS) || name.ends_with(OFFICES));
+        let lists: Vec<_> = lists.cloned().collect();
+        for list in &lists {
+            self.spill(list);
+        }
+        let entry = |(name, mut summary): (String, Summary)| {
+            truncate(&mut summary.body);
+            let value = summary.body.to_string().into_bytes().into();
+            Some(Entry::new(shard, Key::new(&name).ok()?, value, summary.until))
+        };
+        self.0.into_iter().filter_map(entry).collect()
+    }
+
+    /// Moves the keys that have no room in the first record of a list to their pages.
+    fn spill(&mut self, list: &str) {
+        let Some(first) = self.0.get_mut(list) else { return };
+        let mut excess = size(&first.body).saturating_sub(first.largest.max(FIRST_ROOM));
+        let (until, mut pages) = (first.until, BTreeMap::<u64, Vec<Value>>::new());
+        while excess > 0
+            && let Some(key) = first.body["keys"].as_array_mut().and_then(Vec::pop)
+        {
+            excess = excess.saturating_sub(size(&key) + 1);
+            pages.entry(key_list::page_of(key.as_str().unwrap_or_default())).or_default().push(key);
+        }
+        if !pages.is_empty() {
+            let directory =
+                json!({"leasehold": DIRECTORY, "pages": pages.keys().collect::<Vec<_>>()});
+            self.add(&format!("{list}:pages"), directory, until);
+        }
+        for (page, keys) in pages {
+            self.add(&format!("{list}:{page}"), json!({"leasehold": PAGE, "keys": keys}), until);
+        }
+    }
+}
+
+fn size(value: &Value) -> usize {
+    value.to_string().len()
+}
+
+/// Two elements with the same identity are two states of one thing.
+fn identity(element: &Value) -> String {
+    element.get("id").or_else(|| element.get(0)).unwrap_or(element).to_string()
+}
+
+/// Drops the first elements of a summary that is too large. The summary then says that it has a gap.
+fn truncate(body: &mut Value) {
+    if size(body) <= Record::MAX_BYTES {
+        return;
+    }
+    let (field, gap) = match body["leasehold"].as_str() {
+        Some("incidents/1") => ("incidents", Some(("cut", Duration::ZERO))),
+        Some("watched/1") => ("keys", Some(("crowded_until", Duration::ZERO))),
+        Some(PAGE) => ("keys", Some(("incomplete_until", INCOMPLETE))),
+        Some("budget/1") => ("samples", None),
+        _ => ("keys", None),
+    };
+    if let Some((until, lasts)) = gap {
+        body[until] = millis(clock::wall() + lasts).into();
+    }
+    let mut excess = size(body).saturating_sub(Record::MAX_BYTES);
+    let Some(elements) = body[field].as_array_mut() else { return };
+    while excess > 0 && !elements.is_empty() {
+        excess = excess.saturating_sub(size(&elements.remove(0)) + 1);
+    }
+}

@@ -1,0 +1,103 @@
+//! The undo file: the records that a transfer overwrites or deletes, as JSON.
+
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+use leasehold_core::shard::hash;
+use leasehold_core::{Key, Record};
+use leasehold_store::error::{Error, ErrorKind, Result};
+use serde::{Deserialize, Serialize};
+
+use super::diff::Step;
+use super::inventory::{Entry, Inventory};
+use crate::clock;
+use crate::records::{self, millis};
+
+pub(super) const ATTEMPT: &str = "restore the records of an undo file";
+const KIND: &str = "undo/1";
+
+#[derive(Serialize, Deserialize)]
+pub(super) struct Undo {
+    /// The URL of the store, without its password.
+    pub(super) store: String,
+    records: Vec<Saved>,
+}
+
+#[derive(Serialize, Deserialize)]
+struct Saved {
+    key: String,
+    value: Bytes,
+    /// When the record ends, in milliseconds since 1970.
+    until_ms: u64,
+    /// The digest of the bytes that the transfer has put in its place.
+    replaced_by: String,
+}
+
+#[derive(Serialize, Deserialize)]
+#[serde(untagged)]
+enum Bytes {
+    Text(String),
+    Binary(Vec<u8>),
+}
+
+pub(super) fn digest(value: &[u8]) -> String {
+    format!("{:016x}", hash(&String::from_utf8_lossy(value)))
+}
+
+fn damaged(detail: impl Into<String>) -> Error {
+    Error::new(ErrorKind::Corrupt, ATTEMPT, detail)
+}
+
+/// `None` if the steps destroy nothing.
+pub(super) fn text(store: &str, steps: &[Step]) -> Option<String> {
+    steps.iter().find_map(Step::lost)?;
+    let saved = |step: &Step| {
+        let before = step.before.as_ref().filter(|_| step.writes())?;
+        let text = String::from_utf8(before.value.to_vec());
+        Some(Saved {
+            key: before.key.to_string(),
+            value: text.map_or_else(|error| Bytes::Binary(error.into_bytes()), Bytes::Text),
+            until_ms: millis(clock::wall() + before.left()),
+            replaced_by: digest(step.value()),
+        })
+    };
+    let records: Vec<_> = steps.iter().filter_map(saved).collect();
+    Some(format!(
+        "{:#}\n",
+        serde_json::json!({"leasehold": KIND, "store": store, "records": records})
+    ))
+}
+
+impl Undo {
+    pub(super) fn parse(text: &str) -> Result<Self> {
+        let bytes = text.trim_start_matches('\u{feff}').as_bytes();
+        match records::parse(bytes, KIND) {
+            Ok(Some(undo)) => Ok(undo),
+            Err((ErrorKind::Corrupt, detail)) => Err(damaged(detail)),
+            _ => Err(damaged("it is no undo file; name the file that `leasehold move` has saved")),
+        }
+    }
+
+    /// The records that have not ended meanwhile.
+    pub(super) fn inventory(&self) -> Result<Inventory> {
+        let mut all = Inventory::default();
+        for Saved { key, value, until_ms, .. } in &self.records {
+            let key = Key::new(key).map_err(|error| damaged(format!("it is damaged: {error}")))?;
+            let left = Duration::from_millis(*until_ms).saturating_sub(clock::wall());
+            let value = match value {
+                Bytes::Text(text) => text.as_bytes(),
+                Bytes::Binary(bytes) => bytes,
+            };
+            if !left.is_zero() {
+                let until = clock::now() + left.min(Record::MAX_KEEP);
+                all.entries.push(Entry::new(0, key, value.into(), until));
+            }
+        }
+        Ok(all)
+    }
+
+    /// Each key with the digest of the record that the transfer has written.
+    pub(super) fn replacements(&self) -> BTreeSet<(&str, &str)> {
+        self.records.iter().map(|it| (&*it.key, &*it.replaced_by)).collect()
+    }
+}
