@@ -51,6 +51,9 @@ function awaitingBlocks() {
   return Number(readStack((calls) => calls.filter(isBlock).length)) || 0;
 }
 
+/** Those of the open blocks that await the function that runs. @param {Block[]} open */
+const awaitedBy = (open) => open.slice(Math.max(0, open.length - awaitingBlocks()));
+
 /** @param {NodeJS.CallSite} call */
 const isBlock = (call) => call.getFunctionName() === inside.name;
 
@@ -62,8 +65,7 @@ function holdsAround(store) {
   const outer = around.getStore();
   if (!outer?.some((block) => block.store === store && !block.hasEnded)) return undefined;
   return () => {
-    const open = outer.filter((block) => !block.hasEnded);
-    const awaiting = open.slice(Math.max(0, open.length - awaitingBlocks()));
+    const awaiting = awaitedBy(outer.filter((block) => !block.hasEnded));
     const leases = awaiting.flatMap((block) => (block.store === store ? block.leases : []));
     return leases.filter((lease) => lease.remaining() > 0);
   };
@@ -144,5 +146,5 @@ function atExit(farewell) {
 }
 
 module.exports = {
-  atExit, current, holdsAround, holdsKey, inside, isBlocked, isInside, outside, watchHandlers,
+  atExit, awaitedBy, blocks, current, holdsAround, holdsKey, inside, isBlocked, isInside, outside, watchHandlers,
 };

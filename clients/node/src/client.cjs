@@ -13,7 +13,7 @@ const { OPTIONS, checkKey, checkKeys, checkOptions, share, whole } = require("./
 const { NativeWay, defaultStore } = require("./native.cjs");
 const { Worker, namesOrCount } = require("./partitions.cjs");
 const { fingerprintOf } = require("./payloads.cjs");
-const { encode, replay, withValue, withoutResult } = require("./results.cjs");
+const { encode, notDone, replay, withValue, withoutResult } = require("./results.cjs");
 const { DECISION, LINE } = require("./schema.cjs");
 const { now, sleep } = require("./time.cjs");
 const { TransactionCall } = require("./transactions/steps.cjs");
@@ -258,7 +258,9 @@ class Client {
     if (!answer.lease) return replay(key, answer.result, { serializer, onReplay });
     const held = await this.#deliver(new Processing(answer.lease, this.#open), closings);
     try {
-      const result = finished(await this.#inside(held, work, once));
+      const result = finished(await this.#inside(held, work, once).catch((error) => {
+        throw notDone(key, error);
+      }));
       const stored = encode(result, { serializer });
       await held._finish(stored, once).catch((error) => {
         throw error instanceof NoResult ? withValue(error, result) : error;

@@ -5,7 +5,7 @@
 // the text: a letter of `TYPES`, `n` for a BigInt, or a dot.
 "use strict";
 
-const { NoResult } = require("./errors.cjs");
+const { Invalid, NoResult } = require("./errors.cjs");
 const { builtin } = require("./host.cjs");
 const { MAX_RESULT_BYTES } = require("./schema.cjs");
 
@@ -117,6 +117,16 @@ const withoutResult = (key) => new NoResult(`the work for ${key} is done and rec
   `result is not stored, because it has more than ${MAX_RESULT_BYTES} bytes or could not be encoded: ` +
   "return a smaller result, such as the id of what was made, or give a `serializer` for its type", 422);
 
+/**
+ * The error for failed work. Its caller would take the NoResult of an inner id for "done".
+ * @param {string} key @param {unknown} cause
+ */
+function notDone(key, cause) {
+  if (!(cause instanceof NoResult)) return cause;
+  return Object.assign(new Invalid(`the work for ${key} is not done, because another id inside it has no ` +
+    "result: catch NoResult in the work", 422), { cause });
+}
+
 /** The value is not enumerable, because callers log errors. @param {Error} error @param {unknown} value */
 const withValue = (error, value) => Object.defineProperty(error, "value", { value });
 
@@ -141,4 +151,4 @@ async function replay(key, stored, { serializer, onReplay }, missing = withoutRe
   }
 }
 
-module.exports = { encode, isOpaque, jsonOf, replay, withValue, withoutResult };
+module.exports = { encode, isOpaque, jsonOf, notDone, replay, withValue, withoutResult };

@@ -53,6 +53,12 @@ test("only work that is done gives NoResult or a replay", async () => {
   await assert.rejects(first.withIdempotencyKey("short", never, { keep: 1 }), (error) => error.constructor === Invalid);
 });
 
+test("NoResult of an inner id does not say done", async () => {
+  await assert.rejects(first.withIdempotencyKey("outer", () => first.withIdempotencyKey("inner", () => never)),
+    (error) => error.constructor === Invalid && error.cause instanceof NoResult);
+  assert.equal(await first.withIdempotencyKey("outer", () => 1), 1);
+});
+
 test("a payload with hidden content is refused", async () => {
   class Money {
     #amount = 5;

@@ -155,6 +155,13 @@ KINDS: dict[str, type[Error]] = {
 AWAY = (500, 502, 503, 504)  # the gateway, its store or a proxy is in trouble
 
 
+def refuse_inner_no_result(key: str, error: BaseException | None) -> None:
+    """The caller would take the NoResult of an inner id for the sign that its work is done."""
+    if isinstance(error, NoResult):
+        said = f"the work for {key!r} is not done, because another id inside it has no result"
+        raise Invalid(f"{said}: catch NoResult in the work", 422) from error
+
+
 def error_of(answer: Answer, status: int | None = None) -> Error:
     """The exception for the body of a problem."""
     status = status or answer["status"]

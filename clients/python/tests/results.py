@@ -7,6 +7,7 @@ import dataclasses
 import enum
 import io
 import json
+import os
 import pathlib
 import pickle
 import re
@@ -24,7 +25,7 @@ from uuid import uuid4
 from leasehold_client import Cancelled, Client, Invalid, Nested, NoResult
 from leasehold_client.recipes.results import ResultCodec
 
-from tests.site import NATIVE, PATIENCE, SiteTest, gateway_only, in_thread, until
+from tests.site import NATIVE, PATIENCE, Gateway, SiteTest, in_thread, patient, until
 
 
 class Colour(enum.Enum):
@@ -99,6 +100,17 @@ class ResultsTest(SiteTest):
             run("never ran", self.fail, keep=0)
         self.assertNotIsInstance(caught.exception, NoResult)
 
+    def test_no_result_of_an_inner_id_does_not_say_done(self) -> None:
+        run, run_async = self.first.run_idempotent, self.first.run_idempotent_async
+        for call in (
+            lambda: run("outer", lambda _: run("inner", lambda _: object())),
+            lambda: asyncio.run(run_async("outer", lambda _: run_async("inner", self.fail))),
+        ):
+            with self.assertRaises(Invalid) as caught:
+                call()
+            self.assertNotIsInstance(caught.exception, NoResult)
+        self.assertEqual(run("outer", lambda _: 1), 1)
+
     def test_a_payload_with_hidden_content_is_refused(self) -> None:
         class Combined(dict):  # as `request.values` of Flask
             def __len__(self) -> int:
@@ -131,11 +143,14 @@ class ResultsTest(SiteTest):
             exec(code, {**names, "pages": pages})
         self.assertEqual(send.mock_calls, [mock.call(1), mock.call(3)])
 
-    @gateway_only
     def test_a_wait_for_an_id_warns_of_an_outage(self) -> None:
+        if NATIVE:  # this way has a relay in front of the store, so the gateway can stay
+            with mock.patch.dict(os.environ, STORE=self.gateways[0].address):
+                self.addCleanup((gateway := Gateway()).kill)
+            self.first = patient(gateway.address)
         self.gateways[0].kill()
         with self.assertLogs("leasehold") as log:
-            waiting = in_thread(self.first.run_idempotent, "outage", lambda _: 1)
+            waiting = in_thread(self.first.run_idempotent, "outage", lambda _: 1, wait=45)
             until(lambda: log.output)
         self.assertIn("cannot be reached", log.output[0])
         self.gateways[0].restart()

@@ -16,6 +16,7 @@ const { SQL_DIALECTS } = require("./sql.cjs");
  * @typedef {object} Database
  * @property {Dialect} dialect
  * @property {object} [single] The connection, unless the caller gave a pool.
+ * @property {object} [pool]
  * @property {() => Promise<Session>} open
  */
 
@@ -103,7 +104,7 @@ function pg(given, isPool) {
       else if (isBroken) client.end(ignore);
     });
   };
-  return { dialect: dialectOf("postgres"), single: isPool ? undefined : given, open };
+  return { dialect: dialectOf("postgres"), ...(isPool ? { pool: given } : { single: given }), open };
 }
 
 /** @param {any} given Has the promise API. @param {boolean} isPool @returns {Database} */
@@ -118,7 +119,8 @@ function mysql2(given, isPool) {
     });
   };
   // Each call of `promise()` makes a new wrapper of the same connection.
-  return { dialect: dialectOf("mysql"), single: isPool ? undefined : (given.connection ?? given), open };
+  const source = isPool ? { pool: given.pool ?? given } : { single: given.connection ?? given };
+  return { dialect: dialectOf("mysql"), ...source, open };
 }
 
 /** @param {import("../../leasehold-client.mjs").SqlAdapter<object>} given @returns {Database} */

@@ -1,12 +1,13 @@
 // The steps of a fenced transaction, as `crates/operations/TRANSACTIONS.md` describes them.
 "use strict";
 
+const { awaitedBy, blocks } = require("../blocks.cjs");
 const { InProgress, Invalid, NotAcquired, Unavailable } = require("../errors.cjs");
 const { builtin } = require("../host.cjs");
 const { checkKey } = require("../input.cjs");
 const { fingerprintOf } = require("../payloads.cjs");
-const { encode, replay, withValue } = require("../results.cjs");
-const { now } = require("../time.cjs");
+const { encode, notDone, replay, withValue } = require("../results.cjs");
+const { now, sleep } = require("../time.cjs");
 const { finished, isStream } = require("../work.cjs");
 const { databaseOf } = require("./drivers.cjs");
 const { Statements } = require("./statements.cjs");
@@ -33,6 +34,8 @@ const KEEP = { least: 100, usual: 24 * HOUR, most: 3653 * 24 * HOUR };
 
 /** @type {WeakSet<object>} The connections of the present calls. Two probes could pass each other. */
 const inUse = new WeakSet();
+/** @type {WeakMap<object, object | undefined>} The pool of each hold whose work has begun. */
+const pools = new WeakMap();
 
 /** @param {unknown} result */
 function refuseLazy(result) {
@@ -122,11 +125,21 @@ class TransactionCall {
     }
   }
 
+  /** An inner transaction would commit alone, or wait for the connection of the outer one for ever. */
+  async #refuseOuterTransaction() {
+    const { pool } = this.#database;
+    const hasPool = (/** @type {{ held: object }} */ { held }) => pools.get(held) === pool;
+    if (!pool || !blocks().some(hasPool)) return;
+    await sleep(0, this.#lockOptions.signal); // The callers begin to await this call.
+    if (awaitedBy(blocks()).some(hasPool)) throw this.#statements.problem("open");
+  }
+
   /** Locks the id and then the keys, within one wait. @param {Locks} locks */
   async #lock(locks) {
     const [id, options] = [this.#id, this.#lockOptions];
     const keys = this.#keys.filter((key) => key !== id);
     for (const key of id === undefined ? keys : [id, ...keys]) await locks.refuseNested(key);
+    await this.#refuseOuterTransaction();
     if (id === undefined) return locks.acquire(keys, options);
     const until = now() + (options.wait ?? Infinity);
     const [own] = await locks.acquire([id], options).catch((error) => {
@@ -156,7 +169,7 @@ class TransactionCall {
     } catch (/** @type {any} */ cause) {
       const { aborted, reason } = held.signal;
       const isLoss = aborted && (cause?.name === "AbortError" ? cause.cause : cause) === reason;
-      throw isLoss ? this.#statements.problem("lost", { cause }) : cause;
+      throw isLoss ? this.#statements.problem("lost", { cause }) : notDone(this.#id ?? this.#keys[0], cause);
     } finally {
       if (!single) this.#session?.close(this.#isBroken);
     }
@@ -172,6 +185,7 @@ class TransactionCall {
       if (done) return done;
       if (held.remaining() <= 0) throw statements.problem("lost");
       held.connection = session.connection;
+      pools.set(held, this.#database.pool);
       const result = await work(held);
       session.endWork();
       refuseLazy(result);

@@ -120,6 +120,23 @@ each(/pool/, "many waiters share one connection", 10, async ({ db }) => {
   assert.deepEqual(results.slice(0, 10), results.slice(10));
 });
 
+each(/pool/, "work cannot await an inner transaction", 1, async ({ db }) => {
+  const inner = () => client.transaction("inner", db, deposit, { signal: AbortSignal.timeout(10_000) });
+  await fails(client.transaction("k", db, depositAnd(inner)), TransactionError, "open");
+  let started;
+  await client.transaction("k", db, async () => {
+    started = inner();
+    while (!(await client.isLocked("inner"))) await sleep(5);
+  });
+  await started;
+});
+
+each(/pg pool/, "NoResult of an inner id does not say done", 0, async ({ db, withId }) => {
+  const work = depositAnd(() => client.withIdempotencyKey("inner id", () => never));
+  await fails(withId("id", work), Invalid);
+  await fails(client.transaction("k", db, work), Invalid);
+});
+
 each(/./, "a stale token writes nothing", 0, async ({ db, admin }) => {
   const fence = await client.transaction("k", db, ({ fences }) => fences.k);
   assert.equal(Number((await rows(admin, "SELECT fence FROM leasehold_fences"))[0].fence), fence);

@@ -25,7 +25,7 @@ UNITS = {
 }
 PART = re.compile(r"(\d+[.,]?\d*|[.,]\d+|^)\s*([a-zµ]+)\s*(?:,\s+)?")
 LEFT_ALONE = 1.0  # seconds: how long an open limiter does not ask gateways that are away
-POLL = 20.0  # seconds: the longest wait of one request
+RATE_POLL = 20.0  # seconds: the longest wait of one request
 ENDLESS = 1e9  # seconds
 
 
@@ -87,7 +87,7 @@ class Permits:
             may_wait = waits and now() >= self._polls_until
             total = min(max(0.0, until - now()), ENDLESS) if may_wait else 0.0
             # An open limiter must soon learn that the store is away.
-            left = min(total, LEFT_ALONE if wish.is_open else POLL)
+            left = min(total, LEFT_ALONE if wish.is_open else RATE_POLL)
             if left:
                 body["wait_ms"] = math.ceil(left * 1000)
                 body["total_wait_ms"] = math.ceil(total * 1000) if total > left else None
@@ -100,7 +100,7 @@ class Permits:
                     return {**error.answer["decision"], "allowed": False}
                 is_full = error.status == 429 or error._is("overloaded")
                 if left and (is_full or "expected one of" in str(error)):
-                    self._polls_until = now() + POLL
+                    self._polls_until = now() + RATE_POLL
                     continue
                 if error.status not in (None, *AWAY) or (now() >= until and not wish.is_open):
                     raise

@@ -40,6 +40,7 @@ if TYPE_CHECKING:
     import ssl
 
 POLL = 50.0  # seconds: the longest wait of one request at the gateway
+ID_POLL = 2.0  # the same for an id. A gateway tells of an outage only at the end of this wait
 MOST_WAITING = 128  # requests that wait at a gateway. Further callers try again and again
 YIELDS = 3  # waits for one of several keys, in which a caller keeps no other key
 MOST_INNER = 64  # waiters for a key that are inside of other holds, and ask a gateway themselves
@@ -318,9 +319,9 @@ class GatewayWay:
             yield pause.rest()
 
     def _poll(
-        self, path: str, body: Answer, until: float, nesting: Nesting
+        self, path: str, body: Answer, until: float, nesting: Nesting, longest: float = POLL
     ) -> Steps[tuple[float, Answer]]:
-        left = min(QUIET if nesting.is_due else POLL, max(0.0, until - now()))
+        left = min(QUIET if nesting.is_due else longest, max(0.0, until - now()))
         if len(self._waiting) >= MOST_WAITING and not body["place"]:
             left = 0.0
         body["wait_ms"] = round(left * 1000)
@@ -391,10 +392,10 @@ class GatewayWay:
     ) -> Steps[Grip | Answer]:
         repeated, path = in_millis(wish, millis), f"idempotency/{quoted(key)}/begin"
         body: Answer = {**repeated, **terms_for_gateway(terms), "place": None}
-        until, pause = end_of(wait, now()), Pause(0.5)
+        until, pause, nesting = end_of(wait, now()), Pause(0.5), Nesting(key, LockWish())
         while True:
             try:
-                sent, answer = yield from self._poll(path, body, until, Nesting(key, LockWish()))
+                sent, answer = yield from self._poll(path, body, until, nesting, ID_POLL)
             except Error as error:
                 passes = error._is("in-progress") or error.status in (None, 429, *AWAY)
                 if not passes or now() >= until:

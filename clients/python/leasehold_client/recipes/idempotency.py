@@ -6,7 +6,7 @@ from collections.abc import Callable
 from typing import Any
 
 from ..calls import Calls
-from ..errors import Lost, NoResult
+from ..errors import Lost, NoResult, refuse_inner_no_result
 from ..holds import Held
 from ..outer import refuse_nested_id
 from ..steps import Cancel, Steps
@@ -25,6 +25,7 @@ class Processing(Held):
     def _finish(self, error: BaseException | None) -> Steps[None]:
         if not self._returned:
             yield from super()._finish(error)
+            refuse_inner_no_result(self.key, error)
             return
         # Work that has heard of a loss may have returned early.
         has_heard = self._is_recalled and self._may_have_heard

@@ -27,6 +27,10 @@ class Adapter(abc.ABC):
     connection: Any
     #: An object that only one call may use at a time, or None.
     exclusive: object = None
+    #: The pool that gives the connection, or None.
+    pool: object = None
+    #: Whether a failure of `commit` came after or before the commit. None if that is not known.
+    is_committed: bool | None = None
     is_async = False
     #: The framework's own advice for a problem.
     cures: Mapping[str, str] = {}

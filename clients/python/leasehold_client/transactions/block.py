@@ -11,9 +11,9 @@ from ..blocks import refuse_cancel
 from ..calls import Calls
 from ..claims import Claim
 from ..drivers import need_asyncio, run, run_async
-from ..errors import Invalid, Lost, NoResult, Stale
-from ..introspection import statement_of, watched
-from ..outer import caller
+from ..errors import Invalid, Lost, NoResult, Stale, refuse_inner_no_result
+from ..introspection import statement_of, waits_for, watched
+from ..outer import caller, open_blocks
 from ..recipes.idempotency import fingerprint_of
 from ..recipes.results import ResultCodec
 from ..steps import Steps, running_task
@@ -57,6 +57,7 @@ class TransactionBlock:
         run_blocking(self._end(error is None))
         if is_lost:
             raise self._attempt.problem("lost") from error
+        refuse_inner_no_result(self._claim.held.key, error)
 
     async def __aenter__(self) -> Transaction:
         refuse_cancel(self._options)
@@ -76,6 +77,7 @@ class TransactionBlock:
         await uninterrupted(lambda: self._end(error is None))
         if is_lost:
             raise self._attempt.problem("lost") from error
+        refuse_inner_no_result(self._claim.held.key, error)
 
     def _prepare(self, is_async: bool) -> Steps[Transaction]:
         if not self._use.acquire(blocking=False):
@@ -83,7 +85,15 @@ class TransactionBlock:
         listed_keys({*self._ids, *self._keys})
         self._attempt = Attempt(self._connection, is_async, self._ids, self._keys)
         self._attempt.adapter.on_commit = self._before_hooks
+        self._refuse_nesting()
         return lock_for_transaction(self._calls, self._ids, self._keys, **self._options)
+
+    def _refuse_nesting(self) -> None:
+        """An inner transaction would commit alone, or wait for the connection of the outer one."""
+        pool = self._attempt.adapter.pool
+        for owner, held, _ in () if pool is None else open_blocks():
+            if getattr(held, "_pool", None) is pool and waits_for(owner(), caller()):
+                raise self._attempt.problem("open")
 
     async def _begin(self, held: Transaction) -> None:
         attempt, ttl = self._attempt, float(self._options.get("ttl", DEFAULT_TTL))
@@ -92,7 +102,7 @@ class TransactionBlock:
         held._enter(caller(), self._options)
         await attempt.begin()
         await attempt.run_phase("before")
-        held.connection = attempt.adapter.connection
+        held.connection, held._pool = attempt.adapter.connection, attempt.adapter.pool
         if not attempt.stored:
             self._check_holds()
 
@@ -112,6 +122,7 @@ class TransactionBlock:
                 self._encode_result()
                 self._check_holds()
                 await attempt.run_phase("after")
+                self._claim.held._pool = None  # a hook may begin the next transaction
                 await attempt.step("commit", attempt.adapter.commit())
         finally:
             try:
@@ -135,7 +146,7 @@ class TransactionBlock:
 
     def _before_hooks(self) -> None:
         """A hook of the application may fail, take long, or lock the same key."""
-        self._attempt.is_committed = True
+        self._attempt.adapter.is_committed = True
         run_blocking(self._release())
 
     def _abandon(self, _statement: object = None) -> None:

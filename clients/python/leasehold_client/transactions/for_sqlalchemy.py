@@ -3,10 +3,13 @@
 from __future__ import annotations
 
 import contextlib
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from typing import Any
 
 from .adapter import Adapter, Refusal, awaited, dialect_named
+
+LIBPQ_IN_ERROR = 3  # PQTRANS_INERROR
+SQLALCHEMY_COMMITS = ("commit", "commit_twophase")
 
 
 class SqlalchemyAdapter(Adapter):
@@ -31,7 +34,7 @@ class SqlalchemyAdapter(Adapter):
         self._bind = self._twin.get_bind() if self._is_session else self._twin
         self.dialect = dialect_named(self._bind.dialect.name)
         self._users = [it for it in (self._bind, self._twin) if hasattr(it, "in_transaction")]
-        pool = self._bind.engine.pool
+        pool = self.pool = self._bind.engine.pool
         is_shared = isinstance(pool, sqlalchemy.StaticPool)  # all callers get the same connection
         self.exclusive = pool if is_shared else next(iter(self._users), None)
 
@@ -69,12 +72,37 @@ class SqlalchemyAdapter(Adapter):
 
     async def commit(self) -> None:
         try:
-            await awaited(self._transaction.commit())
+            with self._watching_commit() if self._is_session else contextlib.nullcontext():
+                await awaited(self._transaction.commit())
         except BaseException:
             # SQLAlchemy forgets a transaction whose commit has failed, although it may be open.
             with contextlib.suppress(Exception):  # the connection is gone
                 await self._on_link(lambda it: it.connection.rollback())
             raise
+
+    @contextlib.contextmanager
+    def _watching_commit(self) -> Iterator[None]:
+        """A session runs hooks of the application before and after the commit of its connection."""
+        from sqlalchemy import event
+
+        def on_send(*_: object) -> None:
+            info = getattr(link.connection.driver_connection, "info", None)
+            if getattr(info, "transaction_status", None) == LIBPQ_IN_ERROR:
+                raise Refusal("aborted")  # COMMIT would roll back without an error
+            self.is_committed = None
+
+        link = self._link.sync_connection if self.is_async else self._link
+        self.is_committed = False
+        for name in SQLALCHEMY_COMMITS:
+            event.listen(link, name, on_send)
+        try:
+            yield
+        finally:
+            for name in SQLALCHEMY_COMMITS:
+                event.remove(link, name, on_send)
+            # After a failed commit, the connection keeps its transaction until a rollback.
+            if self.is_committed is None and link.get_transaction() is None:
+                self.is_committed = True
 
     async def close(self) -> None:
         if self.connection is None:

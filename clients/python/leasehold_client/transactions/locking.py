@@ -20,6 +20,8 @@ class Transaction(HeldAll):
     fencing token of each key. `key` and `fence` are those of the id, or else of the first key."""
 
     _is_plain = False
+    #: During the work, the pool that gave the connection.
+    _pool: object = None
 
 
 def lock_for_transaction(

@@ -7,7 +7,7 @@ import os
 from collections.abc import Awaitable, Mapping
 from typing import Any
 
-from ..errors import KINDS, Error
+from ..errors import KINDS, Error, refuse_inner_no_result
 from ..generated.sql import SQL_PROBLEMS
 from .adapter import Adapter, Refusal, packages_of
 from .for_dbapi import DBAPI_DRIVERS, DbapiAdapter
@@ -37,7 +37,7 @@ def adapter_for(connection: Any) -> Adapter:
 class Attempt:
     """One transaction for an id, for keys, or for both."""
 
-    is_committed = _has_begun = False
+    _has_begun = False
     #: The stored result of an id that is done. The tuple has None if no result was stored.
     stored: tuple[str | None, ...] = ()
 
@@ -111,7 +111,12 @@ class Attempt:
         except Refusal as refusal:
             raise self.problem(str(refusal)) from None
         except Exception as error:
-            if self.is_committed or (name := self._problem_of(phase, error)) is None:
+            if isinstance(error, Error):  # a hook has made a call of its own
+                if self.adapter.is_committed:
+                    said = f"the transaction for {self._names[0]!r} is committed, but a hook failed"
+                    raise RuntimeError(f"{said}: do not repeat its work") from error
+                refuse_inner_no_result(self._names[0], error)
+            if self.adapter.is_committed or (name := self._problem_of(phase, error)) is None:
                 raise
             raise self.problem(name, key) from error
 
@@ -126,6 +131,7 @@ class Attempt:
             if rule.phase == phase and any(sign in described for sign in rule.signs):
                 return rule.problem
         is_refused = any(sign in described for sign in dialect.refused_commits)
+        is_refused = is_refused or self.adapter.is_committed is False
         return "commit-unknown" if phase == "commit" and not is_refused else None
 
     async def close(self) -> None:

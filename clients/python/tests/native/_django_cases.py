@@ -64,6 +64,16 @@ class Committed(Cases, TransactionTestCase):
             transaction.on_commit(hook)
         self.assertEqual(add(1, 0), 9)
 
+    def test_a_hook_cannot_say_that_nothing_is_written(self) -> None:
+        def hook() -> None:
+            with client.transaction("b", connection) as held:
+                held.release()
+
+        with self.assertRaisesRegex(RuntimeError, "committed"), client.transaction("a", connection):
+            add(1, 1)
+            transaction.on_commit(hook)
+        self.assertEqual(add(1, 0), 8)
+
     def test_the_commands_of_the_app_and_of_django_work(self) -> None:
         out, past = io.StringIO(), 0 if connection.vendor == "sqlite" else "2001-01-01"
         call_command("makemigrations", check=True, dry_run=True, verbosity=0)

@@ -180,6 +180,14 @@ class Everywhere:
         for _ in range(2):
             with self.fails(leasehold.NoResult, "no-result", count=5):
                 self.once(adding_and(lambda _: object()))
+        inner = mock.Mock(side_effect=leasehold.NoResult("of an inner id"))
+        for call in (self.call, functools.partial(self.once, suffix="outer")):
+            with self.fails(leasehold.Invalid, count=5):
+                call(adding_and(inner))
+
+    def test_a_nested_transaction_is_refused(self) -> None:
+        with self.fails(TransactionError, "open"):
+            self.call(adding_and(lambda _: self.once(self.fail, keys=[])))
 
     def test_work_that_ends_its_transaction_is_no_success(self) -> None:
         def end(verb: str, held: Held) -> None:
@@ -234,8 +242,7 @@ class WithoutPool:
         with self.fails(TransactionError, "open"), self.client.acquire(self.key):
             self.call(self.fail, wait=0)
         done(query(self.connection, "COMMIT") if is_auto else self.connection.commit())
-        with self.fails(TransactionError, "open", count=7):
-            self.call(adding_and(lambda _: self.once(self.fail, keys=[])))
+        self.assertEqual(self.count(), 7)
 
 
 class WithDeferredConstraints:
@@ -305,6 +312,28 @@ class SessionTest(Base):
     def test_a_failed_flush_is_no_unknown_commit(self) -> None:
         with self.fails(sqlalchemy.exc.StatementError):
             self.once(lambda held: held.connection.add(Counter(id=2, n=object())))
+
+    def test_the_error_of_a_hook_is_no_answer_of_the_commit(self) -> None:
+        for event, error, kind, count in (
+            ("before_commit", KeyError(), KeyError, 0),
+            ("before_commit", leasehold.NoResult("of an inner id"), leasehold.Invalid, 0),
+            ("after_commit", KeyError(), KeyError, 1),
+            ("after_commit", Conflict("of an inner call"), RuntimeError, 2),
+        ):
+            sqlalchemy.event.listen(self.connection, event, mock.Mock(side_effect=error), once=True)
+            with self.fails(kind, count=count):
+                self.call()
+        self.assertEqual(self.call(), 3)
+
+    def test_a_hook_that_swallows_an_error_is_no_success(self) -> None:
+        def swallow(session: Any) -> None:
+            with contextlib.suppress(sqlalchemy.exc.DataError):
+                query(session, "SELECT 1 / 0")
+
+        sqlalchemy.event.listen(self.connection, "before_commit", swallow, once=True)
+        with self.fails(TransactionError, "aborted"):
+            self.once()
+        self.assertEqual(self.once(), 1)
 
     def test_autocommit_and_an_open_bind_are_refused(self) -> None:
         engine = self.connection.get_bind()

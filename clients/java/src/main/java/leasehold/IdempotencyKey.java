@@ -58,8 +58,8 @@ public final class IdempotencyKey {
             }
 
             @Override
-            public LeaseholdException notDone(IdempotencyKey id, NoResult inner) {
-                return id.notDone(inner);
+            public LeaseholdException notDone(String key, NoResult inner) {
+                return IdempotencyKey.notDone(key, inner);
             }
         });
     }
@@ -164,7 +164,7 @@ public final class IdempotencyKey {
             try {
                 result = connection.scopes().inside(hold, options, work);
             } catch (NoResult e) {
-                throw notDone(e);
+                throw notDone(key, e);
             }
             return finish(hold, result, serializer);
         }
@@ -202,7 +202,7 @@ public final class IdempotencyKey {
             return holds.get(0).closeAfter(hold -> CompletableFuture.completedFuture(hold)
                     .<T>thenCompose(own -> connection.scopes().inside(own, options, work::apply))
                     .exceptionallyCompose(failure -> CompletableFuture.failedFuture(
-                            failure.getCause() instanceof NoResult inner ? notDone(inner) : failure))
+                            failure.getCause() instanceof NoResult inner ? notDone(key, inner) : failure))
                     .thenApplyAsync(result -> finish(hold, result, serializer), connection.threads()::execute));
         });
     }
@@ -237,12 +237,12 @@ public final class IdempotencyKey {
 
     private NoResult withoutResult(Object value) {
         return new NoResult("the work for \"" + key + "\" is done and recorded, but its result is not stored, because"
-                + " it could not be encoded in at most " + Constants.MAX_RESULT_BYTES + " bytes; return a smaller"
-                + " result, such as the id of what was made", value);
+                + " it could not be encoded in at most " + Constants.MAX_RESULT_BYTES + " bytes without a loss; return"
+                + " a small and plain result, such as the id of what was made", value);
     }
 
     /** The caller would take the exception of an inner id for that of this id, and acknowledge its message. */
-    private LeaseholdException notDone(NoResult inner) {
+    private static LeaseholdException notDone(String key, NoResult inner) {
         return new LeaseholdException("invalid", "the work for \"" + key + "\" is not done, because another id inside"
                 + " it has no result; catch NoResult in the work").causedBy(inner);
     }

@@ -35,7 +35,7 @@ public abstract class Bridge {
 
     public abstract <T> T replay(IdempotencyKey id, String stored, IdempotencyKey.Serializer<T> serializer);
 
-    public abstract LeaseholdException notDone(IdempotencyKey id, LeaseholdException.NoResult inner);
+    public abstract LeaseholdException notDone(String key, LeaseholdException.NoResult inner);
 
     public final LeaseholdException exception(String problem, String message) {
         return exception(problem, new Problem(problem, message), null);

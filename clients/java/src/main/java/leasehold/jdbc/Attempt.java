@@ -143,7 +143,7 @@ final class Attempt<T> {
             boolean isOwnLoss = !isCommitting && e.problem().equals("lost") && !holds.stream().allMatch(Hold::isHeld);
             throw isOwnLoss ? statements.problem("lost", null, "", null, e) : e;
         } catch (LeaseholdException.NoResult e) {
-            throw id == null || isCommitting ? e : BRIDGE.notDone(id, e);
+            throw isCommitting ? e : BRIDGE.notDone((id == null ? keys : ids).get(0), e);
         } finally {
             transaction.end();
         }

@@ -6,6 +6,7 @@ import java.sql.Statement;
 import java.util.Collections;
 import java.util.IdentityHashMap;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import javax.sql.DataSource;
 
 /** A transaction by the calls of JDBC, on the caller's connection or on a connection of a pool. */
@@ -14,6 +15,8 @@ final class DriverAdapter implements Adapter {
     /** Two calls on one connection would commit each other's work. */
     private static final Set<Connection> IN_USE =
             Collections.synchronizedSet(Collections.newSetFromMap(new IdentityHashMap<>()));
+    /** An inner transaction would commit alone, or wait for the connection of the outer one. */
+    private static final Set<Borrower> BORROWERS = ConcurrentHashMap.newKeySet();
 
     private final Statements statements;
     /** Null if the caller gave a connection. */
@@ -22,6 +25,10 @@ final class DriverAdapter implements Adapter {
     private boolean isReserved;
     private boolean hadAutoCommit;
     private boolean needsRollback;
+    private boolean isBorrower;
+
+    private record Borrower(Thread thread, DataSource pool) {
+    }
 
     DriverAdapter(Statements statements, DataSource pool, Connection connection) {
         this.statements = statements;
@@ -41,7 +48,8 @@ final class DriverAdapter implements Adapter {
     @Override
     public boolean isInTransaction() throws SQLException {
         if (connection == null) {
-            return false;
+            isBorrower = isBorrower || BORROWERS.add(new Borrower(Thread.currentThread(), pool));
+            return !isBorrower;
         }
         isReserved = isReserved || IN_USE.add(connection);
         if (!isReserved) {
@@ -106,6 +114,9 @@ final class DriverAdapter implements Adapter {
 
     @Override
     public void end() {
+        if (isBorrower) {
+            BORROWERS.remove(new Borrower(Thread.currentThread(), pool));
+        }
         if (needsRollback) {
             Adapter.rollBackOrClose(connection);
         }

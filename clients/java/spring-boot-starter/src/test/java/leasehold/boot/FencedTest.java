@@ -133,6 +133,17 @@ class FencedTest {
             })).isSameAs(failure);
         }
         assertThat(bank.once("marked", "", () -> "again")).isEqualTo("deposited");
+        assertThatThrownBy(() -> bank.locked(() -> {
+            Hold hold = CurrentHold.get();
+            registerSynchronization(new TransactionSynchronization() {
+                @Override
+                public void afterCommit() {
+                    hold.close();
+                    hold.check();
+                }
+            });
+            return "done";
+        })).isInstanceOf(IllegalStateException.class).hasMessageContaining("is committed");
     }
 
     private void entitiesTakePart(EntityManagerFactory factory) throws Exception {

@@ -95,6 +95,18 @@ class JdbcTest {
         connection.rollback();
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"open", "invalid"})
+    void anInnerCallNeitherCommitsAloneNorSaysDone(String problem) throws Exception {
+        Ledger ledger = new Ledger(site, "sqlite");
+        Tables.create(site.keep(ledger.connect()));
+        Database database = Database.of(client, ledger.pool());
+        assertThat(assertThrows(LeaseholdException.class, () -> database.transaction("k", own -> problem.equals("open")
+                ? Database.of(client, ledger.pool()).transaction("inner", DEPOSIT)
+                : client.idempotencyKey("inner").run(hold -> "x".repeat(9000)))).problem()).isEqualTo(problem);
+        assertThat(database.transaction("k", DEPOSIT)).isEqualTo("1");
+    }
+
     @Test
     void wrongCallsAreRefused() throws Exception {
         Ledger ledger = new Ledger(site, "sqlite");
@@ -109,7 +121,8 @@ class JdbcTest {
         assertProblem(LeaseholdException.class, "invalid",
                 () -> database.transaction("k", own -> new CompletableFuture<>()));
         assertProblem(NotAcquiredException.class, "nested",
-                () -> database.transaction("k", own -> database.transaction("k", DEPOSIT)));
+                () -> database.transaction("k",
+                        own -> Database.of(client, site.keep(ledger.connect())).transaction("k", DEPOSIT)));
         assertThrows(IllegalStateException.class, database.transaction("k", own -> own)::connection);
         try (Hold busy = client.acquire("id")) {
             assertThrows(NotAcquiredException.InProgress.class, () -> database.idempotent(

@@ -3,6 +3,7 @@ package leasehold.internal.boot;
 import java.sql.Connection;
 import java.sql.SQLException;
 import javax.sql.DataSource;
+import leasehold.LeaseholdException;
 import leasehold.LostException;
 import leasehold.jdbc.Adapter;
 import org.apache.commons.logging.LogFactory;
@@ -84,6 +85,11 @@ final class ManagerAdapter implements Adapter, TransactionSynchronization {
         try {
             manager.commit(status);
         } catch (RuntimeException e) {
+            // The exception of a callback's own call would say that nothing is written.
+            if (isCommitted && e instanceof LeaseholdException) {
+                throw new IllegalStateException("the transaction of " + definition.getName() + " is committed, but a"
+                        + " callback failed; do not repeat its work", e);
+            }
             throw refusal != null ? refusal : e;
         }
     }
