@@ -75,6 +75,18 @@ test("a proxy without connections is outlasted", async (context) => {
   assert.equal(await client.take("k", "1/s", { wait: 60_000 }), true);
 });
 
+test("a refused caller waits for permits at the gateway at once", async (context) => {
+  const refusal = { type: "#exceeded", decision: { retry_after_ms: 3_600_000 } };
+  const gateway = http.createServer(async (request, response) => {
+    if ((await json(request)).wait_ms) response.end('{"allowed":true}');
+    else response.writeHead(429).end(JSON.stringify(refusal));
+  });
+  await once(gateway.listen(0, "127.0.0.1"), "listening");
+  context.after(() => gateway.close());
+  const client = new Client(`http://127.0.0.1:${gateway.address().port}`);
+  assert.equal(await client.take("k", "1/h", { wait: Infinity, signal: AbortSignal.timeout(20_000) }), true);
+});
+
 test("a proxy may want a certificate of the client", async (context) => {
   const read = (name) => fs.readFileSync(path.join(process.env.CERTIFICATES, name), "utf8");
   const ca = read("ca.pem");

@@ -125,8 +125,11 @@ class Rates {
         if (decision.allowed) room = Number(decision.remaining) || 0;
         due = now() + decision.retry_after_ms;
         if (decision.allowed || due > until) return decision;
+        const news = { refusal: decision, due };
+        // Only a wait at the gateway keeps the turn, so it begins at once.
+        if (place === null) due = 0;
         place ??= join();
-        place.queue.news = { refusal: decision, due };
+        place.queue.news = news;
       }
     } finally {
       place?.leave(room);
