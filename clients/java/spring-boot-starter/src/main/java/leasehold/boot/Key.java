@@ -4,14 +4,21 @@ import java.lang.reflect.Method;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
+import java.util.EnumMap;
+import java.util.EnumSet;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.OptionalDouble;
+import java.util.OptionalInt;
+import java.util.OptionalLong;
 import java.util.Set;
+import java.util.Spliterator;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import leasehold.internal.boot.Contents;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.context.expression.BeanFactoryResolver;
 import org.springframework.context.expression.MethodBasedEvaluationContext;
@@ -26,7 +33,9 @@ import org.springframework.expression.common.CompositeStringExpression;
 import org.springframework.expression.common.LiteralExpression;
 import org.springframework.expression.spel.ExpressionState;
 import org.springframework.expression.spel.SpelNode;
+import org.springframework.expression.spel.ast.CompoundExpression;
 import org.springframework.expression.spel.ast.Elvis;
+import org.springframework.expression.spel.ast.MethodReference;
 import org.springframework.expression.spel.ast.OpPlus;
 import org.springframework.expression.spel.ast.StringLiteral;
 import org.springframework.expression.spel.ast.Ternary;
@@ -46,6 +55,10 @@ final class Key {
     /** The text of {@link Object#toString} for an array, for a lambda, or for what may be the name of a class. */
     private static final Pattern IDENTITY = Pattern.compile("(?U)(?:\\[[ZBCSIJFD]|\\[L[\\w.$]++;|\\$\\$Lambda[\\w$/]*+"
             + "|(?<![\\w.$])(?=[\\w.$]*\\p{Lu})(?<class>[\\w.$]++))@[0-9a-f]{4,8}(?![0-9a-f])");
+    private static final String SEVERAL = " has several values, which would become one key; give a collection as a part"
+            + " of its own, as in orders/#{#ids} or orders/#{#map.keySet()}";
+    private static final List<Object> ABSENT = List.of(Optional.empty(), OptionalInt.empty(), OptionalLong.empty(),
+            OptionalDouble.empty());
 
     private final Method method;
     private final String source;
@@ -133,6 +146,16 @@ final class Key {
             Object first = node.getChild(0).getValue(state);
             checkOperands(node.getChild(first == null || first.equals("") ? 1 : 0), state);
         }
+        for (int i = 0; node instanceof CompoundExpression && i < node.getChildCount(); i++) {
+            if (node.getChild(i) instanceof MethodReference call && call.getName().equals("concat")
+                    && call.getChildCount() == 1) {
+                String name = call.getChild(0).toStringAST();
+                Object argument = call.getChild(0).getValue(state);
+                if (isSeveral(argument) && textsOf(name, argument).size() != 1) {
+                    throw new IllegalArgumentException(refusal(name + SEVERAL));
+                }
+            }
+        }
         for (int i = 0; node instanceof OpPlus && i < node.getChildCount(); i++) {
             SpelNode operand = node.getChild(i);
             checkOperands(operand, state);
@@ -152,13 +175,12 @@ final class Key {
     }
 
     private String textOf(String name, Object value) {
-        if (value == null) {
-            throw new IllegalArgumentException(refusal(name + " is null"));
+        if (value == null || ABSENT.stream().anyMatch(absent -> absent.equals(value))) {
+            throw new IllegalArgumentException(refusal(name + " is " + value));
         }
         Object content = value instanceof Optional<?> optional ? optional.orElse(null) : value;
         if (isSeveral(content) || content instanceof Map) {
-            throw new IllegalArgumentException(refusal(name + " has several values, which would become one key; give a"
-                    + " collection as a part of its own, as in orders/#{#ids} or orders/#{#map.keySet()}"));
+            throw new IllegalArgumentException(refusal(name + SEVERAL));
         }
         String text = value.toString();
         // A text that the expression only reads is data, whatever it looks like. Calls and operators have brackets.
@@ -167,7 +189,19 @@ final class Key {
             throw new IllegalArgumentException(refusal(name + " is or contains an object without `toString`, so equal"
                     + " things would have different keys; use its id"));
         }
+        // The text of several elements has a comma. A record's own `toString` may omit or sort them.
+        if (text.contains(", ")
+                && Contents.of(value).stream().anyMatch(part -> isUnsorted(part) && text.contains(part.toString()))) {
+            throw new IllegalArgumentException(refusal(name + " contains an unsorted Set or Map, so equal things would"
+                    + " have different keys; use its id, or a TreeSet or a TreeMap"));
+        }
         return text;
+    }
+
+    private static boolean isUnsorted(Object value) {
+        Object keys = value instanceof Map<?, ?> map ? map.keySet() : value;
+        return keys instanceof Set<?> set && set.size() > 1 && !(value instanceof EnumSet || value instanceof EnumMap)
+                && !set.spliterator().hasCharacteristics(Spliterator.SORTED);
     }
 
     /** Bytes and characters are one value, such as a hash. */

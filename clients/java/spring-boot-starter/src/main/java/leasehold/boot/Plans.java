@@ -28,8 +28,8 @@ import org.springframework.aop.support.AopUtils;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.BeanFactoryAware;
 import org.springframework.beans.factory.SmartInitializingSingleton;
-import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+import org.springframework.beans.factory.config.InstantiationAwareBeanPostProcessor;
 import org.springframework.beans.factory.support.RootBeanDefinition;
 import org.springframework.boot.convert.DurationStyle;
 import org.springframework.core.MethodClassKey;
@@ -43,8 +43,9 @@ import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
 
 /** Reads the annotations of each bean when it is made, so that a mistake stops the start of the application. */
-final class Plans implements BeanPostProcessor, PriorityOrdered, BeanFactoryAware, SmartInitializingSingleton {
-    private static final String SCHEDULER_LOCK = "net.javacrumbs.shedlock.spring.annotation.SchedulerLock";
+final class Plans implements InstantiationAwareBeanPostProcessor, PriorityOrdered, BeanFactoryAware,
+        SmartInitializingSingleton {
+    static final String SCHEDULER_LOCK = "net.javacrumbs.shedlock.spring.annotation.SchedulerLock";
     /** Its advice is outside all others. That of Spring Retry is inside the job, where it works. */
     private static final String RETRYABLE = "org.springframework.resilience.annotation.Retryable";
     /** Their advice is inside a fenced transaction. */
@@ -131,6 +132,10 @@ final class Plans implements BeanPostProcessor, PriorityOrdered, BeanFactoryAwar
         return ClassUtils.getQualifiedMethodName(method);
     }
 
+    static boolean hasOuterRetry(Method method, Class<?> bean) {
+        return Placement.annotations(bean).isPresent(RETRYABLE) || Placement.annotations(method).isPresent(RETRYABLE);
+    }
+
     @Override
     public int getOrder() {
         return LOWEST_PRECEDENCE;
@@ -139,6 +144,13 @@ final class Plans implements BeanPostProcessor, PriorityOrdered, BeanFactoryAwar
     @Override
     public void setBeanFactory(BeanFactory factory) {
         beans = (ConfigurableListableBeanFactory) factory;
+    }
+
+    /** Spring calls injected setters and those of {@code Aware} before the initialization. */
+    @Override
+    public boolean postProcessAfterInstantiation(Object bean, String name) {
+        uses.computeIfAbsent(ClassUtils.getUserClass(bean), this::readAll);
+        return true;
     }
 
     @Override
@@ -190,8 +202,7 @@ final class Plans implements BeanPostProcessor, PriorityOrdered, BeanFactoryAwar
             lock(use.method());
         } else if (use.type() == Idempotent.class) {
             id(use.method());
-        } else if (job(use.method()).schedule().isPresent() && (Placement.annotations(bean).isPresent(RETRYABLE)
-                || Placement.annotations(use.method()).isPresent(RETRYABLE))) {
+        } else if (job(use.method()).schedule().isPresent() && hasOuterRetry(use.method(), bean)) {
             throw new IllegalArgumentException("it or its class has @Retryable, whose second call would be skipped and"
                     + " hide the exception; remove @Retryable, and give @OncePerPeriod `retries`");
         }

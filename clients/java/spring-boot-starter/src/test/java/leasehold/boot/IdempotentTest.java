@@ -12,10 +12,16 @@ import ch.qos.logback.core.read.ListAppender;
 import jakarta.annotation.PostConstruct;
 import java.io.InputStream;
 import java.math.BigDecimal;
+import java.time.Instant;
 import java.time.LocalDate;
+import java.time.OffsetDateTime;
+import java.time.ZonedDateTime;
 import java.util.ArrayList;
+import java.util.Date;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CopyOnWriteArrayList;
 import leasehold.Leasehold;
@@ -41,7 +47,33 @@ class IdempotentTest {
     record Renamed(UUID number) {
     }
 
+    static class Payment {
+        private int cents;
+        private transient int cached;
+
+        public String getCurrency() {
+            return "EUR";
+        }
+    }
+
+    static class Declined extends Payment {
+    }
+
+    record Times(OffsetDateTime offset, ZonedDateTime zoned, Instant instant, Date date, Optional<BigDecimal> sum,
+            Map<String, Object> untyped) {
+    }
+
     static class Payments {
+        @Idempotent(key = "all/#{#id}")
+        public Set<Payment> all(String id, Payment... results) {
+            return Set.of(results);
+        }
+
+        @Idempotent(key = "times/#{#id}")
+        public Times times(String id, Times result) {
+            return result;
+        }
+
         @Idempotent(key = "pay/#{#id}", payload = "#body", onReplay = "#replays.add(#id)")
         public List<Receipt> pay(Object id, Object body, List<Object> replays) {
             return List.of(new Receipt(UUID.randomUUID(), LocalDate.EPOCH,
@@ -116,13 +148,35 @@ class IdempotentTest {
         }
     }
 
-    @Test
-    void aReplayHasTheTypesAndDigitsOfTheResult() throws Exception {
+    private Payments payments() throws Exception {
         String ofBoot4 = "org.springframework.boot.jackson.autoconfigure.JacksonAutoConfiguration";
         var context = site.plainContext(Payments.class, Class.forName(ClassUtils.isPresent(ofBoot4, null) ? ofBoot4
                 : "org.springframework.boot.autoconfigure.jackson.JacksonAutoConfiguration"));
         context.refresh();
-        Payments payments = context.getBean(Payments.class);
+        return context.getBean(Payments.class);
+    }
+
+    @Test
+    void aResultThatJsonWouldChangeIsNotStored() throws Exception {
+        Payments payments = payments();
+        Payment hidden = new Payment();
+        hidden.cached = 1;
+        assertThat(payments.all("whole", hidden, new Payment())).hasSameSizeAs(payments.all("whole"));
+        hidden.cents = 900;
+        Map.of("field", hidden, "subclass", new Declined()).forEach((id, result) -> {
+            assertThat(assertThrows(NoResult.class, () -> payments.all(id, result))).hasStackTraceContaining("differ");
+            assertThrows(NoResult.class, () -> payments.all(id));
+        });
+    }
+
+    @Test
+    void aReplayHasTheTypesAndDigitsOfTheResult() throws Exception {
+        Payments payments = payments();
+        ZonedDateTime time = ZonedDateTime.parse("2026-01-01T00:30:00.123456789+01:00[Europe/Berlin]");
+        payments.times("7", new Times(time.toOffsetDateTime(), time, time.toInstant(), new Date(1),
+                Optional.of(new BigDecimal("1.10")), Map.of("long", 1L, "double", 0.1)));
+        assertThat(payments.times("7", null)).extracting(it -> it.offset().toString(), it -> it.zoned().toString())
+                .containsExactly(time.toOffsetDateTime().toString(), time.toString());
         List<Object> replays = new ArrayList<>();
         List<Receipt> first = payments.pay("7", "a", replays);
         assertThat(payments.pay("7", new byte[] {'a'}, replays)).isEqualTo(first);

@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
@@ -87,6 +88,11 @@ class LockedTest {
 
         @Locked(key = "#prefix == '' ? 'none' : #prefix + #id")
         public String joined(String prefix, Object id) {
+            return CurrentHold.get().key();
+        }
+
+        @Locked(key = "'orders/'.concat(#id)")
+        public String concatenated(Object id) {
             return CurrentHold.get().key();
         }
 
@@ -225,6 +231,7 @@ class LockedTest {
         assertThatThrownBy(() -> service.spel(null, 1)).hasMessageContaining("Service.spel is not called");
         assertThatThrownBy(() -> service.template(new Order(null, null))).hasMessageContaining("customer is null");
         assertThatThrownBy(() -> service.whole(null)).hasMessageContaining("#p0 is null");
+        assertThatThrownBy(() -> service.whole(Optional.empty())).hasMessageContaining("#p0 is Optional.empty");
         assertThatThrownBy(() -> service.whole("")).hasMessageContaining("it is empty");
         assertThatThrownBy(() -> service.whole(new byte[1])).hasMessageContaining("without `toString`");
         assertThatThrownBy(() -> service.whole(List.of(new Object()))).hasMessageContaining("without `toString`");
@@ -252,6 +259,8 @@ class LockedTest {
         assertThatThrownBy(() -> service.each(List.of(), held)).hasMessageContaining("keys is empty");
         assertThatThrownBy(() -> service.each(new String[1], held)).hasMessageContaining("element of #ids is null");
         assertThatThrownBy(() -> service.each(Map.of(1, 2), held)).hasMessageContaining("several values");
+        assertThatThrownBy(() -> service.concatenated(List.of(1, 2))).hasMessageContaining("several values");
+        assertThat(List.of(1, "1", List.of(1))).map(service::concatenated).containsOnly("orders/1");
         assertThatThrownBy(() -> service.joined("a/", List.of(1, 2))).hasMessageContaining("several values");
     }
 
@@ -266,6 +275,11 @@ class LockedTest {
         assertThatThrownBy(() -> service.whole(Optional.of(new Object()))).hasMessageContaining("without `toString`");
         assertThatThrownBy(() -> service.joined("a", new Harbour())).hasMessageContaining("without `toString`");
         assertThatThrownBy(() -> service.joined("a/", null)).hasMessageContaining("#id is null");
+        for (Object value : List.of(Set.of(1, 2), List.of(Map.of(1, 2, 3, 4)))) {
+            assertThatThrownBy(() -> service.whole(new Box<>(value))).hasMessageContaining("unsorted");
+        }
+        Object stable = new Box<>(List.of(Set.of(1), new TreeMap<>(Map.of(1, 2, 3, 4))));
+        assertThat(service.whole(stable)).isEqualTo(stable.toString());
         assertThat(service.joined("", null)).isEqualTo("none");
         for (Object key : List.of(new Box<>("ann.Lee@cafe.example"), Optional.of(7), "java.lang.Object@1b6d3586")) {
             assertThat(service.whole(key)).isEqualTo(key.toString());
@@ -279,9 +293,13 @@ class LockedTest {
         assertRefused("wrapped", "returns a Stream");
         Service service = site.start(Service.class);
         for (Object result : List.of(Optional.of(Stream.of(1)), ResponseEntity.ok((StreamingResponseBody) out -> { }),
+                Map.of(1, Stream.of(1)), List.of(new Box<>(new Object[] {Stream.of(1)})),
                 (Iterable<Integer>) Stream.of(1)::iterator, CompletableFuture.completedFuture(Stream.of(1)))) {
             assertThatThrownBy(() -> service.plain(() -> result)).hasMessageContaining("unfinished");
         }
+        Object[] cycle = {null, null};
+        cycle[0] = cycle;
+        assertThat(service.plain(() -> cycle)).isSameAs(cycle);
         assertThat(service.finished().getBody().content()).isEqualTo("done");
     }
 

@@ -8,8 +8,7 @@ import jakarta.annotation.PreDestroy;
 import java.lang.annotation.Repeatable;
 import java.lang.annotation.Retention;
 import java.lang.annotation.RetentionPolicy;
-import java.net.URL;
-import java.net.URLClassLoader;
+import java.lang.invoke.MethodHandles;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -20,6 +19,8 @@ import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 import org.springframework.beans.factory.BeanNameAware;
 import org.springframework.beans.factory.InitializingBean;
+import org.springframework.beans.factory.annotation.Autowired;
+import org.springframework.context.ApplicationContext;
 import org.springframework.context.annotation.AnnotationConfigApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.scheduling.annotation.Scheduled;
@@ -71,6 +72,15 @@ class StartupTest {
         @Stock
         @Override
         public void setBeanName(String name) {
+            throw new AssertionError("it ran");
+        }
+    }
+
+    static class Injected {
+        @Stock
+        @Autowired
+        public void setContext(ApplicationContext context) {
+            throw new AssertionError("it ran");
         }
     }
 
@@ -170,7 +180,7 @@ class StartupTest {
     @Test
     void aCallbackOfTheLifecycleIsRefused() {
         for (Class<?> bean : List.of(Destroyed.class, Constructed.class, Initialized.class, Named.class, Closed.class,
-                InitMethod.class, InferredDestroyMethod.class)) {
+                Injected.class, InitMethod.class, InferredDestroyMethod.class)) {
             assertRefused("without the proxy", bean);
         }
     }
@@ -220,24 +230,35 @@ class StartupTest {
     @EnabledIfSystemProperty(named = "boot.version", matches = "4.*")
     void theRetryableOfSpring7IsRefusedOnAJob(@TempDir Path folder) throws Exception {
         Path source = Files.writeString(folder.resolve("Jobs.java"), """
-                import leasehold.boot.OncePerPeriod;
+                package leasehold.boot;
+                import net.javacrumbs.shedlock.spring.annotation.*;
                 import org.springframework.resilience.annotation.Retryable;
                 import org.springframework.scheduling.annotation.Scheduled;
                 class OnMethod { @Retryable @Scheduled(cron = "@daily") @OncePerPeriod(key = "a") void run() { } }
                 @Retryable class OnClass { @Scheduled(cron = "@daily") @OncePerPeriod(key = "a") void run() { } }
+                @EnableSchedulerLock(defaultLockAtMostFor = "1m", defaultLockAtLeastFor = "${usual:PT0S}") class Shed {
+                    @Retryable @SchedulerLock(name = "a") void usual() { }
+                    @Retryable @SchedulerLock(name = "b", lockAtLeastFor = "${own:0s}") void own() { }
+                }
                 """);
         assertThat(ToolProvider.getSystemJavaCompiler().run(null, null, null, "-proc:none", source.toString()))
                 .isZero();
-        // Closing the loader would close the jars that the JVM has cached, while other tests read them.
-        var loader = new URLClassLoader(new URL[] {folder.toUri().toURL()}, getClass().getClassLoader());
-        assertRefused("remove @Retryable", loader.loadClass("OnMethod"));
-        assertRefused("remove @Retryable", loader.loadClass("OnClass"));
+        assertRefused("remove @Retryable", load(folder, "OnMethod"));
+        assertRefused("remove @Retryable", load(folder, "OnClass"));
+        Class<?> shed = load(folder, "Shed");
+        assertThat(site.start(List.of(shed)).isRunning()).isTrue();
+        for (String time : List.of("usual=30s", "own=30s")) {
+            assertThatThrownBy(() -> site.start(shed, time)).hasStackTraceContaining("within `lockAtLeastFor`");
+        }
+    }
+
+    private static Class<?> load(Path folder, String name) throws Exception {
+        return MethodHandles.lookup().defineClass(Files.readAllBytes(folder.resolve(name + ".class")));
     }
 
     /** These refusals need no client, and a plain context starts much faster. */
     private static void assertRefused(String why, Class<?>... beans) {
         try (var context = new AnnotationConfigApplicationContext()) {
-            context.setClassLoader(beans[0].getClassLoader());
             context.register(AnnotationConfiguration.class);
             context.register(beans);
             assertThatThrownBy(context::refresh, beans[0].getName()).hasStackTraceContaining(why);

@@ -8,7 +8,6 @@ import java.util.HashSet;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.function.Supplier;
 import org.springframework.core.ResolvableType;
@@ -84,16 +83,11 @@ public final class Results {
 
     /** The declared type may be as general as {@code Object}. */
     public static void checkFinished(Method method, Object result) {
-        if (result instanceof Future<?> future ? !future.isDone() : result != null && isDeferred(result)) {
-            throw new IllegalStateException(ClassUtils.getQualifiedMethodName(method) + " returned an unfinished "
-                    + result.getClass().getName() + CURE);
-        }
-        if (result instanceof Optional<?> optional) {
-            checkFinished(method, optional.orElse(null));
-        } else if (result instanceof CompletableFuture<?> done && !done.isCompletedExceptionally()) {
-            checkFinished(method, done.join());
-        } else if (HAS_WEB && result instanceof HttpEntity<?> entity) {
-            checkFinished(method, entity.getBody());
+        for (Object part : Contents.of(result)) {
+            if (part instanceof Future<?> future ? !future.isDone() : isDeferred(part)) {
+                throw new IllegalStateException(ClassUtils.getQualifiedMethodName(method) + " returned an unfinished "
+                        + part.getClass().getName() + CURE);
+            }
         }
     }
 

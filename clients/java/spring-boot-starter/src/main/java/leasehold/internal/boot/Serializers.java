@@ -4,6 +4,7 @@ import java.lang.reflect.Method;
 import java.lang.reflect.Type;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.Future;
 import java.util.function.Function;
@@ -67,7 +68,7 @@ public final class Serializers {
                     ? beans.getBeanProvider(classes.apply("ObjectMapper")).getIfUnique() : null;
             try {
                 if (mapper != null) {
-                    return through(mapper, type, classes);
+                    return checked(through(mapper, type, classes));
                 }
             } catch (ReflectiveOperationException e) {
                 throw new IllegalArgumentException("Jackson cannot store a " + type + "; return a simpler value", e);
@@ -77,19 +78,30 @@ public final class Serializers {
                 + " String, a boolean, an int or a long");
     }
 
+    /** Only the first caller has the true result, so only it can see that a replay would differ. */
+    private static Serializer<Object> checked(Serializer<Object> json) {
+        return new Pair(value -> {
+            String text = json.write(value);
+            if (!new RoundTrip().isSame(value, json.read(text))) {
+                throw new IllegalArgumentException("a replay would differ from the result, because its JSON loses a"
+                        + " field or a class; return a record with exact types, or use @JsonProperty or @JsonTypeInfo");
+            }
+            return text;
+        }, json::read);
+    }
+
     private static Serializer<Object> through(Object mapper, Type type, Function<String, Class<?>> classes)
             throws ReflectiveOperationException {
         Class<?> mappers = classes.apply("ObjectMapper");
         Class<?> readers = classes.apply("ObjectReader");
-        Class<?> features = classes.apply("DeserializationFeature");
         Object javaType = mappers.getMethod("constructType", Type.class).invoke(mapper, type);
-        Object writer = mappers.getMethod("writerFor", classes.apply("JavaType")).invoke(mapper, javaType);
-        Object usual = mappers.getMethod("readerFor", classes.apply("JavaType")).invoke(mapper, javaType);
-        // A replay must not have other digits.
-        Object exact = readers.getMethod("with", features)
-                .invoke(usual, features.getField("USE_BIG_DECIMAL_FOR_FLOATS").get(null));
-        Object reader = readers.getMethod("without", features)
-                .invoke(exact, features.getField("ACCEPT_FLOAT_AS_INT").get(null));
+        // A replay must not have other digits, another offset or another zone.
+        Object writer = configured(mappers.getMethod("writerFor", classes.apply("JavaType")).invoke(mapper, javaType),
+                classes, Map.of("WRITE_DATES_WITH_ZONE_ID", true, "WRITE_DATES_AS_TIMESTAMPS", false,
+                        "WRITE_DATES_WITH_CONTEXT_TIME_ZONE", false));
+        Object reader = configured(mappers.getMethod("readerFor", classes.apply("JavaType")).invoke(mapper, javaType),
+                classes, Map.of("USE_BIG_DECIMAL_FOR_FLOATS", true, "ACCEPT_FLOAT_AS_INT", false,
+                        "ADJUST_DATES_TO_CONTEXT_TIME_ZONE", false));
         Method write = classes.apply("ObjectWriter").getMethod("writeValueAsString", Object.class);
         Method read = readers.getMethod("readValue", String.class);
         return new Pair(value -> (String) write.invoke(writer, value), text -> {
@@ -100,6 +112,22 @@ public final class Serializers {
             }
             return value;
         });
+    }
+
+    /** Switches features of a reader or a writer. Jackson 3 has those of dates in an enum of their own. */
+    private static Object configured(Object usual, Function<String, Class<?>> classes, Map<String, Boolean> features)
+            throws ReflectiveOperationException {
+        boolean isJackson3 = classes.apply("ObjectMapper").getName().startsWith(JACKSONS.get(0));
+        Object changed = usual;
+        for (String name : features.keySet()) {
+            boolean isOfDates = isJackson3 && name.contains("_DATES_");
+            Class<?> owner = classes.apply(isOfDates ? "cfg.DateTimeFeature"
+                    : name.startsWith("WRITE_") ? "SerializationFeature" : "DeserializationFeature");
+            Class<?> parameter = isOfDates ? classes.apply("cfg.DatatypeFeature") : owner;
+            changed = usual.getClass().getMethod(features.get(name) ? "with" : "without", parameter)
+                    .invoke(changed, owner.getField(name).get(null));
+        }
+        return changed;
     }
 
     /** The names of all fields in a text of JSON, at any depth. */
