@@ -8,6 +8,7 @@
 const { Invalid, NoResult } = require("./errors.cjs");
 const { builtin } = require("./host.cjs");
 const { MAX_RESULT_BYTES } = require("./schema.cjs");
+const { warn } = require("./warnings.cjs");
 
 const { types } = builtin("util");
 
@@ -37,6 +38,40 @@ const TYPES = {
 const isOpaque = (value) => typeof value === "object" && value !== null && !Array.isArray(value) &&
   Object.prototype.toString.call(value) !== "[object Object]";
 
+/** Reflection does not show private fields, but the source of their class does. */
+const PRIVATE_FIELD = /\bthis\.#[\p{ID_Continue}$]+(?![\p{ID_Continue}$(])/u;
+
+/** The prototypes of an object, without that of all objects. @param {object} value @returns {object[]} */
+function prototypesOf(value) {
+  const parent = Object.getPrototypeOf(value);
+  return parent && Object.getPrototypeOf(parent) ? [parent, ...prototypesOf(parent)] : [];
+}
+
+/** The prototypes of the classes that a warning has named. */
+const warned = new WeakSet();
+
+/**
+ * Whether JSON would drop all contents of a value. Private fields beside public fields get only a
+ * warning, because they are often a cache.
+ * @param {unknown} value
+ */
+function losesContent(value) {
+  if (typeof value !== "object" || value === null || Array.isArray(value)) return false;
+  if (isOpaque(value)) return true;
+  const prototypes = prototypesOf(value);
+  const owner = prototypes.find((it) => PRIVATE_FIELD.test(String(it.constructor)));
+  if (Object.values(value).every((field) => field === undefined || typeof field === "function")) {
+    const members = prototypes.flatMap((it) => Object.values(Object.getOwnPropertyDescriptors(it)));
+    return owner !== undefined || (Object.keys(value).length === 0 && members.some((it) => it.get));
+  }
+  if (owner && !warned.has(owner)) {
+    warned.add(owner);
+    warn(`the private fields of the class ${owner.constructor.name} are neither compared in a payload nor ` +
+      "replayed in a result: give the class a method `toJSON` that returns all of its content");
+  }
+  return false;
+}
+
 /**
  * Undefined if the value has no JSON. The error of `JSON.stringify` would quote parts of the value.
  * @param {unknown} value @param {(part: unknown) => boolean} isRefused @returns {string | undefined}
@@ -58,7 +93,7 @@ function typedJson(given, letters) {
   const hasOwnForm = typeof given === "object" && typeof given?.toJSON === "function";
   const value = type ? type.write(given) : hasOwnForm ? given.toJSON() : given;
   if (["undefined", "function", "symbol"].includes(typeof value)) return undefined;
-  if (isOpaque(value)) throw new TypeError("not plain");
+  if (losesContent(value)) throw new TypeError("not plain");
   letters.push(typeof value === "bigint" ? "n" : letter);
   if (typeof value === "bigint") return String(value);
   if (typeof value !== "object" || value === null) return JSON.stringify(value);
@@ -73,7 +108,7 @@ function typedJson(given, letters) {
 
 /** @param {unknown} result */
 function stringify(result) {
-  const plain = jsonOf(result ?? null, isOpaque);
+  const plain = jsonOf(result ?? null, losesContent);
   if (plain !== undefined) return plain;
   const letters = /** @type {string[]} */ ([]);
   const json = typedJson(result, letters);
@@ -151,4 +186,4 @@ async function replay(key, stored, { serializer, onReplay }, missing = withoutRe
   }
 }
 
-module.exports = { encode, isOpaque, jsonOf, notDone, replay, withValue, withoutResult };
+module.exports = { encode, isOpaque, jsonOf, losesContent, prototypesOf, notDone, replay, withValue, withoutResult };

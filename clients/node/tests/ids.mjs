@@ -62,7 +62,7 @@ test("NoResult of an inner id does not say done", async () => {
 test("a payload with hidden content is refused", async () => {
   class Money {
     #amount = 5;
-    currency = "EUR";
+    note;
     get amount() { return this.#amount; }
   }
   const hidden = [new Money(), new (class extends Money {})(), new (class { get amount() { return 5; } })(),
@@ -77,6 +77,24 @@ test("a payload with hidden content is refused", async () => {
   }
   const payload = [new Colour(), new (class {})(), Object.create(null), Object.assign(new Money(), { toJSON: () => 5 })];
   assert.equal(await replayed(1, { payload }, { payload: '[{"code":"#fff"},{},{},5]' }), 1);
+});
+
+test("a result with only hidden content is NoResult", async () => {
+  const secret = new (class { #amount = 5; amount() { return this.#amount; } })();
+  for (const result of [secret, { nested: [1n, secret] }, new (class { get amount() { return 5; } })()]) {
+    await assert.rejects(replayed(result), (error) => error instanceof NoResult && error.value === result);
+  }
+  assert.deepEqual(await replayed(new (class { toString() { return "done"; } })()), {});
+});
+
+test("private fields beside public fields warn once", async (context) => {
+  const { mock } = context.mock.method(process, "emitWarning", () => {});
+  const mixed = () => new (class Mixed { #amount = 5; currency = "EUR"; amount() { return this.#amount; } })();
+  const [result, payload] = [mixed(), mixed()];
+  for (let round = 0; round < 2; round += 1) {
+    assert.deepEqual(await replayed(result, { payload }, { payload: '{"currency":"EUR"}' }), { currency: "EUR" });
+  }
+  assert.equal(mock.calls.filter((call) => /Mixed/.test(call.arguments[0])).length, 2);
 });
 
 test("work does not wait for its own id", async () => {
