@@ -14,11 +14,12 @@ import re
 import signal
 import sys
 import threading
+from collections import Counter, OrderedDict, defaultdict, namedtuple
 from datetime import date, datetime, time, timedelta, timezone
 from decimal import Decimal
 from fractions import Fraction
 from types import SimpleNamespace
-from typing import Any
+from typing import Any, NamedTuple
 from unittest import mock
 from uuid import uuid4
 
@@ -38,6 +39,30 @@ class Receipt:
 
     def __post_init__(self) -> None:
         object.__setattr__(self, "cents", self.cents * 100)
+
+
+class Currency(str, enum.Enum):
+    EUR = "EUR"
+
+
+class Money(NamedTuple):
+    amount: Decimal
+    currency: Currency
+
+
+def lossy_models() -> list[Any]:
+    import pydantic
+
+    class Card(pydantic.BaseModel):
+        _cents: int = 0
+
+    class Swapped(pydantic.BaseModel):
+        a: int = pydantic.Field(alias="b")
+        b: int = pydantic.Field(alias="a")
+
+    card = Card()
+    card._cents = 900
+    return [card, Swapped(a=1, b=2), pydantic.RootModel[pydantic.SecretStr]("secret")]
 
 
 def models() -> list[Any]:
@@ -62,6 +87,7 @@ class ResultsTest(SiteTest):
         keys += [timedelta.max, -timedelta.resolution, b"\0\xff", Colour.RED, Receipt(Decimal(1))]
         values = [*keys, {it: [it] for it in [*keys, 1, None, (1, "a")]}, {2**70}, Local(())]
         values += [[uuid4() for _ in range(200)], *(models() if NATIVE else [])]
+        values += [Local([Money(Decimal(1), Currency.EUR), Counter("aab"), OrderedDict(a=1)])]
         for at, value in enumerate(values):
             told = mock.Mock()
             for count, work in enumerate((lambda _, value=value: value, self.fail)):
@@ -82,6 +108,16 @@ class ResultsTest(SiteTest):
         for head in ["2 python 0", "1 python ?", *(f'1 python ["enum","{it}",0]' for it in names)]:
             self.assertRaises(NoResult, codec.replay, f'leasehold-result/{head}\n"a"')
         self.assertNotIn("this", sys.modules)
+
+    def test_a_result_that_a_replay_would_change_is_no_result(self) -> None:
+        codec = ResultCodec("k", None, None)
+        values = [type("Own", (it,), {})() for it in (dict, list, tuple, set, str, int, float)]
+        for value in [*values, defaultdict(int), *(lossy_models() if NATIVE else [])]:
+            self.assertIsInstance(codec.encode([Decimal(1), value]), NoResult)
+        self.assertEqual(codec.encode(Money(1, Currency.EUR)), '[1,"EUR"]')
+        stored = codec.encode(Money(Decimal(1), Currency.EUR))
+        with mock.patch(f"{__name__}.Money", namedtuple("Money", "currency amount")):
+            self.assertRaisesRegex(NoResult, "changed", codec.replay, stored)
 
     def test_other_types_need_a_serializer(self) -> None:
         run, third = self.first.run_idempotent, Fraction(1, 3)

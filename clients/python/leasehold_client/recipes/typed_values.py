@@ -10,10 +10,12 @@ from __future__ import annotations
 import functools
 import itertools
 import sys
+from collections import Counter, OrderedDict
 from collections.abc import Callable, Iterable
 from typing import Any, get_origin
 
 COLLECTION_TYPES: dict[str, Any] = {it.__name__: it for it in (list, tuple, set, frozenset)}
+DICT_TYPES: dict[str, Any] = {it.__name__: it for it in (dict, OrderedDict, Counter)}
 
 
 def compact_json(value: object, sort_keys: bool = False) -> str:
@@ -68,6 +70,8 @@ def class_family(kind: type) -> str | None:
     ):
         if issubclass(kind, getattr(sys.modules.get(module), name, ())):
             return family
+    if issubclass(kind, tuple) and hasattr(kind, "_fields"):
+        return "namedtuple"
     return "dataclass" if hasattr(kind, "__dataclass_fields__") else None
 
 
@@ -76,6 +80,8 @@ def declared_fields(kind: Any) -> dict[str, Any]:
 
     if class_family(kind) == "model":
         return {name: it.annotation for name, it in kind.model_fields.items()}
+    if class_family(kind) == "namedtuple":  # its values are stored by position
+        return {f"{at} {name}": "" for at, name in enumerate(kind._fields)}
     return {it.name: it.type for it in dataclasses.fields(kind)}
 
 
@@ -111,17 +117,19 @@ def split_value(value: Any) -> tuple[Any, Any]:
     if (family := class_family(type(value))) is not None:
         plain, *details = split_instance(family, value)
         return plain, [family, f"{type(value).__module__}:{type(value).__qualname__}", *details]
-    if value is None or isinstance(value, (str, int, float)):
+    # A subclass of a built-in type would lose its methods and its attributes.
+    if value is None or type(value) in (str, int, float, bool):
         return value, 0
-    if isinstance(value, dict):
+    if type(value) in DICT_TYPES.values():
         keys, key_types = split_items(map(split_key, value))
         items, types = split_items(map(split_value, value.values()))
         if len(set(keys)) < len(keys):
             raise ValueError("two keys of a dict have the same text")
         plain = {key: items[at] for at, key in enumerate(keys)}
-        return plain, ["dict", key_types, types] if any(key_types + types) else 0
+        is_plain = type(value) is dict and not any(key_types + types)
+        return plain, 0 if is_plain else [type(value).__name__, key_types, types]
     for name, kind in COLLECTION_TYPES.items():
-        if isinstance(value, kind):
+        if type(value) is kind:
             items, types = split_items(map(split_value, value))
             return items, [name, types] if kind is not list or any(types) else 0
     for name, (kind, to_text, _) in text_types().items():
@@ -146,6 +154,11 @@ def split_instance(family: str, value: Any) -> tuple[Any, ...]:
     if family in ("enum", "url"):
         return split_value(value.value if family == "enum" else str(value))
     kind = type(value)
+    has_more = f"{kind.__name__} has state outside its fields, and needs a `serializer`"
+    if family == "namedtuple":
+        if getattr(value, "__dict__", None):
+            raise TypeError(has_more)
+        return *split_value(list(value)), fields_checksum(kind)
     fields = {name: getattr(value, name) for name in declared_fields(kind)}
     if family == "dataclass":
         fields.update(getattr(value, "__dict__", {}))  # `__post_init__` may have set more
@@ -153,7 +166,7 @@ def split_instance(family: str, value: Any) -> tuple[Any, ...]:
         return *split_value(fields), fields_checksum(kind)
     fields.update(value.model_extra or {})
     if kind.model_construct(_fields_set=value.model_fields_set, **fields) != value:
-        raise TypeError(f"{kind.__name__} has state outside its fields, and needs a `serializer`")
+        raise TypeError(has_more)
     unset = sorted(fields.keys() - value.model_fields_set)
     return *split_value(fields), fields_checksum(kind), unset
 
@@ -165,9 +178,9 @@ def join_value(plain: Any, types: Any) -> Any:
     name, *details = types
     if name == "key":
         return join_value(parse_json(plain), *details)
-    if name == "dict":
+    if name in DICT_TYPES:
         keys, items = join_items(plain, details[0]), join_items(plain.values(), details[1])
-        return {key: items[at] for at, key in enumerate(keys)}
+        return DICT_TYPES[name]({key: items[at] for at, key in enumerate(keys)})
     if name in COLLECTION_TYPES:
         return COLLECTION_TYPES[name](join_items(plain, *details))
     if name in text_types():
@@ -196,6 +209,8 @@ def join_instance(
         raise TypeError(f"the fields of the class {name} have changed")
     if family == "model":
         return kind.model_construct(_fields_set=content.keys() - unset, **content)
+    if family == "namedtuple":
+        return tuple.__new__(kind, content)
     value = object.__new__(kind)
     for field, item in content.items():
         if field in kind.__dataclass_fields__:
