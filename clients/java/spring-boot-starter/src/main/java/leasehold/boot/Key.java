@@ -11,9 +11,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.OptionalDouble;
-import java.util.OptionalInt;
-import java.util.OptionalLong;
 import java.util.Set;
 import java.util.Spliterator;
 import java.util.regex.Matcher;
@@ -57,8 +54,6 @@ final class Key {
             + "|(?<![\\w.$])(?=[\\w.$]*\\p{Lu})(?<class>[\\w.$]++))@[0-9a-f]{4,8}(?![0-9a-f])");
     private static final String SEVERAL = " has several values, which would become one key; give a collection as a part"
             + " of its own, as in orders/#{#ids} or orders/#{#map.keySet()}";
-    private static final List<Object> ABSENT = List.of(Optional.empty(), OptionalInt.empty(), OptionalLong.empty(),
-            OptionalDouble.empty());
 
     private final Method method;
     private final String source;
@@ -175,8 +170,8 @@ final class Key {
     }
 
     private String textOf(String name, Object value) {
-        if (value == null || ABSENT.stream().anyMatch(absent -> absent.equals(value))) {
-            throw new IllegalArgumentException(refusal(name + " is " + value));
+        if (value == null) {
+            throw new IllegalArgumentException(refusal(name + " is null"));
         }
         Object content = value instanceof Optional<?> optional ? optional.orElse(null) : value;
         if (isSeveral(content) || content instanceof Map) {

@@ -231,7 +231,6 @@ class LockedTest {
         assertThatThrownBy(() -> service.spel(null, 1)).hasMessageContaining("Service.spel is not called");
         assertThatThrownBy(() -> service.template(new Order(null, null))).hasMessageContaining("customer is null");
         assertThatThrownBy(() -> service.whole(null)).hasMessageContaining("#p0 is null");
-        assertThatThrownBy(() -> service.whole(Optional.empty())).hasMessageContaining("#p0 is Optional.empty");
         assertThatThrownBy(() -> service.whole("")).hasMessageContaining("it is empty");
         assertThatThrownBy(() -> service.whole(new byte[1])).hasMessageContaining("without `toString`");
         assertThatThrownBy(() -> service.whole(List.of(new Object()))).hasMessageContaining("without `toString`");
