@@ -233,7 +233,7 @@ impl IdempotencyKey {
     /// # Errors
     ///
     /// The error of `work`, or one of [`IdempotencyKey::begin`] and [`Processing::finish`]. If
-    /// [`Error::is_no_result`], the work is done.
+    /// [`Error::is_no_result`], the work for [its key](Error::key) is done.
     pub async fn run<E: From<Error>>(
         &self,
         work: impl AsyncFnOnce(&Guard) -> Result<String, E>,

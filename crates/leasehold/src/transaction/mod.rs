@@ -93,6 +93,9 @@ impl Transaction {
     /// releases. The guards are in the order of their keys. At a loss, the future of `work` is dropped.
     /// If this future is dropped during the commit, the work may have taken effect.
     ///
+    /// `work` must not commit, or no error can roll it back. It must not run another transaction
+    /// either, which would commit alone.
+    ///
     /// # Errors
     ///
     /// After [`ErrorKind::CommitUnknown`] the work may have taken effect. Every other error rolls
@@ -170,7 +173,10 @@ async fn transact<C: Connection, T, E: From<Error>>(
 ) -> Result<Delivery<T>, E> {
     let outcome = match statements.begin().await {
         Err(error) => Err(error.into()),
-        Ok(Checked::Done(result)) => Ok(Delivery::Done(result)),
+        Ok(Checked::Done(stored)) => {
+            let plain = stored.as_deref().and_then(IdempotencyKey::plain_result);
+            Ok(Delivery::Done(plain.map(str::to_owned)))
+        }
         Ok(Checked::Passed) => {
             let guards: Vec<_> = statements.id.into_iter().chain(statements.keys).collect();
             let losses: Vec<_> = guards.iter().map(|guard| Box::pin(guard.loss())).collect();
