@@ -81,6 +81,11 @@ impl Client {
         let mut patience = pin!(maybe_done(patience));
         loop {
             let mut changed = wanted.outdated().await;
+            if let Some(place) =
+                place.as_ref().filter(|it| changed.is_some() && it.key() == lock.key())
+            {
+                return self.end_place(lock, place).await;
+            }
             let until_changed = async {
                 if changed.is_none() {
                     changed = tokio::select! {
@@ -92,39 +97,58 @@ impl Client {
             };
             let present = lock.as_claimed(wanted.share);
             let claimed = self.claim_share(&present, place.clone(), until_changed).await;
-            let Some(slots) = changed else { return claimed };
-            match claimed {
-                Ok(Claimed::Waiting(ref grant, ..)) if place.is_some() => {
-                    return self.end_place(lock, grant).await.and(claimed);
-                }
-                // The caller may have this hold already, by the answer to another request.
-                claimed if place.is_some() => return claimed,
-                Ok(Claimed::Waiting(grant, ..) | Claimed::Held(grant, _)) => {
-                    if let Some(recorder) = self.recorder().filter(|_| !grant.is_place) {
-                        recorder.ended(grant.key(), grant.claim_id(), HoldState::Released);
-                    }
-                    let shared = Arc::clone(&lock.handle().shared);
-                    tokio::spawn(close_later(shared, grant.session, Some(grant.claim)));
-                }
-                Err(error) if !error.is_transient() => return Err(error),
-                Ok(Claimed::Refused(_)) | Err(_) => {}
+            let grant = match &claimed {
+                Ok(Claimed::Waiting(grant, ..) | Claimed::Held(grant, _)) => Some(grant),
+                Err(error) if !error.is_transient() => return claimed,
+                Ok(Claimed::Refused(_)) | Err(_) => None,
+            };
+            let grant = grant.filter(|_| place.is_none()).cloned();
+            let mut undelivered = UndeliveredClaim { client: self, lock, grant };
+            if changed.is_none() && matches!(claimed, Ok(Claimed::Held(..))) {
+                changed = wanted.outdated().await;
+            }
+            let Some(slots) = changed else {
+                undelivered.grant.take();
+                return claimed;
+            };
+            if let Some(place) = &place {
+                return self.end_place(lock, place).await;
             }
             wanted.follow(slots)?;
         }
     }
 
-    /// Fails with [`ErrorKind::Lost`], unless the place was granted meanwhile. If the store cannot
-    /// end only a waiter, the release is left to the caller, which knows whether it holds.
-    async fn end_place(&self, lock: &Lock, place: &Grant) -> Result<()> {
+    /// Fails with [`ErrorKind::Lost`], and ends the place if it certainly still waits. Otherwise the
+    /// release is left to the caller, which may hold already by the answer to another request.
+    async fn end_place(&self, lock: &Lock, place: &Grant) -> Result<Claimed> {
         let store = self.store_of(place);
         if store.guarantees().freezes {
             let ending = store.revoke_waiter(place.key(), &place.claim.id);
-            if !self.answered_within(short_limit(place.ttl()), place, ATTEMPT, ending).await? {
-                return Ok(());
-            }
+            self.answered_within(short_limit(place.ttl()), place, ATTEMPT, ending).await?;
         }
         let detail =
             "the number of slots has changed; release the `place`, and ask again without it";
         Err(lock.error(ErrorKind::Lost, ATTEMPT, detail))
+    }
+}
+
+/// A claim whose token no caller has. Dropping it gives the claim up in the background.
+struct UndeliveredClaim<'a> {
+    client: &'a Client,
+    lock: &'a Lock,
+    grant: Option<Grant>,
+}
+
+impl Drop for UndeliveredClaim<'_> {
+    fn drop(&mut self) {
+        if let Some(grant) = self.grant.take()
+            && let Ok(runtime) = tokio::runtime::Handle::try_current()
+        {
+            if let Some(recorder) = self.client.recorder().filter(|_| !grant.is_place) {
+                recorder.ended(grant.key(), grant.claim_id(), HoldState::Released);
+            }
+            let shared = Arc::clone(&self.lock.handle().shared);
+            runtime.spawn(close_later(shared, grant.session, Some(grant.claim)));
+        }
     }
 }
