@@ -227,7 +227,7 @@ impl Engine {
             living
         };
         let closed = join_all(clients.iter().map(|client| Client::clone(client).close())).await;
-        self.reader.flush_history().await;
+        tokio::join!(self.reader.flush_history(), self.reader.refund_permits());
         closed.into_iter().try_for_each(|closed| closed.map_err(|error| unreleased(error.into())))
     }
 }

@@ -197,3 +197,18 @@ fn eight_processes_together_stay_within_the_limit() {
     let late: usize = ended.iter().map(|done| done.stderr.matches(LATE).count()).sum();
     assert!(ran + late >= 5, "the burst at least: {ended:?}");
 }
+
+#[test]
+fn a_signal_gives_the_reserved_permits_back() {
+    eventually("a refund without a stall", || {
+        let lab = Lab::new();
+        let limit = ["limit", "k", "--rate", "1/min", "--burst", "5000"];
+        let take = || lab.run(&limit).in_time().map(|done| done.code == Some(0));
+        assert!(take()?);
+        let waiter = lab.start(&[&limit[..], &["--units", "5000", "--wait"]].concat());
+        eventually("a reservation", || (!take()?).then_some(()));
+        waiter.signal("TERM");
+        assert_eq!(waiter.finish().signal(), Some(15));
+        take()?.then_some(())
+    });
+}

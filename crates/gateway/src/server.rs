@@ -105,6 +105,6 @@ pub async fn serve_with(
             tracing::warn!("some requests did not end within {FINISH:?}, and were cut off");
         }
     }
-    gateway.client.flush_history().await;
+    tokio::join!(gateway.client.flush_history(), gateway.client.refund_permits());
     gateway.sessions.log.end();
 }

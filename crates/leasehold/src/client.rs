@@ -374,6 +374,15 @@ impl Client {
         join_all(self.handles.iter().map(|handle| handle.release_idle(None))).await;
     }
 
+    /// Gives back the permits that waiters have reserved, as [`Client::close`] does. A call that
+    /// goes on waiting may reserve again.
+    ///
+    /// Cancel safe: the refund goes on in the background.
+    #[doc(hidden)]
+    pub async fn refund_permits(&self) {
+        self.limiters.refund().await;
+    }
+
     /// Releases everything and ends the background task. The remaining guards are lost at this
     /// moment. Work that waits for its loss, as in [`Lock::run`], has a grace to drop its guard,
     /// and a second at most. A [`Turn`](crate::Turn) has three seconds to record its end. Then
@@ -398,7 +407,7 @@ impl Client {
             self.flush_history().await;
         }
         let closing = join_all(self.handles.iter().map(|handle| handle.close()));
-        let (closed, ()) = futures::join!(closing, self.flush_history());
+        let (closed, (), ()) = futures::join!(closing, self.flush_history(), self.refund_permits());
         if has_guards {
             self.flush_history().await;
         }

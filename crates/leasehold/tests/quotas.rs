@@ -1,9 +1,10 @@
 //! Waiters for permits and for stored slots, on a simulated clock.
 
+use std::future::{pending, ready};
 use std::time::Duration;
 
 use leasehold::stores::Memory;
-use leasehold::{Away, Client, Limiter, clock};
+use leasehold::{Away, Claimed, Client, ErrorKind, Limiter, clock};
 use tokio::task::JoinHandle;
 
 fn clients() -> [Client; 2] {
@@ -67,4 +68,62 @@ async fn a_backlog_follows_the_number_of_slots_in_its_order() {
         let holds: Vec<_> = backlog.iter().map(JoinHandle::is_finished).collect();
         assert_eq!(holds, (0..50).map(|at| at < number).collect::<Vec<_>>(), "{number} {delay}");
     }
+}
+
+#[tokio::test(start_paused = true)]
+async fn close_refunds_and_others_see_it_within_a_second() {
+    for spelling in ["10/10h", "20/20h"] {
+        let [closing, other] = clients();
+        let large = closing.limiter("k", "10/10h", Away::Closed).expect("a limiter");
+        let cheap = other.limiter("k", spelling, Away::Closed).and_then(|it| it.burst(10));
+        let cheap = cheap.expect("a limiter");
+        cheap.acquire(5).await.expect("permits");
+        let waiting = tokio::spawn(async move { large.acquire(10).await });
+        pass(1_000).await;
+        cheap.acquire(1).await.expect("overtakes");
+        pass(10_000).await;
+        assert!(!cheap.try_acquire(1).await.expect("answers").allowed, "{spelling}");
+        closing.close().await.expect("closes");
+        assert_eq!(cheap.peek().await.expect("answers").remaining, 4, "{spelling}");
+        waiting.abort();
+        pass(1_000).await;
+        assert!(cheap.try_acquire(1).await.expect("answers").allowed, "{spelling}");
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_refusal_does_not_offer_the_permits_of_a_waiter() {
+    let [large, _] = limiters("10/10h");
+    let cheap = large.clone();
+    cheap.acquire(5).await.expect("permits");
+    tokio::spawn(async move { large.acquire(10).await });
+    pass(1_000).await;
+    let refusal = cheap.try_acquire(1).await.expect("answers");
+    assert_eq!((refusal.allowed, refusal.remaining), (false, 0));
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_detached_claim_gets_no_grant_with_an_old_share() {
+    let [operator, worker] = clients();
+    let slots = operator.slots("k").expect("slots");
+    slots.set(3).await.expect("is written");
+    let all = slots.units(3).lock().await.expect("is free");
+    let lock = worker.slots("k").expect("slots").units(1).fail_on_outdated_place();
+    let claimed = worker.claim(&lock, None, ready(())).await.expect("answers");
+    let Claimed::Waiting(place, ..) = claimed else { panic!("{claimed:?}") };
+    let backlog = [(); 2].map(|()| {
+        let (worker, lock) = (worker.clone(), lock.clone());
+        tokio::spawn(async move { worker.claim(&lock, None, pending()).await.expect("a slot") })
+    });
+    let holders = || backlog.iter().filter(|it| it.is_finished()).count();
+    pass(100).await;
+    slots.set(1).await.expect("is written");
+    all.release().await.expect("releases");
+    let error = worker.claim(&lock, Some(place.clone()), ready(())).await.expect_err("outdated");
+    assert_eq!(error.kind(), ErrorKind::Lost);
+    pass(100).await;
+    assert_eq!(holders(), 0, "only its owner ends a place that was granted");
+    worker.release(&place).await.expect("releases");
+    pass(100).await;
+    assert_eq!(holders(), 1);
 }

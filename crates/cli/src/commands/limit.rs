@@ -2,6 +2,8 @@
 
 use std::time::Duration;
 
+use futures::FutureExt as _;
+use futures::future::OptionFuture;
 use leasehold::{Decision, Limiter, clock};
 use leasehold_json::millis_up;
 use leasehold_system::command::replace_this_process;
@@ -12,7 +14,7 @@ use crate::config::settings::{Flags, Settings};
 use crate::config::store_url;
 use crate::duration::{Patience, show};
 use crate::exec::child::{cannot_start, obstacle};
-use crate::exec::waiting;
+use crate::exec::{signals, waiting};
 use crate::exit::{self, Failure, Outcome};
 use crate::output::Output;
 
@@ -53,10 +55,27 @@ pub(crate) async fn limit(args: &LimitArgs, common: &Common, output: Output) -> 
     let _ = tokio::time::timeout(CONNECT, connecting).await;
     // An error names the rest of the wait, so it is in whole seconds.
     let waited = Duration::from_secs(clock::now().since(begun).as_secs());
-    let asked = ask(args, &limiter, waited).await;
+    // A waiter may have reserved permits, which `close` gives back.
+    let mut ending = args.wait.map(|_| signals::end_beside_children().map(Box::pin)).transpose()?;
+    let asked = tokio::select! {
+        biased;
+        Some(signal) = OptionFuture::from(ending.as_mut()) => {
+            waiting::close(client).await;
+            return Ok(Outcome::Interrupted(signal));
+        }
+        asked = ask(args, &limiter, waited) => asked,
+    };
     let shown = client.store().to_string();
     // The client is closed before the command starts, because the command replaces this program.
     waiting::close(client).await;
+    if let Some(ending) = ending {
+        signals::end_at_once();
+        // The runtime delivers a signal that came since the wait, so that the command does not start.
+        tokio::task::yield_now().await;
+        if let Some(signal) = ending.now_or_never() {
+            return Ok(Outcome::Interrupted(signal));
+        }
+    }
     let decision = asked?;
     if decision.alone {
         output.note("decided without the store");

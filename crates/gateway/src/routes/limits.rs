@@ -123,7 +123,8 @@ async fn wait(
         decision = &mut waiting => return Ok(decision?),
         seen = interrupted => seen?,
     };
-    refusal.allowed = false;
+    // The permits in the store belong to the waiters.
+    (refusal.allowed, refusal.remaining) = (false, 0);
     if total > longest {
         gateway.rate_waits.park(name, waiting);
         refusal.retry_after = Duration::ZERO;

@@ -21,6 +21,9 @@ use crate::clock;
 /// How long the limiter does not ask a store that is away.
 const LEFT_ALONE: (Duration, Duration) = (Duration::from_millis(50), Duration::from_secs(1));
 
+/// How long a process relies on the reservation of another, which may give it back.
+const REFUND_POLL: Duration = Duration::from_secs(1);
+
 /// The behaviour of a limiter while the store is away: it cannot be reached, does not answer within
 /// [`ANSWER`](super::ANSWER), or has no space left. Other trouble (credentials, a record of
 /// something else) is an error in both cases.
@@ -63,6 +66,10 @@ pub(super) struct LimiterState {
     crowd: Crowd,
     /// The wait of the first call, and its reservation.
     turn: Turn,
+    /// When to ask again whether others still have their reservations.
+    recheck_at: Option<Moment>,
+    /// Each sender is dropped as soon as this process has no reservation.
+    closings: Vec<oneshot::Sender<()>>,
     /// Whether the present exchange began because the last known state promised permits.
     pub(super) hopeful: bool,
     /// The other rate and burst that was reported.
@@ -107,6 +114,8 @@ impl Callers {
             alone: Meter::new(quota, 0),
             crowd: Crowd::new(random::seed()),
             turn: Turn::default(),
+            recheck_at: None,
+            closings: Vec::new(),
             hopeful: false,
             told: None,
             warned: false,
@@ -162,6 +171,17 @@ impl Callers {
         }
     }
 
+    /// Lets the task give its reservation back. The channel is closed afterwards.
+    pub(super) fn request_refund(&self) -> Option<oneshot::Receiver<()>> {
+        let mut state = self.state.lock();
+        state.served.then(|| {
+            let (closing, refunded) = oneshot::channel();
+            state.closings.push(closing);
+            self.changed.notify_one();
+            refunded
+        })
+    }
+
     /// The next step of the task that serves the queue.
     pub(super) fn next(&self) -> NextStep {
         let now = clock::now();
@@ -171,12 +191,15 @@ impl Callers {
         if let Some((error, _)) = &away {
             state.serve_alone(now, error);
         }
-        if !state.queue.front().is_some_and(|first| first.waits && state.turn.suits(first.permits))
+        let keeps_turn = state.closings.is_empty()
+            && state.queue.front().is_some_and(|it| it.waits && state.turn.suits(it.permits));
+        if !keeps_turn
             && let Some(reservation) = state.turn.end()
             && away.is_none()
         {
             return NextStep::Refund(reservation);
         }
+        state.closings.clear();
         let Some(first) = state.queue.front() else {
             state.served = false;
             return NextStep::End;
@@ -199,6 +222,7 @@ impl Callers {
         let mut state = self.state.lock();
         state.served = false;
         state.queue.clear();
+        state.closings.clear();
     }
 
     /// Distributes the permits of an exchange that `began` then.
@@ -214,6 +238,8 @@ impl Callers {
             state.crowd.lost(now);
         }
         let earned = state.turn.answered(now, drawn, self.store.guarantees().clock_uncertainty);
+        let others_reserved = state.turn.reserved() == 0 && !meter.wait_for(0).is_zero();
+        state.recheck_at = others_reserved.then(|| now + REFUND_POLL);
         let mut left = state.batch.arrive(now, began, meter, earned);
         let (mut stays, mut queued) = (VecDeque::new(), 0_u32);
         let (mut blocked, mut missed) = (false, false);
@@ -233,7 +259,7 @@ impl Callers {
             } else if caller.planned && (blocked || !missed) {
                 // The exchange asked for these permits, and the store did not have them.
                 missed = true;
-                Some(state.batch.refused(now, left, caller.permits))
+                Some(behind(queued, state.batch.refused(now, left, caller.permits)))
             } else {
                 state.refuse(now, caller.permits, queued)
             };
@@ -315,7 +341,7 @@ impl LimiterState {
             return now;
         }
         let wait = self.batch.wait_for(now, permits, self.queued()).unwrap_or_default();
-        look.into_iter().fold(now + wait.min(RECHECK), Moment::min)
+        look.into_iter().chain(self.recheck_at).fold(now + wait.min(RECHECK), Moment::min)
     }
 
     /// The sum of the permits that the queue needs.
@@ -345,11 +371,13 @@ impl LimiterState {
     /// Refuses a call if this process must not ask the store now, or if the store would certainly
     /// refuse it. Earlier calls need `queued` permits.
     pub(super) fn refuse(&self, now: Moment, permits: u32, queued: u32) -> Option<Decision> {
-        match self.crowd.until(now) {
+        let refusal = match self.crowd.until(now) {
             Some(until) => Some(self.batch.held_back(now, permits, until)),
+            None if self.recheck_at.is_some_and(|at| at <= now) => None,
             // The debt of the meter has the reserved permits already.
             None => self.batch.refuse(now, permits, queued.saturating_sub(self.turn.reserved())),
-        }
+        };
+        refusal.map(|refusal| behind(queued, refusal))
     }
 
     /// Answers the calls in the queue without the store, as far as possible.
@@ -403,6 +431,12 @@ impl LimiterState {
             }
         }
     }
+}
+
+/// The same refusal without the `queued` permits, which belong to earlier calls.
+const fn behind(queued: u32, mut refusal: Decision) -> Decision {
+    refusal.remaining = refusal.remaining.saturating_sub(queued);
+    refusal
 }
 
 /// Whether an error means that the store is away: see [`Away`].

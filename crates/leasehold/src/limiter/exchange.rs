@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use leasehold_core::rate::{ANSWER, Booking, Drawn, KIND, Meter, Now, Order, Reservation, Taken};
-use leasehold_core::{Decision, Moment, Provided, Record, Version};
+use leasehold_core::{Decision, Moment, Provided, Quota, Rate, Record, Version};
 use leasehold_store::error::{Error, ErrorKind, Result};
 use leasehold_store::random;
 use tokio::sync::oneshot;
@@ -145,7 +145,7 @@ async fn serve(mut turn: ServiceTurn) {
             },
             NextStep::Refund(reservation) => {
                 // If this fails, the permits are lost like those of a dead waiter.
-                let _ = within(REPEATED, refund(Arc::clone(&callers), reservation)).await;
+                let _ = within(ANSWER, refund(Arc::clone(&callers), reservation)).await;
                 callers.state.lock().batch.forget();
             }
             NextStep::Ask => match bring(&callers).await {
@@ -312,8 +312,21 @@ async fn read(callers: &Callers) -> Result<(Option<Version>, Option<Meter>, Now)
         let (kind, detail) = other.unwrap_or_else(damaged);
         Error::new(kind, ATTEMPT, format!("the key has a record: {detail}"))
     })?;
+    let meter = respelled(meter, callers.quota.rate());
     callers.compare(meter.quota().rate(), meter.quota().burst());
     Ok((version, Some(meter), now))
+}
+
+/// The same meter in terms of `ours`, if both rates are equally fast, like `600/min` and `10/s`.
+fn respelled(meter: Meter, ours: Rate) -> Meter {
+    let theirs = meter.quota().rate();
+    let is_equal = u128::from(ours.permits()) * theirs.period().as_nanos()
+        == u128::from(theirs.permits()) * ours.period().as_nanos();
+    match Quota::new(ours, meter.quota().burst()) {
+        // An earlier time leaves the meter at its own.
+        Ok(quota) if is_equal => Meter::opened(quota, Some(meter), Now::Own(Duration::ZERO)).0,
+        _ => meter,
+    }
 }
 
 /// The meter of the store. Takes no permits.

@@ -9,6 +9,7 @@ use std::fmt;
 use std::sync::{Arc, Weak};
 use std::time::Duration;
 
+use futures::future::join_all;
 use leasehold_core::duration::exact;
 pub use leasehold_core::rate::{ANSWER, WINDOW};
 pub use leasehold_core::{Decision, Quota, Rate, RateError};
@@ -111,7 +112,8 @@ impl Limiter {
     /// starve it.
     ///
     /// Cancel safe like [`Limiter::try_acquire`]. The call leaves the queue. Its reserved permits
-    /// go back, unless another process has reserved permits after them.
+    /// go back, unless another process has reserved permits after them. Before the program ends,
+    /// [`Client::close`](crate::Client::close) waits for this.
     ///
     /// # Errors
     ///
@@ -208,6 +210,15 @@ impl fmt::Debug for Limiter {
 impl Limiters {
     pub(crate) fn new(groups: KeyGroups) -> Self {
         Self { groups, known: Mutex::default() }
+    }
+
+    /// Gives all reservations back. The time suffices for the present exchange and the refund.
+    pub(crate) async fn refund(&self) {
+        let refunds: Vec<_> =
+            self.known.lock().values().filter_map(|it| it.upgrade()?.request_refund()).collect();
+        if !refunds.is_empty() {
+            let _ = tokio::time::timeout(2 * ANSWER, join_all(refunds)).await;
+        }
     }
 
     /// The state for this key and quota, which all its limiters share.
