@@ -2,16 +2,21 @@
 # Java, Go, Python, Node and `leasehold run` compete for one key in SQLite, Redis and PostgreSQL.
 # judge.py kills and pauses them. Before this, each front end plays the rows of ../cases/runs.table.
 # With arguments, only those rows are played whose text or front end has each of them.
+# At the end comes a short run of bank/judge.py. `check.sh bank [TRANSFERS]` runs only the bank.
 # It uses the files of `cargo build --workspace --all-features`.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
+if [[ ${1-bank} == bank && -z ${TEST_POSTGRES_PORT-} ]]; then
+    exec clients/databases.sh clients/mixed/check.sh "$@"
+fi
 source tools/install.sh
 source tools/test/provide.sh
 root=$PWD
+peers=${LEASEHOLD_PEERS_DIR:-$root/target/peers}
 
 built=$(realpath "${CARGO_TARGET_DIR:-target}/debug")
 export LEASEHOLD_PROGRAM=${LEASEHOLD:-$built/leasehold}
-[[ -e $built/libleasehold_node.so && -e $built/libleasehold_python.so && -e $LEASEHOLD_PROGRAM ]] ||
+[[ -e $built/libleasehold_node.so && -e $built/libleasehold_python.so && -e $built/bank-worker && -e $LEASEHOLD_PROGRAM ]] ||
     cargo build --locked --workspace --all-features
 use_go
 
@@ -19,8 +24,7 @@ work=$(mktemp -d)
 servers=()
 finish() {
     (($? == 0)) || tail -n 30 "$work"/*.log
-    # After TERM alone, PostgreSQL waits for its clients. A server that is starting ignores INT.
-    for signal in INT TERM; do kill -s "$signal" "${servers[@]}" 2>/dev/null || true; done
+    kill "${servers[@]}" 2>/dev/null || true
     wait
     rm -rf "$work"
 }
@@ -34,10 +38,7 @@ until_ready() { # until_ready COMMAND…: waits for the last server
     done
 }
 
-build_contenders() {
-    local sources
-    cp clients/mixed/contender.{py,mjs} clients/mixed/runs/{runner.py,runner.mjs,protocols.py} "$work"
-    ln -s "$built/job-runner" "$work"
+install_clients() {
     cp -R clients/python/leasehold_client crates/python/leasehold_native "$work"
     ln -sf "$built/libleasehold_python.so" "$work/leasehold_native/_native.so"
 
@@ -45,7 +46,12 @@ build_contenders() {
     cp -R clients/node/{package.json,leasehold-client.mjs,src} "$work/node_modules/leasehold-client"
     # Node follows a link, and would then take the library for JavaScript.
     strip -o "$work/node_modules/leasehold-client-native/index.node" "$built/libleasehold_node.so"
+}
 
+build_contenders() {
+    local sources
+    cp clients/mixed/contender.{py,mjs} clients/mixed/runs/{runner.py,runner.mjs,protocols.py} "$work"
+    ln -s "$built/job-runner" "$work"
     # With the flags of clients/go/check.sh, the standard library is compiled already.
     (cd clients/go && CGO_ENABLED=1 go build -race -o "$work/contender" "$root/clients/mixed/contender.go")
     (cd clients/go && CGO_ENABLED=1 go build -race -o "$work/runner" "$root/clients/mixed/runs/runner.go")
@@ -62,30 +68,56 @@ start_redis() {
     redis=redis://127.0.0.1:$port
 }
 
-start_postgres() {
-    local bin port as=(setpriv --pdeathsig QUIT)
-    # Debian keeps the programs of each version in a folder that is not in PATH.
-    bin=$(compgen -G '/usr/lib/postgresql/*/bin' | sort -V | tail -n1) || bin=$(pg_config --bindir)
-    mkdir postgres
-    if ((EUID == 0)); then # PostgreSQL refuses to run as root
-        chmod 755 .
-        chown postgres postgres
-        as+=(--reuid postgres --regid postgres --clear-groups)
+link_jar() { # link_jar GROUP ARTIFACT: the driver that the starter's tests use
+    local version jar
+    version=$(sed -n "/<artifactId>$2</{n;s/ *<[^>]*>//gp}" clients/java/spring-boot-starter/pom.xml)
+    jar=~/.m2/repository/${1//.//}/$2/$version/$2-$version.jar
+    if [[ -e $jar ]]; then
+        ln -s "$jar" "$work/jars"
+    else
+        mvn --batch-mode --quiet org.apache.maven.plugins:maven-dependency-plugin:3.8.1:copy \
+            "-Dartifact=$1:$2:$version" "-DoutputDirectory=$work/jars"
     fi
-    "${as[@]}" "$bin/initdb" -D postgres -U postgres -A trust -E UTF8 --locale C --no-sync &>postgres.log
-    port=$(free_port)
-    "${as[@]}" "$bin/postgres" -D postgres -h 127.0.0.1 -p "$port" -k '' -F &>postgres.log &
-    servers+=($!)
-    until_ready "$bin/pg_isready" -h 127.0.0.1 -p "$port"
-    postgres=postgres://postgres@127.0.0.1:$port/postgres
 }
 
-build_contenders
+# The folders and the flags are those of each client's check.sh, so nothing is installed or compiled twice.
+build_bank() {
+    provide_venv clients/python/tests/requirements.txt "$peers/python"
+    provide_node_modules clients/node/tests/peers "$peers/node-recipes"
+    ln -s "$peers"/node-recipes/node_modules/{pg,mysql2} "$work/node_modules"
+    cp clients/mixed/bank/worker.{py,mjs} "$work"
+    ln -s "$built/bank-worker" "$work"
+    CGO_ENABLED=1 go -C clients/go/drivers build -race -gcflags='github.com/...=-N -l -dwarf=false' -ldflags=-w \
+        -o "$work/worker" "$root/clients/mixed/bank/worker.go"
+    mkdir "$work/jars"
+    link_jar org.postgresql postgresql
+    link_jar com.mysql mysql-connector-j
+    javac -J-XX:TieredStopAtLevel=1 -d "$work/java" -cp "$work/java:clients/java/src/main/java" clients/mixed/bank/Worker.java
+}
+
+run_bank() { # run_bank [TRANSFERS]
+    local dialect judges=()
+    for dialect in postgres mysql; do
+        PYTHONPATH=$work setpriv --pdeathsig KILL "$peers/python/bin/python" -B "$root/clients/mixed/bank/judge.py" "$dialect" "$@" &
+        judges+=($!)
+    done
+    wait "${judges[0]}"
+    wait "${judges[1]}"
+}
+
+install_clients
+[[ ${1-} == bank ]] || build_contenders
+[[ ${1-bank} != bank ]] || build_bank
 cd "$work"
-start_redis
 export XDG_CONFIG_HOME=$work
-python3 "$root/clients/mixed/runs/play.py" "$root/clients/cases/runs.table" "$redis" "$@"
-(($# == 0)) || exit 0
-start_postgres
-python3 "$root/clients/mixed/judge.py" "$work" --apart "$redis"
-python3 "$root/clients/mixed/judge.py" "$work" "sqlite:$work/locks.db" "$redis" "$postgres"
+if [[ ${1-} != bank ]]; then
+    start_redis
+    python3 "$root/clients/mixed/runs/play.py" "$root/clients/cases/runs.table" "$redis" "$@"
+    (($# == 0)) || exit 0
+    database=mixed_$RANDOM$RANDOM
+    createdb -h 127.0.0.1 -p "$TEST_POSTGRES_PORT" -U postgres "$database"
+    postgres=postgres://postgres@127.0.0.1:$TEST_POSTGRES_PORT/$database
+    python3 "$root/clients/mixed/judge.py" "$work" --apart "$redis"
+    python3 "$root/clients/mixed/judge.py" "$work" "sqlite:$work/locks.db" "$redis" "$postgres"
+fi
+run_bank "${@:2}"

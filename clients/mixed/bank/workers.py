@@ -1,0 +1,105 @@
+"""The processes of the bank: the workers, and the Redis with their locks.
+
+A worker has the arguments STORE TTL_MS DATABASE_URL. It reads lines `MODE ID SOURCE TARGET AMOUNT`,
+and answers each with `ack` or `nack ERROR`. For a transfer, it reads both balances, writes the
+first, adds the id to the ledger, and writes the second. In the mode `fenced`, this is a fenced
+transaction with an id. In the mode `plain`, it is a bare transaction inside a plain id and locks.
+"""
+
+import asyncio
+import contextlib
+import os
+import re
+import signal
+import socket
+import subprocess
+import sys
+import time
+import tomllib
+from pathlib import Path
+
+from books import Books
+from relay import Relay
+
+TTL = 1.0
+DIES_WITH_US = ["setpriv", "--pdeathsig", "KILL"]
+COMMANDS = {
+    "Rust": ["./bank-worker"],
+    "Python": [sys.executable, "worker.py"],
+    "Node": ["node", "worker.mjs"],
+    "Go": ["./worker"],
+    "Java": ["java", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-cp", "java:jars/*", "Worker"],
+}
+RULES = Path(__file__).parents[3] / "crates/operations/transactions.toml"
+#: The longest fixed part of each problem's message, which is the same in all languages.
+PROBLEMS = {
+    name: max(re.split(r"\{\w+\}", problem["message"]), key=len)
+    for name, problem in tomllib.loads(RULES.read_text())["problems"].items()
+}
+
+
+class Redis:
+    def __init__(self) -> None:
+        # The bound socket keeps outgoing connections off this port while the server is down.
+        self.reservation = socket.socket()
+        self.reservation.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
+        self.reservation.bind(("127.0.0.1", 0))
+        self.port = self.reservation.getsockname()[1]
+        self.start()
+
+    def start(self) -> None:
+        """The server saves nothing, so it always begins empty."""
+        command = ["redis-server", "--bind", "127.0.0.1", "--port", str(self.port), "--save", ""]
+        self.process = subprocess.Popen([*DIES_WITH_US, *command], stdout=subprocess.DEVNULL)
+        while self.process.poll() is None:
+            with contextlib.suppress(ConnectionError):
+                return socket.create_connection(("127.0.0.1", self.port)).close()
+            time.sleep(0.005)
+        raise RuntimeError(f"redis-server cannot listen on the port {self.port}")
+
+    def kill(self) -> None:
+        self.process.kill()
+        self.process.wait()
+
+
+class Worker:
+    def __init__(self, language: str, redis: Redis, books: Books) -> None:
+        self.language, self.redis, self.books = language, redis, books
+        self.relay = Relay(books.dialect, books.port)
+        self.url = self.last_answer = ""
+
+    async def start(self) -> None:
+        self.url = self.url or self.books.url(await self.relay.listen())
+        arguments = [f"redis://127.0.0.1:{self.redis.port}", str(int(TTL * 1000)), self.url]
+        command = [*DIES_WITH_US, *COMMANDS[self.language], *arguments]
+        with open(f"bank-{self.books.dialect}-{self.language}.log", "a") as log:
+            self.process = await asyncio.create_subprocess_exec(
+                *command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=log
+            )
+
+    async def ask(self, line: str) -> str:
+        """Returns `ack`, the name of a transaction's problem, `error`, or `killed`."""
+        process = self.process
+        assert process.stdin and process.stdout
+        process.stdin.write(f"{line}\n".encode())
+        self.last_answer = answer = (await process.stdout.readline()).decode().strip()
+        if not answer:
+            if await process.wait() != -signal.SIGKILL:
+                raise RuntimeError(f"the worker in {self.language} has crashed at `{line}`")
+            return "killed"
+        problems = (name for name, text in PROBLEMS.items() if text in answer)
+        return answer if answer == "ack" else next(problems, "error")
+
+    def send(self, sign: signal.Signals) -> None:
+        """The signal also goes to the `leasehold pipe` of Go and Java, which renews the locks."""
+        if self.process.returncode is None:
+            found = subprocess.run(["pgrep", "-P", str(self.process.pid)], capture_output=True)
+            for pid in [self.process.pid, *map(int, found.stdout.split())]:
+                with contextlib.suppress(ProcessLookupError):
+                    os.kill(pid, sign)
+
+    async def kill(self) -> None:
+        # Otherwise the pipe could notice the death of its parent, and release the locks.
+        self.send(signal.SIGSTOP)
+        self.send(signal.SIGKILL)
+        await self.process.wait()
