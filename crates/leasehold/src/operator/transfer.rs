@@ -246,7 +246,10 @@ impl TransferPlan {
         }
         if let Some(old) = old {
             self.verify(old).await?;
-            note_departure(new, &[]).await?;
+            // An empty store may be a mistyped one, from which no fleet has come back.
+            if self.diff.moving(&self.diff.source).next().is_some() {
+                note_departure(new, &[]).await?;
+            }
         }
         let count = |action| self.diff.steps.iter().filter(|it| it.action == action).count();
         let [copied, merged, overwritten, deleted, present] =

@@ -236,6 +236,30 @@ fn a_copy_that_outlives_its_id_stops_no_repetition() {
 }
 
 #[test]
+fn a_store_that_was_left_long_ago_wipes_no_foreign_ids() {
+    simulate(async {
+        work(OLD, &[(JOB, 0)], 1).await;
+        client(OLD).store().raise_fences("", Fence::new(1 << 50)).await.unwrap();
+        transfer(OLD, NEW, "").await.unwrap();
+        tokio::time::advance(Duration::from_hours(48)).await;
+        work(server::CLOCKLESS, &[(ID, 0)], 1).await;
+        assert!(refusal(OLD, server::CLOCKLESS, "overwrite delete").await.contains("in common"));
+    });
+}
+
+#[test]
+fn a_merge_from_an_empty_store_is_no_way_back() {
+    simulate(async {
+        work(OLD, &[(JOB, 0)], 1).await;
+        transfer(OLD, NEW, "").await.unwrap();
+        client("lab://a?prefix=web:").slots("exports").unwrap().set(3).await.unwrap();
+        let mistyped = transfer("lab://c", OLD, "merge").await.unwrap();
+        assert_eq!((mistyped.copied, mistyped.present), (0, 0));
+        assert!(refusal(NEW, OLD, "overwrite delete").await.contains("still in use"));
+    });
+}
+
+#[test]
 fn neither_a_plan_nor_a_restore_undoes_later_work() {
     simulate(async {
         let job = [(JOB, 0)];

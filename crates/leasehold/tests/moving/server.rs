@@ -17,6 +17,9 @@ use leasehold_core::{
 };
 use parking_lot::Mutex;
 
+/// This server does not tell its time, as etcd does not.
+pub(super) const CLOCKLESS: &str = "lab://clockless";
+
 thread_local! {
     static SERVERS: RefCell<BTreeMap<String, Server>> = RefCell::default();
     /// After so many writes of records, all further writes fail.
@@ -80,7 +83,9 @@ impl Store for Server {
     }
 
     async fn read(&self, key: &Key) -> Result<Reading> {
-        self.memory.read(key).await
+        let mut reading = self.memory.read(key).await?;
+        reading.at = reading.at.filter(|_| self.url != CLOCKLESS);
+        Ok(reading)
     }
 
     async fn write(&self, key: &Key, provided: Provided<'_>, record: &Record) -> Result<bool> {

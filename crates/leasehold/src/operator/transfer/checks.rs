@@ -106,9 +106,11 @@ fn surplus(diff: &Diff) -> Vec<&Entry> {
     let notes = diff.source.departures().into_values();
     let first = notes.filter_map(|it| it.body()["since"].as_u64()).min().map(Duration::from_millis);
     let age = first.map_or(Duration::ZERO, |first| clock::wall().saturating_sub(first));
+    // After some hours the stretch covers each id, so it must not excuse the wipe of a foreign store.
+    let wipes = diff.steps.iter().any(|it| it.action == Action::Delete) && !are_related(diff);
     let has_outlived = |it: &Entry| {
         let is_copy = it.kind == "limiter" || (it.kind == "idempotency" && it.fence() <= departure);
-        let longest = if it.has_clock { OUTLIVES } else { OUTLIVES + age * STRETCH };
+        let longest = if it.has_clock || wipes { OUTLIVES } else { OUTLIVES + age * STRETCH };
         departure.is_some() && it.left() <= longest && is_copy
     };
     let steps = diff.steps.iter().filter(|it| matches!(it.action, Action::Keep | Action::Delete));
@@ -154,7 +156,9 @@ fn wrong_url(Request { old, options, .. }: &Request, diff: &Diff) -> Option<Stri
         )
     } else if surplus.len() > brought {
         let (count, keys) = (surplus.len(), keys(surplus)?);
-        format!("the old store {old} has only {brought} records of work, and lacks {count}: {keys}")
+        format!(
+            "the old store {old} lacks {count} records of work ({keys}), and has only {brought}"
+        )
     } else if are_related(diff) {
         return None;
     } else {

@@ -162,15 +162,19 @@ impl Diff {
             merged.add(entry.key.as_str(), summaries::filtered(entry, stays), entry.until);
         }
         self.add_source(request, shard, &mut merged);
+        let brought: BTreeSet<_> = self.moving(&self.source).map(|it| &it.key).collect();
         let mut steps = Vec::new();
         for entry in merged.into_entries(shard) {
             let before = places.get(&(shard, &entry.key)).map(|it| (*it).clone());
-            let action = match &before {
-                None => Action::Copy,
-                Some(before) if before.body() == entry.body() => Action::Present,
-                Some(before) if replaces || before.role != Role::Summary => Action::Overwrite,
-                Some(_) => Action::Merge,
-            };
+            let action =
+                match &before {
+                    None => Action::Copy,
+                    Some(before) if before.body() == entry.body() => {
+                        if brought.contains(&entry.key) { Action::Present } else { Action::Keep }
+                    }
+                    Some(before) if replaces || before.role != Role::Summary => Action::Overwrite,
+                    Some(_) => Action::Merge,
+                };
             steps.push(Step { action, entry, before });
         }
         places
