@@ -37,6 +37,11 @@ static_checks() {
     section "features" feature_matrix
 }
 
+check_clients() { # check_clients NAME…
+    local name
+    for name; do section "clients/$name/check.sh" "clients/$name/check.sh"; done
+}
+
 lint() { cargo clippy "${build[@]}" --all-targets --test beside -- -D warnings; }
 
 run_tests() {

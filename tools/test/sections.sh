@@ -5,7 +5,7 @@ readonly COUNTS=target/test-counts
 # .config/nextest.toml asks for this file.
 readonly TIMES=target/nextest/default/junit.xml
 
-passed=0 failed=() background=''
+passed=0 failed=() background=()
 
 section() { # section TITLE COMMAND…: goes on after a failure, so that one run tells all
     local title=$1 begun=$SECONDS status=0
@@ -34,30 +34,34 @@ section_or_stop() {
     ((${#failed[@]} == 0)) || finish
 }
 
-in_the_background() { # in_the_background FUNCTION: `finish` prints its sections
+in_the_background() { # in_the_background FUNCTION ARGUMENT…: `finish` prints its sections
+    local files=$TMPDIR/background-${#background[@]}
     # With a process group of its own, the whole job can be ended.
     set -m
     (
         set +m
         passed=0 failed=()
-        "$1"
-        printf '%s\n' "$passed" "${failed[@]}" >"$TMPDIR/background-verdict"
-    ) </dev/null >"$TMPDIR/background-log" 2>&1 &
-    background=$!
+        "$@"
+        printf '%s\n' "$passed" "${failed[@]}" >"$files-verdict"
+    ) </dev/null >"$files-log" 2>&1 &
+    background+=($!)
     set +m
 }
 
 join_background() {
-    local verdict=(0 "the checks beside the tests")
-    printf '\nWaiting for the checks that began beside the tests.\n'
-    ! wait "$background" || mapfile -t verdict <"$TMPDIR/background-verdict"
-    background=''
-    cat "$TMPDIR/background-log"
-    passed=$((passed + verdict[0])) failed+=("${verdict[@]:1}")
+    local job verdict
+    printf '\nWaiting for the checks that run in the background.\n'
+    for job in "${!background[@]}"; do
+        verdict=(0 "the checks in the background")
+        ! wait "${background[job]}" || mapfile -t verdict <"$TMPDIR/background-$job-verdict"
+        unset 'background[job]'
+        cat "$TMPDIR/background-$job-log"
+        passed=$((passed + verdict[0])) failed+=("${verdict[@]:1}")
+    done
 }
 
 finish() {
-    [[ -z $background ]] || join_background
+    ((${#background[@]} == 0)) || join_background
     [[ ! -f $TIMES ]] || slowest_tests
     printf '\n'
     if [[ -s $COUNTS ]]; then
@@ -100,7 +104,7 @@ make_directory_for_files() {
 }
 
 clean_up() {
-    [[ -z $background ]] || kill -- "-$background" 2>/dev/null || true
+    ((${#background[@]} == 0)) || kill -- "${background[@]/#/-}" 2>/dev/null || true
     # The message of a failed test may name a file. So the next run removes the files.
     ((${#failed[@]} == 0)) || return 0
     # The servers of killed tests end at the same moment, and may still write.
