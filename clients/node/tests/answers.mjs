@@ -8,7 +8,7 @@ import { performance } from "node:perf_hooks";
 import { test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 
-import { Client, LeaseholdError, NotAcquired, now } from "../leasehold-client.mjs";
+import { Client, LeaseholdError, NotAcquired } from "../leasehold-client.mjs";
 import { first, gateways, patient, second, warnings } from "./site.mjs";
 
 test("a grant that was not answered is no refusal", async (context) => {
