@@ -164,7 +164,7 @@ def rust() -> list[str]:
     for record in RECORDS:
         fields = [f"    pub(super) {name}: {kind}," for name, kind in syntax.fields(record)]
         lines += ["", f"pub(super) struct {record} {{", *fields, "}"]
-    for name, literal in zip(("Dialect", "Problem"), literals(syntax)):
+    for name, literal in zip(("Dialect", "Problem"), literals(syntax), strict=True):
         constant = f"pub(super) const {name.upper()}S: &[{name}] = {literal};"
         lines += ["", "#[rustfmt::skip]", constant]
     return lines

@@ -124,7 +124,7 @@ impl World {
             // A death, a failure of the work and a failed commit all roll back.
             or(true, &|it| it.callers[at] = Caller { step: Step::Ended, ..Caller::default() });
             or(self.holder == Some(at), &|it| {
-                (it.holder, it.callers[at].has_lease) = (None, false)
+                (it.holder, it.callers[at].has_lease) = (None, false);
             });
             let reads = has(Trouble::EarlyRead) && caller.step == Step::Begins;
             or(reads, &|it| it.callers[at].snapshot = Some(it.database));

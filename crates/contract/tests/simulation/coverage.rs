@@ -25,6 +25,7 @@ const NOT_SIMULATED: &[&str] = &[
     "Client::flush_job_list",
     "Client::history",
     "Client::incidents",
+    "Client::is_done",
     "Client::job_list",
     "Client::job_statuses",
     "Client::jobs",

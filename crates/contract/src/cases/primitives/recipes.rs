@@ -92,7 +92,7 @@ pub(crate) async fn an_id_is_in_progress_until_it_fails_or_is_lost(bench: &dyn B
     assert_eq!(lost.finish(Some("stale")).await.expect_err("is lost").kind(), ErrorKind::Lost);
     let large = "x".repeat(IdempotencyKey::MAX_RESULT + 1);
     let (inner, outer) = (id(&alice), [successor.guard()]);
-    let nested = soon("the refusal", leasehold::inside(outer, inner.begin(None))).await;
+    let nested = soon("the refusal", leasehold::inside(outer, Box::pin(inner.begin(None)))).await;
     let nested = nested.expect_err("would wait for itself");
     assert_eq!((nested.kind(), nested.is_no_result()), (ErrorKind::Nested, false));
     let error = successor.finish(Some(&large)).await.expect_err("is large");
