@@ -6,11 +6,8 @@
 # each test creates a database with a random name.
 set -euo pipefail
 [[ -z ${TEST_POSTGRES_PORT-} ]] || exec "$@"
-root=$(realpath "$(dirname "$0")/..")
-# shellcheck source=tools/install.sh
-source "$root/tools/install.sh"
-# shellcheck source=tools/test/provide.sh
-source "$root/tools/test/provide.sh"
+# shellcheck source=tools/conda.sh
+source "$(dirname "$0")/../tools/conda.sh"
 PATH=$PATH:/usr/sbin
 
 work=$(mktemp -d)
