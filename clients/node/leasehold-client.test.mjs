@@ -16,7 +16,7 @@ const here = fileURLToPath(new URL(".", import.meta.url));
 let numbers = 0;
 
 async function run(file) {
-  // Redis has 16 databases, and the cases have keys of their own.
+  // Redis has few databases, and the cases have keys of their own.
   const number = file.endsWith(".txt") && STORE.startsWith("redis:") ? 0 : (numbers += 1);
   const env = { ...process.env, STORE: STORE.replace("NUMBER", number), CASES: file };
   delete env.NODE_TEST_CONTEXT; // `node --test` sets it, and its children do not speak TAP

@@ -77,7 +77,7 @@ fn node_passes_its_own_suite_over_sqlite() {
 
 #[test]
 fn node_passes_its_own_suite_over_redis() {
-    node_passes(Some(&Redis::start()));
+    node_passes(Some(&Redis::options().config("databases", "64").start()));
 }
 
 /// The commands of the `console` blocks, each with its expected output. `…` stands for any text.
