@@ -52,7 +52,7 @@ set_version() { # set_version OLD NEW
 set_address() { # set_address ADDRESS
     [[ $1 =~ ^https://[A-Za-z0-9._~/-]+[A-Za-z0-9]$ ]] ||
         stop "give the address of the repository, as in https://git.example/team/leasehold"
-    local old
+    local old page
     old=$(sed -n 's/^repository = "\(.*\)"$/\1/p' Cargo.toml)
     if [[ -n $old ]]; then
         sed -i "s|$old|$1|g" Cargo.toml clients/node/package.json clients/python/pyproject.toml clients/*/README.md
@@ -63,6 +63,9 @@ set_address() { # set_address ADDRESS
     sed -i "s|^  \"license\": .*|&\n  \"repository\": \"$1\",|" clients/node/package.json
     printf '\n[project.urls]\nRepository = "%s"\n' "$1" >>clients/python/pyproject.toml
     sed -i "s|](\.\./\.\./|]($1/blob/main/|g" clients/*/README.md
+    for page in clients/*/REFERENCE.md; do
+        sed -i "s|](REFERENCE\.md|]($1/blob/main/$page|g" "${page%/*}/README.md"
+    done
 }
 
 # The first section has the changes since the last release. Its heading gets the version and a date.

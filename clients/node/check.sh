@@ -5,9 +5,10 @@
 # OLDEST_NODE may name the program of Node 18: `import` and `require` are then tried with it, too.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
+[[ -n ${TEST_POSTGRES_PORT-} ]] || exec clients/databases.sh clients/node/check.sh "$@"
 source tools/install.sh
 
-databases=$PWD/clients/databases.sh
+examples=$PWD/docs/examples
 player=$PWD/clients/header/play.py
 built=$(realpath "${CARGO_TARGET_DIR:-target}/debug")
 export LEASEHOLD=${LEASEHOLD:-$built/leasehold}
@@ -29,7 +30,7 @@ wait "$installing"
 
 mkdir "$work/node"
 cp -R clients/cases "$work/"
-cp -R clients/node/{tests,leasehold-client.test.mjs,README.md} docs/recipes/node.md "$work/node/"
+cp -R clients/node/{tests,leasehold-client.test.mjs,README.md,REFERENCE.md} docs/recipes/node.md "$work/node/"
 ln -s "$peers/node_modules" "$work/node_modules"
 # An install from the folder has the types for `require`, too.
 mkdir "$work/app" "$work/folder"
@@ -53,4 +54,6 @@ until redis-cli -p "$port" ping &>/dev/null; do kill -0 "$server" && sleep 0.1; 
 XDG_CONFIG_HOME=$work WAY=native STORE="redis://127.0.0.1:$port/NUMBER" node leasehold-client.test.mjs
 node --test-reporter=tap tests/express/cases.mjs
 "$player" tests/express/shop.mjs express4-before,express4-after,express-before,express-after node tests/express/shop.mjs
-"$databases" node --test-reporter=tap tests/databases/transactions.mjs
+node --test-reporter=tap tests/databases/transactions.mjs
+cp -R "$examples/node" guides
+"$examples/run.py" node 'guides/{name}.mjs'

@@ -3,6 +3,7 @@
 # of the native engine and the recipes there. Arguments choose files by a part of their names.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
+[[ -n ${TEST_POSTGRES_PORT-} ]] || exec clients/databases.sh clients/python/check.sh "$@"
 root=$PWD
 
 peers=${LEASEHOLD_PEERS_DIR:-$root/target/peers}/python
@@ -20,10 +21,12 @@ wait "$installing"
     'leasehold-client[native]' leasehold-cli
 
 mkdir -p "$place/clients/python"
-cp -R clients/python/{tests,test_leasehold_client.py,README.md} "$place/clients/python"
+cp -R clients/python/{tests,test_leasehold_client.py,README.md,REFERENCE.md} "$place/clients/python"
 cp -R clients/cases "$place/clients"
 cd "$place/clients/python"
 BUILT=${CARGO_TARGET_DIR:-$root/target}/debug \
     LEASEHOLD=$place/site/bin/leasehold CHECKOUT=$root WHEELS=$place/wheels PYTHONPATH=$place/site \
     BUILDER=$peers/../wheels/bin/python \
-    "$root/clients/databases.sh" "$peers/bin/python" -m tests.native "$@"
+    "$peers/bin/python" -m tests.native "$@"
+(($# > 0)) ||
+    PYTHONPATH=$place/site "$root/docs/examples/run.py" "$peers/bin/python" -W error "$root/docs/examples/python/{name}.py"

@@ -113,9 +113,9 @@ test("work does not wait for its own id", async () => {
   assert.equal(await started, "outer");
 });
 
-test("the README's pattern for TERM leaves an id free", async () => {
-  const readme = fs.readFileSync(new URL("../README.md", import.meta.url), "utf8");
-  const [pattern] = /^const stop = .*?(?=^```)/ms.exec(readme);
+test("the reference's pattern for TERM leaves an id free", async () => {
+  const page = fs.readFileSync(new URL("../REFERENCE.md", import.meta.url), "utf8");
+  const [pattern] = /^const stop = .*?(?=^```)/ms.exec(page);
   const run = new (async () => {}).constructor("client", "process", "pages", "send", pattern.replace("withLock", "withIdempotencyKey"));
   const program = new EventEmitter();
   await assert.rejects(run(first, program, [1, 2], () => program.emit("SIGTERM")), { name: "AbortError" });

@@ -1,4 +1,4 @@
-"""The examples of the README, in their order."""
+"""The examples of the README and of the reference, in their order."""
 
 import os
 import pathlib
@@ -6,41 +6,33 @@ import re
 import sqlite3
 import subprocess
 import tempfile
-import threading
 import unittest
 from unittest import mock
 
 from tests.site import NATIVE, SiteTest
 
-README = pathlib.Path(__file__).parent.parent / "README.md"
+PAGES = [pathlib.Path(__file__).parent.parent / name for name in ("README.md", "REFERENCE.md")]
+NEEDS_ENGINE = re.compile(r'"memory:"|write_fenced|credentials=|enable_')
 
 
 class ReadmeTest(SiteTest):
     def test_each_example_runs(self):
-        text = README.read_text()
+        text = "".join(page.read_text("utf-8") for page in PAGES)
         for number, address in enumerate(self.addresses, 1):
             text = text.replace(f"http://locks-{number}:7600", address)
-        text = text.replace("http://127.0.0.1:7600", self.addresses[0])
         store = self.addresses[0]
         text = text.replace("redis://localhost", store).replace("http://locks-2:7600", store)
         if NATIVE:  # one store has neither a second address nor a token
             text = text.replace(f', "{store}", token=TOKEN', "")
-        else:
-            native = r"^## Only with the native engine$.*?^## Fork$"
-            text = re.sub(native, "", text, flags=re.S | re.M)
         examples = re.findall(r"^```python\n(.*?)^```", text, re.DOTALL | re.MULTILINE)
         self.assertGreater(len(examples), 10)
         app = mock.MagicMock()
-        app.has_work.side_effect = [True, False]
         app.work_async = mock.AsyncMock()
-        names = {"pages": [1, 2], "db": self.database(), "TOKEN": "secret"}
-        names.update(cache=app.cache, shutdown=threading.Event())
-        app.poll.side_effect = lambda *_: names["shutdown"].set()
+        names = {"pages": [1, 2], "db": self.database(), "TOKEN": "secret", "cache": app.cache}
         folder = tempfile.TemporaryDirectory()
         self.addCleanup(folder.cleanup)
         names["report"] = pathlib.Path(folder.name, "report.csv")
-        calls = ("send", "write_report", "migrate", "serve", "has_work", "schedule", "connect")
-        calls += ("call_api", "work_async", "poll")
+        calls = ("send", "write_report", "work_async")
         names.update({name: getattr(app, name) for name in calls})
         if NATIVE:
             from opentelemetry.sdk.metrics.export import ConsoleMetricExporter
@@ -49,14 +41,13 @@ class ReadmeTest(SiteTest):
         for example in examples:
             if "MultiProcessCollector" in example:  # native/workers.py runs it under gunicorn
                 continue
-            if "observe" in example:
-                leader = self.second.campaign("scheduler")
-                self.addCleanup(leader.release)
-            exec(compile(example, str(README), "exec"), names)
+            if NATIVE or not NEEDS_ENGINE.search(example):
+                exec(example, names)
         for name in calls:
             self.assertTrue(getattr(app, name).called, name)
         self.assertEqual(names["db"].execute("SELECT state FROM invoices").fetchone(), ("sent",))
         if NATIVE:
+            names["send_invoice"](43)  # only the locks after `enable_opentelemetry` count
             names["provider"].shutdown()
             self.assertIn("leasehold_wait_seconds", app.output.write.call_args[0][0])
             suite = unittest.defaultTestLoader.loadTestsFromTestCase(names["ExportTest"])

@@ -169,8 +169,8 @@ class ResultsTest(SiteTest):
             self.assertRaises(Nested, run, "nested", work)
 
     def test_only_work_that_returns_after_term_is_done(self) -> None:
-        readme = (pathlib.Path(__file__).parent.parent / "README.md").read_text()
-        code = re.search(r"^import signal.*?(?=^```)", readme, re.S | re.M)[0]
+        page = (pathlib.Path(__file__).parent.parent / "REFERENCE.md").read_text()
+        code = re.search(r"^import signal.*?(?=^```)", page, re.S | re.M)[0]
         self.addCleanup(signal.signal, signal.SIGTERM, signal.getsignal(signal.SIGTERM))
         send = mock.Mock(side_effect=lambda _: signal.raise_signal(signal.SIGTERM))
         names = {"client": self.first, "send": send}

@@ -341,8 +341,9 @@ each(/pg pool/, "the metrics count each outcome of an id", 0, async ({ db, open 
   for (const event of ["first", "replayed", "in_progress", "mismatch"]) assert.match(text, RegExp(`key="counted",\\w+="${event}"} 1\n`));
 });
 
-each(/pg pool/, "the example of the README runs", 20, async ({ db }) => {
-  const readme = fs.readFileSync(new URL("../../README.md", import.meta.url), "utf8");
-  const [example] = /^await createTransactionTables.*?(?=^```)/ms.exec(readme);
+each(/pg pool/, "the examples of the README and of the reference run", 20, async ({ db }) => {
+  const read = (page) => fs.readFileSync(new URL(`../../${page}`, import.meta.url), "utf8");
+  const example = /^await createTransactionTables.*?(?=^```)/ms.exec(read("README.md"))[0]
+    + /^await client.withIdempotencyKey\("deposits.*?(?=^```)/ms.exec(read("REFERENCE.md"))[0];
   await new deposit.constructor("client", "pool", "createTransactionTables", example)(client, db, createTransactionTables);
 });

@@ -28,10 +28,10 @@ test("the key of a fence has the name that the library gives it", () => {
   }
 });
 
-test("the README's example lets Redis refuse a stale writer", async (context) => {
+test("the reference's example lets Redis refuse a stale writer", async (context) => {
   const redis = new Redis(process.env.STORE);
   context.after(() => redis.quit());
-  const [, example] = /^```ts\n(import \{ REDIS_FENCE_SCRIPT.*?)^```/ms.exec(read("../../README.md"));
+  const [, example] = /^```ts\n(import \{ REDIS_FENCE_SCRIPT.*?)^```/ms.exec(read("../../REFERENCE.md"));
   const code = example.replace(/^import (.*) from .*/, "const $1 = leasehold;");
   const write = new (async () => {}).constructor("leasehold", "redis", "held", "text", code);
   await write(leasehold, redis, { fence: 34 }, "new");

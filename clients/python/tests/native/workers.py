@@ -70,7 +70,7 @@ class WorkersTest(unittest.TestCase):
     def setUp(self) -> None:
         self.addCleanup((folder := tempfile.TemporaryDirectory()).cleanup)
         self.folder, self.prometheus = pathlib.Path(folder.name), kept_port()
-        page = (DOCS.parent / "clients/python/README.md").read_text()
+        page = (DOCS.parent / "clients/python/REFERENCE.md").read_text()
         setup = re.search(r"### Several workers.*?```python\n(.*?)```", page, re.S)[1]
         (self.folder / "web.py").write_text(setup + APP)
         self.ports = {name: self.gunicorn(name) for name in SERVERS}
