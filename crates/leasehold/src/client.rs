@@ -35,10 +35,27 @@ use crate::why::{WaitGraph, Why};
 ///
 /// The client connects for the first lock. This starts one background task on the tokio runtime of
 /// the caller. The task renews every hold, and ends when the last handle (client, mutex or guard)
-/// is dropped.
+/// is dropped. So this runtime must keep running. It needs its timer and IO enabled, as
+/// `#[tokio::main]` has them.
 ///
 /// A forked child has no such task, so nothing answers there, and the guards belong to the parent.
 /// Make a new client in the child. With `SQLite` this fails too, so start the child by `exec`.
+///
+/// # Promises
+///
+/// Read [the limits](crate#if-the-lock-is-lost) first. Clocks need not agree on the time, but their
+/// rates must agree within [the drift margin](ClientBuilder::drift).
+///
+/// - A lock has one holder at a time, as long as the store keeps its data, the holder respects its
+///   guard and nobody breaks the lock.
+/// - A loss is signalled *before* the deadline, without the help of the store, while the process is
+///   scheduled. The deadline counts from before the request was sent.
+/// - Nobody releases or renews the hold of another client, and nothing revives a lapsed hold.
+/// - A fencing token is strictly greater than that of every earlier conflicting grant of the same
+///   key, as long as the store keeps its data. [`Property`] says which losses do no harm.
+/// - If a future is dropped at any await, nothing stays behind for longer than a TTL.
+///
+/// [`Client::examine`] says which of these promises hold on your servers.
 #[derive(Debug, Clone)]
 pub struct Client {
     store: Arc<dyn Store>,

@@ -138,8 +138,8 @@ class AdaptersTest {
     }
 
     @Test
-    void theBeansOfTheReadmeKeepALockThroughTerm(@TempDir Path folder) throws Exception {
-        String beans = Files.readString(Path.of("README.md")).lines().filter(line -> line.startsWith("@Bean"))
+    void theBeansOfTheReferenceKeepALockThroughTerm(@TempDir Path folder) throws Exception {
+        String beans = Files.readString(Path.of("REFERENCE.md")).lines().filter(line -> line.startsWith("@Bean"))
                 .collect(Collectors.joining("\n")).replace("redis://localhost:6379", site.url());
         Path source = Files.writeString(folder.resolve("Beans.java"), """
                 import java.time.*;

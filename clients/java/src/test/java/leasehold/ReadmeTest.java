@@ -11,7 +11,7 @@ import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Runs the examples of the README as they stand there. */
+/** Runs the examples of the README and the reference as they stand there. */
 class ReadmeTest {
     @AutoClose
     private final Site site = new Site();
@@ -115,52 +115,28 @@ class ReadmeTest {
     }
 
     @Test
-    void theRecipesRun(@TempDir Path folder) throws Exception {
-        Path source = Files.writeString(folder.resolve("Recipes.java"), """
+    void aFencedFileIsWritten(@TempDir Path folder) throws Exception {
+        Path source = Files.writeString(folder.resolve("Report.java"), """
                 import java.nio.charset.*;
                 import java.nio.file.*;
-                import java.time.*;
-                import java.util.*;
                 import leasehold.*;
 
-                class Recipes {
-                    static String charge(String body, long fence) {
-                        System.out.println("charged");
-                        return "ch_1";
-                    }
-
-                    static void deploy(String server) {
-                        System.out.println(server);
-                    }
-
-                    static synchronized void consume(String partition, long fence) {
-                        System.out.println("consumed");
-                        Runtime.getRuntime().halt(0);
-                    }
-
+                class Report {
                     public static void main(String[] args) throws Exception {
                         Leasehold client = Leasehold.builder().store("memory:")
-                                .responseTimeout(Duration.ofMinutes(1)).open();
-                        String id = "evt_1";
-                        String body = "{}";
+                                .responseTimeout(java.time.Duration.ofMinutes(1)).open();
                         Path file = Path.of(args[0]);
-                        for (long pipeline : new long[] {12, 11}) {
-                            %s %s
-                        }
-                        %s %s %s
+                        %s
                     }
-                }""".formatted(block("idempotencyKey"), block("Superseded"), block("withAny"), block("writeFenced"),
-                block("isRevoked")));
+                }""".formatted(block("writeFenced")));
         Path file = Files.writeString(folder.resolve("report"), "old\n");
-        Process program = site.start(Site.java(source.toString(), file.toString()));
-        assertEquals(0, site.end(program));
-        assertEquals(List.of("charged", "production", "a newer pipeline deploys", "staging-1", "consumed"),
-                program.inputReader().lines().toList());
+        assertEquals(0, site.end(site.start(Site.java(source.toString(), file.toString()))));
         assertEquals("old\na new line\n", Files.readString(file));
     }
 
     private static String block(String word) throws Exception {
-        return Pattern.compile("(?s)```java\n(.*?)```").matcher(Files.readString(Path.of("README.md"))).results()
+        String pages = Files.readString(Path.of("README.md")) + Files.readString(Path.of("REFERENCE.md"));
+        return Pattern.compile("(?s)```java\n(.*?)```").matcher(pages).results()
                 .map(block -> block.group(1)).filter(block -> block.contains(word)).findFirst().orElseThrow();
     }
 }

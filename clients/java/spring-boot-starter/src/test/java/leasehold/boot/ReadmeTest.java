@@ -3,39 +3,93 @@ package leasehold.boot;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.net.URL;
+import java.net.URLClassLoader;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
+import java.util.concurrent.Callable;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import javax.tools.ToolProvider;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.springframework.boot.test.context.SpringBootTest;
 
-/** The example application runs the README's service and its test. */
+/** Runs the examples of the starter's pages, and those of the client's pages that need a JDBC driver. */
 class ReadmeTest {
+    private static final String APPLICATION = """
+            import static org.junit.jupiter.api.Assertions.*;
+            import java.sql.*;
+            import java.util.List;
+            import java.util.concurrent.Callable;
+            import java.util.function.LongConsumer;
+            import javax.sql.DataSource;
+            import leasehold.*;
+            import leasehold.boot.*;
+            import leasehold.jdbc.*;
+            import org.junit.jupiter.api.Test;
+            import org.springframework.beans.factory.annotation.Autowired;
+            import org.springframework.boot.test.context.SpringBootTest;
+            import org.springframework.context.annotation.*;
+            import org.springframework.jdbc.core.JdbcTemplate;
+            import org.springframework.jdbc.datasource.*;
+            import org.springframework.scheduling.annotation.Scheduled;
+            import org.springframework.stereotype.*;
+
+            @Import({Orders.class, OrdersTest.class, Accounts.class, Balances.class, Reports.class})
+            class Examples {
+                @Bean DataSource pool() { return new SingleConnectionDataSource("jdbc:sqlite::memory:", true); }
+                @Bean JdbcTemplate jdbc(DataSource pool) { return new JdbcTemplate(pool); }
+                @Bean DataSourceTransactionManager manager(DataSource pool) {
+                    return new DataSourceTransactionManager(pool);
+                }
+
+                @Bean Callable<?> run(OrdersTest test, Accounts accounts, Balances balances, JdbcTemplate jdbc) {
+                    return () -> {
+                        test.aBusyOrderIsRefused();
+                        test.aLostLockFailsTheCall();
+                        accounts.transfer(1, 2);
+                        accounts.settle(1, 2);
+                        Tables.create(jdbc.getDataSource().getConnection());
+                        jdbc.execute("CREATE TABLE accounts (id, balance)");
+                        jdbc.execute("INSERT INTO accounts VALUES (1, 20), (2, 0), (7, 100)");
+                        balances.addInterest(7);
+                        new Bank().credit(test.client, jdbc.getDataSource());
+                        for (int delivery = 0; delivery < 2; delivery++) {
+                            balances.deposit("a", 7, 1000);
+                            new Transfers().transfer(test.client, jdbc.getDataSource(), "b");
+                        }
+                        return jdbc.queryForList("SELECT balance FROM accounts ORDER BY id", Integer.class);
+                    };
+                }
+            }
+            """;
+
     @Test
-    void theExamplesCompile(@TempDir Path folder) throws Exception {
-        String examples = Pattern.compile("(?s)```java\n(.*?)```").matcher(Files.readString(Path.of("README.md")))
-                .results().map(block -> block.group(1)).collect(Collectors.joining());
-        String ofClient = Files.readString(Path.of("../README.md")).replaceFirst("(?s).*(class Bank.*?)```.*", "$1");
-        Path source = Files.writeString(folder.resolve("Examples.java"), """
-                import static org.junit.jupiter.api.Assertions.*;
-                import java.sql.*;
-                import java.util.List;
-                import javax.sql.DataSource;
-                import leasehold.Leasehold;
-                import leasehold.boot.*;
-                import leasehold.jdbc.Database;
-                import org.junit.jupiter.api.Test;
-                import org.springframework.beans.factory.annotation.Autowired;
-                import org.springframework.boot.test.context.SpringBootTest;
-                import org.springframework.jdbc.core.JdbcTemplate;
-                import org.springframework.scheduling.annotation.Scheduled;
-                import org.springframework.stereotype.*;
-                """ + examples + ofClient);
+    void theExamplesRun(@TempDir Path folder) throws Exception {
+        Path source = Files.writeString(folder.resolve("Examples.java"), APPLICATION + blocks("README.md", "")
+                + blocks("REFERENCE.md", "") + blocks("../README.md", "Database.of")
+                + blocks("../REFERENCE.md", "Database.of"));
         ByteArrayOutputStream errors = new ByteArrayOutputStream();
-        int code = ToolProvider.getSystemJavaCompiler().run(null, errors, errors, "-proc:none", source.toString());
+        int code = ToolProvider.getSystemJavaCompiler().run(null, errors, errors, "-proc:none", "-parameters",
+                source.toString());
         assertThat(code).as(errors.toString()).isZero();
-        assertThat(folder.resolve("OrdersTest.class")).exists();
+
+        ClassLoader before = Thread.currentThread().getContextClassLoader();
+        try (var loader = new URLClassLoader(new URL[] {folder.toUri().toURL()}, before); Site site = new Site()) {
+            Thread.currentThread().setContextClassLoader(loader);
+            String[] properties = loader.loadClass("OrdersTest").getAnnotation(SpringBootTest.class).properties();
+            var application = site.start(List.of(loader.loadClass("Examples")), properties);
+            assertThat(application.getBean("run", Callable.class).call()).isEqualTo(List.of(15, 5, 1111));
+        } finally {
+            Thread.currentThread().setContextClassLoader(before);
+        }
+    }
+
+    private static String blocks(String page, String word) throws IOException {
+        return Pattern.compile("(?s)```java\n(.*?)```").matcher(Files.readString(Path.of(page))).results()
+                .map(block -> block.group(1)).filter(block -> block.contains(word)).collect(Collectors.joining());
     }
 }
