@@ -166,7 +166,7 @@ check_java() {
         -Dartifact="org.junit.platform:junit-platform-console-standalone:$version" -Dmdep.stripVersion
     mkdir sources
     cp -R "$root"/clients/java/src/{main,test}/java/leasehold sources
-    cp "$root/clients/java/README.md" .
+    cp "$root"/clients/java/{README,REFERENCE}.md .
     javac --release 17 -encoding UTF-8 -d classes -cp junit-platform-console-standalone.jar -sourcepath sources \
         sources/leasehold/{CasesTest,ReadmeTest,SystemsCheck}.java
     cp "$root"/clients/java/src/test/resources/* classes

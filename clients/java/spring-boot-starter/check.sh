@@ -16,7 +16,7 @@ export MAVEN_OPTS="${MAVEN_OPTS:-} -XX:TieredStopAtLevel=1 -XX:+UseSerialGC"
 
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
-tar -C clients/java --exclude target -c pom.xml README.md checkstyle.xml src/main spring-boot-starter \
+tar -C clients/java --exclude target -c pom.xml README.md REFERENCE.md checkstyle.xml src/main spring-boot-starter \
     examples/spring-boot/{pom.xml,src/main} | tar -C "$work" -x
 cd "$work"
 
