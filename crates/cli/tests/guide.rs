@@ -1,4 +1,4 @@
-//! The commands on the pages of the primitives do what the pages say.
+//! The commands in the `console` blocks of the guides do what the guides say.
 
 use std::path::Path;
 
@@ -8,9 +8,8 @@ fn what_the_guide_shows_is_what_happens() {
     let program = Path::new(env!("CARGO_BIN_EXE_leasehold")).parent().unwrap();
     let path = std::env::var("PATH").unwrap();
     let cases = trycmd::TestCases::new();
-    for page in
-        ["rwlock", "semaphore", "election", "job", "many", "ttl", "idempotency", "pool", "deploy"]
-    {
+    let pages = "lock rwlock semaphore election job many ttl idempotency limiter deploy";
+    for page in pages.split(' ') {
         cases.case(format!("../leasehold/docs/{page}.md"));
     }
     cases

@@ -1,5 +1,5 @@
-//! A page for each primitive: its purpose, its use from Rust and from the shell, and the limits to
-//! know before you rely on it. The page of the limiter is [its module](crate::limiter).
+//! A guide for each use: the problem, a whole example, the common mistakes, the options and the
+//! limits. The page of the limiter is [its module](crate::limiter).
 
 // These are pages of the manual, whose links lead to files. The first definition of a link wins, so
 // `links.md` before a page leads them to modules.
@@ -8,9 +8,15 @@
 // the pages, here and in other modules.
 #![cfg_attr(not(doc), allow(missing_docs))]
 
+#[doc = include_str!("links.md")]
+#[cfg_attr(doc, doc = include_str!("../docs/lock.md"))]
+pub mod lock {}
+
+#[doc = include_str!("links.md")]
 #[cfg_attr(doc, doc = include_str!("../docs/rwlock.md"))]
 pub mod rwlock {}
 
+#[doc = include_str!("links.md")]
 #[cfg_attr(doc, doc = include_str!("../docs/semaphore.md"))]
 pub mod semaphore {}
 
@@ -22,9 +28,11 @@ pub mod election {}
 #[cfg_attr(doc, doc = include_str!("../docs/job.md"))]
 pub mod job {}
 
+#[doc = include_str!("links.md")]
 #[cfg_attr(doc, doc = include_str!("../docs/many.md"))]
 pub mod many {}
 
+#[doc = include_str!("links.md")]
 #[cfg_attr(doc, doc = include_str!("../docs/linger.md"))]
 pub mod linger {}
 

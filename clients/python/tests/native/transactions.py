@@ -422,15 +422,16 @@ class PageTest(Base):
             query(db, f"UPDATE accounts SET balance = {balance} WHERE id = {number}")
 
         page = pathlib.Path(os.environ["CHECKOUT"], "docs/transactions.md").read_text()
+        page = page.split("<!-- /example -->")[1]  # docs/examples has its own test
         query(self.admin, "CREATE TABLE accounts (id, balance) AS VALUES (1, 0), (2, 0)")
-        names = {"client": self.client, "connection": self.connection, "number": 1, "amount": 3}
-        names.update(sender=1, receiver=2, read_balance=read, write_balance=write)
+        names = {"client": self.client, "connection": self.connection, "amount": 3}
+        names.update(sender=1, receiver=2)
         names["add"] = lambda db, number, amount: write(db, number, read(db, number) + amount)
         for message in ("old", "new", "new"):
             names["message_id"] = message
             for example in re.findall("^```python\n(.*?)^```", page, re.S | re.M):
                 exec(example, names)
-        self.assertEqual([read(self.admin, 1), read(self.admin, 2)], [24, 6])
+        self.assertEqual([read(self.admin, 1), read(self.admin, 2)], [-6, 6])
 
     def test_the_page_deletes_only_old_rows_in_each_dialect(self) -> None:
         page = pathlib.Path(os.environ["CHECKOUT"], "docs/transactions.md").read_text()

@@ -1,3 +1,4 @@
+#![cfg_attr(doc, doc = include_str!("../links.md"))]
 #![cfg_attr(doc, doc = include_str!("../../docs/limiter.md"))]
 #![cfg_attr(not(doc), doc = "A rate limiter. The manual has its page: `docs/limiter.md`.")]
 
