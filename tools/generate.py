@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Writes the files that follow from schema.json and transactions.toml in crates/operations.
+"""Writes the files that follow from the definitions in crates/operations, and from docs/examples.
 
     tools/generate.py           writes them
     tools/generate.py --schema  first writes schema.json from the Rust types, which needs cargo

@@ -60,7 +60,7 @@ rename_in() { # rename_in FOLDER…
     done
     while IFS= read -r file; do
         case $file in
-            *.go) edit "$imports" "$file" ;;
+            *.go | "$root"/docs/*.md) edit "$imports" "$file" ;;
             */go.mod)
                 edit "$adapters
                     s#^(module |require |replace |$tab)$any$major( |\$)#\\1$client\\4#
@@ -68,7 +68,7 @@ rename_in() { # rename_in FOLDER…
                     s#^((require |$tab)($client|$embedded)) v[^ ]+#\\1 v$version#" "$file"
                 ;;
             # The section about a checkout keeps the short paths, which work with `replace`.
-            */go/README.md | */client/README.md)
+            */go/README.md | */go/REFERENCE.md | */client/README.md | */client/REFERENCE.md)
                 edit "/^The modules are not published yet/d
                     /^## Build from a checkout/,/^## /b
                     $imports
@@ -82,7 +82,7 @@ rename_in() { # rename_in FOLDER…
 
 set_address() { # set_address ADDRESS
     paths_at "$1"
-    rename_in "$root/clients/go" "$root/clients/mixed"
+    rename_in "$root/clients/go" "$root/clients/mixed" "$root/docs"
     grep -qxF "module $client" "$root/clients/go/go.mod" || stop "clients/go/go.mod did not get the path $client"
 }
 

@@ -34,6 +34,8 @@ echo "mypy: clients/python"
 (cd clients/python && mypy --strict) || status=1
 check '\.[cm]?js$' eslint --max-warnings 0
 check '^clients/.*/tsconfig\.json$' tsc --noEmit --typeRoots "$NODE_PATH/@types" --project
+# `cargo fmt` does not follow the `include!` of these files.
+check '^docs/examples/.*\.rs$' rustfmt --check --edition 2024
 check '\.sh$|^test$|^leasehold$|^\.ci/run$' shellcheck --external-sources
 check '^\.github/workflows/.*\.yml$' actionlint
 exit $status

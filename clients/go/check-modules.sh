@@ -11,6 +11,7 @@ export GOMODCACHE=$work/modules GOPROXY=off GOSUMDB=off GOFLAGS="${GOFLAGS-} -mo
 
 mkdir -p "$tree"/{clients,tools,files}
 cp -R clients/go clients/mixed "$tree/clients"
+cp -R docs "$tree"
 cp tools/go-modules.sh "$tree/tools"
 example() { awk '/^```/ && inside { exit } inside; /^```go/ { inside = 1 }' "$tree/clients/go/README.md"; }
 takes_a_lock() { go run . | grep 'writing with the fencing token [1-9]'; }
@@ -35,14 +36,15 @@ release 1.0.0-rc.1 "$address"
 cp -R "$tree/clients" "$work/first"
 release 9.9.9 https://git.example/other/locks
 grep -qx 'module git.example/other/locks/clients/go/embedded/v9' "$tree/clients/go/embedded/go.mod"
-gofmt -d "$tree/clients" | (! grep '')
+for file in lock.md examples/go/lock/main.go; do grep -q '_ "git.example/other/.*/embedded/v9"' "$tree/docs/$file"; done
+gofmt -d "$tree"/{clients,docs} | (! grep '')
 go -C "$tree/clients/go" list -deps -test ./... >/dev/null
 go -C "$tree/clients/go" list -deps ../mixed/contender.go >/dev/null
 go -C "$tree/clients/go/embedded" list -deps -test ./... >/dev/null
 for adapter in leasehold{otel,prom}; do # check.sh has downloaded their dependencies
     path=$(GOMODCACHE=$downloaded go -C "$tree/clients/go/$adapter" list -deps . | tail -1)
     [[ $path == git.example/other/locks/clients/go/$adapter/v9 ]]
-    grep -qxF "import \"$path\"" "$tree/clients/go/README.md"
+    grep -qxF "import \"$path\"" "$tree/clients/go/REFERENCE.md"
 done
 
 echo "A program with replace works after a release:"

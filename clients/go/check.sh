@@ -1,10 +1,11 @@
 #!/usr/bin/env bash
-# Lints and tests the modules. Then it builds the README's examples and a service with gocron
+# Lints and tests the modules. Then it builds the examples of the pages and a service with gocron
 # outside the checkout, and runs them. It needs root, redis-server, a C compiler, libsqlite3-dev, the
 # servers of ../databases.sh, and the program of `cargo build --workspace --all-features`.
 # Arguments go to `go test`.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
+[[ -n ${TEST_POSTGRES_PORT-} ]] || exec clients/databases.sh clients/go/check.sh "$@"
 source tools/install.sh
 source tools/test/provide.sh
 
@@ -23,8 +24,9 @@ trap '((${#instances[@]} == 0)) || kill "${instances[@]}"; wait; rm -rf "$work"'
 tools/client-api.sh go
 cd clients/go
 module=$PWD
+paths=("$(go list -m)" "$(go -C embedded list -m)")
 
-gofmt -d . ../mixed | (! grep '')
+gofmt -d . ../mixed ../../docs/examples/go | (! grep '')
 [[ $(go list -f '{{len .CgoFiles}}' .) == 0 ]]
 go vet . ./idempotency ./internal/...
 go vet ../mixed/contender.go
@@ -46,23 +48,31 @@ LEASEHOLD=$LEASEHOLD_PROGRAM GORACE=halt_on_error=1 ../header/play.py internal/s
     lint() (cd "$1" && go vet "$2" && staticcheck "$2")
     lint drivers .
     lint drivers ../../mixed/bank/worker.go
-    ../databases.sh go -C drivers test -vet=off -count=1 -parallel=12 "$@" .
+    go -C drivers test -vet=off -count=1 -parallel=12 "$@" .
     for adapter in leasehold{otel,prom}; do
         lint "$adapter" .
         go -C "$adapter" test -vet=off -count=1 "$@" .
     done
+    # The examples of the guides are a module of a user, with the drivers of the tests.
+    cp -R ../../docs/examples/go "$work/guides"
+    cp drivers/go.{mod,sum} "$work/guides"
+    cd "$work/guides"
+    go mod edit -replace "${paths[0]}=$module" -replace "${paths[1]}=$module/embedded"
+    GOPROXY=off go get "${paths[1]}"
+    lint . ./...
+    go build -ldflags=-w -o bin/ ./...
+    "$module/../../docs/examples/run.py" 'bin/{name}'
 )
 ./check-modules.sh
-paths=("$(go list -m)" "$(go -C embedded list -m)")
 
 cp -R examples/gocron "$work/service"
 mkdir "$work/service/readme"
 awk '/^```/ && inside { exit } inside; /^```go/ { inside = 1 }' README.md >"$work/service/readme/main.go"
 {
-    printf 'package main\nimport ("context"; "database/sql"; "errors"; "fmt"; "testing"; "time"; leasehold "%s")\n' "${paths[0]}"
-    sed -n '/^func main/d; /^func /,/^}/p' README.md
+    printf 'package main\nimport ("context"; "database/sql"; "errors"; "testing"; leasehold "%s")\n' "${paths[0]}"
+    sed -n '/^func main/d; /^func /,/^}/p' README.md REFERENCE.md
     # Each example that needs only a client is a test.
-    sed -n 's/^func \(.*\)(ctx context.Context, client \*leasehold.Client) error {$/\1/p' README.md | while read -r name; do
+    sed -n 's/^func \(.*\)(ctx context.Context, client \*leasehold.Client) error {$/\1/p' REFERENCE.md | while read -r name; do
         echo "func Test_$name(t *testing.T) { client, err := leasehold.Open(context.Background(), \"memory:\")
             if err == nil { err = errors.Join($name(context.Background(), client), client.Close()) }
             if err != nil { t.Fatal(err) } }"

@@ -8,6 +8,8 @@ mod credentials;
 mod demo;
 mod doctor;
 mod elect;
+#[cfg(all(feature = "cron", feature = "sqlite"))]
+mod examples;
 mod exit_codes;
 mod fence;
 mod files;

@@ -10,6 +10,8 @@ use leasehold_testbed as testbed;
 use sqlx::{MySqlPool, PgPool};
 use tokio::sync::Notify;
 
+mod examples;
+
 const ADD: &str = "UPDATE accounts SET balance = balance + 1";
 const BALANCE: &str = "SELECT CONCAT(balance) FROM accounts";
 const ACCOUNTS: [&str; 2] =

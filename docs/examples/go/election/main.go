@@ -1,0 +1,35 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"log"
+	"os"
+
+	"leasehold"
+
+	_ "leasehold/embedded"
+)
+
+func schedule(ctx context.Context, term uint64) error {
+	// ctx ends if another process may lead.
+	for round := 1; round <= 3 && ctx.Err() == nil; round++ {
+		fmt.Println("round", round, "in term", term)
+	}
+	return ctx.Err()
+}
+
+func main() {
+	ctx := context.Background()
+	client, err := leasehold.Open(ctx, os.Getenv("LEASEHOLD_STORE"))
+	if err != nil {
+		log.Fatal(err)
+	}
+	defer client.Close()
+
+	// This waits until it leads.
+	err = client.Lead(ctx, "scheduler", "10.0.0.7:8080", schedule)
+	if err != nil {
+		log.Fatal(err)
+	}
+}

@@ -1,0 +1,38 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"log"
+	"os"
+	"time"
+
+	"leasehold"
+
+	_ "leasehold/embedded"
+)
+
+func charge(ctx context.Context, _ uint64) (string, error) {
+	if err := ctx.Err(); err != nil { // a loss cancels ctx
+		return "", err
+	}
+	// Pass the id on to the payment service, because a crash can repeat the work.
+	fmt.Println("charging for evt_42")
+	return "receipt-1001", nil
+}
+
+func main() {
+	ctx := context.Background()
+	client, err := leasehold.Open(ctx, os.Getenv("LEASEHOLD_STORE"))
+	if err != nil {
+		log.Fatal(err)
+	}
+	defer client.Close()
+
+	keep := leasehold.Keep(72 * time.Hour)
+	receipt, err := leasehold.Idempotent(ctx, client, "webhooks/evt_42", charge, keep)
+	if err != nil {
+		log.Fatal(err)
+	}
+	fmt.Println(receipt)
+}

@@ -1,0 +1,13 @@
+import leasehold.Leasehold;
+import leasehold.LockOptions;
+
+class SemaphoreExample {
+    public static void main(String[] args) throws InterruptedException {
+        try (Leasehold client = Leasehold.open(System.getenv("LEASEHOLD_STORE"))) {
+            client.runWithLock("exports", LockOptions.defaults().slots(3), hold -> {
+                hold.check(); // before each step: throws after a loss
+                System.out.println("exporting in one of 3 slots");
+            });
+        }
+    }
+}

@@ -1,0 +1,15 @@
+import os
+
+from leasehold_client import Client, Held
+
+
+def charge(held: Held) -> str:
+    held.check()  # before each step: raises Lost after a loss
+    # Pass the id on to the payment service, because a crash can repeat the work.
+    print("charging for evt_42")
+    return "receipt-1001"
+
+
+with Client(os.environ["LEASEHOLD_STORE"]) as client:
+    receipt = client.run_idempotent("webhooks/evt_42", charge, keep=3 * 86400)
+    print(receipt)

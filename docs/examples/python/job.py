@@ -1,0 +1,19 @@
+import os
+import sys
+
+from leasehold_client import Client, Turn
+
+
+def send(turn: Turn) -> None:
+    turn.check()  # before each step: raises Lost after a loss
+    print(f"sending the report with token {turn.fence}")
+
+
+with Client(os.environ["LEASEHOLD_STORE"]) as client:
+    client.run_job(
+        "report",
+        send,
+        cron="0 3 * * *",
+        zone="UTC",
+        on_skip=lambda skip: print(skip.message, file=sys.stderr),
+    )

@@ -1,0 +1,8 @@
+import os
+
+from leasehold_client import Client
+
+with Client(os.environ["LEASEHOLD_STORE"]) as client:
+    with client.lock_any(["staging-1", "staging-2"]) as held:
+        held.check()  # before each step: raises Lost after a loss
+        print(f"testing on {held.key} with token {held.fence}")

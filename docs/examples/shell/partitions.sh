@@ -1,0 +1,7 @@
+#!/bin/sh
+# The command gets TERM when its partition is handed over or lost.
+exec leasehold partitions orders --count 4 -- sh -ec '
+    while true; do
+        echo "reading partition $LEASEHOLD_PARTITION with token $LEASEHOLD_FENCE"
+        sleep 1
+    done'

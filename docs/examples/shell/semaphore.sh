@@ -1,0 +1,2 @@
+#!/bin/sh
+leasehold run exports --slots 3 -- echo "exporting in one of 3 slots"
