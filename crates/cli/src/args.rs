@@ -15,6 +15,7 @@ mod elect;
 mod examples;
 mod fence;
 mod foreign;
+pub(crate) mod help;
 mod history;
 mod limit;
 mod look;
@@ -55,13 +56,8 @@ use crate::exit;
 /// A lock is a lease: it ends by itself when its holder dies, and is renewed while the holder
 /// lives. Every grant has a fencing token ("fence" in flags and JSON), a number that only grows.
 /// With it, the protected resource can refuse a holder that lost the lock without noticing.
-///
-/// The store is the backend that keeps the locks. sqlite:PATH is a file that the processes of one
-/// machine share. redis://HOST is a server that many machines share. Without --store, the store is
-/// a file of this user alone.
 #[derive(Debug, Parser)]
 #[command(name = "leasehold", version, max_term_width = 100)]
-#[command(after_long_help = format!("{SETTINGS}\n\n{}\n\n{}", stores(), exit::help()))]
 pub(crate) struct Args {
     #[command(flatten)]
     pub(crate) common: Common,
@@ -69,15 +65,15 @@ pub(crate) struct Args {
     pub(crate) verb: Verb,
 }
 
-/// The command line, with examples below the help of each verb.
+/// The command line, with the layout of its help and the examples of each verb.
 pub(crate) fn command() -> clap::Command {
-    Args::command().mut_subcommands(|verb| {
+    help::with_overview(Args::command()).mut_subcommands(|verb| {
         let name = verb.get_name().to_owned();
         let verb = verb.mut_subcommands(|inner| {
             let name = format!("{name} {}", inner.get_name());
             with_examples(inner, &name)
         });
-        with_examples(verb, &name)
+        with_examples(help::with_headings(verb), &name)
     })
 }
 
@@ -85,48 +81,6 @@ fn with_examples(verb: clap::Command, name: &str) -> clap::Command {
     let Some(examples) = examples::of(name) else { return verb };
     let more = verb.get_after_long_help().map(|more| format!("\n\n{more}")).unwrap_or_default();
     verb.after_long_help(format!("Examples:\n{examples}{more}"))
-}
-
-/// Where settings come from, for the help and the man page.
-const SETTINGS: &str = "\
-Settings:
-  A flag wins over an environment variable, and that over the configuration file:
-  LEASEHOLD_STORE     store      a URL
-  LEASEHOLD_TTL       ttl        a duration, as in 500ms, 30s, 5min, 1h30m, 7d, 2w
-  LEASEHOLD_GRACE     grace      a duration
-  LEASEHOLD_WAIT      wait       a duration, or \"forever\"
-  LEASEHOLD_MAX_HOLD  max_hold   a duration
-  LEASEHOLD_NOTE      note       a text
-  LEASEHOLD_DEMAND    demand     properties of the store, as in \"line, survives-crash\"
-  LEASEHOLD_HISTORY   history    \"on\" or \"off\"
-  LEASEHOLD_CREDENTIALS_COMMAND
-                      credentials_command   a shell command that prints the store's password
-  LEASEHOLD_TLS_CERT, LEASEHOLD_TLS_KEY, LEASEHOLD_TLS_CLIENT_CA
-                      tls_cert, tls_key, tls_client_ca   the PEM files of serve
-  The file is TOML, as in: store = \"redis://locks.example:6379\"; it is LEASEHOLD_CONFIG, or
-    leasehold/config.toml in $XDG_CONFIG_HOME or ~/.config, and on Windows in %APPDATA%. It has at most
-    4 MiB. An unknown setting is refused. With format = 1, a file says that it needs no newer
-    version.";
-
-/// The stores of this build, for the help and the man page.
-fn stores() -> String {
-    const SHARDS: (&str, &str) =
-        ("shard:URL,URL,…", "several Redis or PostgreSQL servers that share the keys");
-    let row = |(url, words): (&str, &str)| format!("  {url:<34}{words}");
-    let mut lines = vec!["Stores:".to_owned()];
-    for kind in leasehold::stores::descriptors() {
-        lines.extend(kind.help.iter().copied().map(row));
-        if !kind.options.is_empty() {
-            lines.push(format!("    options: {}", kind.options.join(", ")));
-        }
-    }
-    let absent = leasehold::stores::absent_features();
-    if !absent.is_empty() {
-        lines.push(format!("  These need a build with their feature: {}", absent.join(", ")));
-    }
-    lines.push(row(SHARDS));
-    lines.push("  Options follow a ?. Each store has the option prefix; its page has all.".into());
-    lines.join("\n")
 }
 
 /// The heading of the options of every verb.
@@ -184,7 +138,7 @@ pub(crate) struct Common {
     pub(crate) verbose: u8,
 }
 
-/// The verbs, in the order of the help: those that run a command come first.
+/// The verbs. Each needs a place in `help::GROUPS`.
 #[derive(Debug, Subcommand)]
 pub(crate) enum Verb {
     Run(RunArgs),
@@ -231,7 +185,7 @@ pub(crate) enum Verb {
     Doctor(DoctorArgs),
     #[cfg(feature = "serve")]
     Serve(ServeArgs),
-    /// Take locks for the program that starts it: the engine of the clients for Java and Go
+    /// Take locks for a parent process, such as a Java or Go client
     ///
     /// Reads requests as lines of JSON from stdin, and writes the answers to stdout. It renews the
     /// locks. When stdin ends, it releases them and exits with 0. It ignores INT, TERM, HUP and
@@ -253,7 +207,7 @@ pub(crate) enum Verb {
         verb: FenceVerb,
     },
     Move(MoveArgs),
-    /// Change the stores that share the keys
+    /// Change the servers of a sharded store
     ///
     /// Makes the stores of --store shard:URL,URL,… the ones that all clients must use. Clients with
     /// another shard: URL are refused; running clients notice within a minute. Clients with the URL

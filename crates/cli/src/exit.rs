@@ -7,7 +7,7 @@ pub(crate) use leasehold_operations::exit_code::*;
 use leasehold_operations::{ErrorCodes, SettingError};
 use leasehold_system::signal::Signal;
 
-/// The meaning of each code, for `--help` and the man page.
+/// The meaning of each code, for the help and the man page.
 const TABLE: [(u8, &str); 19] = [
     (
         DOUBTFUL,
@@ -45,10 +45,9 @@ const TABLE: [(u8, &str); 19] = [
 
 /// The table as text.
 pub(crate) fn help() -> String {
-    let mut text =
-        "Exit codes:\n  0..255  of `run`, `elect`, `once` and `limit`: the command's own, and \
+    let mut text = "Exit codes:\n  0..255  if a command was run: its own code, and \
                     128+n when signal n ended it"
-            .to_owned();
+        .to_owned();
     for row in TABLE {
         push(&mut text, row);
     }
@@ -64,7 +63,7 @@ fn push(text: &mut String, (code, meaning): (u8, &str)) {
 }
 
 /// The help of a verb that exits with few codes of its own, and explains them.
-pub(crate) const ELSEWHERE: &str = "`leasehold --help` has all exit codes.";
+pub(crate) const ELSEWHERE: &str = "`leasehold help exit-codes` has all exit codes.";
 
 /// The codes of the verbs that wait for a lock.
 pub(crate) const OF_A_WAIT: &[u8] = &[UNAVAILABLE, BUSY, DEADLOCK, TIMEOUT, INTERRUPTED];
@@ -83,7 +82,7 @@ pub(crate) fn some_help(codes: &[u8]) -> String {
     for row in TABLE.into_iter().filter(|(code, _)| codes.contains(code)) {
         push(&mut text, row);
     }
-    text.push_str("\n  others  see leasehold --help");
+    text.push_str("\n  others  see leasehold help exit-codes");
     text
 }
 

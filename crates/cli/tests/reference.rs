@@ -63,7 +63,14 @@ impl Page {
     /// Adds the help of `leasehold …`, and of the subcommands below it.
     fn add_help(&mut self, command: &str) {
         let words: Vec<_> = command.split(' ').skip(1).chain(["--help"]).collect();
-        let help = Process::of(self.lab.leasehold(&words).env("COLUMNS", "100")).finish().stdout;
+        let print = |words: &[&str]| {
+            Process::of(self.lab.leasehold(words).env("COLUMNS", "100")).finish().stdout
+        };
+        let mut help = print(&words);
+        if command == "leasehold" {
+            // The topic `stores` depends on the build.
+            help = [help, print(&["help", "settings"]), print(&["help", "exit-codes"])].join("\n");
+        }
         let lines: Vec<_> = help.lines().map(str::trim_end).collect();
         let (mut shown, mut below) = (String::new(), Vec::new());
         let mut shared = BTreeMap::<String, Vec<&str>>::new();
@@ -71,11 +78,11 @@ impl Page {
             let (title, body) = (section[0], &section[1..]);
             let firsts = body.iter().filter(|line| indent(line) == 2);
             let firsts: Vec<_> = firsts.filter_map(|line| line.split_whitespace().next()).collect();
-            if title == "Commands:" {
-                below = firsts.iter().filter(|name| **name != "help").copied().collect();
+            if title.starts_with("Commands") {
+                below.extend(firsts.iter().filter(|name| **name != "help").copied());
             }
-            let body = if title == "Stores:" || title.starts_with("`leasehold --help`") {
-                // The list of stores depends on the build, and this page has all exit codes.
+            let body = if title.starts_with("`leasehold help exit-codes`") {
+                // This page has all exit codes.
                 continue;
             } else if title == "Exit codes:" && command != "leasehold" {
                 let codes = firsts.iter().filter(|code| **code != "others").copied();
@@ -118,7 +125,7 @@ impl Page {
             let name = option[0].split([' ', '.']).find(|word| word.starts_with("--"));
             let text = option.join("\n").trim_end().to_owned();
             let first = self.explained.entry(text.clone()).or_insert_with(|| command.to_owned());
-            if first == command && (name != Some("--help") || command == "leasehold") {
+            if first == command && name != Some("--help") {
                 write!(new, "{text}\n\n").unwrap();
             } else if name != Some("--help") {
                 shared.entry(first.clone()).or_default().extend(name);
@@ -218,9 +225,9 @@ fn kind_of(name: &str) -> String {
     affixes.iter().fold(name.to_owned(), |name, affix| name.replace(affix, ""))
 }
 
-/// The table in the last section about errors of a client's README.
-fn errors_in_readme(client: &str) -> Errors {
-    let page = source(&format!("clients/{client}/README.md"));
+/// The table in the last section about errors of a client's reference page.
+fn errors_on_page(client: &str) -> Errors {
+    let page = source(&format!("clients/{client}/REFERENCE.md"));
     let is_about_errors =
         |part: &&str| part.starts_with("Errors") || part.starts_with("Exceptions");
     let section = page.rsplit("\n## ").find(is_about_errors).unwrap_or_default();
@@ -267,9 +274,17 @@ fn errors_of_node() -> Errors {
         let (meaning, rest) = item.split_once("*/\n")?;
         let class = rest.strip_prefix("export class ")?.split_once(" {")?.0;
         let (name, parent) = class.split_once(" extends ")?;
-        (!parent.ends_with("Held")).then(|| (name.to_owned(), meaning.replace("\n *", "")))
+        let is_error = !parent.contains("Held");
+        is_error.then(|| (name.to_owned(), meaning.replace("\n *", "")))
     });
     classes.collect()
+}
+
+/// The tests of the examples run this file.
+#[test]
+fn the_readme_shows_the_tested_transaction() {
+    let file = "docs/examples/python/transaction.py";
+    assert!(source("README.md").contains(&source(file)), "copy {file} into README.md");
 }
 
 #[test]
@@ -282,8 +297,8 @@ fn the_reference_is_what_the_code_says() {
     page.add_errors("Rust", &[("`ErrorKind`", errors_of_rust())]);
     let mut clients = vec![("Python", errors_of_python()), ("Node", errors_of_node())];
     for (language, client) in [("Java", "java"), ("Go", "go")] {
-        if in_checkout(&format!("clients/{client}/README.md")).exists() {
-            clients.push((language, errors_in_readme(client)));
+        if in_checkout(&format!("clients/{client}/REFERENCE.md")).exists() {
+            clients.push((language, errors_on_page(client)));
         }
     }
     page.add_errors("Other languages", &clients);

@@ -1,4 +1,4 @@
-//! Command lines of released versions and of other programs, and lines that cannot work.
+//! The help, command lines of released versions and of other programs, and lines that cannot work.
 
 use std::fs;
 
@@ -6,6 +6,49 @@ use crate::lab::{Finished, Lab, Process, eventually};
 
 fn run(lab: &Lab, line: &str) -> Finished {
     lab.run(&line.split(' ').collect::<Vec<_>>())
+}
+
+#[test]
+fn the_help_has_each_subcommand_in_one_group() {
+    let lab = Lab::new();
+    let help = run(&lab, "--help").stdout;
+    assert!(help.lines().count() <= 65 && help.lines().all(|line| line.len() <= 80), "{help}");
+    assert_eq!(run(&lab, "help").stdout, help);
+    // The man page lists the subcommands without the groups.
+    let man = run(&lab, "man").stdout;
+    let pages = man.lines().filter_map(|line| line.strip_prefix(r"leasehold\-"));
+    let names: Vec<_> = pages.filter_map(|page| page.strip_suffix("(1)")).collect();
+    assert!(names.len() > 30, "{man}");
+    for name in names {
+        let rows = help.matches(&format!("\n  {} ", name.replace('\\', ""))).count();
+        assert_eq!(rows, 1, "{name} needs one place in GROUPS of src/args/help.rs");
+    }
+}
+
+#[test]
+fn help_shows_topics_and_subcommands_and_refuses_others() {
+    let lab = Lab::new();
+    let (help, man) = (run(&lab, "--help").stdout, run(&lab, "man").stdout);
+    for (topic, says) in
+        [("stores", "shard:URL"), ("settings", "LEASEHOLD_GRACE"), ("exit-codes", "internal error")]
+    {
+        let done = run(&lab, &format!("--color never help {topic}"));
+        assert!(done.code == Some(0) && done.stdout.contains(says), "{done:?}");
+        assert!(help.contains(&format!("leasehold help {topic}")) && man.contains(says), "{topic}");
+    }
+    assert_eq!(run(&lab, "help fence sql").stdout, run(&lab, "fence sql --help").stdout);
+    for line in ["help codes", "help stores redis", "help fence stores", "stores"] {
+        let done = run(&lab, line);
+        assert!(done.code == Some(64) && done.stderr.contains("help exit-codes"), "{done:?}");
+    }
+}
+
+#[test]
+fn the_help_of_run_has_the_common_options_first() {
+    let help = run(&Lab::new(), "run --help").stdout;
+    let common = help.split("\nOptions").nth(1).unwrap().lines();
+    let names = common.filter_map(|line| line.strip_prefix("      --")?.split(' ').next());
+    assert_eq!(names.collect::<Vec<_>>(), ["wait", "try", "ttl", "note", "max-hold"]);
 }
 
 #[test]
@@ -123,6 +166,7 @@ fn no_refusal_repeats_escapes_or_much_text() {
         "run k -- {}",
         "limit k --rate {}",
         "man {}",
+        "help {}",
     ] {
         let arguments: Vec<_> = line.split(' ').map(|it| it.replace("{}", &hostile)).collect();
         // Without colours, the program strips some sequences from all that it writes.

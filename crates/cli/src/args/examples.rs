@@ -78,7 +78,7 @@ mkdir -p .zfunc .config/fish/completions .local/share/bash-completion/completion
         let quoted = page.split('`').skip(1).step_by(2);
         let commands = quoted.filter(|text| {
             let words = text.split(' ').count();
-            text.starts_with("leasehold ") && words > 2 && !text.ends_with(" --help")
+            text.starts_with("leasehold ") && words > 2 && !text.contains("help")
         });
         let commands: Vec<&str> = commands.collect();
         assert!(commands.len() > 10, "{commands:?}");

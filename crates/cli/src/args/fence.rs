@@ -103,7 +103,8 @@ pub(crate) struct FenceSql {
     /// Fence the writes of this table by a trigger as well
     #[arg(long, value_name = "TABLE")]
     pub(crate) table: Option<String>,
-    /// The column that tells its rows apart, if each row is a resource [default: the table is one]
+    /// If each row has a lock of its own: the column that identifies the row [default: one lock
+    /// protects the whole table]
     #[arg(long, value_name = "COLUMN", requires = "table")]
     pub(crate) key: Option<String>,
     /// The column that the writer's fence is in; in PostgreSQL, SET LOCAL leasehold.fence = N takes

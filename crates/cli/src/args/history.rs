@@ -5,11 +5,12 @@ use leasehold::Key;
 
 use super::time::{PastTime, past_time};
 
-/// Show what ended badly in the store, or the last holds or runs of a key
+/// Show recent incidents, or the last holds or runs of a key
 ///
 /// Without a key, lists the incidents of all keys in the last 24 hours: dead holders, lost and
-/// broken locks, failed and interrupted jobs, and deadlocks. In a store whose record is younger,
-/// the list begins with the record. With `--since 24h`, the time before counts as unknown.
+/// broken locks, failed and interrupted jobs, and deadlocks. If the store began to record them less
+/// than 24 hours ago, the list begins then. An explicit `--since 24h` reports the time before as
+/// unknown.
 ///
 /// The store keeps the last 50 holds of a key for 30 days: who held it, when, after what wait, and
 /// how the hold ended. The holds of an election are its leaders. A job keeps its last 50 runs, and
@@ -18,8 +19,9 @@ use super::time::{PastTime, past_time};
 ///
 /// A hold is `held`, `released`, `lost` (its holder noticed that), `broken` (by whom and why),
 /// `died` (its holder vanished) or `ended` (it is not known how). The time of a death is known only
-/// within bounds. A hot key is written once a second, and the holds that are left out are counted.
-/// The exit code is 1 if the history does not cover the requested time.
+/// within bounds. If a key is locked very often, its history is written once a second, and only
+/// counts the holds that it leaves out. The exit code is 1 if the history does not cover the
+/// requested time.
 ///
 /// A TIME is 03:00 (the last such time), yesterday, "yesterday 03:00", 2026-03-01, "2026-03-01
 /// 03:00" or 202603010300. It is local unless a zone follows: UTC, CET, +01:00 or Asia/Tokyo.

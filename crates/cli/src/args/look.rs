@@ -134,9 +134,10 @@ pub(crate) struct WatchArgs {
 ///
 /// Shows the holder and asks first. The old holder learns of it, but not before the next waiter
 /// gets the lock. A `leasehold run` then ends its command within its --grace. Until the old holder
-/// has ended its work, both act, and only the fencing token tells them apart. The lock of another
-/// program is not released. With --json: {"key", "broken", "holders": […], "reason_is_recorded"},
-/// with holders as in `inspect`. The last field appears only after a break with --reason.
+/// has ended its work, both act, and only the fencing token tells them apart. A lock that another
+/// lock library took is not released. With --json: {"key", "broken", "holders": […],
+/// "reason_is_recorded"}, with holders as in `inspect`. The last field appears only after a break
+/// with --reason.
 #[derive(Debug, Group)]
 pub(crate) struct BreakArgs {
     /// The key
@@ -190,10 +191,10 @@ pub(crate) struct ForgetArgs {
 #[derive(Debug, Group)]
 #[command(after_long_help = exit::ELSEWHERE)]
 pub(crate) struct DoctorArgs {
-    /// The beginning of the lock's key, for a server that allows this user only some keys
+    /// If the server allows this user only keys with a prefix, give it here for the test lock
     #[arg(default_value = "", hide_default_value = true)]
     pub(crate) prefix: String,
-    /// The TTL to judge by [env: LEASEHOLD_TTL] [default: 30s]
+    /// The TTL that your locks use [env: LEASEHOLD_TTL] [default: 30s]
     #[arg(long, value_name = "DURATION", value_parser = duration::parse)]
     pub(crate) ttl: Option<Duration>,
     /// Properties that the store must have, as in line,survives-failover [env: LEASEHOLD_DEMAND]

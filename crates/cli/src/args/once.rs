@@ -9,7 +9,7 @@ use super::{CommandArgs, LockArgs};
 use crate::duration::{self, Patience};
 use crate::exit;
 
-/// Run a command once in a period, or once for a version, across a fleet
+/// Run a command on one host, once in a period or for a version
 ///
 /// Every host asks, as from cron. One host runs CMD, and exits with CMD's exit code. The others
 /// exit with 0 if CMD has succeeded, and with 75 while it is running. With --wait they wait for its
@@ -61,7 +61,7 @@ pub(crate) struct OnceArgs {
     pub(crate) version: Option<String>,
     /// The shortest time from the beginning of a run that succeeded to the next run. It should be
     /// longer than the difference between the hosts' clocks, or between the times of their cron. A
-    /// period that comes sooner is skipped, and a version is an error (exit code 99)
+    /// scheduled run that comes sooner is skipped. A new --version that comes sooner exits with 99
     #[arg(long, value_name = "DURATION", value_parser = duration::parse)]
     pub(crate) at_least: Option<Duration>,
     /// How often a CMD that failed is tried again in its period, by this host or another one. The

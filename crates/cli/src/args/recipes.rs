@@ -84,7 +84,7 @@ pub(crate) struct FreezeArgs {
     /// Why, for others to read
     #[arg(long, value_name = "TEXT")]
     pub(crate) reason: String,
-    /// End the freeze after this time, which is at most the default
+    /// End the freeze after this time: at most 366d
     #[arg(long = "for", value_name = "DURATION", default_value = "366d", value_parser = duration::parse)]
     pub(crate) length: Duration,
 }
@@ -99,7 +99,7 @@ pub(crate) struct UnfreezeArgs {
     pub(crate) key: Key,
 }
 
-/// Move to another store: copy the records, and raise its fencing tokens
+/// Move the records and the fencing tokens to another store
 ///
 /// Copies what --store remembers of jobs, idempotency keys, elections, slots and histories. Later
 /// fencing tokens of the new store are greater than all of the old one. Stop the clients first: it
@@ -151,7 +151,8 @@ pub(crate) struct MoveArgs {
     /// The undo file, which must not exist [default: a new file in the user's state directory]
     #[arg(long, value_name = "FILE")]
     pub(crate) undo_file: Option<PathBuf>,
-    /// Put the records of an undo file back into the new store, or without one into --store
+    /// Put the records of an undo file back into the store of --to. If no new store is given, they
+    /// go into --store
     #[arg(long, value_name = "FILE", conflicts_with_all = ["delete", "exclude_prefix", "all_prefixes"])]
     pub(crate) restore: Option<PathBuf>,
     /// Print JSON

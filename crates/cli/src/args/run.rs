@@ -42,8 +42,9 @@ pub(crate) struct ChoiceArgs {
     /// holder is never ended
     #[arg(long, conflicts_with = "any")]
     pub(crate) newest: bool,
-    /// As --newest, and the greater number is the newer request, as with the numbers of pipelines.
-    /// A smaller number never gets the lock after a greater one. Equal numbers queue
+    /// Like --newest, but N says which request is newer. Give the number of the CI pipeline. A
+    /// smaller number never gets the lock after a greater one. Requests with the same number wait
+    /// in order
     #[arg(long, value_name = "N", conflicts_with = "any")]
     pub(crate) sequence: Option<u64>,
 }
@@ -111,6 +112,40 @@ pub(crate) struct CommandArgs {
     pub(crate) command: Vec<OsString>,
 }
 
+/// The part of the help of `run` that follows its options.
+const DETAILS: &str = r#"CMD finds in its environment:
+  LEASEHOLD_KEY       the key
+  LEASEHOLD_FENCE     the fencing token of this grant: pass it to the protected resource
+  LEASEHOLD_FENCES    the fencing tokens of all keys, as in {"key": 17, "other": 18}
+  LEASEHOLD_DEADLINE  when the lease would have ended without a renewal, as Unix time in
+                      milliseconds
+  LEASEHOLD_HOLDER    the name of this holder, by which `why` finds what CMD waits for
+  LEASEHOLD_STORE     the store, without its password; if it has one, a `leasehold` inside CMD
+                      needs the whole URL, by --store, this variable or the configuration file
+  LEASEHOLD_STORE_REDACTED  is set if a password was removed
+
+In these cases, CMD can still work beside the next holder. So let the resource check the fencing
+token in the transaction of each write:
+  - An operator broke the lock, or the store forgot it. CMD works until leasehold learns of it,
+    and for up to --grace after that.
+  - Somebody else runs the work for CMD (systemd-run, docker, at, another host), or another user
+    owns it (sudo). On macOS, it may also have left the process group. On Windows, an app from
+    the Microsoft Store may have started it.
+  - A server has already received a request. A database finishes the statement of a killed
+    client.
+  - leasehold and its guardian are killed at the same moment, except on Windows.
+
+Processes that CMD leaves running when it ends get TERM after a tenth of --grace, and KILL one
+--grace later. The lock is released after that. If a signal has ended CMD, TERM comes at once,
+and spares the processes that have got this signal too. To keep a daemon, let systemd-run start
+it, or use `leasehold acquire` instead.
+
+Signals sent to leasehold are passed on to the process group, which has the terminal. Ctrl-Z
+stops CMD and leasehold. The lock is not renewed meanwhile, so CMD can be ended after a third of
+the TTL. A systemd unit needs KillMode=mixed, or CMD gets each TERM twice.
+
+On Windows, Ctrl-Break stands for TERM, and CMD is a program or a batch file."#;
+
 /// Run a command under a lock
 ///
 /// Waits for the lock on KEY, runs CMD, and releases the lock when CMD ends. Exits with CMD's exit
@@ -121,40 +156,13 @@ pub(crate) struct CommandArgs {
 /// lease. The exit code is 97, whatever CMD exited with. If leasehold is stopped, a guardian
 /// process does the same. If leasehold is killed, the guardian kills them all at once.
 ///
-/// Processes that CMD leaves running when it ends get TERM after a tenth of --grace, and KILL one
-/// --grace later. The lock is released after that. If a signal has ended CMD, TERM comes at once,
-/// and spares the processes that have got this signal too. To keep a daemon, let systemd-run start
-/// it, or use `leasehold acquire` instead.
-///
-/// In these cases, CMD can still work beside the next holder. So let the resource check the fencing
-/// token in the transaction of each write:
-///   - An operator broke the lock, or the store forgot it. CMD works until leasehold learns of it,
-///     and for up to --grace after that.
-///   - Somebody else runs the work for CMD (systemd-run, docker, at, another host), or another user
-///     owns it (sudo). On macOS, it may also have left the process group. On Windows, an app from
-///     the Microsoft Store may have started it.
-///   - A server has already received a request. A database finishes the statement of a killed
-///     client.
-///   - leasehold and its guardian are killed at the same moment, except on Windows.
-///
-/// Signals sent to leasehold are passed on to the process group, which has the terminal. Ctrl-Z
-/// stops CMD and leasehold. The lock is not renewed meanwhile, so CMD can be ended after a third of
-/// the TTL. A systemd unit needs KillMode=mixed, or CMD gets each TERM twice.
-///
-/// On Windows, Ctrl-Break stands for TERM, and CMD is a program or a batch file.
-///
-/// CMD finds in its environment:
-///   LEASEHOLD_KEY       the key
-///   LEASEHOLD_FENCE     the fencing token of this grant: pass it to the protected resource
-///   LEASEHOLD_FENCES    the fencing tokens of all keys, as in {"key": 17, "other": 18}
-///   LEASEHOLD_DEADLINE  when the lease would have ended without a renewal, as Unix time in
-///                       milliseconds
-///   LEASEHOLD_HOLDER    the name of this holder, by which `why` finds what CMD waits for
-///   LEASEHOLD_STORE     the store, without its password; if it has one, a `leasehold` inside CMD
-///                       needs the whole URL, by --store, this variable or the configuration file
-///   LEASEHOLD_STORE_REDACTED  is set if a password was removed
+/// leasehold cannot end all work, so let the resource check the fencing token, which CMD finds in
+/// LEASEHOLD_FENCE. The cases are listed below the options.
 #[derive(Debug, Group)]
-#[command(verbatim_doc_comment, after_long_help = exit::some_help(&[exit::OF_A_COMMAND, &[exit::SUPERSEDED]].concat()))]
+#[command(verbatim_doc_comment, after_long_help = format!(
+    "{DETAILS}\n\n{}",
+    exit::some_help(&[exit::OF_A_COMMAND, &[exit::SUPERSEDED]].concat())
+))]
 pub(crate) struct RunArgs {
     /// The key to lock: 1 to 512 bytes of UTF-8
     #[arg(required_unless_present = "any")]
@@ -163,11 +171,14 @@ pub(crate) struct RunArgs {
     pub(crate) choice: ChoiceArgs,
     #[command(flatten)]
     pub(crate) sharing: Sharing,
-    /// Lock this key as well; may be given more than once. CMD runs with all keys. During the wait
-    /// for one key, the others stay free, unless the wait was passed over three times. The keys may
-    /// be given in any order: this cannot deadlock. CMD is ended when one of the locks is
-    /// lost. KEY is held alone, KEY:shared is shared, and KEY:slots=20 or KEY:slots=20,units=3
-    /// takes slots. All keys must fit into LEASEHOLD_FENCES: 128 KiB, with 24 bytes more for each
+    /// Lock this key as well. Repeat it for more keys, in any order: this cannot deadlock
+    ///
+    /// KEY is held alone, KEY:shared is shared, and KEY:slots=20 or KEY:slots=20,units=3 takes
+    /// slots. CMD runs with all keys, and is ended when one of the locks is lost.
+    ///
+    /// During the wait for one key, the others stay free, unless other callers have overtaken this
+    /// one three times. All keys must fit into LEASEHOLD_FENCES: 128 KiB, with 24 bytes more for
+    /// each key.
     #[arg(long = "and", value_name = "KEY", value_parser = sharing::another)]
     #[arg(conflicts_with_all = ["any", "newest", "sequence"])]
     pub(crate) and: Vec<Another>,

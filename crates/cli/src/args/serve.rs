@@ -66,7 +66,7 @@ pub(crate) struct ServeArgs {
     /// [default: nothing]
     #[arg(long, value_name = "PROPERTIES")]
     pub(crate) demand: Option<Properties>,
-    /// A key that /metrics shows by itself, or the beginning of keys, as in "jobs/*". May be given
+    /// A key that gets its own label in /metrics, or a group of keys, as in "jobs/*". May be given
     /// more than once; all other keys are shown together
     #[arg(long, value_name = "PATTERN")]
     pub(crate) metric_key: Vec<String>,

@@ -77,9 +77,9 @@ fn counting(text: &str) -> Result<Sharing, String> {
 /// Show or set the number of slots of a semaphore
 ///
 /// With N, the key has N slots from now on, for all callers with --slots stored. Waiters use the
-/// new number within about a second. Holders keep their share: after a change from 10 to 20, two
-/// waiters start for each old holder that ends. Without N, prints the number, or exits with 1 if
-/// nobody set it.
+/// new number within about a second. The change has its full effect when the present holders have
+/// ended. For example, if all 10 slots are held and you set 20, two waiters start for each old
+/// holder that ends. Without N, prints the number, or exits with 1 if nobody set it.
 #[derive(Debug, Group)]
 #[command(after_long_help = exit::ELSEWHERE)]
 pub(crate) struct SlotsArgs {

@@ -5,10 +5,10 @@ use std::io::Write as _;
 use std::process::ExitCode;
 
 use clap::error::{ContextKind, ContextValue, ErrorKind};
-use clap::{Args as _, ColorChoice, Command, FromArgMatches as _};
+use clap::{Args as _, ColorChoice, Command, CommandFactory as _, FromArgMatches as _};
 use leasehold::input::shown;
 
-use super::{AcquireArgs, Args, Common, GrantArgs, LimitArgs, RunArgs, command, foreign};
+use super::{AcquireArgs, Args, Common, GrantArgs, LimitArgs, RunArgs, command, foreign, help};
 use crate::exit;
 
 /// Adds the flags of a verb.
@@ -34,6 +34,10 @@ pub(crate) fn parse() -> Result<Args, clap::Error> {
     if let Some(args) = parse_often(&line) {
         return Ok(args);
     }
+    // Only the help and a mistake need the layout of the help.
+    if let Ok(matches) = Args::command().try_get_matches_from(&line) {
+        return Args::from_arg_matches(&matches);
+    }
     let mut given = line.iter().skip(1).take_while(|argument| *argument != "--");
     let mut colour = ColorChoice::Auto;
     while let Some(argument) = given.next() {
@@ -47,6 +51,13 @@ pub(crate) fn parse() -> Result<Args, clap::Error> {
     }
     let read = |line: &[OsString]| command().color(colour).try_get_matches_from(line);
     let matches = read(&line).or_else(|error| {
+        if help::is_topic(&text_of(&error, ContextKind::InvalidSubcommand)) {
+            let with_topics = command().color(colour).subcommands(help::topics());
+            // clap returns a page of help as an error. A topic without `help` is a mistake.
+            let page = with_topics.try_get_matches_from(&line).err();
+            let page = page.filter(|page| page.kind() != ErrorKind::UnknownArgument);
+            return Err(page.unwrap_or(error));
+        }
         let Some(line) = with_endless_wait(&line) else { return Err(error) };
         read(&line).map_err(|other| {
             // In `KEY --wait 5`, the duration is wrong. In `--wait KEY --nonsense`, the flag is.
@@ -145,10 +156,16 @@ fn advice(error: &mut clap::Error) -> Option<String> {
         error.remove(ContextKind::Suggested);
         return Some((*advice).to_owned());
     }
+    let line: Vec<_> = std::env::args_os().collect();
+    if error.kind() == ErrorKind::InvalidSubcommand
+        && (line.iter().any(|argument| argument == "help")
+            || help::is_topic(&text_of(error, ContextKind::InvalidSubcommand)))
+    {
+        return Some(format!("`help` takes a subcommand or a topic:\n{}", help::index()));
+    }
     if error.kind() != ErrorKind::UnknownArgument {
         return None;
     }
-    let line: Vec<_> = std::env::args_os().collect();
     let (verb, stray) = (verb_of(&line), text_of(error, ContextKind::InvalidArg));
     // Of `-xn` and `--timeout=5`, clap names only the beginning. An argument need not be UTF-8.
     let mut arguments = line.iter().skip(1).filter_map(|argument| argument.to_str());

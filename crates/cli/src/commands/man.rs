@@ -38,6 +38,7 @@ pub(crate) fn man(verb: Option<&str>, dir: Option<&Path>, output: Output) -> exi
 fn program() -> Command {
     // `clap_mangen` leaves out the text of options that the short help hides.
     let mut program = args::command()
+        .after_long_help(args::help::all_topics())
         .disable_help_subcommand(true)
         .mut_subcommands(|verb| verb.mut_args(|option| option.hide_short_help(false)));
     // This call adds the options of every verb to each verb.

@@ -58,14 +58,18 @@ pub(crate) fn of(program: &Path, checkout: &Path) -> Lines {
 
 /// Adds what the help of a verb and of the verbs below it names.
 fn add_verb(lines: &mut Lines, lab: &Lab, verb: &str) {
-    let help = run(lab, format!("{verb} --help").trim(), None).stdout;
+    let mut help = run(lab, format!("{verb} --help").trim(), None).stdout;
+    if verb.is_empty() {
+        // A release without these topics has their text in its `--help`.
+        help.extend(["help settings", "help exit-codes"].map(|line| run(lab, line, None).stdout));
+    }
     let mut section = "";
     for line in help.lines() {
         let indent = line.len() - line.trim_start().len();
         let first = line.split_whitespace().next().unwrap_or_default();
         if indent == 0 && !line.is_empty() {
             section = line;
-        } else if section == "Commands:" && indent == 2 && first != "help" {
+        } else if section.starts_with("Commands") && indent == 2 && first != "help" {
             let verb = format!("{verb} {first}");
             lines.insert(format!("verb {}", verb.trim()));
             add_verb(lines, lab, verb.trim());

@@ -1,0 +1,179 @@
+//! The layout of the help: the groups of subcommands and of options, and the topics.
+
+use std::fmt::Write as _;
+
+use clap::Command;
+
+use crate::exit;
+
+/// The subcommands by task. clap has only one heading for all of them.
+const GROUPS: [(&str, &[&str]); 6] = [
+    ("to run your program", &["run", "once", "idempotent", "elect", "partitions", "limit"]),
+    (
+        "for scripts and services",
+        &["acquire", "renew", "release", "check", "fence", "serve", "pipe"],
+    ),
+    (
+        "to see what happens",
+        &["ls", "inspect", "why", "watch", "leader", "jobs", "history", "advise"],
+    ),
+    ("to intervene", &["break", "freeze", "unfreeze", "pause", "resume", "slots", "forget"]),
+    ("to check or change a store", &["doctor", "torture", "schema", "move", "reshard"]),
+    ("to get started", &["demo", "completions", "man"]),
+];
+
+/// The less common options of the subcommands that take a lock. The others come first.
+const HEADINGS: [(&str, &[&str]); 6] = [
+    ("Options for several holders", &["shared", "slots", "units"]),
+    ("Options for several keys", &["any", "and", "and_key"]),
+    ("Options for deployments", &["newest", "sequence"]),
+    ("Options for safety", &["demand", "grace", "on_lost"]),
+    ("Options for monitoring", &["no_history", "metrics_file", "ping"]),
+    (
+        "Options for exit codes",
+        &[
+            "exit_code_busy",
+            "exit_code_timeout",
+            "exit_code_unavailable",
+            "exit_code_deadlock",
+            "exit_code_lost",
+        ],
+    ),
+];
+
+/// A page of `leasehold help` that is not about a subcommand.
+struct Topic {
+    name: &'static str,
+    about: &'static str,
+    text: fn() -> String,
+}
+
+const TOPICS: [Topic; 3] = [
+    Topic { name: "stores", about: "The URL of each store", text: stores },
+    Topic {
+        name: "settings",
+        about: "More options, variables and the configuration file",
+        text: || SETTINGS.to_owned(),
+    },
+    Topic { name: "exit-codes", about: "The meaning of each exit code", text: exit::help },
+];
+
+/// Gives the program a help that fits on one screen.
+pub(super) fn with_overview(program: Command) -> Command {
+    let (header, literal) = (program.get_styles().get_header(), program.get_styles().get_literal());
+    let about = |command: &Command| command.get_about().cloned().unwrap_or_default();
+    let mut text =
+        format!("{}\n\n{header}Usage:{header:#} leasehold [OPTIONS] <COMMAND>\n", about(&program));
+    // Writing to a `String` cannot fail.
+    for (task, names) in GROUPS {
+        let _ = writeln!(text, "\n{header}Commands {task}:{header:#}");
+        // A build may lack the feature of a subcommand.
+        for verb in names.iter().filter_map(|name| program.find_subcommand(name)) {
+            let _ = writeln!(text, "  {literal}{:<13}{literal:#}{}", verb.get_name(), about(verb));
+        }
+    }
+    let _ = writeln!(text, "\n{header}Options:{header:#}\n{OPTIONS}");
+    let _ = write!(text, "\n{header}More help:{header:#}\n{}", index());
+    program.override_help(text)
+}
+
+const OPTIONS: &str = concat!(
+    "  --store <URL>  Where the locks are [default: a file of this user alone]\n",
+    "  -V, --version  Print the version",
+);
+
+/// All that `leasehold help` can show, a line for each.
+pub(super) fn index() -> String {
+    let row = |name: &str, about: &str| format!("  leasehold help {name:<12}{about}");
+    let topics = TOPICS.map(|topic| row(topic.name, topic.about)).join("\n");
+    format!("{}\n{topics}", row("COMMAND", "Its options and examples; also COMMAND --help or -h"))
+}
+
+/// Puts the less common options under headings, if the subcommand takes a lock.
+pub(super) fn with_headings(mut verb: Command) -> Command {
+    let has = |verb: &Command, id: &str| verb.get_arguments().any(|option| option.get_id() == id);
+    if !has(&verb, "exit_code_busy") {
+        return verb;
+    }
+    for (heading, ids) in HEADINGS {
+        for id in ids {
+            if has(&verb, id) {
+                // This also moves the option to the end, so the headings keep their order.
+                verb = verb.mut_arg(id, |option| option.help_heading(heading));
+            }
+        }
+    }
+    verb
+}
+
+pub(super) fn is_topic(name: &str) -> bool {
+    TOPICS.iter().any(|topic| topic.name == name)
+}
+
+/// The topics as subcommands, which is the form in which the `help` of clap finds them.
+pub(super) fn topics() -> impl Iterator<Item = Command> {
+    TOPICS.into_iter().map(|Topic { name, text, .. }| {
+        let template = if name == "settings" { "{about}\n\n{all-args}" } else { "{about}" };
+        Command::new(name)
+            .override_usage(format!("leasehold help {name}"))
+            .long_about(text())
+            .help_template(template)
+            .disable_help_flag(true)
+    })
+}
+
+/// The text of all topics, for the man page.
+pub(crate) fn all_topics() -> String {
+    TOPICS.map(|topic| (topic.text)()).join("\n\n")
+}
+
+const SETTINGS: &str = r#"Settings:
+  LEASEHOLD_STORE     store      a URL
+  LEASEHOLD_TTL       ttl        a duration: 500ms, 30s, 5min, 1h30m, 7d, 2w
+  LEASEHOLD_GRACE     grace      a duration
+  LEASEHOLD_WAIT      wait       a duration, or "forever"
+  LEASEHOLD_MAX_HOLD  max_hold   a duration
+  LEASEHOLD_NOTE      note       a text
+  LEASEHOLD_DEMAND    demand     properties of the store: "line, survives-crash"
+  LEASEHOLD_HISTORY   history    "on" or "off"
+  LEASEHOLD_CREDENTIALS_COMMAND
+                      credentials_command   a shell command for the password
+  LEASEHOLD_TLS_CERT, LEASEHOLD_TLS_KEY, LEASEHOLD_TLS_CLIENT_CA
+                      tls_cert, tls_key, tls_client_ca   the PEM files of serve
+
+Each setting has an environment variable, and a name in the configuration file.
+A flag wins over the variable, and the variable wins over the file.
+
+The file is leasehold/config.toml in $XDG_CONFIG_HOME or ~/.config, and on
+Windows in %APPDATA%. LEASEHOLD_CONFIG names another file. It is TOML:
+  store = "redis://locks.example:6379"
+
+An unknown setting is refused, and so is a file of more than 4 MiB. The optional
+line `format = 1` names the version of the file's format."#;
+
+const CHOICE_OF_A_STORE: &str = "\
+The store keeps the locks. Give its URL by --store or LEASEHOLD_STORE. Without
+a URL, the store is a file of this user alone. Several machines need a server.
+
+Options follow a question mark, as in redis://HOST?prefix=lock: (each store has
+the option prefix). The store's page in the manual explains all its options.";
+
+/// The stores of this build.
+fn stores() -> String {
+    const SHARDS: (&str, &str) =
+        ("shard:URL,URL,…", "several Redis or PostgreSQL servers that share the keys");
+    let row = |(url, words): (&str, &str)| format!("  {url:<34}{words}");
+    let mut lines = vec!["Stores:".to_owned()];
+    for kind in leasehold::stores::descriptors() {
+        lines.extend(kind.help.iter().copied().map(row));
+        if !kind.options.is_empty() {
+            lines.push(format!("    options: {}", kind.options.join(", ")));
+        }
+    }
+    let absent = leasehold::stores::absent_features();
+    if !absent.is_empty() {
+        lines.push(format!("  These need a build with their feature: {}", absent.join(", ")));
+    }
+    lines.push(row(SHARDS));
+    format!("{}\n\n{CHOICE_OF_A_STORE}", lines.join("\n"))
+}
