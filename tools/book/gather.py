@@ -16,11 +16,11 @@ from pathlib import Path
 
 CONTENTS = Path("docs/README.md")
 # A page of these kinds needs no line in the contents. It follows the last page of its kind.
-FOUND = ("docs/recipes/*.md", "crates/stores/*/README.md", "crates/**/DESIGN.md")
+FOUND = ("docs/recipes/*.md", "crates/**/DESIGN.md")
 # Each of these pages has to be in the book.
-WANTED = ("docs/**/*.md", "clients/*/README.md")
+WANTED = ("docs/**/*.md", "clients/*/README.md", "crates/stores/*/README.md")
 # The modules whose page has another name.
-MODULES = {"fence": Path("docs/fences.md")}
+MODULES = {"fence": Path("docs/fences.md"), "transaction": Path("docs/transactions.md")}
 
 CODE_BLOCK = re.compile(r"^( *```.*?^ *```$)", re.MULTILINE | re.DOTALL)
 LINK = re.compile(r"\[((?:`[^`]*`|[^\[\]`])*)\]\(([^()\s]+)\)")
@@ -46,16 +46,11 @@ def followed(page: Path, link: str) -> Path:
 
 
 def title_of(root: Path, path: Path) -> str:
-    """The first heading of a page. The page of a store has none, but its descriptor has a name."""
+    """The first heading of a page."""
     text = (root / path).read_text(encoding="utf-8")
-    if text.startswith("# "):
-        return text[2:].partition("\n")[0]
-    source = root / path.parent / "src/lib.rs"
-    code = source.read_text(encoding="utf-8") if source.exists() else ""
-    name = re.search(r'Descriptor::new\(\s*"([^"]+)"', code)
-    if not name:
+    if not text.startswith("# "):
         sys.exit(f"{path} has no title. Begin it with a heading, or list it in {CONTENTS}.")
-    return name[1]
+    return text[2:].partition("\n")[0]
 
 
 def matching(root: Path, pattern: str) -> list[Path]:
@@ -95,12 +90,9 @@ def from_rustdoc(page: Page, text: str, modules: dict[str, Path]) -> str:
         return f"[{words}]({os.path.relpath(other, page.path.parent)})"
 
     parts = CODE_BLOCK.split(text)
-    for at, part in enumerate(parts):
-        if at % 2:
-            parts[at] = re.sub(r"\A```(no_run)?\n", "```rust\n", part)
-        else:
-            lower = re.sub(r"^#(?=#* )", "##", part, flags=re.MULTILINE)
-            parts[at] = NAME.sub(link, LINK.sub(link, lower))
+    for at in range(0, len(parts), 2):
+        lower = re.sub(r"^#(?=#* )", "##", parts[at], flags=re.MULTILINE)
+        parts[at] = NAME.sub(link, LINK.sub(link, lower))
     return f"# {page.title}\n\n{''.join(parts)}"
 
 
@@ -129,8 +121,7 @@ def gather(root: Path, folder: Path) -> list[str]:
     wanted = (path for pattern in WANTED for path in matching(root, pattern))
     mistakes = [f"{path} is not in {CONTENTS}" for path in wanted if path not in paths]
     # A link of rustdoc leads to the page that has the name of its module or its method.
-    named = [path for path in paths if path.parts[0] == "crates" or path.parent == CONTENTS.parent]
-    modules = {(path.parent if path.stem == "README" else path).stem: path for path in named}
+    modules = {path.stem: path for path in paths if path.parent == CONTENTS.parent}
 
     def place(path: Path) -> Path:
         (sources / path).parent.mkdir(parents=True, exist_ok=True)

@@ -6,7 +6,7 @@ use std::process::Command;
 use leasehold_testbed::Kubernetes;
 use serde_json::Value;
 
-use crate::lab::{LEASEHOLD, Lab, Process, eventually};
+use crate::lab::{LEASEHOLD, Lab, Process, eventually, take_first_lock};
 use crate::rights::{Limited, commands, words};
 use crate::sidecar::Listening;
 
@@ -32,7 +32,12 @@ fn the_verbs_and_the_manifests_work_in_kubernetes() {
         cluster.kubectl(&words(command));
     }
     let namespace = apply_the_manifests(&cluster);
-    let url = Kubernetes::url_by("default", &cluster.kubeconfig_of("default", "app"));
+    let kubeconfig = cluster.kubeconfig_of("default", "app");
+    take_first_lock(page, |url, command| {
+        command.env("KUBECONFIG", &kubeconfig);
+        url.to_owned()
+    });
+    let url = Kubernetes::url_by("default", &kubeconfig);
     let limited = Limited(Lab::at(&url));
     limited.locks();
     limited.more();

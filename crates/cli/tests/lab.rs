@@ -194,6 +194,28 @@ impl Lab {
     }
 }
 
+/// Takes the lock with which the page of a store begins. `redirect` gets the URL of the page and the
+/// command, and must lead one of them to the server of the test.
+pub(crate) fn take_first_lock(page: &str, redirect: impl FnOnce(&str, &mut Command) -> String) {
+    let (opening, _) = page.split_once("\n## ").expect("a section");
+    let (_, rest) = opening.split_once("```sh\nexport LEASEHOLD_STORE='").expect("a URL");
+    let (url, rest) = rest.split_once("'\nleasehold ").expect("a command");
+    let arguments: Vec<_> = rest.split_once("\n```").expect("its end").0.split(' ').collect();
+    let lab = Lab::new();
+    let mut command = lab.leasehold(&arguments);
+    let url = patient(&redirect(url, &mut command));
+    let done = Process::of(command.env("LEASEHOLD_STORE", url)).finish_slowly();
+    assert_eq!((done.code, done.stdout.as_str()), (Some(0), "locked\n"), "{done:?}");
+}
+
+/// The same, with `ours` in place of an address in the URL.
+pub(crate) fn take_first_lock_at(page: &str, address: &str, ours: &str) {
+    take_first_lock(page, |url, _| {
+        assert!(url.contains(address), "{url} lacks {address}");
+        url.replace(address, ours)
+    });
+}
+
 /// Gives a URL a longer time for each request, if its store has a default of two or three seconds.
 pub(crate) fn patient(url: &str) -> String {
     let is_hasty =

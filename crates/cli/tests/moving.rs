@@ -150,7 +150,7 @@ fn a_whole_etcd_moves_with_the_offset_of_a_prefix() {
 #[test]
 fn the_backup_on_the_page_of_postgres_keeps_the_records() {
     let page =
-        include_str!("../../stores/postgres/README.md").split_once("\n# Backups\n").unwrap().1;
+        include_str!("../../stores/postgres/README.md").split_once("\n## Backups\n").unwrap().1;
     let mut blocks = page.split("```sh\n").skip(1).map(|it| it.split_once("```").unwrap().0);
     let server = Postgres::start();
     server.psql("CREATE DATABASE restored OWNER app");

@@ -1,17 +1,17 @@
 //! The rights on the page of each store are enough for every verb. The tests grant exactly the
-//! rights that the pages list, word for word.
+//! rights that the pages list, word for word. They also take the first lock of each page.
 
 use std::io::{BufRead as _, BufReader};
 
-use crate::lab::{Finished, LEASEHOLD, Lab, eventually, signal};
+use crate::lab::{Finished, LEASEHOLD, Lab, eventually, signal, take_first_lock_at};
 use crate::serve::gateway::in_time;
 use leasehold_testbed::{Etcd, Postgres, Redis, ZooKeeper};
 use serde_json::{Value, json};
 
 /// The lines behind `prompt` in the section about permissions of a store's page.
 pub(crate) fn commands<'a>(page: &'a str, prompt: &'a str) -> impl Iterator<Item = &'a str> {
-    let (_, rest) = page.split_once("# Permissions\n").expect("the section");
-    let section = rest.split("\n# ").next().expect("its text");
+    let (_, rest) = page.split_once("\n## Permissions\n").expect("the section");
+    let section = rest.split("\n## ").next().expect("its text");
     section.lines().filter_map(move |line| line.strip_prefix(prompt))
 }
 
@@ -26,6 +26,10 @@ pub(crate) fn words(command: &str) -> Vec<&str> {
         }
     }
     words
+}
+
+fn loopback(port: u16) -> String {
+    format!("127.0.0.1:{port}")
 }
 
 /// A store that is used with the rights of one user.
@@ -123,6 +127,7 @@ impl Limited {
 fn the_listed_rights_of_redis_suffice_for_every_verb() {
     let redis = Redis::start();
     let page = include_str!("../../stores/redis/README.md");
+    take_first_lock_at(page, "localhost:6379", &loopback(redis.port()));
     for command in commands(page, "$ redis-cli ") {
         redis.cli(&words(command));
     }
@@ -135,6 +140,8 @@ fn the_listed_rights_of_redis_suffice_for_every_verb() {
 fn the_listed_rights_of_redlock_suffice_for_every_verb() {
     let servers = Redis::options().start_quorum(3);
     let page = include_str!("../../stores/redlock/README.md");
+    let hosts: Vec<_> = servers.iter().map(|server| loopback(server.port())).collect();
+    take_first_lock_at(page, "redis-1,redis-2,redis-3", &hosts.join(","));
     for (server, command) in
         servers.iter().flat_map(|server| commands(page, "$ redis-cli ").map(move |it| (server, it)))
     {
@@ -142,6 +149,14 @@ fn the_listed_rights_of_redlock_suffice_for_every_verb() {
     }
     let url = servers.url().replace("redlock://", "redlock://app:secret@");
     Limited(Lab::patient(url)).locks();
+}
+
+#[test]
+fn the_first_lock_on_the_page_of_shards_is_granted() {
+    let servers = [Redis::start(), Redis::start()];
+    let hosts = servers.each_ref().map(|server| loopback(server.port()));
+    let page = include_str!("../../leasehold/src/stores/shard.md");
+    take_first_lock_at(page, "locks-1,redis://locks-2", &hosts.join(",redis://"));
 }
 
 #[test]
@@ -154,7 +169,9 @@ fn the_listed_rights_of_postgresql_suffice_for_every_verb() {
     for command in commands(page, "$ psql -qc ") {
         server.psql(&words(command)[0].replace(" TO app", " TO guest"));
     }
-    let host = format!("127.0.0.1:{}", server.port());
+    let host = loopback(server.port());
+    server.psql("CREATE DATABASE shop OWNER guest");
+    take_first_lock_at(page, "app:secret@localhost:5432", &format!("guest:secret@{host}"));
     let limited = Limited(Lab::patient(server.url_as("guest", "secret", &host, "locks")));
     limited.locks();
     limited.more();
@@ -167,6 +184,8 @@ fn the_listed_rights_of_etcd_suffice_for_every_verb() {
     for command in commands(page, "$ etcdctl ") {
         etcd.ctl(&words(command));
     }
+    let address = format!("app:secret@{}", loopback(etcd.ports()[0]));
+    take_first_lock_at(page, "localhost:2379", &address);
     let limited = Limited(Lab::patient(etcd.url_as("app:secret@", etcd.ports())));
     limited.locks();
     limited.more();
@@ -176,6 +195,7 @@ fn the_listed_rights_of_etcd_suffice_for_every_verb() {
 fn the_listed_rights_of_zookeeper_suffice_for_every_verb() {
     let server = ZooKeeper::start();
     let page = include_str!("../../stores/zookeeper/README.md");
+    take_first_lock_at(page, "localhost:2181", &server.hosts());
     let mut commands: Vec<&str> = commands(page, "$ zkCli.sh ").collect();
     assert!(!commands.is_empty(), "the page has a command");
     // Nobody else has a right outside of the chroot.
@@ -192,11 +212,13 @@ fn the_listed_rights_of_zookeeper_suffice_for_every_verb() {
 fn the_listed_rights_of_mysql_suffice_for_every_verb() {
     use leasehold_testbed::Mysql;
 
+    let page = include_str!("../../stores/mysql/README.md");
     for options in [Mysql::mariadb(), Mysql::version_9()] {
         let server = options.start();
-        for command in commands(include_str!("../../stores/mysql/README.md"), "$ mysql -e ") {
+        for command in commands(page, "$ mysql -e ") {
             server.sql(command.trim_matches('"'));
         }
+        take_first_lock_at(page, "localhost:3306", &loopback(server.port()));
         let limited = Limited(Lab::patient(server.url_as("app", "secret")));
         limited.locks();
         limited.more();
@@ -207,10 +229,13 @@ fn the_listed_rights_of_mysql_suffice_for_every_verb() {
 #[cfg(feature = "mongodb")]
 fn the_listed_rights_of_mongodb_suffice_for_every_verb() {
     let server = leasehold_testbed::Mongodb::start();
-    server.follow(include_str!("../../stores/mongodb/README.md"), "Permissions");
+    let page = include_str!("../../stores/mongodb/README.md");
+    server.follow(page, "Permissions");
     server.demand_logins();
     // The login takes long in a build without optimisation.
     let limited = Limited(Lab::patient(server.url_as("app", "secret") + "?timeout=10s"));
     limited.locks();
     limited.more();
+    let address = format!("app:secret@{}", loopback(server.ports()[0]));
+    take_first_lock_at(page, "localhost:27017", &address);
 }

@@ -7,7 +7,7 @@ use leasehold_testbed::postgres::PASSWORD;
 use leasehold_testbed::{SeaweedFs, conda};
 use serde_json::Value;
 
-use crate::lab::{Finished, Lab, Process, eventually, signal, wait_for_end};
+use crate::lab::{Finished, Lab, Process, eventually, signal, take_first_lock, wait_for_end};
 
 const PAGE: &str = include_str!("../../stores/s3/README.md");
 const RECIPE: &str = include_str!("../../../docs/recipes/opentofu.md");
@@ -56,6 +56,10 @@ fn every_verb_works_under_the_documented_policy() {
     let named = serde_json::Deserializer::from_str(named).into_iter::<Value>().next().unwrap();
     assert_eq!(named.unwrap(), serde_json::from_str::<Value>(policy).unwrap());
     server.set_policy(policy);
+    take_first_lock(PAGE, |url, command| {
+        as_user(command, &lab, &server, "app");
+        format!("{url}&timeout=15s")
+    });
 
     assert_eq!(expect("once job --version v1 -- echo ran", 0).stdout, "ran\n");
     assert_eq!(expect("once job --version v1 -- echo ran", 0).stdout, "");

@@ -2,9 +2,15 @@
 
 use std::process::Command;
 
-use crate::lab::{LEASEHOLD, Lab, Process};
+use crate::lab::{LEASEHOLD, Lab, Process, take_first_lock_at};
 
 const PAGE: &str = include_str!("../../stores/sqlite/README.md");
+
+#[test]
+fn the_first_lock_of_the_page_is_granted() {
+    let lab = Lab::new();
+    take_first_lock_at(PAGE, "/var/lib", lab.path("lib").to_str().unwrap());
+}
 
 /// Runs the commands of the section that the error names.
 #[test]

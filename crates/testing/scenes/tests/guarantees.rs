@@ -212,11 +212,33 @@ fn every_page_says_what_its_store_says() {
         let min_ttl = guarantees.min_ttl;
         let said = format!("<!-- properties -->\n{}. TTLs from {min_ttl:?}.\n", names.join(", "));
         keep_current(&page(module), ("<!-- properties -->", "<!-- /properties -->"), &said);
+    }
+}
+
+/// The sections of each page, in their order. A store may have more behind the first four.
+const SECTIONS: [&str; 8] = [
+    "Settings for production",
+    "What it can lose",
+    "URL",
+    "Promises",
+    "Limitations",
+    "Permissions",
+    "Layout",
+    "Looking at the locks",
+];
+
+#[test]
+fn all_pages_have_a_title_and_the_same_order() {
+    for (name, module, _) in all() {
         let page = read(&page(module));
-        let sections = ["URL", "Layout", "Permissions", "Promises", "Looking at the locks"];
+        let title = format!("# {name}").to_lowercase();
+        assert!(page.to_lowercase().starts_with(&title), "{module} has no title");
+        let mut sections: Vec<_> = page.lines().filter_map(|it| it.strip_prefix("## ")).collect();
+        assert!(sections.starts_with(&SECTIONS[..4]), "{module}: {sections:?}");
         // The memory of this process needs no permissions and cannot be looked at.
-        for section in sections.iter().filter(|_| module != "memory") {
-            assert!(page.contains(&format!("\n# {section}\n")), "{module}.md has no {section:?}");
+        if module != "memory" {
+            sections.retain(|section| SECTIONS.contains(section));
+            assert_eq!(sections, SECTIONS, "{module}");
         }
     }
 }

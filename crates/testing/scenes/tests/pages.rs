@@ -73,8 +73,8 @@ fn page(store: &str) -> String {
 
 /// The commands of a section's `console` blocks, each with its expected output.
 fn commands(page: &str, section: &str) -> Vec<(String, String)> {
-    let rest = page.split(&format!("\n# {section}\n")).nth(1).expect("the section");
-    let section = rest.split("\n# ").next().unwrap();
+    let rest = page.split(&format!("\n## {section}\n")).nth(1).expect("the section");
+    let section = rest.split("\n## ").next().unwrap();
     let blocks = section.split("```console\n").skip(1);
     blocks
         .flat_map(|block| {
@@ -204,11 +204,7 @@ async fn postgres() {
     let command =
         [psql.to_str().unwrap(), "-h", &host, "-p", &port, "-U", "postgres", "-d", database];
     shell.tool("psql", &words(command));
-    for name in ["tables", "life", "functions", "batches", "doorbell", "records"] {
-        let beside = concat!(env!("CARGO_MANIFEST_DIR"), "/../../stores/postgres/src");
-        let file = format!("{name}.sql");
-        fs::copy(Path::new(beside).join(&file), shell.path().join(&file)).unwrap();
-    }
+    server.psql(leasehold::stores::postgres::SCHEMA_SQL);
     shell.follow(&page("postgres"), "Permissions");
     look(&shell, "postgres", &server.url()).await;
 }

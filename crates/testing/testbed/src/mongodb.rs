@@ -187,8 +187,8 @@ impl Mongodb {
     /// Sends each `db.runCommand(…)` of a section of a page to the database `locks`.
     #[expect(clippy::must_use_candidate, reason = "most commands are sent for their effect")]
     pub fn follow(&self, page: &str, section: &str) -> String {
-        let (_, rest) = page.split_once(&format!("\n# {section}\n")).expect("the section");
-        let commands = rest.split("\n# ").next().expect("its text").split("\ndb.runCommand(");
+        let (_, rest) = page.split_once(&format!("\n## {section}\n")).expect("the section");
+        let commands = rest.split("\n## ").next().expect("its text").split("\ndb.runCommand(");
         let commands = commands.skip(1).map(|rest| &rest[..=rest.find("})").expect("its end")]);
         let answers: String = commands.map(|command| self.command(DATABASE, command)).collect();
         assert!(!answers.is_empty(), "no command under {section:?}");
