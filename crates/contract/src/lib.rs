@@ -52,6 +52,13 @@
 //! # fn main() {}
 //! ```
 //!
+//! # Cases that are not applicable
+//!
+//! A case that needs what a store or its bench lacks is *not applicable*. Rust's test runners count
+//! it as passed, so the suite names it on standard error, with the reason. If the variable
+//! `LEASEHOLD_CASE_REPORT` names a file, each case appends a line with five fields between tabs: the
+//! package, the test, the case, the verdict (`passed`, `not applicable` or `FAILED`), and the reason.
+//!
 //! # The safety rules and their cases
 //!
 //! | rule | cases, each named `rule_N_…` |

@@ -1,5 +1,6 @@
 //! The needs of the cases. A store that lacks something refuses by name, and without an effect.
 
+use std::cell::Cell;
 use std::future::{Ready, ready};
 use std::num::NonZeroU32;
 use std::sync::Arc;
@@ -10,6 +11,70 @@ use leasehold_core::{Enter, Left, Provided, Record};
 
 use crate::Bench;
 use crate::actor::{Actor, PATIENT, claim, client, key, note, share};
+
+/// What a case may need of a store or of its bench.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Need {
+    Counting,
+    Durability,
+    Freezes,
+    Line,
+    Link,
+    Lists,
+    Processes,
+    Records,
+    Register,
+    Reserves,
+    Seals,
+    Server,
+    Speed,
+    Takes,
+    Together,
+}
+
+impl Need {
+    /// Why a case with this need is not applicable.
+    pub(crate) fn reason(self) -> &'static str {
+        match self {
+            Self::Counting => "the store has no shared locks",
+            Self::Durability => "the store does not promise to survive a crash",
+            Self::Freezes => "the store cannot freeze a key",
+            Self::Line => "the store has no queue of waiters",
+            Self::Link => "the bench has no network to disturb",
+            Self::Lists => "the store cannot list its records",
+            Self::Processes => "the store is private to one process",
+            Self::Records => "the store keeps no records",
+            Self::Register => "the clients of the store do not compete for one value",
+            Self::Reserves => "the store cannot reserve fencing tokens",
+            Self::Seals => "the store does not seal finished ids",
+            Self::Server => "the bench has no server to stop",
+            Self::Speed => "the store answers slowly",
+            Self::Takes => "the store does not take permits in one step",
+            Self::Together => "the store does not lock several keys in one step",
+        }
+    }
+}
+
+tokio::task_local! {
+    static UNMET: Cell<Option<Need>>;
+}
+
+/// Marks the running case as not applicable. Call it in the task of the case itself.
+pub(crate) fn lacks(need: Need) {
+    if UNMET.try_with(|unmet| unmet.set(Some(need))).is_err() {
+        // Somebody has called `Case::run`, which has no result.
+        println!("not applicable: {}", need.reason());
+    }
+}
+
+/// Runs a case, and returns what it has lacked.
+pub(crate) async fn unmet_in(case: impl Future<Output = ()>) -> Option<Need> {
+    let noted = async {
+        case.await;
+        UNMET.with(Cell::get)
+    };
+    UNMET.scope(Cell::new(None), noted).await
+}
 
 /// Every store can run the case.
 pub(crate) fn nothing(_: &dyn Bench) -> Ready<bool> {
@@ -31,6 +96,7 @@ pub(crate) async fn records(bench: &dyn Bench) -> bool {
     assert_refused(&*store, client.idempotency_key("k"));
     assert_refused(&*store, client.mutex("k").and_then(|lock| lock.newest_wins(None)));
     assert_refused(&*store, client.forget("k").await);
+    lacks(Need::Records);
     false
 }
 
@@ -56,6 +122,7 @@ pub(crate) async fn counting(bench: &dyn Bench) -> bool {
     let client = client(Arc::clone(&store), PATIENT);
     assert_refused(&*store, client.rwlock("k"));
     assert_refused(&*store, client.semaphore("k", 2));
+    lacks(Need::Counting);
     false
 }
 

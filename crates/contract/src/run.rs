@@ -1,12 +1,18 @@
 //! Runs a case on a store, and makes tests of the cases.
 
+use std::fs::File;
+use std::io::Write as _;
 use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 use std::sync::Mutex;
 use std::thread;
 use std::time::Duration;
 
 use crate::cases::{Case, NAMES, progress_time};
+use crate::needs::{Need, unmet_in};
 use crate::{Bench, CASES, turmoil};
+
+const ESSENTIAL: &str = include_str!("../essential-cases.txt");
+const OF_THE_CLIENT: &str = include_str!("../client-cases.txt");
 
 /// A case that takes longer hangs. With the rounds of the turmoil, the case ends a minute before a
 /// test runner would end it without a reason (`.config/nextest.toml`).
@@ -26,28 +32,69 @@ const STOP_THE_SERVER: [&str; 8] = [
 
 /// Runs the case of this name on a fresh bench, on two threads.
 ///
+/// A case that needs what the store lacks does not fail. It is reported on standard error as not
+/// applicable, with the reason.
+///
 /// # Panics
 ///
 /// If the store breaks the promise, if the case does not end, and if there is no such case.
 pub fn run<B: Bench>(name: &str, bench: impl AsyncFnOnce() -> B) {
-    let case = case_named(name);
+    let outcome = outcome_of(name, bench);
+    report(&name_of_test(), name, &outcome);
+    if let Err(panic) = outcome {
+        resume_unwind(panic);
+    }
+}
+
+/// The panic of a case that has failed, or the need of a case that is not applicable.
+type Outcome = thread::Result<Option<Need>>;
+
+fn outcome_of<B: Bench>(name: &str, bench: impl AsyncFnOnce() -> B) -> Outcome {
     let runtime = tokio::runtime::Builder::new_multi_thread()
         .worker_threads(2)
         .enable_all()
         .build()
         .expect("a runtime starts");
     let whole = async {
+        let case = case_named(name);
         let bench = bench().await;
         // A caller that asks for more rounds gets more time.
         let limit = LIMIT + Duration::from_secs(30) * turmoil::rounds();
         let limit = limit + progress_time().unwrap_or_default().saturating_sub(LIMIT / 2);
-        let ended = tokio::time::timeout(limit, (case.run)(&bench)).await;
-        assert!(ended.is_ok(), "{name} does not end: given up after {limit:?}");
+        let ended = tokio::time::timeout(limit, unmet_in((case.run)(&bench))).await;
+        ended.unwrap_or_else(|_| panic!("{name} does not end: given up after {limit:?}"))
     };
     let outcome = catch_unwind(AssertUnwindSafe(|| runtime.block_on(whole)));
     // A task that spins would delay an orderly end for ever and hide the failure of the case.
     runtime.shutdown_timeout(Duration::from_secs(5));
-    outcome.unwrap_or_else(|panic| resume_unwind(panic));
+    outcome
+}
+
+fn name_of_test() -> String {
+    let of_thread = |_| thread::current().name().unwrap_or_default().to_owned();
+    std::env::var("NEXTEST_TEST_NAME").unwrap_or_else(of_thread)
+}
+
+/// Reports the verdict of a case, and returns it. Rust's test runners know only passed and failed.
+fn report(test: &str, case: &str, outcome: &Outcome) -> &'static str {
+    let (verdict, reason) = match outcome {
+        Ok(None) => ("passed", ""),
+        Ok(Some(need)) => ("not applicable", need.reason()),
+        Err(_) => ("FAILED", ""),
+    };
+    if !reason.is_empty() {
+        // `cargo test` would hide the output of `eprintln!`.
+        let _ = writeln!(std::io::stderr(), "{case} is not applicable: {reason}");
+    }
+    if let Some(path) = std::env::var_os("LEASEHOLD_CASE_REPORT") {
+        let package = std::env::var("CARGO_PKG_NAME").unwrap_or_default();
+        // Many processes append to the file, so each line is one write.
+        let line = format!("{package}\t{test}\t{case}\t{verdict}\t{reason}\n");
+        let file = File::options().create(true).append(true).open(path);
+        let written = file.and_then(|mut file| file.write_all(line.as_bytes()));
+        written.expect("LEASEHOLD_CASE_REPORT must name a file that can be written");
+    }
+    verdict
 }
 
 /// This is not generic, so the cases are compiled in this crate, and not for each store.
@@ -65,26 +112,27 @@ fn case_named(name: &str) -> &'static Case {
 ///
 /// # Panics
 ///
-/// After all cases have run, if some of them failed. The message names them.
+/// After all cases have run, if some of them failed. The message names them. Before any case runs,
+/// if a part of `LEASEHOLD_CASES` matches no case of the suite, or if it leaves none of `cases`.
 pub fn run_each<B: Bench>(
     cases: impl IntoIterator<Item = &'static str>,
     at_once: usize,
     bench: impl AsyncFn() -> B + Sync,
 ) {
     let parts = std::env::var("LEASEHOLD_CASES").unwrap_or_default();
-    let chosen = cases.into_iter().filter(|name| parts.split(',').any(|part| name.contains(part)));
+    let chosen = choose(cases.into_iter().collect(), &parts).into_iter();
     let (alone, together): (Vec<_>, Vec<_>) = chosen.partition(|it| STOP_THE_SERVER.contains(it));
-    let failed = Mutex::new(Vec::new());
+    let (test, failed) = (name_of_test(), Mutex::new(Vec::new()));
     for (names, threads) in [(together, at_once.max(1)), (alone, 1)] {
         let names = Mutex::new(names.into_iter());
         let next = || names.lock().expect("no panic").next();
         let work = || {
             while let Some(name) = next() {
                 let began = leasehold::clock::now();
-                let passed = catch_unwind(AssertUnwindSafe(|| run(name, &bench))).is_ok();
+                let outcome = outcome_of(name, &bench);
                 let took = leasehold::clock::now().since(began);
-                println!("{} {name} in {took:.1?}", if passed { "passed" } else { "FAILED" });
-                failed.lock().expect("no panic").extend((!passed).then_some(name));
+                println!("{} {name} in {took:.1?}", report(&test, name, &outcome));
+                failed.lock().expect("no panic").extend(outcome.is_err().then_some(name));
             }
         };
         thread::scope(|scope| (0..threads).for_each(|_| drop(scope.spawn(work))));
@@ -93,18 +141,29 @@ pub fn run_each<B: Bench>(
     assert!(failed.is_empty(), "these cases failed: {}", failed.join(","));
 }
 
-/// The names of the cases that together use each request of the contract, each safety rule, and
-/// each fault of a server or a link.
+fn choose(mut cases: Vec<&'static str>, parts: &str) -> Vec<&'static str> {
+    for part in parts.split(',') {
+        let is_known = NAMES.iter().any(|name| name.contains(part));
+        assert!(is_known, "LEASEHOLD_CASES: no case of the suite has `{part}` in its name");
+    }
+    cases.retain(|name| parts.split(',').any(|part| name.contains(part)));
+    assert!(
+        parts.is_empty() || !cases.is_empty(),
+        "LEASEHOLD_CASES={parts} matches no case of this test: run the test that has the case"
+    );
+    cases
+}
+
+/// The names of the cases that together cover each use, each request of the contract, each safety
+/// rule, and each fault of a server or a link.
 pub fn essential_cases() -> impl Iterator<Item = &'static str> {
-    let list = include_str!("../essential-cases.txt");
-    NAMES.iter().copied().filter(|name| is_listed(list, name))
+    NAMES.iter().copied().filter(|name| is_listed(ESSENTIAL, name))
 }
 
 /// The names of the cases that are about the store. The other cases are about the client, and send
 /// no kind of request that these do not send.
 pub fn store_cases() -> impl Iterator<Item = &'static str> {
-    let list = include_str!("../client-cases.txt");
-    NAMES.iter().copied().filter(|name| !is_listed(list, name))
+    NAMES.iter().copied().filter(|name| !is_listed(OF_THE_CLIENT, name))
 }
 
 fn is_listed(list: &str, name: &str) -> bool {
@@ -144,4 +203,33 @@ macro_rules! __suite {
             )+)+
         }
     };
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::needs::lacks;
+
+    #[test]
+    fn each_name_in_a_list_matches_a_case() {
+        let lines = ESSENTIAL.lines().chain(OF_THE_CLIENT.lines()).chain(STOP_THE_SERVER);
+        for line in lines.filter(|line| !line.starts_with('#')) {
+            assert!(NAMES.iter().any(|name| is_listed(line, name)), "no case is called {line}");
+        }
+    }
+
+    #[test]
+    fn a_filter_that_matches_no_case_fails() {
+        let chosen = |parts: &str| catch_unwind(|| choose(NAMES[..2].to_vec(), parts)).ok();
+        assert_eq!(chosen(""), Some(NAMES[..2].to_vec()));
+        assert_eq!(chosen(&NAMES[1..3].join(",")), Some(vec![NAMES[1]]));
+        assert_eq!(chosen(NAMES[2]), None);
+        assert_eq!(chosen(&format!("{},misspelt", NAMES[0])), None);
+    }
+
+    #[tokio::test]
+    async fn a_case_that_lacks_something_has_not_passed() {
+        assert_eq!(unmet_in(async { lacks(Need::Line) }).await, Some(Need::Line));
+        assert_eq!(unmet_in(async {}).await, None);
+    }
 }

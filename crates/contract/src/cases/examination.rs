@@ -7,6 +7,7 @@ use leasehold::{ErrorKind, Examination, Property, Severity};
 
 use crate::actor::{Actor, PATIENT, assert_at, claim, client, is_lost, soon, until};
 use crate::chaos::{Call, Chaos, Fault};
+use crate::needs::{Need, lacks};
 use crate::{Bench, Reach};
 
 async fn examine(store: Arc<dyn Store>) -> leasehold::Result<Examination> {
@@ -106,7 +107,7 @@ pub(crate) async fn an_examination_of_a_dead_server_is_an_error(bench: &dyn Benc
     let Some(server) = bench.server() else {
         // There is no server that could be dead.
         examine(bench.handle()).await.expect("examines");
-        return;
+        return lacks(Need::Server);
     };
     let store = bench.handle();
     examine(Arc::clone(&store)).await.expect("examines");

@@ -7,6 +7,7 @@ use leasehold_core::{Fence, Left};
 
 use crate::Bench;
 use crate::actor::{Actor, brief, claim, rounds, share, soon, spawn};
+use crate::needs::{Need, lacks};
 
 pub(crate) async fn rule_5_fences_grow_through_every_way_a_hold_ends(bench: &dyn Bench) {
     let alice = Actor::patient(bench).await;
@@ -67,10 +68,7 @@ pub(crate) async fn rule_5_fences_grow_through_reopening(bench: &dyn Bench) {
 }
 
 pub(crate) async fn rule_5_fences_grow_through_a_restart_of_the_server(bench: &dyn Bench) {
-    let Some(server) = bench.server() else {
-        // Without a server there is no restart, and reopening has the same effect.
-        return rule_5_fences_grow_through_reopening(bench).await;
-    };
+    let Some(server) = bench.server() else { return lacks(Need::Server) };
     let mut last = Fence::new(0);
     for round in 0..3 {
         if round > 0 {
@@ -97,7 +95,7 @@ pub(crate) async fn rule_5_fences_of_concurrent_grants_are_unique(bench: &dyn Be
         let [a, b] = [claim("a"), claim("b")];
         alice.holds(&a).await;
         alice.holds(&b).await;
-        return;
+        return lacks(Need::Counting);
     }
     let each = 25.min(alice.store.guarantees().longest_line / 4);
     let mut tasks = Vec::new();

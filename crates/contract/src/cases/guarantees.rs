@@ -8,6 +8,7 @@ use leasehold_core::{Enter, Place, Renewed};
 
 use crate::Bench;
 use crate::actor::{Actor, PATIENT, claim, poll_pause, soon};
+use crate::needs::{Need, lacks};
 
 pub(crate) async fn what_is_demanded_is_there_or_all_of_it_that_is_not_is_named(bench: &dyn Bench) {
     // Some properties are known only after a connection was made.
@@ -41,10 +42,12 @@ pub(crate) async fn a_hold_outlives_a_crash_of_the_server_where_that_is_promised
         if !alice.store.guarantees().has(Property::SurvivesCrash) {
             // This depends on the server's configuration, so nobody may rely on it.
             alice.leave(&hold).await;
-            return;
+            return lacks(Need::Durability);
         }
         server.kill();
         server.start();
+    } else {
+        lacks(Need::Server);
     }
     let renewed = soon("the server is back", async {
         loop {

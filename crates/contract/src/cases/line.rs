@@ -10,6 +10,7 @@ use leasehold_core::{Enter, Left, Line, Place};
 use crate::Bench;
 use crate::actor::{Actor, PATIENT, brief, claim, client, key, soon, spawn, troubled};
 use crate::chaos::{Call, Chaos};
+use crate::needs::{Need, lacks};
 
 pub(crate) async fn twenty_waiters_are_served_in_order(bench: &dyn Bench) {
     let actors = [Actor::patient(bench).await, Actor::patient(bench).await];
@@ -25,7 +26,7 @@ pub(crate) async fn twenty_waiters_are_served_in_order(bench: &dyn Bench) {
     }
     if !keeps_line {
         // Without a line the order is chance, and the store claimed no place above.
-        return;
+        return lacks(Need::Line);
     }
     let ids: Vec<_> = waiters.iter().map(|waiter| waiter.id).collect();
     assert_eq!(actors[1].line("k").await, (vec![hold.id], ids.clone()));
@@ -71,7 +72,7 @@ pub(crate) async fn leaving_the_line_keeps_the_order_of_the_others(bench: &dyn B
     }
     if !bob.store.guarantees().has(Property::Line) {
         assert_eq!(bob.line("k").await.1, vec![], "no line is kept, and none is shown");
-        return;
+        return lacks(Need::Line);
     }
     assert_eq!(bob.leave(&second).await, Left::Withdrawn);
     assert_eq!(bob.line("k").await, (vec![hold.id], vec![first.id, third.id]));

@@ -13,6 +13,7 @@ use crate::Bench;
 use crate::actor::{Actor, PATIENT, soon};
 use crate::chaos::{Call, Chaos};
 use crate::history;
+use crate::needs::{Need, lacks};
 
 /// No linger of this length ends during a case.
 const LONG: Duration = Duration::from_mins(10);
@@ -26,7 +27,7 @@ pub(crate) async fn a_lone_task_that_lingers_sends_few_requests(bench: &dyn Benc
     const TURNS: usize = 600;
     let chaos = Chaos::new(bench.handle());
     if !chaos.guarantees().reserves {
-        return;
+        return lacks(Need::Reserves);
     }
     let alice = lingering(Arc::new(chaos.clone()), LONG).quantum(LONG).build().expect("a client");
     let holds = soon("the turns", take_turns(alice.mutex("k").expect("a mutex"), TURNS)).await;

@@ -11,6 +11,7 @@ use leasehold::{Client, ErrorKind, Guard, Moment, Released, clock};
 
 use crate::actor::{Actor, PATIENT, careful_client, client, lease, revoke_holder, soon, spawn};
 use crate::chaos::{Call, Chaos, Fault};
+use crate::needs::{Need, lacks};
 use crate::{Bench, Server};
 
 /// The TTL of a holder that will be lost. Half of it is longer than a stall of the machine.
@@ -80,7 +81,7 @@ pub(crate) async fn rule_3_loss_comes_before_the_deadline_on_any_fault(bench: &d
 
 pub(crate) async fn rule_3_loss_comes_before_the_deadline_without_the_server(bench: &dyn Bench) {
     // Without a server, the store cannot go away while the process lives.
-    let Some(server) = bench.server() else { return };
+    let Some(server) = bench.server() else { return lacks(Need::Server) };
     for stop in [true, false] {
         while !lost_without(server, bench, stop).await {}
     }

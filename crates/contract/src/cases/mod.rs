@@ -119,6 +119,7 @@ macro_rules! each_case {
                 a_record_is_written_under_a_hold_only_while_it_is_held,
                 a_record_is_kept_for_its_time,
                 records_and_lines_leave_each_other_alone,
+                the_history_names_a_holder_and_its_fence,
                 dropped_calls_on_a_record_leave_the_store_usable;
             records needs nothing:
                 the_experience_of_several_holders_adds_up;

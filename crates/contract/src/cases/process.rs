@@ -13,6 +13,7 @@ use tokio::process::{Child, ChildStdin, ChildStdout};
 use crate::actor::is_of_test_runner;
 use crate::actor::{Actor, brief, claim, key, lease, soon, until};
 use crate::history::{self, Held};
+use crate::needs::{Need, lacks};
 use crate::{Bench, Reach, turmoil};
 
 /// A worker process. Killed when dropped; it also ends when its standard input does.
@@ -110,7 +111,7 @@ pub(crate) async fn processes_hold_one_at_a_time_as_far_as_the_store_reaches(ben
         let alice = Actor::patient(bench).await;
         alice.holds(&claim("k")).await;
         let (_worker, _) = Worker::holding(bench, "k", Duration::from_mins(1)).await;
-        return;
+        return lacks(Need::Processes);
     }
     let name = format!("leasehold-contract-{}", claim("k").id.to_hex());
     let file = std::env::temp_dir().join(name);
@@ -143,20 +144,16 @@ pub(crate) async fn processes_hold_one_at_a_time_as_far_as_the_store_reaches(ben
 }
 
 pub(crate) async fn a_killed_holder_frees_its_hold(bench: &dyn Bench) {
+    if bench.reach() == Reach::Process {
+        return lacks(Need::Processes);
+    }
     let bob = Actor::patient(bench).await;
     let (worker, fence) = Worker::holding(bench, "k", lease(&*bob.store, 6)).await;
-    if bench.reach() == Reach::Processes {
-        bob.refused(&claim("k")).await;
-        let waiter = claim("k");
-        bob.waits(&waiter).await;
-        worker.kill();
-        assert!(bob.until_held(&waiter).await > fence);
-        return;
-    }
-    // A store that frees a dead process's holds at once has no hold that outlives the process. A
-    // session without renewals stands for the dead holder.
+    bob.refused(&claim("k")).await;
+    let waiter = claim("k");
+    bob.waits(&waiter).await;
     worker.kill();
-    super::lapse::an_unrenewed_hold_lapses_but_not_before_its_ttl(bench).await;
+    assert!(bob.until_held(&waiter).await > fence);
 }
 
 pub(crate) async fn a_killed_waiter_does_not_hold_up_the_line(bench: &dyn Bench) {
@@ -196,10 +193,7 @@ pub(crate) async fn a_stopped_holder_finds_its_hold_lost(bench: &dyn Bench) {
 
 pub(crate) async fn processes_in_turmoil_keep_the_rules(bench: &dyn Bench) {
     if bench.reach() == Reach::Process {
-        // The processes share nothing that one of them could leave behind. The next case covers
-        // such a fleet.
-        processes_hold_one_at_a_time_as_far_as_the_store_reaches(bench).await;
-        return;
+        return lacks(Need::Processes);
     }
     turmoil::run(bench).await;
 }

@@ -10,6 +10,7 @@ use leasehold_proxy::Direction;
 
 use crate::Bench;
 use crate::actor::{claim, client, key, lease};
+use crate::needs::{Need, lacks};
 
 const ONE_WAY: Duration = Duration::from_millis(150);
 
@@ -17,8 +18,13 @@ const ONE_WAY: Duration = Duration::from_millis(150);
 /// stores keep the line at the server, and have no bound for it.
 pub(crate) async fn a_far_holder_outlasts_many_near_waiters(bench: &dyn Bench) {
     let near = bench.handle();
-    let link = bench.link().filter(|_| near.guarantees().longest_line < usize::MAX);
-    let Some((far, proxies)) = link.as_ref().and_then(|link| link.proxied_handle()) else { return };
+    if near.guarantees().longest_line == usize::MAX {
+        return lacks(Need::Register);
+    }
+    let link = bench.link();
+    let Some((far, proxies)) = link.as_ref().and_then(|link| link.proxied_handle()) else {
+        return lacks(Need::Link);
+    };
     // In the short form, fewer waiters write as often.
     let (count, seconds) = if progress_time().is_some() { (200, 10) } else { (24, 4) };
     let mut handles = Vec::new();

@@ -16,6 +16,7 @@ use crate::Bench;
 use crate::actor::{Actor, PATIENT, claim, client, key, revoke_holder, share, soon, spawn, until};
 use crate::chaos::{Call, Chaos};
 use crate::history::{self, Held};
+use crate::needs::{Need, lacks};
 
 /// Locks `turns` times, and tells what was held.
 pub(super) async fn take_turns(lock: Lock, turns: usize) -> Vec<Held> {
@@ -134,8 +135,11 @@ pub(crate) async fn a_client_keeps_a_hold_while_no_other_client_waits(bench: &dy
     let builder = Client::builder().shared_store(Arc::new(chaos.clone()));
     let alice = builder.ttl(PATIENT).quantum(quantum).build().expect("a client");
     let guarantees = alice.store().guarantees();
-    if !guarantees.reserves || !guarantees.has(Property::Line) {
-        return;
+    if !guarantees.has(Property::Line) {
+        return lacks(Need::Line);
+    }
+    if !guarantees.reserves {
+        return lacks(Need::Reserves);
     }
     let is_over = Arc::new(AtomicBool::new(false));
     let mut tasks = JoinSet::new();
@@ -243,7 +247,7 @@ pub(crate) async fn a_task_that_gives_up_leaves_its_place_to_the_next(bench: &dy
     let [alice, carol] = [client(bench.handle(), PATIENT), client(bench.handle(), PATIENT)];
     let bob = Actor::patient(bench).await;
     if !alice.store().guarantees().has(Property::Line) {
-        return;
+        return lacks(Need::Line);
     }
     let hold = claim("k");
     bob.holds(&hold).await;
@@ -282,7 +286,7 @@ pub(crate) async fn reserved_fences_lie_between_the_grants_around_them(bench: &d
     let granted = alice.holds(&hold).await;
     if !alice.store.guarantees().reserves {
         assert_eq!(reserve(&alice, &hold, 1).await, None);
-        return;
+        return lacks(Need::Reserves);
     }
     bob.waits(&next).await;
     assert_eq!(reserve(&bob, &next, 3).await, None, "it does not hold");

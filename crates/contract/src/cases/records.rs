@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures::FutureExt as _;
-use leasehold::{Property, clock};
+use leasehold::{Client, HoldState, Property, clock};
 use leasehold_core::{Claim, Left, Provided, Reading, Record, SessionId, Version};
 
 use crate::Bench;
@@ -231,4 +231,23 @@ pub(crate) async fn the_experience_of_several_holders_adds_up(bench: &dyn Bench)
     }
     let listed = clients[0].experiences("").await.expect("answers");
     assert_eq!(listed.len(), usize::from(keeps));
+}
+
+pub(crate) async fn the_history_names_a_holder_and_its_fence(bench: &dyn Bench) {
+    let (reader, mut expected) = (client(bench.handle(), PATIENT), Vec::new());
+    for owner in ["alice", "bob"] {
+        let builder = Client::builder().shared_store(bench.handle()).ttl(PATIENT);
+        let holder = builder.owner(owner).history(true).build().expect("a client");
+        let guard = holder.mutex("k").expect("a key").lock().await.expect("is free");
+        expected.push((owner, Some(guard.fence()), HoldState::Released));
+        guard.release().await.expect("answers");
+        until("the hold is in the history", async || {
+            let mut holds = reader.history("k").await.expect("answers").holds;
+            // The history is in the order of the store's clock, which in a bucket has whole seconds.
+            holds.sort_by_key(|hold| hold.fence);
+            let seen = holds.iter().map(|hold| (hold.owner.as_str(), hold.fence, hold.state));
+            seen.collect::<Vec<_>>() == expected
+        })
+        .await;
+    }
 }

@@ -5,6 +5,7 @@ use leasehold_core::{Claim, Left, Place};
 
 use crate::Bench;
 use crate::actor::{Actor, claim, is_lost, key, share, soon};
+use crate::needs::{Need, lacks};
 
 pub(crate) async fn rule_1_nobody_leaves_for_another(bench: &dyn Bench) {
     let [alice, bob] = [Actor::patient(bench).await, Actor::patient(bench).await];
@@ -87,7 +88,8 @@ pub(crate) async fn revoke_waiter_leaves_each_holder(bench: &dyn Bench) {
     let end = async |claim: &Claim| alice.store.revoke_waiter(&claim.key, &claim.id).await;
     if !alice.store.guarantees().freezes {
         let refusal = end(&claim("k")).await.expect_err("`freezes` is not set");
-        return assert_eq!(refusal.kind(), ErrorKind::Unsupported);
+        assert_eq!(refusal.kind(), ErrorKind::Unsupported);
+        return lacks(Need::Freezes);
     }
     for (name, units) in [("mutex", [1, 1, 1, 1]), ("semaphore", [2, 1, 2, 1])] {
         let limit = units[0];

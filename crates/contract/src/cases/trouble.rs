@@ -14,6 +14,7 @@ use crate::actor::{
     sleep_until, soon, spawn, troubled, until,
 };
 use crate::chaos::{Call, Chaos, Fault};
+use crate::needs::{Need, lacks};
 
 pub(crate) async fn rule_2_a_late_grant_is_no_grant_and_is_given_back(bench: &dyn Bench) {
     let chaos = Chaos::new(bench.handle());
@@ -374,7 +375,7 @@ pub(crate) async fn a_waiter_outlasts_the_server(bench: &dyn Bench) {
         let waiting = spawn(async move { mutex.lock().await });
         drop(first);
         drop(soon("granted", waiting).await.expect("no panic").expect("locks"));
-        return;
+        return lacks(Need::Server);
     };
     drop(first);
     server.kill();

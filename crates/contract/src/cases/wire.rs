@@ -14,6 +14,7 @@ use leasehold_proxy::{Direction, Proxy};
 
 use super::queue::take_turns;
 use crate::actor::{Actor, PATIENT, claim, client, is_lost, key, lease, soon};
+use crate::needs::{Need, lacks};
 use crate::{Bench, history};
 
 /// The ways to take a lock and release it.
@@ -71,8 +72,8 @@ pub(crate) async fn a_late_request_blocks_no_key_and_frees_none(bench: &dyn Benc
 
 /// The request after the `passing` ones is late. With `next`, `bob` holds when it arrives.
 async fn run_late(bench: &dyn Bench, bob: &Actor, caller: Caller, passing: u64, next: bool) {
-    let Some(link) = bench.link() else { return };
-    let Some((store, proxies)) = link.proxied_handle() else { return };
+    let Some(link) = bench.link() else { return lacks(Need::Link) };
+    let Some((store, proxies)) = link.proxied_handle() else { return lacks(Need::Link) };
     let on = format!("{caller:?}-{passing}-{next}").to_lowercase();
     // The session of a detached claim has ended, so the key must be free at once. In a session that
     // lives on, a late claim may hold for a TTL.
@@ -138,8 +139,8 @@ pub(crate) async fn a_lost_answer_leaves_one_hold_and_then_none(bench: &dyn Benc
 }
 
 async fn lose_an_answer(bench: &dyn Bench, bob: &Actor, passing: u64) {
-    let Some(link) = bench.link() else { return };
-    let Some((store, proxies)) = link.proxied_handle() else { return };
+    let Some(link) = bench.link() else { return lacks(Need::Link) };
+    let Some((store, proxies)) = link.proxied_handle() else { return lacks(Need::Link) };
     let (alice, on) = (client(store, PATIENT), format!("k{passing}"));
     pair(&alice, Caller::Guard, &format!("{on}-first")).await;
     let work = async {
@@ -161,8 +162,8 @@ async fn lose_an_answer(bench: &dyn Bench, bob: &Actor, passing: u64) {
 pub(crate) async fn a_write_whose_answer_is_lost_is_not_called_refused(bench: &dyn Bench) {
     let record = &Record::new(b"ours", PATIENT).expect("a record");
     let scenes = (0..3).map(|passing| async move {
-        let Some(link) = bench.link() else { return };
-        let Some((store, proxies)) = link.proxied_handle() else { return };
+        let Some(link) = bench.link() else { return lacks(Need::Link) };
+        let Some((store, proxies)) = link.proxied_handle() else { return lacks(Need::Link) };
         let (alice, on) = (Actor::open(store, PATIENT).await, key(&format!("k{passing}")));
         insist(|| alice.store.read(&on)).await;
         let writing = alice.store.write(&on, Provided::Unchanged(None), record);
@@ -181,8 +182,8 @@ pub(crate) async fn a_write_whose_answer_is_lost_is_not_called_refused(bench: &d
 
 pub(crate) async fn a_far_client_takes_turns_and_counts_from_its_request(bench: &dyn Bench) {
     const ONE_WAY: Duration = Duration::from_millis(60);
-    let Some(link) = bench.link() else { return };
-    let Some((store, proxies)) = link.proxied_handle() else { return };
+    let Some(link) = bench.link() else { return lacks(Need::Link) };
+    let Some((store, proxies)) = link.proxied_handle() else { return lacks(Need::Link) };
     for proxy in proxies {
         proxy.delay(Direction::Requests, ONE_WAY);
         proxy.delay(Direction::Replies, ONE_WAY);

@@ -15,6 +15,7 @@ use super::limiter::{assert_within, limiter, taking};
 use crate::Bench;
 use crate::actor::{Actor, PATIENT, client, key, soon, spawn};
 use crate::chaos::Call;
+use crate::needs::{Need, lacks};
 
 /// Common rates and bursts, and the extreme ones.
 const METERS: &[(&str, u32)] = &[
@@ -35,7 +36,7 @@ pub(crate) async fn a_store_takes_in_one_step_what_the_core_would(bench: &dyn Be
         if taking(&*store) == Call::Write {
             let taken = store.take(&key("k"), &plain).await.expect("answers");
             assert_eq!(taken, Taken::Apart, "`takes_permits` is not set");
-            return;
+            return lacks(Need::Takes);
         }
         let on = key(&format!("k{number}"));
         for round in 0..24 {

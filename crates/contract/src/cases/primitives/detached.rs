@@ -16,6 +16,7 @@ use crate::actor::{
     spawn, troubled, until,
 };
 use crate::chaos::{Call, Fault};
+use crate::needs::{Need, lacks};
 
 /// The grant as another process reads it.
 fn elsewhere(grant: &Grant) -> Grant {
@@ -47,7 +48,7 @@ pub(crate) async fn a_detached_claim_goes_on_in_another_process(bench: &dyn Benc
     let waits = bob.claim(&lock(&bob), None, ready(())).await.expect("answers");
     if !bob.store().guarantees().has(Property::Line) {
         assert!(matches!(waits, Claimed::Refused(_)), "{waits:?}");
-        return;
+        return lacks(Need::Line);
     }
     let Claimed::Waiting(place, lapses, ahead) = waits else { panic!("{waits:?}") };
     assert_eq!(ahead.rank, Some(0));
@@ -135,7 +136,7 @@ pub(crate) async fn a_detached_wait_ends_in_time_through_trouble(bench: &dyn Ben
     let alice = client(bench.handle(), PATIENT);
     let (chaos, bob) = troubled(bench, PATIENT);
     if !alice.store().guarantees().has(Property::Line) {
-        return;
+        return lacks(Need::Line);
     }
     let _holder = alice.mutex("k").expect("a mutex").lock().await.expect("free");
     let wanted = bob.mutex("k").expect("a mutex");
@@ -313,7 +314,7 @@ pub(crate) async fn rule_2_a_slow_renewal_by_token_moves_no_deadline(bench: &dyn
 pub(crate) async fn a_place_that_was_given_up_does_not_come_back(bench: &dyn Bench) {
     let ((to_alice, alice), (to_bob, bob)) = (troubled(bench, PATIENT), troubled(bench, PATIENT));
     if !alice.store().guarantees().has(Property::Line) {
-        return;
+        return lacks(Need::Line);
     }
     let holder = alice.mutex("k").expect("a mutex").lock().await.expect("free");
     let wanted = bob.mutex("k").expect("a mutex");

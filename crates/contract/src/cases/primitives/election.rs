@@ -9,6 +9,7 @@ use leasehold_core::{Provided, Record};
 use crate::Bench;
 use crate::actor::{Actor, PATIENT, claim, client, key, soon, spawn, troubled};
 use crate::chaos::{Call, Fault};
+use crate::needs::{Need, lacks};
 
 /// A client under a name.
 fn named(bench: &dyn Bench, owner: &str) -> Client {
@@ -89,7 +90,7 @@ pub(crate) async fn a_leader_proclaims_without_losing_office(bench: &dyn Bench) 
         let error = proclaimed.expect_err("a store that cannot amend says so");
         assert_eq!(error.kind(), ErrorKind::Unsupported, "{error}");
         leader.check().expect("leads on");
-        return;
+        return lacks(Need::Counting);
     }
     proclaimed.expect("proclaims");
     // The same with a lost answer.
@@ -113,7 +114,7 @@ pub(crate) async fn an_observer_is_told_of_every_leader(bench: &dyn Bench) {
         assert!(matches!(next(&mut seen).await, Observed::Leads(_)));
         leader.resign().await.expect("resigns");
         assert_eq!(next(&mut seen).await, Observed::Vacant);
-        return;
+        return lacks(Need::Records);
     }
     // The observer is told of each of the ten leaders, in order, even if all of them led between
     // two looks.
@@ -177,7 +178,7 @@ pub(crate) async fn an_observer_tells_of_changes_in_their_order_and_once(bench: 
         let leader = office.campaign("a").await.expect("leads");
         assert!(matches!(next(&mut pin!(watched.observe())).await, Observed::Leads(_)));
         leader.resign().await.expect("resigns");
-        return;
+        return lacks(Need::Records);
     }
     let seen = pin!(watched.observe());
     // The observer is polled all the time, so it looks all the time.
@@ -285,7 +286,7 @@ pub(crate) async fn who_loses_the_office_before_taking_it_campaigns_again(bench:
     soon("given back", elsewhere.lock()).await.expect("locks").release().await.expect("ends");
     if !alice.store().guarantees().has(Property::Records) {
         reign(&office, "a").await;
-        return;
+        return lacks(Need::Records);
     }
     chaos.once(Call::Read, Fault::Fail);
     let leader = soon("a leader", office.campaign("a")).await.expect("leads, through trouble");

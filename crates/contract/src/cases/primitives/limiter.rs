@@ -16,6 +16,7 @@ use crate::actor::{
 };
 use crate::cases::process::Worker;
 use crate::chaos::{Call, Fault};
+use crate::needs::{Need, lacks};
 use crate::{Bench, Chaos, Reach};
 
 /// A client on a handle of its own.
@@ -572,7 +573,7 @@ async fn callers_wait_and_give_up(bench: &dyn Bench, on: &str) -> Result<()> {
 pub(crate) async fn processes_together_stay_within_the_bound(bench: &dyn Bench) {
     const WORKERS: usize = 8;
     if bench.reach() == Reach::Process {
-        return;
+        return lacks(Need::Processes);
     }
     // `LEASEHOLD_LIMITER_SECONDS=60` runs for a minute. The store limits the speed here.
     let seconds = std::env::var("LEASEHOLD_LIMITER_SECONDS");

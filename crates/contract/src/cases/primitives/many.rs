@@ -18,6 +18,7 @@ use crate::actor::{
 use crate::cases::trouble::latest_deadline;
 use crate::chaos::{Call, Chaos, Fault};
 use crate::history::{self, Held};
+use crate::needs::{Need, lacks};
 
 const THREE: [&str; 3] = ["{k}/c", "{k}/a", "{k}/b"];
 
@@ -53,7 +54,8 @@ pub(crate) async fn claims_entered_in_one_step_all_hold_or_none_is_left(bench: &
     for _ in 0..2 {
         let claims = THREE.map(claim);
         let Some(held) = alice.enters_all(&claims).await.expect("answers") else {
-            return assert_nothing_is_left(&alice).await;
+            assert_nothing_is_left(&alice).await;
+            return lacks(Need::Together);
         };
         let Together::Held(fences) = &held else { panic!("all are free, and yet: {held:?}") };
         assert_eq!(fences.len(), 3);
@@ -104,7 +106,9 @@ pub(crate) async fn claims_entered_in_one_step_all_hold_or_none_is_left(bench: &
 pub(crate) async fn a_refusal_ends_no_claim_that_was_granted_before(bench: &dyn Bench) {
     let [alice, bob] = [Actor::patient(bench).await, Actor::patient(bench).await];
     let claims = THREE.map(claim);
-    let Some(held) = alice.enters_all(&claims).await.expect("answers") else { return };
+    let Some(held) = alice.enters_all(&claims).await.expect("answers") else {
+        return lacks(Need::Together);
+    };
     assert!(matches!(held, Together::Held(_)), "{held:?}");
     let taken = claim(THREE[1]);
     assert!(bob.store.revoke(&claims[1].key, &claims[1].id).await.expect("answers"));
@@ -130,7 +134,10 @@ pub(crate) async fn a_session_that_ended_enters_no_lines_in_one_step(bench: &dyn
     let [alice, bob] = [Actor::patient(bench).await, Actor::patient(bench).await];
     alice.close().await;
     match alice.enters_all(&THREE.map(claim)).await {
-        Ok(entered) => assert_eq!(entered, None, "where it is not one step"),
+        Ok(entered) => {
+            assert_eq!(entered, None, "where it is not one step");
+            lacks(Need::Together);
+        }
         Err(error) => assert_eq!(error.kind(), ErrorKind::SessionEnded, "{error}"),
     }
     assert_nothing_is_left(&bob).await;
@@ -146,7 +153,7 @@ pub(crate) async fn shares_are_entered_in_one_step_beside_others(bench: &dyn Ben
     // A reader beside another, a unit beside two others, and a key of its own.
     let fits = [reader(), share(THREE[1], 1, 3), claim(THREE[2])];
     match alice.enters_all(&fits).await.expect("answers") {
-        None => return,
+        None => return lacks(Need::Together),
         Some(Together::Held(fences)) => assert_eq!(fences.len(), 3),
         Some(other) => panic!("all fit, and yet: {other:?}"),
     }
@@ -313,7 +320,7 @@ pub(crate) async fn of_two_who_try_the_same_keys_one_gets_them(bench: &dyn Bench
     let clients = [client(bench.handle(), PATIENT), client(bench.handle(), PATIENT)];
     if !clients[0].store().guarantees().has(Property::Line) {
         // Each of two clients may get a part of the servers' votes.
-        return;
+        return lacks(Need::Line);
     }
     let tried = async |client: &Client, order: [usize; 3]| {
         let locks = mutexes(client, &order.map(|at| THREE[at]));

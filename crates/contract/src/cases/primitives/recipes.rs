@@ -15,6 +15,7 @@ use leasehold_core::{Provided, Record};
 use crate::Bench;
 use crate::actor::{PATIENT, client, key, revoke_holder, soon, spawn, troubled, until};
 use crate::chaos::{Call, Fault};
+use crate::needs::{Need, lacks};
 
 const DAY: Duration = Duration::from_hours(24);
 
@@ -143,7 +144,7 @@ pub(crate) async fn an_id_that_is_finished_after_the_read_is_done(bench: &dyn Be
 pub(crate) async fn a_store_that_seals_needs_no_read_for_an_id(bench: &dyn Bench) {
     let (chaos, client) = troubled(bench, PATIENT);
     if !client.store().guarantees().seals {
-        return;
+        return lacks(Need::Seals);
     }
     let (client, runs) = (&client, &AtomicU32::new(0));
     let deliver = |number: u32| async move {
@@ -184,7 +185,7 @@ pub(crate) async fn records_are_listed_with_their_time(bench: &dyn Bench) {
     let _held = patient(bench).mutex("a/held").expect("a key").lock().await.expect("is free");
     let mut listed = match soon("the list", store.records("a/")).await {
         // Only a move to another store needs the list.
-        Err(error) if error.kind() == ErrorKind::Unsupported => return,
+        Err(error) if error.kind() == ErrorKind::Unsupported => return lacks(Need::Lists),
         listed => listed.expect("answers"),
     };
     listed.sort();
@@ -296,7 +297,7 @@ pub(crate) async fn a_freeze_goes_ahead_of_waiters_and_needs_no_process(bench: &
     let freeze = async |reason, length| patient(bench).freeze("k", "ops", reason, length).await;
     if !guarantees.freezes {
         assert_eq!(freeze("no", DAY).await.expect_err("cannot").kind(), ErrorKind::Unsupported);
-        return;
+        return lacks(Need::Freezes);
     }
     let long = "x".repeat(1001);
     let refused = owner.freeze("k", "ops", &long, DAY).await.expect_err("is too long");
@@ -331,7 +332,7 @@ pub(crate) async fn a_freeze_goes_ahead_of_waiters_and_needs_no_process(bench: &
 pub(crate) async fn a_freeze_ends_no_waiter_that_was_just_granted(bench: &dyn Bench) {
     let (chaos, operator) = troubled(bench, PATIENT);
     if !operator.store().guarantees().freezes {
-        return;
+        return lacks(Need::Freezes);
     }
     let (owner, other) = (patient(bench), patient(bench));
     let held = owner.mutex("k").expect("a key").lock().await.expect("is free");
@@ -354,7 +355,7 @@ pub(crate) async fn a_freeze_ends_no_waiter_that_was_just_granted(bench: &dyn Be
 pub(crate) async fn a_freeze_that_is_replaced_at_once_succeeds(bench: &dyn Bench) {
     let ((chaos, slow), quick) = (troubled(bench, PATIENT), patient(bench));
     if !quick.store().guarantees().freezes {
-        return;
+        return lacks(Need::Freezes);
     }
     chaos.once(Call::Enter, Fault::HoldReply);
     let freezing = spawn(async move { slow.freeze("k", "ops", "older", DAY).await });
@@ -372,8 +373,11 @@ pub(crate) async fn a_freeze_that_is_replaced_at_once_succeeds(bench: &dyn Bench
 pub(crate) async fn a_freeze_keeps_the_order_and_holds_up_a_semaphore(bench: &dyn Bench) {
     let owner = patient(bench);
     let guarantees = owner.store().guarantees();
-    if !guarantees.freezes || guarantees.answers_slowly {
-        return;
+    if guarantees.answers_slowly {
+        return lacks(Need::Speed);
+    }
+    if !guarantees.freezes {
+        return lacks(Need::Freezes);
     }
     let _held = owner.mutex("k").expect("a key").lock().await.expect("is free");
     for count in 1..=3 {
