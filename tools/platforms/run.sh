@@ -32,7 +32,12 @@ micromamba, and builds below target/platforms. Without a PART, it runs the first
   native       the tests that run on each system, on this one: for a real macOS or Windows
   release      makes a release of the last commit in a copy, and installs it; takes over an hour
 
-`macos` stands for its two parts. docs/how-it-is-tested.md has the variables.
+`macos` stands for its two parts. These variables change a run:
+
+  LEASEHOLD_MACOS_TARGETS=aarch64-apple-darwin   checks one processor of macOS
+  LEASEHOLD_BUILD_STD=1   compiles Rust's standard library for each target, from conda-forge's
+                          rust-src. This also happens if rustup cannot install it
+  LEASEHOLD=PATH          the program for Linux that runs beside the one under Wine
 END
 }
 

@@ -29,6 +29,7 @@ static_checks() {
     section "publishing" python3 tools/test/publishing.py
     section "lints of scripts" with_tools tools/lint.sh
     section "book" with_tools tools/book.sh
+    section "packages of the clients" provide_for_clients
     # Until the tests begin, the build needs the lock of cargo. Most tests wait for leases and
     # servers, so the compiler's checks take the processor time that the tests leave.
     until grep -qs Starting "$LOG" || [[ -e $COUNTS ]]; do sleep 1; done
@@ -46,10 +47,12 @@ check_clients() { # check_clients NAME…
 lint() { cargo clippy "${build[@]}" --all-targets --test beside -- -D warnings; }
 
 run_tests() {
-    local status=0
+    local summary status=0
+    : >"$VERDICTS"
     # After Ctrl-C, the runner ends its tests and reports. So tee must not end before.
-    nextest run 2>&1 | tee -i "$LOG" || status=$?
-    sed 's/\x1b\[[0-9;]*m//g' "$LOG" | grep -oE '[0-9]+ tests? run:.*' | tail -n1 >"$COUNTS" || true
+    LEASEHOLD_CASE_REPORT=$PWD/$VERDICTS nextest run 2>&1 | tee -i "$LOG" || status=$?
+    summary=$(sed 's/\x1b\[[0-9;]*m//g' "$LOG" | grep -oE '[0-9]+ tests? run:.*' | tail -n1) || true
+    { [[ -z $summary ]] || corrected_totals "$summary"; } >"$COUNTS"
     return $status
 }
 
@@ -72,11 +75,10 @@ dependencies() {
 # checked together.
 feature_matrix() {
     local features stores=(crates/stores/*)
-    lint_alone leasehold ""
     # The program passes most features on. Without any, it checks the library with `metrics` alone.
     lint_alone leasehold-cli ""
     [[ $tier == nightly ]] || return 0
-    for features in cron,tower "${stores[@]##*/}"; do lint_alone leasehold "$features"; done
+    for features in "" cron,tower "${stores[@]##*/}"; do lint_alone leasehold "$features"; done
     for features in serve pipe cron,otel,sqlite; do lint_alone leasehold-cli "$features"; done
 }
 

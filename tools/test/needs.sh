@@ -21,7 +21,7 @@ read_needs() {
         [[ -f $file ]] || continue
         while read -r level pattern needs || [[ -n $level ]]; do
             [[ -n $level && $level != '#'* ]] || continue
-            if [[ -z ${RANK[$level]-} || ! $pattern =~ ^[A-Za-z0-9_:*]+(@essential|@client)?$ ]]; then
+            if [[ -z ${RANK[$level]-} || ! $pattern =~ ^[A-Za-z0-9_:*]+(@essential|@client|@use)?$ ]]; then
                 echo "$file: \"$level $pattern\" is not a tier (short, all, nightly) and a glob of tests" >&2
                 exit 1
             fi
@@ -34,7 +34,7 @@ add_row() { row_package+=("$1") row_tier+=("$2") row_pattern+=("$3") row_needs+=
 
 globs_of() { # globs_of PATTERN
     if [[ $1 == *@* ]]; then
-        sed -n "s/^[a-z]/${1%@*}&/p" "crates/contract/${1#*@}-cases.txt"
+        sed -n "s/^\([a-z][^ ]*\).*/${1%@*}\1/p" "crates/contract/${1#*@}-cases.txt"
     else
         echo "$1"
     fi
@@ -119,13 +119,27 @@ needs_of_tier() {
     done
 }
 
+# A misspelt name beside a right one would otherwise go unnoticed.
+check_names() {
+    local name found status=0
+    for name in "${names[@]}"; do
+        found=$(tests_called "$name")
+        [[ -z $found ]] || continue
+        echo "No test has the name $name. ./test --nightly --list lists all tests."
+        status=1
+    done
+    return $status
+}
+
+tests_called() {
+    local names=("$1")
+    list_tests
+}
+
 provide_for_names() {
     local row needs=()
+    check_names
     list_tests >"$TMPDIR/tests"
-    if [[ ! -s $TMPDIR/tests ]]; then
-        echo "No test has such a name: ${names[*]}"
-        return 1
-    fi
     for row in "${!row_package[@]}"; do
         if matches "$row" "$TMPDIR/tests"; then mapfile -tO "${#needs[@]}" needs < <(needs_of_row "$row"); fi
     done
@@ -147,40 +161,11 @@ check_needs() {
     return $status
 }
 
-# The tests of the next tier, a line for each crate.
-tests_beyond_tier() {
-    local row packages next=all
-    [[ $tier == short ]] || next=nightly
-    packages=$(packages_of_tier)
-    for row in "${!row_package[@]}"; do
-        [[ ${row_tier[row]} == "$next" ]] || continue
-        if ! grep -qx "${row_package[row]}" <<<"$packages"; then
-            echo "crates ${row_package[row]#leasehold-}"
-        elif [[ ${row_pattern[row]} != '*' ]]; then
-            echo "${row_package[row]#leasehold-} ${row_pattern[row]}"
-        elif [[ -n ${row_needs[row]} ]]; then
-            echo "${row_package[row]#leasehold-} its-own-tests"
-        fi
-    done | uniq | awk '
-        { if (!($1 in of)) order[n++] = $1; of[$1] = of[$1] " " $2 }
-        END { for (i = 0; i < n; i++) print "  " order[i] ":" of[order[i]] }' |
-        fold -sw 96 | sed 's/ $//; /^  /!s/^/    /'
-}
-
 name_what_did_not_run() {
     ((${#names[@]} == 0)) || return 0
     case $tier in
-        short)
-            echo "Only ./test --all runs the linters, rustdoc, the book, the checks of dependencies,"
-            echo "features and packages, the native clients, the tests that need root, and:"
-            tests_beyond_tier
-            ;;
-        all)
-            echo "Only ./test --nightly compiles each store alone, tries the benchmark, and runs"
-            echo "the remaining cases of:"
-            tests_beyond_tier
-            ;;
+        short) echo "The other stores, the clients, the slow tests and the linters did not run: ./test --all runs them, and ./test --all --list names its tests." ;;
+        all) echo "The longest tests and those for other systems did not run: ./test --nightly and ./test --platforms run them." ;;
+        nightly) echo "The tests for other systems and beside old releases did not run: ./test --platforms and tools/beside.sh run them." ;;
     esac
-    echo "Not run: released programs beside today's (tools/beside.sh COMMIT), and macOS and Windows"
-    echo "(./test --platforms)."
 }

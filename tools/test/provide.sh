@@ -5,6 +5,9 @@ source tools/conda.sh
 
 # The oldest that understands .config/nextest.toml as it is meant.
 readonly NEXTEST_VERSION=0.9.132
+# Its build by conda-forge for Linux on x86-64, and the checksum in conda-forge's index.
+readonly NEXTEST_PACKAGE=cargo-nextest-$NEXTEST_VERSION-hb17b654_0
+readonly NEXTEST_SHA256=a77214b86490ccf69d3f3fe90cdd25fb537d9b55a717b9ba86cc1b7ade0e45a1
 
 is_recent_nextest() {
     local version
@@ -86,6 +89,27 @@ provide_peers() {
     provide_node_modules tests/peers/node "$LEASEHOLD_PEERS_DIR/node"
 }
 
+# Each check.sh would install these itself, but then nothing else would run meanwhile.
+provide_for_clients() {
+    provide_venv clients/python/build-requirements.txt "$LEASEHOLD_PEERS_DIR/wheels" --no-compile
+    provide_venv clients/python/tests/requirements.txt "$LEASEHOLD_PEERS_DIR/python"
+    provide_node_modules clients/node/tests/peers "$LEASEHOLD_PEERS_DIR/node-recipes"
+}
+
+# Bash ignores `set -e` in a condition, so each step names its dependence on the step before.
+download_nextest() {
+    local missing archive=target/tools/$NEXTEST_PACKAGE.conda
+    [[ $(uname -sm) == 'Linux x86_64' ]] || return 1
+    mapfile -t missing < <(missing_packages curl unzip zstd)
+    echo "Downloading cargo-nextest from conda-forge."
+    install_packages "${missing[@]}" &&
+        curl --fail --silent --show-error --location --connect-timeout 20 --max-time 300 --output "$archive" \
+            "https://conda.anaconda.org/conda-forge/linux-64/$NEXTEST_PACKAGE.conda" &&
+        sha256sum --check --quiet <<<"$NEXTEST_SHA256  $archive" &&
+        unzip -p "$archive" "pkg-$NEXTEST_PACKAGE.tar.zst" | tar --zstd --no-same-owner -xC target/tools bin/cargo-nextest &&
+        is_recent_nextest target/tools/bin/cargo-nextest
+}
+
 # Time limits and groups of tests are nextest's (.config/nextest.toml): cargo's own runner
 # has none of them.
 provide_nextest() {
@@ -94,7 +118,7 @@ provide_nextest() {
         if have micromamba; then
             provide_conda "cargo-nextest=$NEXTEST_VERSION"
             ln -sf "$(conda_prefix "cargo-nextest=$NEXTEST_VERSION")/bin/cargo-nextest" target/tools/bin/
-        else
+        elif ! download_nextest; then
             echo "Compiling cargo-nextest. It takes minutes; https://nexte.st has it ready to run."
             # Not optimised: it compiles in a third of the time.
             CARGO_PROFILE_DEV_DEBUG=0 cargo install cargo-nextest --version "$NEXTEST_VERSION" --locked \

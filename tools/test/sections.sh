@@ -62,11 +62,11 @@ join_background() {
 
 finish() {
     ((${#background[@]} == 0)) || join_background
-    [[ ! -f $TIMES ]] || slowest_tests
+    [[ ! -f $TIMES || ${tier-} == short ]] || slowest_tests
     printf '\n'
     if [[ -s $COUNTS ]]; then
         name_what_did_not_run
-        printf 'tests: %s\n' "$(<"$COUNTS")"
+        cat "$COUNTS"
     fi
     report_and_exit
 }
