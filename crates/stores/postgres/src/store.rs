@@ -347,9 +347,13 @@ impl Store for Postgres {
     }
 
     async fn write(&self, key: &Key, provided: Provided<'_>, record: &Record) -> Result<bool> {
-        // The end of a job must be recorded before its hold ends.
-        let _hurry = matches!(provided, Provided::Held(..)).then(|| self.wire.pace.hurry());
-        let written = self.wire.write(key, provided, record).await;
+        let written = if let Provided::Unchanged(version) = provided {
+            self.groups.write(&self.wire, key, version, record).await
+        } else {
+            // The end of a job must be recorded before its hold ends.
+            let _hurry = self.wire.pace.hurry();
+            self.wire.write(key, provided, record).await
+        };
         written.map_err(self.failed_on("write the record of", key))
     }
 

@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use futures::future::join_all;
 use leasehold::{Claimed, Delivery};
+use leasehold_core::Provided;
 use leasehold_scenes::batches::BATCHED;
 use leasehold_scenes::node::{ahead, record};
 use leasehold_testbed::PgBouncer;
@@ -105,6 +106,38 @@ async fn the_requests_of_a_moment_share_a_commit() {
     assert_eq!(server.psql(left), "0|2|2");
 }
 
+#[tokio::test]
+async fn records_share_a_commit_and_keep_their_conditions() {
+    let server = Server::options().config("wal_writer_delay", "10s").start();
+    let (pooler, slow) = (PgBouncer::before(&server, "transaction"), raw(&server).await);
+    for (prefix, port) in [("direct", server.port()), ("pooled", pooler.port())] {
+        let node = Node::new(&patient(&server.url_on(port))).await;
+        let names: Vec<_> = (0..MANY).map(|number| format!("{prefix}/{number}")).collect();
+        let create = async |name: &String| node.write(name, Provided::Unchanged(None), "1").await;
+        let created = join_all(names.iter().chain(&names).map(&create)).await;
+        assert!((0..MANY).all(|at| created[at] != created[MANY + at]), "{created:?}");
+        let count = "SELECT count(DISTINCT xmin::text) FROM leasehold.records WHERE value = '1'";
+        assert!(server.psql(count).parse::<usize>().unwrap() <= 6);
+        assert!(!join_all(names.iter().map(&create)).await.contains(&true));
+
+        let read = join_all(names.iter().map(|name| node.read(name))).await;
+        let replace = async |at: usize| {
+            let version = read[at].written.as_ref().map(|written| written.version);
+            assert!(node.write(&names[at], Provided::Unchanged(version), "2").await);
+        };
+        let block = format!("BEGIN; SELECT leasehold.lock_key('{}')", names[0]);
+        slow.batch_execute(&block).await.unwrap();
+        let others = async {
+            join_all((1..MANY).map(&replace)).await;
+            commit(&slow).await;
+        };
+        futures::join!(others, replace(0));
+    }
+    server.kill();
+    server.start_again();
+    assert_eq!(server.psql("SELECT count(*) FROM leasehold.records WHERE value = '2'"), "64");
+}
+
 /// Without the functions of revision 5, only the end of a detached session takes another request.
 #[tokio::test]
 async fn a_new_id_takes_two_round_trips_and_a_known_id_one() {
@@ -154,6 +187,27 @@ async fn a_blocked_key_delays_no_other_key_of_its_group() {
             };
             futures::join!(others, step(blocked));
         }
+    }
+}
+
+/// Only another program locks such a row without the lock of its key.
+#[tokio::test]
+async fn a_locked_row_of_a_hold_delays_no_other_release() {
+    let server = Server::start();
+    let url = format!("{}&durability=commit", patient(&server.url()));
+    let (node, slow) = (Node::new(&url).await, raw(&server).await);
+    for (table, is_sole) in [("claims", false), ("kept_claims", false), ("kept_claims", true)] {
+        let all = Asker::many(&node, "orders", is_sole, false).await;
+        join_all(all.iter().map(Asker::acquire)).await;
+        let (blocked, free) = all.split_last().unwrap();
+        let key = &blocked.1.key;
+        let block = format!("BEGIN; SELECT FROM leasehold.{table} WHERE key = '{key}' FOR UPDATE");
+        slow.batch_execute(&block).await.unwrap();
+        let others = async {
+            join_all(free.iter().map(Asker::end)).await;
+            commit(&slow).await;
+        };
+        futures::join!(others, blocked.end());
     }
 }
 

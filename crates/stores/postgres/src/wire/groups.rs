@@ -1,18 +1,20 @@
-//! Group commit: the batches of durable holds and of idempotency keys (`batches.sql`).
+//! Group commit: the batches of durable holds, of idempotency keys (`batches.sql`) and of records.
 //!
 //! These functions are also the fast path of an idempotency key. So a handle that is not busy sends
 //! such a key as a batch of one.
 
 use std::sync::Arc;
 
-use leasehold_core::{Claim, Fence, Record, Terms, Written};
+use leasehold_core::{Claim, ClaimId, Fence, Key, Provided, Record, Terms, Version, Written};
 use leasehold_store::batch::{BatchAnswers, Batches};
 use tokio_postgres::Row;
 
 use super::batches::{MOST, NO_KEY, numbered, served};
 use super::failure::{Failure, FailureExt as _, Sign};
+use super::lane::Lane;
 use super::link::{ServerLink, Wire};
 use super::params::{Id, Param, in_micros};
+use super::records::number_of;
 use super::shortcuts::{ENTER_GROUP, ENTER_ID, LEAVE_GROUP, LEAVE_ID};
 use super::told::{fence, get, written};
 use crate::holds::SessionUuid;
@@ -41,15 +43,44 @@ pub(in super::super) enum GroupAnswer {
     Recorded(Written),
 }
 
+/// A record, with the version that it replaces.
+type GroupWrite = (Key, Option<Version>, Record);
+
 /// The group commits of a handle.
 pub(in super::super) struct GroupCommits {
     pub(in super::super) entering: Batches<GroupEntry, GroupAnswer, Sign>,
     pub(in super::super) leaving: Batches<GroupExit, (), Sign>,
+    writing: Batches<GroupWrite, bool, Sign>,
 }
 
 impl GroupCommits {
     pub(in super::super) fn new() -> Self {
-        Self { entering: Batches::in_turns(MOST), leaving: Batches::in_turns(MOST) }
+        Self {
+            entering: Batches::in_turns(MOST),
+            leaving: Batches::in_turns(MOST),
+            writing: Batches::in_turns(MOST),
+        }
+    }
+
+    /// Writes a record if it has this version. A gateway writes a history for each key, and a flush
+    /// for each would delay the claims on the same connection.
+    pub(in super::super) async fn write(
+        &self,
+        wire: &Arc<Wire>,
+        key: &Key,
+        version: Option<Version>,
+        record: &Record,
+    ) -> Result<bool, Failure> {
+        const NO_CLAIM: ClaimId = ClaimId::from_random([0; 16]);
+        let under_way = self.writing.begin();
+        if under_way.is_among_many {
+            let (own, write) = (Arc::clone(wire), (key.clone(), version, record.clone()));
+            let asking = self.writing.ask(NO_CLAIM, write, |all| write_group(own, all));
+            if let Some(is_written) = asking.await? {
+                return Ok(is_written);
+            }
+        }
+        wire.write(key, Provided::Unchanged(version), record).await
     }
 
     /// With `None`, nothing was done, and the claim has to ask alone.
@@ -155,8 +186,20 @@ async fn leave_group(
     row.map_or(Ok(Vec::new()), |row| served(&row, all.len(), ()))
 }
 
-/// Sends a batch. `None` if the server has rolled it back, perhaps because of one request. Each
-/// request then goes alone, and gets its own answer.
+async fn write_group(wire: Arc<Wire>, all: Vec<GroupWrite>) -> BatchAnswers<bool, Sign> {
+    let lane = wire.link().await?.claims().await;
+    let params: [&dyn Param; 4] = [
+        &column(&all, |(key, ..)| key.as_str()),
+        &column(&all, |(.., record)| record.value()),
+        &column(&all, |(.., record)| in_micros(record.keep())),
+        &column(&all, |(_, version, _)| version.map_or(-1, number_of)),
+    ];
+    let sql = include_str!("../write_group.sql");
+    let Some(row) = try_commit(&wire, &lane, sql, &params).await? else { return Ok(Vec::new()) };
+    numbered(all.len(), get::<Vec<i64>>(&row, 0)?.into_iter().zip(get::<Vec<bool>>(&row, 1)?))
+}
+
+/// Sends a batch of claims or releases.
 async fn commit(
     wire: &Wire,
     link: &ServerLink,
@@ -165,10 +208,35 @@ async fn commit(
     params: &[&dyn Param],
 ) -> Result<Option<Row>, Failure> {
     let lane = link.for_claim(first.id).await;
-    // Only these two wait for the row of their key.
-    let subject = if [ENTER_ID, LEAVE_ID].contains(&sql) { first.key.as_str() } else { NO_KEY };
+    let subject = match sql {
+        LEAVE_GROUP => return try_commit(wire, &lane, sql, params).await,
+        // It only adds rows, so it waits for nothing that each claim alone would not wait for.
+        ENTER_GROUP => NO_KEY,
+        _ => first.key.as_str(),
+    };
     match wire.one(link, &lane, subject, sql, params).await {
-        Err(failure) if failure.had_no_effect() && !failure.is_locked() => {
+        Err(failure) if failure.is_locked() => Err(failure),
+        answer => unless_rolled_back(answer),
+    }
+}
+
+/// Sends a batch once. Another program may have locked the row of one request, and the other
+/// requests must not wait for it.
+async fn try_commit(
+    wire: &Wire,
+    lane: &Lane,
+    sql: &str,
+    params: &[&dyn Param],
+) -> Result<Option<Row>, Failure> {
+    let rows = wire.send(lane, sql, params).await;
+    unless_rolled_back(rows.and_then(|mut rows| rows.pop().ok_or_else(Failure::strange_answer)))
+}
+
+/// `None` if the server has rolled a batch back, perhaps because of one request. Each request then
+/// goes alone, and gets its own answer.
+fn unless_rolled_back(answer: Result<Row, Failure>) -> Result<Option<Row>, Failure> {
+    match answer {
+        Err(failure) if failure.had_no_effect() => {
             tracing::debug!(?failure, "the requests of a group commit go alone");
             Ok(None)
         }

@@ -3,13 +3,18 @@
 use std::time::Duration;
 
 use leasehold_core::rate::Numbers;
-use leasehold_core::{Claim, Key, Order, Provided, Reading, Record, Taken};
+use leasehold_core::{Claim, Key, Order, Provided, Reading, Record, Taken, Version};
 
 use super::failure::{Failure, FailureExt as _};
 use super::link::Wire;
 use super::params::{Id, Param, in_micros};
 use super::told::{get, micros, record_in};
 use crate::holds::SessionUuid;
+
+/// The sequence never reaches the greatest number, so no record has that version.
+pub(super) fn number_of(version: Version) -> i64 {
+    i64::try_from(version.get()).unwrap_or(i64::MAX)
+}
 
 impl Wire {
     pub(in super::super) async fn read(&self, key: &Key) -> Result<Reading, Failure> {
@@ -25,11 +30,7 @@ impl Wire {
         record: &Record,
     ) -> Result<bool, Failure> {
         let (expected, session, claim) = match provided {
-            // The sequence never reaches such a number, so no record has this version.
-            Provided::Unchanged(version) => {
-                let number = version.map(|it| i64::try_from(it.get()).unwrap_or(i64::MAX));
-                (number, None, None)
-            }
+            Provided::Unchanged(version) => (version.map(number_of), None, None),
             Provided::Held(session, Claim { id, .. }) => match SessionUuid::of(session) {
                 Some(session) => (None, Some(Id(session.0)), Some(Id(*id))),
                 // The session was not opened in this store, so it holds nothing.
