@@ -106,12 +106,14 @@ impl RedisBatches {
         Ok(self.leaving.ask(claim.id, (claim.id, claim.key.clone()), send).await?.is_some())
     }
 
-    /// Like [`RedisBatches::leave`], and writes the record of the key.
+    /// Like [`RedisBatches::leave`], and writes the record of the key. A handle that is not busy
+    /// sends a batch of one, which costs the server half as much as the whole script.
     pub(super) async fn seal(
         self: &Arc<Self>,
         claim: &Claim,
         record: &Record,
         keep: String,
+        is_among_many: bool,
     ) -> Result<bool, Failure> {
         if !self.suits(claim) {
             return Ok(false);
@@ -119,6 +121,9 @@ impl RedisBatches {
         let own = Arc::clone(self);
         let send = |claims| own.seal_each(claims);
         let request = (claim.id, claim.key.clone(), record.clone(), keep);
+        if !is_among_many {
+            return Ok(Box::pin(send(vec![request])).await?.pop().flatten().is_some());
+        }
         Ok(self.sealing.ask(claim.id, request, send).await?.is_some())
     }
 

@@ -149,7 +149,7 @@ impl Redis {
     ) -> Result<bool, Failure> {
         self.bury_requests(claim.id).await?;
         let under_way = self.batches.sealing.begin();
-        if under_way.is_among_many && self.batches.seal(claim, record, keep_of(record)).await? {
+        if self.batches.seal(claim, record, keep_of(record), under_way.is_among_many).await? {
             self.forget(claim.id);
             return Ok(true);
         }
