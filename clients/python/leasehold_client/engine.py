@@ -46,7 +46,7 @@ CENTURY = 100 * 365 * 86_400  # seconds
 #: to the thread of the engine, which begins those of one turn together.
 CROWD = 4
 #: The requests in JSON whose answer may be a hold.
-CLAIMING = ("acquire_any", "adopt", "begin", "idempotent")
+CLAIMING = ("acquire_any", "adopt", "begin")
 #: Empty while the metrics are off. Each engine calls these before its first request.
 METRIC_STARTS: set[Callable[[], object]] = set()
 
@@ -466,7 +466,8 @@ class EngineWay:
     def idempotent(
         self, key: str, wish: Fields, terms: Terms, wait: float | None
     ) -> Steps[Grip | Answer]:
-        return self._claim("idempotent", key, wish, terms, wait)
+        keep, fingerprint = whole_ms(wish["keep_ms"]), wish["fingerprint"]
+        return self.call(self.engine.idempotent, key, keep, fingerprint, terms, wait, waits=True)
 
     def adopt(self, key: str, token: str) -> Steps[Grip]:
         return self._ask("adopt", key, token=token)

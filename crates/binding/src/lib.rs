@@ -40,6 +40,6 @@ pub use gathering::Gathering;
 pub use handles::Handles;
 pub use hold::{Hold, Reply};
 pub use leasehold::OuterHold;
-pub use leasehold_operations::{LockRequest, OnDeadlock, RateRequest};
+pub use leasehold_operations::{IdempotentRequest, LockRequest, OnDeadlock, RateRequest};
 pub use problem::{Problem, Result};
 pub use runtime::Runtime;

@@ -59,15 +59,26 @@ pub(crate) struct Call {
     work: Mutex<Option<Stage>>,
     /// Where the work goes on without its caller. Other work is dropped then.
     endings: Option<Endings>,
+    may_be_ready: bool,
 }
 
 impl Call {
+    fn new(stage: Stage, endings: Option<Endings>) -> Self {
+        Self { work: Mutex::new(Some(stage)), endings, may_be_ready: true }
+    }
+
+    /// For work that always needs the store. A thread does all of it without the GIL.
+    pub(crate) fn asking_the_store(mut self) -> Self {
+        self.may_be_ready = false;
+        self
+    }
+
     pub(crate) fn of(work: impl Future<Output = Result<Outcome>> + Send + 'static) -> Self {
-        Self { work: Mutex::new(Some(Stage::New(Box::pin(work)))), endings: None }
+        Self::new(Stage::New(Box::pin(work)), None)
     }
 
     pub(crate) fn delegable(request: impl Delegable + 'static) -> Self {
-        Self { work: Mutex::new(Some(Stage::Delegable(Box::new(request)))), endings: None }
+        Self::new(Stage::Delegable(Box::new(request)), None)
     }
 
     /// The end of a hold, which takes place whether or not anybody polls it.
@@ -75,7 +86,7 @@ impl Call {
         work: impl Future<Output = Result<Outcome>> + Send + 'static,
         endings: Endings,
     ) -> Self {
-        Self { work: Mutex::new(Some(Stage::New(Box::pin(work)))), endings: Some(endings) }
+        Self::new(Stage::New(Box::pin(work)), Some(endings))
     }
 
     /// Leaves a lock or the end of a hold to the engine, unless it has begun. Returns whether it did.
@@ -109,7 +120,10 @@ impl Call {
         let stage = self.work.lock().take();
         let stage = stage.ok_or_else(|| Problem::invalid("this call has ended"))?;
         let mut work = with_thread_locals(|| Ok(stage.into_work(runtime)))?;
-        let mut polled = with_thread_locals(|| runtime.poll(work.as_mut(), waker))?;
+        let mut polled = Poll::Pending;
+        if self.may_be_ready || wait.is_none() {
+            polled = with_thread_locals(|| runtime.poll(work.as_mut(), waker))?;
+        }
         if let (Poll::Pending, Some(wait)) = (&polled, wait) {
             let piece = async { tokio::time::timeout(seconds(wait), &mut work).await };
             let waited = py.detach(|| with_thread_locals(|| runtime.block_on(piece)))?;

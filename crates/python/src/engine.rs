@@ -1,12 +1,12 @@
 //! A store, for Python. Each request returns a [`Call`].
 //!
-//! Locks and permits have their own methods, because JSON would slow them down.
+//! Locks, ids and permits have their own methods, because JSON would slow them down.
 
 use std::sync::Arc;
 
 use leasehold_binding::{
-    self as binding, CredentialsOptions, EngineOptions, Handles, HoldOptions, LockRequest,
-    OuterHold, RateRequest, Reply,
+    self as binding, CredentialsOptions, EngineOptions, Handles, HoldOptions, IdempotentRequest,
+    LockRequest, OuterHold, RateRequest, Reply,
 };
 use pyo3::IntoPyObjectExt as _;
 use pyo3::prelude::*;
@@ -28,6 +28,13 @@ type LockFields<'py> = (Option<String>, Vec<Bound<'py, Hold>>);
 
 fn options_of((ttl, owner, max_hold, detached): HoldTuple) -> HoldOptions {
     HoldOptions { ttl: seconds(ttl), owner, max_hold: max_hold.map(seconds), detached }
+}
+
+fn outcome_of(reply: Reply, endings: Endings) -> Outcome {
+    match reply {
+        Reply::Holds(mut holds) => Hold::outcome(holds.remove(0), endings),
+        Reply::Value(answer) => json(answer),
+    }
 }
 
 fn lock_of((request, within): LockFields<'_>) -> (binding::Result<LockRequest>, Vec<OuterHold>) {
@@ -147,18 +154,30 @@ impl Engine {
         })
     }
 
+    fn idempotent(
+        &self,
+        key: String,
+        keep_ms: Option<u64>,
+        fingerprint: Option<String>,
+        options: HoldTuple,
+        wait: Option<f64>,
+    ) -> Call {
+        let (engine, options, wait) = (self.shared(), options_of(options), wait.map(seconds));
+        let (request, endings) = (IdempotentRequest { keep_ms, fingerprint }, self.1.clone());
+        let work = async move {
+            let reply = Box::pin(engine.idempotent(&key, &request, &options, wait)).await?;
+            Ok(outcome_of(reply, endings))
+        };
+        Call::of(work).asking_the_store()
+    }
+
     /// Takes a request of `docs/pipe.md`, whose answer is one hold or a value.
     fn ask(&self, py: Python<'_>, request: &str) -> PyResult<Call> {
         let work = binding::Call::read(request.as_bytes())
             .and_then(|call| call.begin(self.handles()))
             .map_err(|problem| raised(py, &problem))?;
         let endings = self.1.clone();
-        Ok(Call::of(async move {
-            Ok(match work.future.await? {
-                Reply::Holds(mut holds) => Hold::outcome(holds.remove(0), endings),
-                Reply::Value(answer) => json(answer),
-            })
-        }))
+        Ok(Call::of(async move { Ok(outcome_of(work.future.await?, endings)) }))
     }
 
     fn take(&self, key: String, request: RateTuple, wait: Option<f64>) -> Call {

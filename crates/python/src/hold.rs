@@ -108,6 +108,7 @@ impl Hold {
             Ok(recording) => async move { recording.await.map(|()| Value::Null) }.boxed(),
             Err(problem) => ready(Err(problem)).boxed(),
         })
+        .asking_the_store()
     }
 
     fn proclaim(&self, note: String) -> Call {

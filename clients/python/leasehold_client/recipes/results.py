@@ -20,8 +20,9 @@ class ResultCodec:
     def __init__(
         self, key: str, serializer: Serializer | None, on_replay: Callable[[str], object] | None
     ) -> None:
-        methods = [getattr(serializer, it, None) for it in ("dumps", "loads")]
-        if serializer is not None and not all(map(callable, methods)):
+        if serializer is not None and not all(
+            callable(getattr(serializer, it, None)) for it in ("dumps", "loads")
+        ):
             raise TypeError("a `serializer` has `dumps` and `loads`, as the module `json` has")
         if on_replay is not None:
             import inspect

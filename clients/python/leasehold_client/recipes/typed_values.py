@@ -19,11 +19,16 @@ DICT_TYPES: dict[str, Any] = {it.__name__: it for it in (dict, OrderedDict, Coun
 
 
 def compact_json(value: object, sort_keys: bool = False) -> str:
+    return json_encoder(sort_keys)(value)
+
+
+@functools.cache
+def json_encoder(sort_keys: bool) -> Callable[[object], str]:
     import json
 
-    return json.dumps(
-        value, ensure_ascii=False, allow_nan=False, separators=(",", ":"), sort_keys=sort_keys
-    )
+    return json.JSONEncoder(
+        ensure_ascii=False, allow_nan=False, separators=(",", ":"), sort_keys=sort_keys
+    ).encode
 
 
 def parse_json(text: str) -> Any:
