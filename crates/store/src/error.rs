@@ -52,8 +52,8 @@ pub enum ErrorKind {
     Corrupt,
     /// The store has no space left, or is read-only.
     Full,
-    /// The store does not know the session any more. The library opens a new one by itself. A store
-    /// also says this if a request should [stay](crate::store::Enter::Stay) and has ended.
+    /// The store does not know the session any more. The library opens a new one by itself. A waiter
+    /// that asks for its place in the queue again also gets this error if the place is gone.
     SessionEnded,
     /// The lock was not granted within the time that the caller allowed.
     TimedOut,
