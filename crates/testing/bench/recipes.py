@@ -12,6 +12,7 @@ docs/performance/README.md and docs/transactions.md have the results.
 
 import asyncio
 import contextlib
+import functools
 import json
 import multiprocessing
 import os
@@ -241,38 +242,47 @@ def transactions(database: str, db: Any, count: int, port: int) -> None:
     print(f"{database}: {', '.join(medians)}")
 
 
-def time_of_locks(port: int, callers: int, has_metrics: bool) -> float:
+@functools.cache
+def client_of(port: int, has_metrics: bool) -> Any:
     from leasehold_client import Client, enable_prometheus
 
     if has_metrics:
         enable_prometheus()
-    client = Client(f"redis://127.0.0.1:{port}")
+    return Client(f"redis://127.0.0.1:{port}")
 
-    async def call(caller: int, count: int) -> None:
-        for n in range(count):
-            async with client.lock(f"orders/{os.getpid()}/{caller}/{count}/{n}"):
+
+def time_of_locks(port: int, callers: int, has_metrics: bool) -> float:
+    client, began = client_of(port, has_metrics), time.perf_counter()
+
+    async def call(caller: int) -> None:
+        for n in range(max(8, 100 // callers)):
+            async with client.lock(f"orders/{began}/{caller}/{n}"):
                 pass
 
-    async def after_a_warm_up() -> float:
-        for pairs in (640, 6400):
-            began = time.perf_counter()
-            await asyncio.gather(*(call(n, pairs // callers) for n in range(callers)))
-        return time.perf_counter() - began
+    async def call_all() -> None:
+        await asyncio.gather(*map(call, range(callers)))
 
-    return asyncio.run(after_a_warm_up())
+    asyncio.run(call_all())
+    return time.perf_counter() - began
+
+
+def speed_with_metrics(port: int, callers: int) -> float:
+    # Metrics stay on for a process, so each side has its own. The turns are short, because the
+    # speed of a shared machine changes within a second. The first turns warm up.
+    with multiprocessing.Pool(1) as off, multiprocessing.Pool(1) as on:
+        ratios = [
+            off.apply(time_of_locks, (port, callers, False))
+            / on.apply(time_of_locks, (port, callers, True))
+            for _ in range(30)
+        ]
+    return statistics.median(ratios[5:])
 
 
 def metrics(rounds: int, port: int) -> None:
-    # Metrics stay on for a process, so each turn has a new one.
-    with multiprocessing.Pool(1, maxtasksperchild=1) as pool:
-        for callers in (1, AT_ONCE):
-            ratios = []
-            for n in range(rounds):
-                order = (n % 2 == 0, n % 2 == 1)
-                took = {is_on: pool.apply(time_of_locks, (port, callers, is_on)) for is_on in order}
-                ratios.append(took[False] / took[True])
-            low, median, high = statistics.quantiles(ratios)
-            print(f"{callers} callers: {median:.3f}, with the quartiles {low:.3f} and {high:.3f}")
+    for callers in (1, AT_ONCE):
+        ratios = [speed_with_metrics(port, callers) for _ in range(rounds)]
+        low, median, high = statistics.quantiles(ratios)
+        print(f"{callers} callers: {median:.3f}, with the quartiles {low:.3f} and {high:.3f}")
 
 
 if __name__ == "__main__":

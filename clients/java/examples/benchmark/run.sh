@@ -1,9 +1,9 @@
 #!/usr/bin/env bash
-# Builds and starts the worker of the benchmark, which compares the client with Redisson. Benchmark.java
+# Builds and starts the worker of the benchmark, which compares the client with a peer. Benchmark.java
 # describes its input. Give it a release build of the program, in LEASEHOLD_PROGRAM or PATH.
-#     echo 'ours 64 1000' | run.sh REDIS_URL
+#     echo 'ours 64 1000' | run.sh URL
 set -euo pipefail
-url=${1:?usage: run.sh REDIS_URL}
+url=${1:?usage: run.sh URL}
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 tar -C "$(dirname "$0")/../.." --exclude target -c pom.xml src/main examples | tar -C "$work" -x

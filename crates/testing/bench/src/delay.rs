@@ -16,6 +16,11 @@ use tokio::net::tcp::OwnedWriteHalf;
 use tokio::net::{TcpListener, TcpSocket, TcpStream};
 use tokio::runtime::{Builder, Runtime};
 
+/// The names of the networks in the tables.
+pub(crate) const NEAR: &str = "loopback";
+pub(crate) const FAR: &str = "1 ms";
+const ROUND_TRIP: Duration = Duration::from_millis(1);
+
 /// The connections that may wait for the proxy: all callers connect at once.
 const BACKLOG: u32 = 4096;
 
@@ -27,28 +32,28 @@ struct Answer {
 
 /// The proxy. It ends with this value.
 pub(crate) struct Delay {
-    port: Port,
+    /// The URL of the server through the proxy.
+    pub(crate) url: String,
+    _port: Port,
     runtime: Option<Runtime>,
 }
 
 impl Delay {
-    /// Starts a proxy in front of the server on this port of 127.0.0.1.
-    pub(crate) fn before(server: u16, round_trip: Duration) -> Self {
+    /// Starts a proxy in front of the server with this URL, which has a port of 127.0.0.1.
+    pub(crate) fn before(url: &str) -> Self {
+        let (host, rest) = url.rsplit_once(':').unwrap();
+        let (server, path) = rest.split_at(rest.find('/').unwrap_or(rest.len()));
         let runtime = Builder::new_multi_thread().worker_threads(1).enable_io().build().unwrap();
         let (port, socket) = (Port::take(), TcpSocket::new_v4().unwrap());
         socket.set_reuseaddr(true).unwrap();
         socket.bind((Ipv4Addr::LOCALHOST, port.number()).into()).unwrap();
         let (answers, waiting) = mpsc::channel();
         let entered = runtime.enter();
-        runtime.spawn(accept(socket.listen(BACKLOG).unwrap(), server, answers));
+        runtime.spawn(accept(socket.listen(BACKLOG).unwrap(), server.parse().unwrap(), answers));
         drop(entered);
         // The timers of Tokio end only at whole milliseconds.
-        thread::spawn(move || waiting.iter().for_each(|answer| send(&answer, round_trip)));
-        Self { port, runtime: Some(runtime) }
-    }
-
-    pub(crate) fn port(&self) -> u16 {
-        self.port.number()
+        thread::spawn(move || waiting.iter().for_each(|answer| send(&answer)));
+        Self { url: format!("{host}:{}{path}", port.number()), _port: port, runtime: Some(runtime) }
     }
 }
 
@@ -88,8 +93,8 @@ async fn relay(client: TcpStream, server: u16, answers: mpsc::Sender<Answer>) ->
 }
 
 /// All answers have the same delay, so they are due in the order in which they came.
-fn send(answer: &Answer, round_trip: Duration) {
-    thread::sleep(round_trip.saturating_sub(answer.came.elapsed()));
+fn send(answer: &Answer) {
+    thread::sleep(ROUND_TRIP.saturating_sub(answer.came.elapsed()));
     let mut rest = &answer.bytes[..];
     while !rest.is_empty() {
         match answer.to.try_write(rest) {

@@ -1,20 +1,44 @@
-//! A caller of the gateway, with one connection that stays open.
+//! A gateway and its callers.
 
 use std::net::Ipv4Addr;
 use std::time::Duration;
 
+use futures::future::join_all;
+use leasehold_testbed::Port;
 use serde_json::{Value, json};
 use tokio::io::{AsyncBufReadExt as _, AsyncReadExt as _, AsyncWriteExt as _, BufReader};
 use tokio::net::TcpStream;
+use tokio::process::{Child, Command};
 
+use crate::built::built;
 use crate::callers::new_key;
 use crate::turn::Caller;
 
+/// `leasehold serve`. It is killed when this value is dropped.
+pub(crate) struct Gateway(Child, Port);
+
+impl Gateway {
+    pub(crate) fn start(store: &str) -> Self {
+        let (port, mut serve) = (Port::take(), Command::new(built("leasehold")));
+        serve.args(["--quiet", "serve", "--listen", &format!("127.0.0.1:{}", port.number())]);
+        Self(serve.env("LEASEHOLD_STORE", store).kill_on_drop(true).spawn().unwrap(), port)
+    }
+
+    pub(crate) async fn callers(&mut self, count: usize) -> Vec<Http> {
+        let port = self.1.number();
+        tokio::select! {
+            callers = join_all((0..count).map(|_| Http::connect(port))) => callers,
+            status = self.0.wait() => panic!("the gateway ended: {status:?}"),
+        }
+    }
+}
+
+/// A caller with one connection that stays open.
 pub(crate) struct Http(BufReader<TcpStream>);
 
 impl Http {
     /// Waits until the gateway listens on this port of 127.0.0.1.
-    pub(crate) async fn connect(port: u16) -> Self {
+    async fn connect(port: u16) -> Self {
         loop {
             if let Ok(stream) = TcpStream::connect((Ipv4Addr::LOCALHOST, port)).await {
                 stream.set_nodelay(true).unwrap();

@@ -24,6 +24,7 @@ mod subject;
 mod table;
 mod tables;
 mod turn;
+mod worker;
 
 use std::panic::catch_unwind;
 

@@ -2,9 +2,10 @@
 
 use std::collections::HashMap;
 
-use crate::processes::{ADVISORY, FENCED};
+use crate::delay::{FAR, NEAR};
+use crate::processes::ADVISORY;
 use crate::table::{Table, markdown};
-use crate::tables::{load, one_key, rivals};
+use crate::tables::{durable, load, one_key, rivals};
 
 const RATIO: &str = "ours ÷ theirs";
 
@@ -54,15 +55,18 @@ impl Line<'_> {
     }
 }
 
-fn lines_of_load(figures: &str) -> Vec<Line<'_>> {
-    let all = rows(figures, &load::TABLE);
-    let near = all.iter().filter(|cells| cells["network"] == load::NEAR);
+fn lines_of_load<'a>(figures: &'a str, table: &Table) -> Vec<Line<'a>> {
+    let all = rows(figures, table);
+    let near = all.iter().filter(|cells| cells["network"] == NEAR);
     near.map(|cells| {
-        let is_same = |other: &Cells| ["from", "callers"].iter().all(|it| other[it] == cells[it]);
-        let far = all.iter().find(|other| other["network"] == load::FAR && is_same(other));
+        let is_same = |other: &Cells| {
+            ["from", "compared with", "callers"].iter().all(|it| other[it] == cells[it])
+        };
+        let far = all.iter().find(|other| other["network"] == FAR && is_same(other));
+        let work = cells.get("load").unwrap_or(&"Redis, locks");
         let load = match cells["callers"] {
-            "1" => "Redis, one caller, new keys".to_owned(),
-            callers => format!("Redis, {callers} callers, new keys"),
+            "1" => format!("{work}, one caller"),
+            callers => format!("{work}, {callers} callers"),
         };
         Line { load, cells: cells.clone(), far: far.map(|far| far[RATIO]) }
     })
@@ -91,12 +95,12 @@ fn choose(lines: Vec<Line<'_>>, is_usual: impl Fn(&Cells) -> bool) -> Vec<Line<'
 
 /// The first table of the performance page. It has the lowest ratio of all tables.
 pub(crate) fn first_table(figures: &str) -> String {
-    let mut lines = choose(lines_of_load(figures), |cells| {
-        cells["callers"] == "64" || (cells["callers"] == "1" && cells["from"] == "Rust")
-    });
-    lines.sort_by_key(|line| line.cells["callers"] != "64");
+    let mut lines = Vec::new();
+    for table in [&load::TABLE, &durable::TABLE] {
+        lines.extend(choose(lines_of_load(figures, table), |cells| cells["callers"] != "1"));
+    }
     lines.extend(choose(lines_of_rivals(figures), |cells| {
-        cells["processes"] != "1" && [FENCED, ADVISORY].contains(&cells["compared with"])
+        cells["processes"] != "1" && cells["compared with"] == ADVISORY
     }));
     let columns = ["load", "from", "pairs a second", "compared with", RATIO, "the same over 1 ms"];
     markdown(&columns, &lines.iter().map(Line::row).collect::<Vec<_>>())
@@ -108,7 +112,9 @@ pub(crate) fn headline(figures: &str) -> String {
         "- 64 callers of one process each lock a new key and release it, again and again:"
             .to_owned(),
     ];
-    let usual = lines_of_load(figures).into_iter().filter(|line| line.cells["callers"] == "64");
+    let usual = lines_of_load(figures, &load::TABLE)
+        .into_iter()
+        .filter(|line| line.cells["callers"] == "64");
     for Line { cells, .. } in usual {
         let [from, pairs, ratio, peer] =
             ["from", "pairs/s", RATIO, "compared with"].map(|column| cells[column]);

@@ -3,7 +3,8 @@
 use std::any::Any;
 
 use leasehold_testbed::{
-    Etcd, Kubernetes, Mongodb, Mysql, Postgres, Redis, RedisQuorum, SeaweedFs, ZooKeeper,
+    Etcd, Kubernetes, Mongodb, Mysql, MysqlOptions, Postgres, PostgresOptions, Redis, RedisQuorum,
+    SeaweedFs, ZooKeeper,
 };
 
 use crate::peers::Advisory;
@@ -21,6 +22,15 @@ impl Subject {
     fn of<S: Any>(name: &'static str, server: S, url: impl Fn(&S) -> String) -> Self {
         Self { name, url: url(&server), _server: Box::new(server) }
     }
+
+    /// Starts the same database with a flush of 2 ms. The other stores do not flush.
+    pub(crate) fn twin_with_slow_disk(&self) -> Option<Self> {
+        match self.name {
+            "PostgreSQL" => Some(postgres(Postgres::options().slow_disk())),
+            "MySQL" => Some(mysql(Mysql::version_9().slow_disk())),
+            _ => None,
+        }
+    }
 }
 
 /// Starts the server of a store.
@@ -32,10 +42,10 @@ pub(crate) const ALL: [(&str, Start); 11] = [
     ("sqlite", sqlite),
     ("redis", || Subject::of("Redis", Redis::start(), Redis::url)),
     ("redlock", redlock),
-    ("postgres", postgres),
+    ("postgres", || postgres(Postgres::options())),
     ("etcd", etcd),
     ("zookeeper", || Subject::of("ZooKeeper", ZooKeeper::start(), ZooKeeper::url)),
-    ("mysql", || Subject::of("MySQL", Mysql::version_9().start(), Mysql::url)),
+    ("mysql", || mysql(Mysql::version_9())),
     ("mongodb", || Subject::of("MongoDB", Mongodb::start(), Mongodb::url)),
     ("kubernetes", || Subject::of("Kubernetes", Kubernetes::start(), |it| it.url("default"))),
     ("s3", || Subject::of("S3 (SeaweedFS)", SeaweedFs::start(), |it| it.url("bench"))),
@@ -64,9 +74,15 @@ fn redlock() -> Subject {
     Subject::of("Redlock, 5 servers", Redis::options().start_quorum(5), RedisQuorum::url)
 }
 
-fn postgres() -> Subject {
-    // This server syncs to the disk, which shows that no lock of the library waits for the disk.
-    let server = Postgres::options().durable().start();
+/// The servers of the tests are small. This one and PostgreSQL get their default sizes.
+fn mysql(options: MysqlOptions) -> Subject {
+    let options = options.arg("--innodb-buffer-pool-size=128M");
+    Subject::of("MySQL", options.arg("--innodb-redo-log-capacity=100M").start(), Mysql::url)
+}
+
+fn postgres(options: PostgresOptions) -> Subject {
+    let options = options.config("shared_buffers", "128MB").config("max_wal_size", "1GB");
+    let server = options.durable().start();
     server.psql(Advisory::SCHEMA);
     Subject::of("PostgreSQL", server, Postgres::url)
 }

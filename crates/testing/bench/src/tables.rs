@@ -1,5 +1,6 @@
 //! The tables. Each answers a question of a user.
 
+pub(crate) mod durable;
 pub(crate) mod load;
 pub(crate) mod one_key;
 mod program;
@@ -10,8 +11,9 @@ mod stores;
 use crate::table::Table;
 
 /// All tables, in the order of the page.
-pub(crate) const ALL: [&Table; 6] = [
+pub(crate) const ALL: [&Table; 7] = [
     &load::TABLE,
+    &durable::TABLE,
     &stores::TABLE,
     &one_key::TABLE,
     &rivals::TABLE,

@@ -6,11 +6,11 @@
 // For each line `ours|theirs CALLERS MILLISECONDS`, it prints the pairs in a second, and the median
 // and the 99th percentile of their latency in microseconds.
 
+import { fork } from "node:child_process";
 import { once } from "node:events";
 import { createRequire } from "node:module";
 import { performance } from "node:perf_hooks";
 import readline from "node:readline";
-import { Worker, isMainThread, parentPort, workerData } from "node:worker_threads";
 
 /** @typedef {(key: string) => Promise<unknown>} Pair Locks a key, and releases it. */
 
@@ -54,23 +54,23 @@ async function measure(pair, callers, milliseconds) {
   return [rate, ...percentiles].map((figure) => figure.toFixed(1)).join(" ");
 }
 
-if (isMainThread) {
-  // Each side has a thread. Before Node 24, the AsyncLocalStorage of our client slows down all
-  // promises of its thread, and the peer must not pay for that.
-  const start = (/** @type {string} */ side) =>
-    new Worker(new URL(import.meta.url), { workerData: [side, process.argv[2]] });
+const [url, ownSide] = process.argv.slice(2);
+if (ownSide) {
+  const pair = await open(ownSide, url);
+  process.on("message", async (/** @type {number[]} */ [callers, milliseconds]) => {
+    process.send?.(await measure(pair, callers, milliseconds));
+  });
+  process.on("disconnect", () => process.exit());
+} else {
+  // Each side has a process, so that neither pays for the garbage or the timers of the other.
+  const start = (/** @type {string} */ side) => fork(process.argv[1], [url, side]);
   const sides = new Map(["ours", "theirs"].map((side) => [side, start(side)]));
   for await (const line of readline.createInterface({ input: process.stdin })) {
     const [side, callers, milliseconds] = line.split(" ");
-    const thread = sides.get(side);
-    if (!thread) throw new Error(`a line begins with "ours" or "theirs", and not with "${side}"`);
-    thread.postMessage([Number(callers), Number(milliseconds)]);
-    console.log(...(await once(thread, "message")));
+    const child = sides.get(side);
+    if (!child) throw new Error(`a line begins with "ours" or "theirs", and not with "${side}"`);
+    child.send([Number(callers), Number(milliseconds)]);
+    console.log((await once(child, "message"))[0]);
   }
-  await Promise.all([...sides.values()].map((thread) => thread.terminate()));
-} else {
-  const pair = await open(workerData[0], workerData[1]);
-  parentPort?.on("message", async ([callers, milliseconds]) => {
-    parentPort?.postMessage(await measure(pair, callers, milliseconds));
-  });
+  for (const child of sides.values()) child.disconnect();
 }

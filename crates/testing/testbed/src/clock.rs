@@ -5,12 +5,10 @@ use std::fs::{self, File, Permissions};
 
 use std::os::unix::fs::{FileExt as _, PermissionsExt as _};
 use std::path::{Path, PathBuf};
-use std::process::Command;
 
 use rustix::time::{ClockId, clock_gettime};
 
-use crate::kept::kept;
-use crate::missing::require;
+use crate::preload::preload;
 
 /// Debian's `libfaketime` cannot be used, because it hangs with the memory allocator of Redis.
 const SOURCE: &str = include_str!("clock.c");
@@ -18,21 +16,13 @@ const SOURCE: &str = include_str!("clock.c");
 /// A clock that is ahead of the machine's clock, or behind it.
 #[derive(Debug)]
 pub(crate) struct Clock {
-    library: PathBuf,
     offset: PathBuf,
 }
 
 impl Clock {
     /// A clock that is right, with its files in this directory.
     pub(crate) fn make(directory: &Path) -> Self {
-        let library = kept("clock.so", SOURCE, |library| {
-            let source = library.with_extension("c");
-            fs::write(&source, SOURCE).expect("cannot write clock.c");
-            let mut cc = Command::new(require("cc", "gcc"));
-            cc.args(["-O1", "-shared", "-fPIC", "-o"]).arg(library).arg(&source);
-            assert!(cc.status().expect("cannot start cc").success(), "{cc:?} failed");
-        });
-        let clock = Self { library, offset: directory.join("clock-offset") };
+        let clock = Self { offset: directory.join("clock-offset") };
         fs::write(&clock.offset, [0; 24]).expect("cannot write the offset");
         fs::set_permissions(&clock.offset, Permissions::from_mode(0o644)).expect("it is ours");
         clock
@@ -41,7 +31,7 @@ impl Clock {
     /// The variables that give a process this clock.
     pub(crate) fn env(&self) -> Vec<(OsString, OsString)> {
         vec![
-            ("LD_PRELOAD".into(), self.library.clone().into_os_string()),
+            preload("clock.so", SOURCE),
             ("CLOCK_OFFSET".into(), self.offset.clone().into_os_string()),
         ]
     }

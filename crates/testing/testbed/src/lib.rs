@@ -44,6 +44,7 @@ pub mod pgbouncer;
 mod pgpool;
 mod port;
 pub mod postgres;
+mod preload;
 mod process;
 mod redis;
 mod resp;

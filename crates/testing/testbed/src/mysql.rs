@@ -35,6 +35,7 @@ pub struct MysqlOptions {
     is_mariadb: bool,
     tls: bool,
     own_clock: bool,
+    env: Vec<(OsString, OsString)>,
     args: Vec<String>,
 }
 
@@ -44,6 +45,13 @@ impl MysqlOptions {
     #[must_use]
     pub fn tls(mut self) -> Self {
         self.tls = true;
+        self
+    }
+
+    /// Makes each flush take at least 2 ms. Such a server cannot have a clock of its own.
+    #[must_use]
+    pub fn slow_disk(mut self) -> Self {
+        self.env.push(crate::preload::slow_disk());
         self
     }
 
@@ -95,7 +103,7 @@ impl MysqlOptions {
             name: if self.is_mariadb { "MariaDB" } else { "MySQL" },
             program,
             args: args.into_iter().chain(self.args).map(OsString::from).collect(),
-            env: clock.iter().flat_map(Clock::env).collect(),
+            env: self.env.into_iter().chain(clock.iter().flat_map(Clock::env)).collect(),
             log: home.path().join("log"),
             ready: Box::new(move || greets(number).map_err(|why| why.to_string())),
         });
@@ -158,7 +166,13 @@ impl Mysql {
     /// Options for Debian's MariaDB.
     #[must_use]
     pub fn mariadb() -> MysqlOptions {
-        MysqlOptions { is_mariadb: true, tls: false, own_clock: false, args: Vec::new() }
+        MysqlOptions {
+            is_mariadb: true,
+            tls: false,
+            own_clock: false,
+            env: Vec::new(),
+            args: Vec::new(),
+        }
     }
 
     /// Options for MySQL 9 from conda-forge.

@@ -35,6 +35,7 @@ pub struct PostgresOptions {
     client_certificates: bool,
     durable: bool,
     own_clock: bool,
+    env: Vec<(OsString, OsString)>,
     config: Vec<(String, String)>,
     /// The socket and the port of the primary.
     primary: Option<(PathBuf, u16)>,
@@ -69,6 +70,13 @@ impl PostgresOptions {
     #[must_use]
     pub fn durable(mut self) -> Self {
         self.durable = true;
+        self
+    }
+
+    /// Makes each flush take at least 2 ms. Such a server cannot have a clock of its own.
+    #[must_use]
+    pub fn slow_disk(mut self) -> Self {
+        self.env.push(crate::preload::slow_disk());
         self
     }
 
@@ -142,7 +150,7 @@ impl PostgresOptions {
             name: "postgres",
             program,
             args,
-            env: Vec::new(),
+            env: self.env.clone(),
             log,
             ready: Box::new(move || {
                 // The last line is the server's state. pg_ctl reads it too. This costs less than to

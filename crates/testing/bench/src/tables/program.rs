@@ -1,12 +1,10 @@
 //! The program `leasehold`: a command under a lock, and the gateway.
 
-use futures::future::join_all;
-use leasehold_testbed::Port;
 use tokio::process::Command;
 
 use crate::built::Installed;
 use crate::effort::Effort;
-use crate::gateway::Http;
+use crate::gateway::Gateway;
 use crate::subject::{SHARED, Subject};
 use crate::table::{Row, Table, show};
 use crate::turn::Turn;
@@ -37,16 +35,9 @@ async fn rows(subject: &Subject, effort: Effort) -> Vec<Row> {
     for run in [&["run", "x", "--", "true"][..], &["run", "--no-history", "x", "--", "true"]] {
         row.push(show(Turn::typical_of(vec![leasehold(run)], effort).await.median));
     }
-    let port = Port::take();
-    let mut serve = leasehold(&["serve", "--listen", &format!("127.0.0.1:{}", port.number())]);
-    let mut gateway = serve.kill_on_drop(true).spawn().unwrap();
+    let mut gateway = Gateway::start(&subject.url);
     for count in [1, 64] {
-        let callers = tokio::select! {
-            callers = join_all((0..count).map(|_| Http::connect(port.number()))) => callers,
-            status = gateway.wait() => panic!("the gateway ended: {status:?}"),
-        };
-        row.push(show(Turn::typical_of(callers, effort).await.rate));
+        row.push(show(Turn::typical_of(gateway.callers(count).await, effort).await.rate));
     }
-    gateway.kill().await.unwrap();
     vec![row]
 }

@@ -4,13 +4,16 @@ use leasehold::Client;
 
 use crate::effort::Effort;
 use crate::subject::{NAMES, Subject};
-use crate::table::{Row, Table, show};
+use crate::table::{Row, Sheet, Table, show};
 use crate::turn::Turn;
 
 pub(crate) const TABLE: Table = Table {
     name: "stores",
     title: "The stores",
-    about: "The callers are tasks of one process in Rust, and each lock is on a new key.",
+    about: "The callers are tasks of one process in Rust, and each lock is on a new key. On \
+            PostgreSQL, holds are durable on Aurora and Neon, behind a pooler such as PgBouncer, \
+            through the gateway, with `?durability=commit`, and in \
+            [a few other cases](../stores.md#the-two-speeds-of-postgresql).",
     columns: &[
         "store",
         "1 caller, pairs/s",
@@ -21,14 +24,22 @@ pub(crate) const TABLE: Table = Table {
         "p99, ms",
     ],
     stores: &NAMES,
-    measure: |sheet, subject, effort| Box::pin(sheet.add(subject.name, rows(subject, effort))),
+    measure: |sheet, subject, effort| Box::pin(measure(sheet, subject, effort)),
 };
 
-async fn rows(subject: &Subject, effort: Effort) -> Vec<Row> {
-    let (client, mut row) = (Client::open(&subject.url).unwrap(), Row::new());
+async fn measure(sheet: &mut Sheet, subject: &Subject, effort: Effort) {
+    sheet.add(subject.name, rows(subject.name, &subject.url, effort)).await;
+    if subject.name == "PostgreSQL" {
+        let url = format!("{}?durability=commit", subject.url);
+        sheet.add("PostgreSQL, durable", rows(subject.name, &url, effort)).await;
+    }
+}
+
+async fn rows(store: &str, url: &str, effort: Effort) -> Vec<Row> {
+    let (client, mut row) = (Client::open(url).unwrap(), Row::new());
     // The first lock connects. ZooKeeper also has to compile its code. In new tables of PostgreSQL,
     // each of the 4,096 rows for locks takes the fast path only after its first release.
-    let is_slow_at_first = matches!(subject.name, "ZooKeeper" | "PostgreSQL");
+    let is_slow_at_first = matches!(store, "ZooKeeper" | "PostgreSQL");
     let warm_up = effort.turn() * if is_slow_at_first { 20 } else { 1 };
     Turn::of(&mut vec![client.clone(); 4], warm_up).await;
     for callers in [1, 64] {

@@ -72,7 +72,7 @@ fn the_figures_of_the_pages_are_those_of_the_benchmark() {
     assert!(bold.len() >= 3, "{headline}");
     let overview = written_part("docs/performance/README.md");
     let rows = overview.lines().filter(|row| row.starts_with("| ")).skip(1).count();
-    assert!((3..=10).contains(&rows), "{overview}");
+    assert!((3..=15).contains(&rows), "{overview}");
     let mut breaches = [bold, figures_in(&overview)].concat();
     breaches.retain(|figure| !measured.contains(figure));
     assert_none(&breaches, "Run `cargo bench -p leasehold-bench -- --write docs/performance`.");

@@ -12,17 +12,14 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.concurrent.locks.Lock;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.stream.LongStream;
 import leasehold.Leasehold;
-import org.redisson.Redisson;
-import org.redisson.api.RedissonClient;
-import org.redisson.config.Config;
 
 /**
- * The worker of the benchmark for Java: {@code Benchmark REDIS_URL}. For each line {@code ours|theirs CALLERS
- * MILLISECONDS} of its input, so many threads lock and release new keys, with this client or with Redisson. It answers
+ * The worker of the benchmark for Java: {@code Benchmark URL}. For each line {@code ours|theirs CALLERS
+ * MILLISECONDS} of its input, so many threads lock and release new keys, with this client or with its peer. It answers
  * with the pairs per second, and with the median and the 99th percentile of a pair in microseconds.
  */
 final class Benchmark {
@@ -33,30 +30,26 @@ final class Benchmark {
     }
 
     public static void main(String[] args) throws IOException, InterruptedException, ExecutionException {
-        // Redisson keeps its default pool of 64 connections for any number of threads. A command uses a connection
-        // only until its answer, and the documentation asks for a larger pool only after timeouts.
-        Config config = new Config();
-        config.useSingleServer().setAddress(args[0]);
-        RedissonClient redisson = Redisson.create(config);
+        Peer peer = Peer.of(args[0]);
         try (Leasehold client = Leasehold.open(args[0])) {
             BufferedReader input = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
             for (String line = input.readLine(); line != null; line = input.readLine()) {
                 String[] words = line.split(" ");
-                Function<String, Lock> locks = switch (words[0]) {
-                    case "ours" -> client::lock;
-                    case "theirs" -> redisson::getLock;
+                Consumer<String> pair = switch (words[0]) {
+                    case "ours" -> Peer.pairOf(client::lock);
+                    case "theirs" -> peer.pair();
                     default -> throw new IllegalArgumentException("`" + line + "` names neither `ours` nor `theirs`");
                 };
-                System.out.println(turn(locks, Integer.parseInt(words[1]), Long.parseLong(words[2])));
+                System.out.println(turn(pair, Integer.parseInt(words[1]), Long.parseLong(words[2])));
                 System.out.flush();
             }
         } finally {
-            redisson.shutdown();
+            peer.shutdown().run();
         }
     }
 
     /** The time begins after the start of all threads. */
-    private static String turn(Function<String, Lock> locks, int callers, long millis)
+    private static String turn(Consumer<String> pair, int callers, long millis)
             throws InterruptedException, ExecutionException {
         CountDownLatch go = new CountDownLatch(1);
         AtomicLong end = new AtomicLong();
@@ -64,7 +57,7 @@ final class Benchmark {
         for (int i = 0; i < callers; i++) {
             tasks.add(new FutureTask<>(() -> {
                 go.await();
-                return pairs(locks, end.get());
+                return pairs(pair, end.get());
             }));
             new Thread(tasks.get(i)).start();
         }
@@ -82,15 +75,13 @@ final class Benchmark {
     }
 
     /** Returns the nanoseconds of each lock with its release. */
-    private static LongStream pairs(Function<String, Lock> locks, long end) {
+    private static LongStream pairs(Consumer<String> pair, long end) {
         LongStream.Builder nanos = LongStream.builder();
         long now;
         do {
             String key = PREFIX + KEYS.incrementAndGet();
             long start = System.nanoTime();
-            Lock lock = locks.apply(key);
-            lock.lock();
-            lock.unlock();
+            pair.accept(key);
             now = System.nanoTime();
             nanos.add(now - start);
         } while (now - end < 0);
