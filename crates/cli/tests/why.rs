@@ -97,3 +97,11 @@ fn why_and_ls_show_the_callers_in_the_queue_of_a_client() {
     assert_eq!(lab.run(&["ls"]).stdout, "k\n");
     client.close().unwrap();
 }
+
+#[test]
+fn why_counts_the_holders_of_a_semaphore() {
+    let lab = Lab::new();
+    let slot = ["run", "s", "--slots", "2", "--", LEASEHOLD];
+    let told = lab.run(&[&slot[..], &slot, &["why", "s"]].concat());
+    assert!(told.stdout.contains("s has 2 holders"), "{told:?}");
+}

@@ -23,16 +23,17 @@ struct WhyOutput<'a> {
 pub(crate) async fn why(args: &WhyArgs, common: &Common, output: Output) -> exit::Result {
     let client = plain_client(common)?;
     let why = client.why(args.key.clone(), &args.among).await?;
-    let (store, mut callers) = (client.store().as_ref(), Vec::new());
+    let (store, mut callers, mut holders) = (client.store().as_ref(), Vec::new(), 0);
     if !why.links.is_empty() {
         let line = store.inspect(&args.key).await?;
         callers = contention(store, output).await.callers(&args.key, &line);
+        holders = line.holders.len();
     }
     if args.json {
         let answer = leasehold_json::Why::new(&why, shown, None).with_callers(&callers);
         output.json(&WhyOutput { key: args.key.as_str(), answer })?;
     } else {
-        output.print(&human(args.key.as_str(), &store.to_string(), &why, &callers))?;
+        output.print(&human(args.key.as_str(), &store.to_string(), &why, holders, &callers))?;
     }
     Ok(if why.deadlock().is_empty() { Outcome::OK } else { Outcome::Code(exit::DOUBTFUL) })
 }
@@ -51,7 +52,7 @@ pub(super) fn describe_deadlock(why: &Why) -> Option<String> {
     ))
 }
 
-fn human(key: &str, store: &str, why: &Why, callers: &[Callers]) -> String {
+fn human(key: &str, store: &str, why: &Why, holders: usize, callers: &[Callers]) -> String {
     let mut text = String::new();
     // Writing to a `String` cannot fail.
     if why.links.is_empty() {
@@ -69,6 +70,10 @@ fn human(key: &str, store: &str, why: &Why, callers: &[Callers]) -> String {
         let _ = writeln!(text, "{}", name(key));
     }
     text.push_str(&human_callers(callers));
+    if holders > 1 {
+        let _ =
+            writeln!(text, "{} has {holders} holders: `leasehold inspect` lists them", name(key));
+    }
     if let Some(deadlock) = describe_deadlock(why) {
         let _ = writeln!(text, "{deadlock}");
     }

@@ -313,7 +313,12 @@ impl Caller {
         let Some(token) = token.and_then(|token| access.owner_of(token)) else {
             // Everybody can make this message, so it is no warning.
             tracing::info!(%address, "refused a request without a valid token");
-            let detail = "send a token of this gateway as `Authorization: Bearer TOKEN`";
+            let detail = match token {
+                Some(_) => {
+                    "this gateway does not know the token; send one whose hash is in its `--tokens` file"
+                }
+                None => "send a token of this gateway as `Authorization: Bearer TOKEN`",
+            };
             return Err(Problem::new(Kind::Unauthenticated, detail));
         };
         Ok(Self { name: token.name.clone(), token: Some(token) })
