@@ -34,6 +34,16 @@ use crate::error::ErrorKind;
 const BUSY: usize = 2;
 /// Fewer requests than this cost the server less if each of them goes alone.
 const FEWEST: usize = 4;
+/// With so many requests under way, the server has work while a batch waits for its turn.
+const BACKLOG: usize = 16;
+
+/// When a batch waits for the batch before it.
+#[derive(Clone, Copy)]
+enum Turns {
+    Never,
+    BehindBacklog,
+    Always,
+}
 
 /// The answers to the requests of a batch, in their order. A request without an answer was not
 /// served, and had no effect. A failure is the failure of all requests.
@@ -43,7 +53,7 @@ pub type BatchAnswers<A, S> = Result<Vec<Option<A>>, Failure<S>>;
 pub struct Batches<Q, A, S> {
     /// The most requests in a batch.
     most: usize,
-    takes_turns: bool,
+    turns: Turns,
     under_way: AtomicUsize,
     /// Each batch that has its answers keeps a weak reference to this, until its callers have run.
     answered: Arc<()>,
@@ -112,14 +122,22 @@ where
     pub fn of_at_most(most: usize) -> Self {
         let (under_way, was_worth_it) = (AtomicUsize::new(0), AtomicBool::new(false));
         let (answered, begun) = (Arc::default(), Mutex::default());
-        Self { most, takes_turns: false, under_way, answered, was_worth_it, begun }
+        Self { most, turns: Turns::Never, under_way, answered, was_worth_it, begun }
     }
 
     /// Batches for a group commit. Each is sent when the batch before it has its answers, however
     /// few requests it has. So a batch must not wait for a key.
     #[must_use]
     pub fn in_turns(most: usize) -> Self {
-        Self { takes_turns: true, ..Self::of_at_most(most) }
+        Self { turns: Turns::Always, ..Self::of_at_most(most) }
+    }
+
+    /// Batches for a server that answers a backlog one by one. The next requests then come one by
+    /// one too, and would never form a batch. So these batches take turns while many requests are
+    /// under way, except after a full batch. A batch must not wait for a key.
+    #[must_use]
+    pub fn in_turns_behind_backlog(most: usize) -> Self {
+        Self { turns: Turns::BehindBacklog, ..Self::of_at_most(most) }
     }
 
     /// Counts a request. Call this for each request of this kind.
@@ -195,8 +213,17 @@ where
             return (Arc::clone(&task), requests.len() - 1);
         }
         begun.retain(|batch| !batch.ended.is_cancelled());
-        let turn = self.takes_turns.then(|| {
-            let before = begun.iter().rfind(|batch| batch.runtime == runtime);
+        let mut before = begun.iter().rfind(|batch| batch.runtime == runtime);
+        let takes_turn = match self.turns {
+            Turns::Never => false,
+            Turns::BehindBacklog => {
+                // One batch for each round trip would leave a distant server idle.
+                before = before.filter(|batch| batch.claims.len() < self.most);
+                self.under_way.load(Ordering::Relaxed) >= BACKLOG
+            }
+            Turns::Always => true,
+        };
+        let turn = takes_turn.then(|| {
             let failed = before.and_then(|batch| Some(batch.turn.as_ref()?.failed.clone()));
             let failed = failed.filter(|failed| !failed.is_cancelled()).unwrap_or_default();
             BatchTurn { after: before.map(|batch| batch.ended.clone()), failed }
@@ -384,6 +411,33 @@ mod tests {
             answer.add_permits(1);
             settle().await;
         }
+    }
+
+    #[tokio::test]
+    async fn requests_that_come_one_by_one_form_a_batch_behind_a_backlog() {
+        let batches = Numbers::in_turns_behind_backlog(MOST);
+        assert_eq!(ask(&batches, 0).await, None, "without a backlog, it goes alone");
+        let _backlog = [(); BACKLOG].map(|()| batches.begin());
+        let (answer, mut callers) = (CancellationToken::new(), Vec::new());
+        let answered = answer.clone();
+        let send = async move |numbers: Vec<u8>| {
+            answered.cancelled().await;
+            Ok(serve(&numbers))
+        };
+        for number in (0..u8::MAX).step_by(2).take(1 + MOST) {
+            let mut caller = Box::pin(batches.ask(id(number), number, send.clone()));
+            assert!(poll!(&mut caller).is_pending());
+            callers.push(caller);
+            for _ in 0..4 {
+                yield_now().await;
+            }
+        }
+        let later = join_all([200; FEWEST].map(|number| ask(&batches, number))).await;
+        assert_eq!(later, [Some((200, FEWEST)); FEWEST], "no batch waits for a full one");
+        answer.cancel();
+        let answers = join_all(callers).await.into_iter();
+        let sizes: Vec<_> = answers.map(|answer| answer.unwrap().unwrap().1).collect();
+        assert_eq!(sizes, [&[1][..], &[MOST; MOST]].concat());
     }
 
     #[tokio::test]

@@ -29,7 +29,10 @@ pub(in super::super) struct PostgresBatches {
 
 impl PostgresBatches {
     pub(in super::super) fn new() -> Self {
-        Self { entering: Batches::of_at_most(MOST), leaving: Batches::of_at_most(MOST) }
+        Self {
+            entering: Batches::in_turns_behind_backlog(MOST),
+            leaving: Batches::in_turns_behind_backlog(MOST),
+        }
     }
 
     /// Asks for a key without claims. With `None`, the claim has to ask alone.
