@@ -7,7 +7,7 @@ const { serveCredentials } = require("./credentials.cjs");
 const { Invalid, anyOf, closedDuringWait, lost, notAcquired, ours, problemOf } = require("./errors.cjs");
 const { builtin } = require("./host.cjs");
 const { checkOptions, checkStoreOptions, setField } = require("./input.cjs");
-const { now, setImmediate } = require("./time.cjs");
+const { clearTimeout, now, setImmediate, setTimeout } = require("./time.cjs");
 const { warn } = require("./warnings.cjs");
 
 const path = builtin("path");
@@ -17,6 +17,11 @@ const path = builtin("path");
 /** @typedef {import("./way.js").Way} Way */
 
 const CLAIMS = new Set(["acquire", "acquire_all", "acquire_any", "campaign", "begin", "idempotent"]);
+
+/** The wait for a loss costs a task of the engine, so it begins after so many milliseconds. */
+const BRIEF_HOLD = 10;
+/** With less time than this until the deadline, it begins at once. So only news of a break is later. */
+const NEAR_DEADLINE = 1_000;
 
 /** @type {InstanceType<typeof Calls>} */
 let calls;
@@ -57,7 +62,12 @@ class NativeLease {
 
   /** @param {() => void} tell */
   watch(tell) {
-    this.#unwatch = calls.listen({ op: "lost", hold: this.number }, tell);
+    const listen = () => {
+      this.#unwatch = calls.listen({ op: "lost", hold: this.number }, tell);
+    };
+    if (this.remaining() < NEAR_DEADLINE) return listen();
+    const timer = setTimeout(listen, BRIEF_HOLD).unref();
+    this.#unwatch = () => clearTimeout(timer);
   }
 
   release() {

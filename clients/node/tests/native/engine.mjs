@@ -2,6 +2,7 @@
 
 import assert from "node:assert/strict";
 import { execFileSync, spawnSync } from "node:child_process";
+import { once } from "node:events";
 import fs from "node:fs";
 import os from "node:os";
 import path from "node:path";
@@ -50,6 +51,18 @@ test("many tasks exclude each other, and fences grow", async () => {
       await new Promise(setImmediate);
       assert.equal(last, fence);
     })));
+  }
+});
+
+test("a signal reports a break without a further call, whatever the TTL", async () => {
+  const client = new Client("memory:");
+  for (const ttl of [900, 3_000]) {
+    const work = async ({ key, signal }) => {
+      const aborted = once(signal, "abort", { signal: AbortSignal.timeout(20_000) });
+      await client.breakLock(key);
+      if (!signal.aborted) await aborted;
+    };
+    await assert.rejects(client.withLock("broken", work, { ttl }), { name: "Lost" });
   }
 });
 

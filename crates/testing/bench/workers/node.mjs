@@ -17,7 +17,8 @@ import readline from "node:readline";
 /** The default of our client, in milliseconds. node-redlock has none. */
 const TTL = 30_000;
 
-const work = async () => {};
+/** Both manuals tell the work to watch its signal. @param {AbortSignal} signal */
+const work = async (signal) => signal.aborted;
 let keys = 0;
 
 /** @param {string} side @param {string} url @returns {Promise<Pair>} */
@@ -25,7 +26,7 @@ async function open(side, url) {
   if (side === "ours") {
     const { Client } = await import("../../../../clients/node/leasehold-client.mjs");
     const client = new Client(url);
-    return (key) => client.withLock(key, work);
+    return (key) => client.withLock(key, (held) => work(held.signal));
   }
   const require = createRequire(import.meta.url);
   const [Redis, Redlock] = [require("ioredis"), require("redlock5").default];
