@@ -1,18 +1,19 @@
 //! Work that is done once for an id, such as the handling of a message.
 
+mod detached;
+
 use std::fmt::{self, Write as _};
 use std::sync::Arc;
 use std::time::Duration;
 
 use leasehold_core::recipes::idempotency::{Answer, Found, answer};
-use leasehold_core::{Ahead, Fence, Key, Note, Provided, Record};
+use leasehold_core::{Ahead, Fence, Key, Note, Record};
 use leasehold_store::error::{Error, ErrorKind, Result};
 use leasehold_store::random;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest as _, Sha256};
 
 use crate::client::Client;
-use crate::grant::Grant;
 use crate::guard::{Guard, Released};
 use crate::lock::within::{self, Polled};
 use crate::lock::{Attempt, Lock};
@@ -212,19 +213,6 @@ impl IdempotencyKey {
         plain.map(str::to_owned).ok_or_else(|| self.error(ErrorKind::Invalid, detail).no_result())
     }
 
-    /// [The lock](IdempotencyKey::lock) for a detached hold. Its note also has `keep`, which
-    /// [`IdempotencyKey::finish_detached`] reads in any process.
-    #[must_use]
-    pub fn detached_lock(&self) -> Lock {
-        let keep = format!("{NOTE_OF_KEEP}{}", self.keep.as_millis());
-        let note = match self.fingerprint.as_str() {
-            _ if !self.is_keep_given => return self.lock.clone(),
-            "" => keep,
-            fingerprint => format!("{keep} {NOTE}{fingerprint}"),
-        };
-        self.lock.clone().note(&note).unwrap_or_else(|_| self.lock.clone())
-    }
-
     /// The lock that the first caller holds during its work.
     #[must_use]
     pub const fn lock(&self) -> &Lock {
@@ -420,64 +408,6 @@ impl IdempotencyKey {
             }
             tokio::time::sleep(backoff.next_wait().min(left)).await;
         }
-    }
-
-    /// [`Processing::finish`] for a detached hold with this fencing token. The caller then releases
-    /// the grant, unless the store [seals](crate::store::Guarantees::seals). It may be repeated.
-    /// Returns `false` if the work is recorded [without its result](IdempotencyKey::without_result).
-    ///
-    /// The fingerprint of [the hold](IdempotencyKey::detached_lock) comes before that of this key.
-    /// If both were given a `keep`, the longer time counts.
-    pub async fn finish_detached(
-        &self,
-        grant: &Grant,
-        fence: Fence,
-        result: Option<&str>,
-    ) -> Result<bool> {
-        let (handle, key) = (self.lock.handle(), self.lock.key());
-        // A store seals the key of the grant.
-        let seals = handle.store().guarantees().seals && grant.key() == key;
-        // A grant that was read from a token lacks the note.
-        let begun = if grant.claim.is_unless_recorded() && seals {
-            Some(self.as_begun(&grant.claim.note))
-        } else {
-            let head = handle.shared.answered("inspect", handle.store().head(key, 1)).await;
-            let holder = head.map_err(|error| error.about(key))?.line.holders.pop();
-            let holder = holder.filter(|holder| holder.claim.as_ref() == Some(grant.claim_id()));
-            holder.map(|holder| self.as_begun(&holder.note))
-        };
-        let (record, stored) = begun.as_ref().unwrap_or(self).record(fence, result);
-        let result = result.filter(|_| stored.is_ok());
-        if begun.is_none() && self.is_recorded(fence, result).await? {
-            return Ok(stored.is_ok());
-        }
-        let is_written = match grant.provided_held() {
-            Provided::Held(session, claim) if seals => {
-                let sealing = handle.store().seal(session, claim, &record);
-                handle.shared.answered("write the record of", sealing).await?
-            }
-            provided => records::write(handle, key, provided, &record).await?,
-        };
-        // Another copy of the request may have been faster.
-        if is_written || self.is_recorded(fence, result).await? {
-            return Ok(stored.is_ok());
-        }
-        Err(self.not_recorded(ErrorKind::Lost))
-    }
-
-    /// This key with the values in the note of its hold. Those of a plain lock may not be valid.
-    fn as_begun(&self, note: &Note) -> Self {
-        let (keep, fingerprint) = read_note(note);
-        let begun = self.clone().fingerprint(fingerprint).unwrap_or_else(|_| self.clone());
-        let keep = keep.filter(|keep| !self.is_keep_given || *keep > self.keep);
-        keep.and_then(|keep| begun.clone().keep(keep).ok()).unwrap_or(begun)
-    }
-
-    /// Whether the holder with this fencing token has recorded this result.
-    async fn is_recorded(&self, fence: Fence, result: Option<&str>) -> Result<bool> {
-        let written = records::reading(self.lock.handle(), self.lock.key()).await?.written;
-        let done = written.and_then(|it| records::parse::<Done>(&it.value, KIND).ok()?);
-        Ok(done.is_some_and(|done| done.fence == fence.get() && done.result.as_deref() == result))
     }
 
     async fn done<T>(&self) -> Result<Option<Delivery<T>>> {

@@ -107,7 +107,7 @@ impl RedisBatches {
     }
 
     /// Like [`RedisBatches::leave`], and writes the record of the key. A handle that is not busy
-    /// sends a batch of one, which costs the server half as much as the whole script.
+    /// sends a batch of one, because this script is much shorter than the general one.
     pub(super) async fn seal(
         self: &Arc<Self>,
         claim: &Claim,
