@@ -135,8 +135,11 @@ fn check_history(lab: &Lab, then: &Value) {
 
 /// The saved incidents are listed for 30 days. The log never counts as damaged.
 fn check_incidents(lab: &Lab, then: &Value) {
+    // A young log names its own beginning, and its first incident may be a moment older.
+    let times = list(&then["incidents"]).map(|incident| &incident["at_unix_ms"]);
+    let since = times.chain([&then["since_unix_ms"]]).filter_map(Value::as_u64).min().unwrap();
     // The exit code is 1 if the list has a gap.
-    let now = run(lab, &format!("history --json --since {}", then["since_unix_ms"]), None).json();
+    let now = run(lab, &format!("history --json --since {since}"), None).json();
     assert!(!now["gaps"].to_string().contains("damaged"), "{now}");
     let days = days_since(&then["now_unix_ms"]);
     for incident in list(&then["incidents"]).filter(|_| days < 29) {
