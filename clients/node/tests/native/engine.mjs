@@ -2,12 +2,13 @@
 
 import assert from "node:assert/strict";
 import { execFileSync, spawnSync } from "node:child_process";
-import { once } from "node:events";
+import { on } from "node:events";
 import fs from "node:fs";
 import os from "node:os";
 import path from "node:path";
 import { after, test } from "node:test";
 import { inspect } from "node:util";
+import { Worker } from "node:worker_threads";
 
 import * as leasehold from "../../leasehold-client.mjs";
 import { MODULE, start } from "../programs.mjs";
@@ -54,15 +55,25 @@ test("many tasks exclude each other, and fences grow", async () => {
   }
 });
 
+// A warning and `breakLock` both look at the holds of their thread. A worker gets neither.
 test("a signal reports a break without a further call, whatever the TTL", async () => {
-  const client = new Client("memory:");
+  const operator = new Client(stores[1]);
+  await operator.inspect("broken");
   for (const ttl of [900, 3_000]) {
-    const work = async ({ key, signal }) => {
-      const aborted = once(signal, "abort", { signal: AbortSignal.timeout(20_000) });
-      await client.breakLock(key);
-      if (!signal.aborted) await aborted;
-    };
-    await assert.rejects(client.withLock("broken", work, { ttl }), { name: "Lost" });
+    const worker = new Worker(`
+      const { parentPort, workerData } = require("node:worker_threads");
+      import(${MODULE}).then(({ Client }) => new Client(workerData).withLock("broken", ({ signal }) => {
+        parentPort.postMessage("held");
+        return signal.aborted || require("node:events").once(signal, "abort");
+      }, { ttl: ${ttl} })).catch((error) => parentPort.postMessage(error.name));`, { eval: true, workerData: stores[1] });
+    try {
+      const messages = on(worker, "message", { signal: AbortSignal.timeout(30_000) });
+      assert.deepEqual((await messages.next()).value, ["held"]);
+      await operator.breakLock("broken");
+      assert.deepEqual((await messages.next()).value, ["Lost"]);
+    } finally {
+      await worker.terminate();
+    }
   }
 });
 
