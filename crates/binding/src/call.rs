@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use futures::future::{BoxFuture, ready};
 use leasehold::OuterHold;
+use leasehold_json::in_words_of_json;
 use leasehold_operations::{LockRequest, OnDeadlock};
 use serde::Deserialize;
 use serde::de::{DeserializeOwned, IgnoredAny};
@@ -176,13 +177,21 @@ pub fn read<'a, T: Deserialize<'a>>(text: &'a [u8]) -> Result<T> {
         let mut reader = serde_json::Deserializer::from_slice(text);
         let failed = serde_path_to_error::deserialize::<_, T>(&mut reader).err();
         let path = failed.map(|error| error.path().to_string()).filter(|it| it != "." && it != "?");
-        let why = error.to_string();
+        let why = explain(&error);
         let why = why.rsplit_once(" at line ").map_or(why.as_str(), |(why, _)| why);
         Problem::invalid(match path {
             Some(path) => format!("`{path}`: {why}"),
             None => format!("could not read the request: {why}"),
         })
     })
+}
+
+fn explain(error: &serde_json::Error) -> String {
+    let text = error.to_string();
+    match text.rsplit_once(", expected ") {
+        Some((found, expected)) => format!("{found}, expected {}", in_words_of_json(expected)),
+        None => text,
+    }
 }
 
 fn millis(time: Option<u64>) -> Option<Duration> {
@@ -421,7 +430,7 @@ impl Call {
         // The second reading is slower, and knows the path.
         let read = T::deserialize(&fields).or_else(|_| serde_path_to_error::deserialize(&fields));
         read.map_err(|error| {
-            let why = error.inner().to_string();
+            let why = explain(error.inner());
             Problem::invalid(match error.path().to_string() {
                 _ if why.starts_with("unknown field") => {
                     format!("{why}; the common fields are `key`, `ttl_ms`, `wait_ms` and others")

@@ -201,6 +201,8 @@ fn a_bad_line_gets_a_problem_and_ends_no_hold() {
         (br#"{"id":7,"op":"acquire","key":"a","ttl":5}"#, 7.into(), "`ttl_ms`"),
         (br#"{"id":7,"op":"acquire","key":"a","ttl_ms":-5}"#, 7.into(), "`ttl_ms`"),
         (br#"{"id":7,"op":"acquire","key":"a","slots":-1}"#, 7.into(), "`slots`"),
+        (br#"{"id":7,"op":"acquire","key":"a","ttl_ms":1.5}"#, 7.into(), "a whole number"),
+        (br#"{"id":7,"op":"acquire","key":"a","slots":1.5}"#, 7.into(), "a whole number"),
         (br#"{"id":7,"op":"acquire","key":"a","place":"x"}"#, 7.into(), "only a gateway"),
         (br#"{"id":7,"op":"acquire_all","keys":[]}"#, 7.into(), "at least one key"),
         (br#"{"id":7,"op":"campaign","key":"a","shared":true}"#, 7.into(), "one leader"),

@@ -2,6 +2,7 @@
 //! The names of the fields are part of their interfaces. The comments on the fields are the text of
 //! the gateway's `/openapi.json`.
 
+mod errors;
 mod history;
 mod incidents;
 mod jobs;
@@ -13,6 +14,7 @@ use leasehold::{Experience, Key, Leadership};
 use serde::Serialize;
 use utoipa::ToSchema;
 
+pub use self::errors::in_words_of_json;
 pub use self::history::{History, PastHold, PastRun};
 pub use self::incidents::Incidents;
 pub use self::jobs::{Job, Pause, Times};

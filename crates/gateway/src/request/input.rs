@@ -9,6 +9,7 @@ use axum::http::{StatusCode, header};
 use axum::middleware::Next;
 use axum::response::Response;
 use leasehold::Key;
+use leasehold_json::in_words_of_json;
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
 use serde_json::{Map, Value};
@@ -306,20 +307,6 @@ fn read_whole_numbers<T: DeserializeOwned>(body: &[u8]) -> Option<T> {
         }
     }
     serde_json::from_value(fields.into()).ok()
-}
-
-/// The end of an error of serde, which may begin with a type of Rust.
-fn in_words_of_json(expected: &str) -> String {
-    let Some((kind, place)) = expected.split_once(" at line ") else { return expected.to_owned() };
-    let kind = match kind {
-        "u32" => "a whole number from 0 to 4294967295",
-        "u64" => "a whole number of 0 or more",
-        "i32" => "a whole number of 32 bits",
-        "a sequence" => "an array",
-        _ if kind == "a map" || kind.starts_with("struct ") => "a JSON object",
-        _ => return expected.to_owned(),
-    };
-    format!("{kind} at line {place}")
 }
 
 #[cfg(test)]

@@ -1,0 +1,16 @@
+//! Errors about JSON, for readers who do not know Rust.
+
+/// Rewords the part of an error of serde after "expected", which may begin with a type of Rust.
+#[must_use]
+pub fn in_words_of_json(expected: &str) -> String {
+    let (kind, place) = expected.split_at(expected.find(" at line ").unwrap_or(expected.len()));
+    let kind = match kind {
+        "u32" => "a whole number from 0 to 4294967295",
+        "u64" => "a whole number of 0 or more",
+        "i32" => "a whole number of 32 bits",
+        "a sequence" => "an array",
+        _ if kind == "a map" || kind.starts_with("struct ") => "a JSON object",
+        _ => kind,
+    };
+    format!("{kind}{place}")
+}
