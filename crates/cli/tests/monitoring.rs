@@ -27,6 +27,19 @@ fn a_check_that_finds_no_job_fails() {
 }
 
 #[test]
+fn an_exact_check_ignores_jobs_with_a_longer_key() {
+    let lab = Lab::new();
+    run(&lab, "once report-mail --version v1 -- true");
+    let none = run(&lab, "jobs report --exact --check");
+    assert!(none.code == Some(1) && none.stderr.contains("found no job"), "{none:?}");
+    plugin(&lab, "report --exact", 3, "JOBS UNKNOWN - found no job");
+    run(&lab, "once report --version v1 -- true");
+    run(&lab, "once report-mail --version v2 -- false");
+    assert_eq!(run(&lab, "jobs report --exact --check").code, Some(0));
+    assert_eq!(run(&lab, "jobs --exact").code, Some(64));
+}
+
+#[test]
 fn a_check_creates_no_store() {
     let lab = Lab::new();
     let url = format!("sqlite:{}", lab.path("typo/locks.db").display());

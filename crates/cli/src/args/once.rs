@@ -127,6 +127,9 @@ pub(crate) struct JobsArgs {
     /// Only jobs that begin with this
     #[arg(default_value = "", hide_default_value = true)]
     pub(crate) prefix: String,
+    /// Only the job whose whole key is PREFIX. A check then fails until this job has run
+    #[arg(long, requires = "prefix")]
+    pub(crate) exact: bool,
     /// Exit with 1 if a job has failed, is overdue or runs too long, and if there is no job
     #[arg(long)]
     pub(crate) check: bool,

@@ -3,6 +3,7 @@
 mod nagios;
 
 use anstyle::{AnsiColor, Style};
+use leasehold::input::quoted;
 use leasehold::{JobHealth, JobStatus, JobVerdict, Listing, Run, RunState};
 use leasehold_json::PastRun;
 use serde::Serialize;
@@ -56,16 +57,22 @@ struct PauseOutput<'a> {
 }
 
 /// The jobs, and the sentence that says that there are none.
-async fn read(prefix: &str, common: &Common) -> Result<(Listing<JobStatus>, String), Failure> {
+async fn read(args: &JobsArgs, common: &Common) -> Result<(Listing<JobStatus>, String), Failure> {
     let settings = Settings::without_a_lock(common, Flags::default())?;
     let client = settings.client(|client| client.detached(true))?;
-    let nothing = found_nothing("job", prefix, client.store().as_ref());
+    let nothing = if args.exact {
+        format!("found no job {} at {}", quoted(&args.prefix), client.store())
+    } else {
+        found_nothing("job", &args.prefix, client.store().as_ref())
+    };
     // A monitor must not create the file: the path may be wrong, and the runners may be other users.
     #[cfg(feature = "sqlite")]
     if is_a_missing_file(&settings.store.value) {
         return Ok((Listing::default(), nothing));
     }
-    Ok((client.job_list(prefix).await?, nothing))
+    let mut jobs = client.job_list(&args.prefix).await?;
+    jobs.found.retain(|job| !args.exact || job.key.as_str() == args.prefix);
+    Ok((jobs, nothing))
 }
 
 #[cfg(feature = "sqlite")]
@@ -76,7 +83,7 @@ fn is_a_missing_file(url: &str) -> bool {
 }
 
 pub(crate) async fn jobs(args: &JobsArgs, common: &Common, output: Output) -> exit::Result {
-    let (jobs, nothing) = match read(&args.prefix, common).await {
+    let (jobs, nothing) = match read(args, common).await {
         Ok((jobs, nothing)) if args.nagios => return Ok(nagios::of_jobs(&jobs, &nothing, output)),
         Err(failure) if args.nagios => return Ok(nagios::unknown(&failure.message, output)),
         read => read?,
