@@ -326,3 +326,26 @@ async fn one_backend_of_a_pool_in_session_mode_is_enough() {
     let found = client(&url).examine("").await.unwrap();
     assert!(found.about("pooler").next().is_some(), "{found:#?}");
 }
+
+/// On the first connection, each other request would wait behind it. In session mode, the backend
+/// shows which connection a statement uses.
+#[tokio::test]
+async fn a_blocked_statement_moves_to_another_connection() {
+    let server = Server::start();
+    let pooler = PgBouncer::before(&server, "session");
+    let node = Node::new(&format!("{}?timeout=2m", server.url_on(pooler.port()))).await;
+    node.acquire(&claim("free")).await;
+    let first = server.psql(
+        "SELECT pid FROM pg_stat_activity WHERE pid <> pg_backend_pid() \
+         AND backend_type = 'client backend' ORDER BY query_start DESC NULLS LAST LIMIT 1",
+    );
+    let (slow, blocked) = (raw(&server).await, claim("k"));
+    slow.batch_execute("BEGIN; SELECT leasehold.lock_key('k')").await.unwrap();
+    let moved =
+        format!("SELECT EXISTS (SELECT FROM pg_locks WHERE NOT granted AND pid <> {first})");
+    let unblock = async {
+        until(&server, &moved).await;
+        commit(&slow).await;
+    };
+    tokio::join!(node.acquire(&blocked), unblock);
+}

@@ -434,11 +434,11 @@ impl Wire {
         let turn = link.queues.turn(subject);
         let left = give_up.since(clock::now());
         let Ok(_turn) = tokio::time::timeout(left, turn).await else { return Err(failure) };
-        // If no other connection can be made, the quick one is used.
-        let patient = link.patient().await;
-        let lane = patient.as_deref().unwrap_or(quick);
         loop {
-            match self.send(lane, sql, params).await {
+            // The quick connection is used if no other can be made. Behind a pooler, it is also
+            // used until the other one is ready.
+            let patient = link.patient().await;
+            match self.send(patient.as_deref().unwrap_or(quick), sql, params).await {
                 Err(locked) if locked.is_locked() && clock::now() < give_up => {}
                 answer => return answer,
             }
