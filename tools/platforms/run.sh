@@ -30,7 +30,7 @@ micromamba, and builds below target/platforms. Without a PART, it runs the first
   portable     the backend of macOS, on Linux
   macos-link   Zig tries to link the program and the engines for macOS
   native       the tests that run on each system, on this one: for a real macOS or Windows
-  release      makes a release of the last commit in a copy, and installs it; takes over an hour
+  release      makes a release of the last commit in a copy, and installs it; takes about an hour
 
 `macos` stands for its two parts. These variables change a run:
 
