@@ -123,6 +123,7 @@ pub(crate) struct OnceArgs {
 /// A job that was asked for too late, and has never run, has the state `missed`. A run that a
 /// signal killed also has "signal".
 #[derive(Debug, Group)]
+#[expect(clippy::struct_excessive_bools, reason = "each is a flag of the command line")]
 pub(crate) struct JobsArgs {
     /// Only jobs that begin with this
     #[arg(default_value = "", hide_default_value = true)]
