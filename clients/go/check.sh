@@ -58,6 +58,7 @@ LEASEHOLD=$LEASEHOLD_PROGRAM GORACE=halt_on_error=1 ../header/play.py internal/s
     cp drivers/go.{mod,sum} "$work/guides"
     cd "$work/guides"
     go mod edit -replace "${paths[0]}=$module" -replace "${paths[1]}=$module/embedded"
+    go mod download
     GOPROXY=off go get "${paths[1]}"
     lint . ./...
     go build -ldflags=-w -o bin/ ./...
