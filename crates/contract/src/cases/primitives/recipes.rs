@@ -263,8 +263,12 @@ fn assert_superseded(outcome: Result<Guard, Error>, by: &str) {
 
 pub(crate) async fn only_the_newest_waiter_is_granted(bench: &dyn Bench) {
     let owner = patient(bench);
-    let wait = |sequence| {
-        let lock = newest(&patient(bench), Some(sequence));
+    // A dropped client leaves its claims to the TTL if the store stalls, so these outlive their waits.
+    let mut clients = Vec::new();
+    let mut wait = |sequence| {
+        let client = patient(bench);
+        let lock = newest(&client, Some(sequence));
+        clients.push(client);
         spawn(async move { lock.lock().await })
     };
     let held = newest(&owner, None).lock().await.expect("is free");
