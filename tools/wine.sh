@@ -4,6 +4,11 @@
 # use_wine: exports the variables of a prefix below `target`, which it makes if need be
 use_wine() {
     have wine || install_packages wine wine64 >&2
+    # Without the preloader, Linux sometimes puts the heap at an address that Wine needs, and the
+    # start of a program fails with error 1359. Debian has it in a package of its own.
+    if [[ -e /usr/lib/wine/wine64 && ! -e /usr/lib/wine/wine64-preloader ]]; then
+        install_packages wine64-preloader >&2
+    fi
     export WINEPREFIX=$PWD/target/platforms/wine LC_ALL=C.UTF-8 WINEDEBUG=${WINEDEBUG:--all}
     # A new prefix would offer to download .NET and a browser, and write entries for the desktop's menu.
     export WINEDLLOVERRIDES='mscoree,mshtml,winemenubuilder.exe='

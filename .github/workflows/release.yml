@@ -51,7 +51,7 @@ jobs:
         if: contains(matrix.target, 'windows')
         run: |
           sudo apt-get update
-          sudo apt-get install --yes --no-install-recommends gcc-mingw-w64-x86-64-win32 wine wine64
+          sudo apt-get install --yes --no-install-recommends gcc-mingw-w64-x86-64-win32 wine wine64 wine64-preloader
       - run: rustup update stable && rustup target add "$TARGET"
       - run: tools/package.sh --clients "$TARGET"
       - name: The program takes a lock
