@@ -1,5 +1,6 @@
 //! `leasehold idempotent`: signals, nesting, the payload on stdin, and ids that are done.
 
+use std::io::{BufRead, BufReader};
 use std::process::Command;
 
 use crate::lab::{Finished, LEASEHOLD, Lab, Process};
@@ -70,6 +71,13 @@ fn an_id_that_is_done_is_not_called_free() {
                 assert_eq!(answer["done"].as_bool(), (key == "paid").then_some(true), "{answer}");
             }
         }
+        let mut watch = lab.leasehold(&["watch", key, "--json"]).spawn().unwrap();
+        let first = BufReader::new(watch.stdout.take().unwrap()).lines().next();
+        watch.kill().unwrap();
+        watch.wait().unwrap();
+        let event: serde_json::Value = serde_json::from_str(&first.unwrap().unwrap()).unwrap();
+        assert_eq!(event["event"], "free");
+        assert_eq!(event["done"].as_bool(), (key == "paid").then_some(true), "{event}");
     }
 }
 

@@ -117,7 +117,8 @@ pub(crate) struct AdviseArgs {
 /// shorter than that shows only as a gap in the fencing tokens. With --json, each line is an
 /// object: {"at", "event", "key", "owner", "note", "fence"}. The events are `held`, `ended`,
 /// `waiting`, `gave_up`, `free`, `deadlock` (with the waiter that closed the cycle), `trouble` and
-/// `recovered`. Ends with Ctrl-C.
+/// `recovered`. For an idempotency key whose work is done, `free` also has "done": true. Ends with
+/// Ctrl-C.
 #[derive(Debug, Group)]
 pub(crate) struct WatchArgs {
     /// The key

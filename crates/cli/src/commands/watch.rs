@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use jiff::{Timestamp, Unit, Zoned};
 use leasehold::change::{Change, changes};
-use leasehold::{Client, Line, Party, clock, inspect_after};
+use leasehold::{Client, Key, Line, Party, clock, inspect_after};
 use leasehold_operations::event_of;
 use serde::Serialize;
 use tokio::sync::Notify;
@@ -32,6 +32,8 @@ struct WatchOutput<'a> {
     owner: Option<&'a str>,
     note: Option<&'a str>,
     fence: Option<u64>,
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    done: bool,
 }
 
 /// This verb holds nothing, so a signal may end the process at once, also while it waits for the
@@ -58,16 +60,15 @@ async fn tell_changes(
     let mut seen: Option<Line> = None;
     let mut in_trouble = false;
     loop {
-        match inspect_after(client.store().as_ref(), &args.key, seen.as_ref()).await {
-            Ok(line) => {
+        match poll(client, &args.key, seen.as_ref()).await {
+            Ok((line, is_done)) => {
                 if std::mem::take(&mut in_trouble) {
-                    printer.print("recovered", None, "the store answers again")?;
+                    printer.print("recovered", None, false, "the store answers again")?;
                 }
                 for change in changes(seen.as_ref(), &line) {
                     let (event, party) = event_of(change);
-                    let is_done = matches!(change, Change::Free)
-                        && client.is_done(&args.key).await.unwrap_or_default();
-                    printer.print(event, party, &in_words(change, &store, is_done))?;
+                    let is_done = is_done && matches!(change, Change::Free);
+                    printer.print(event, party, is_done, &in_words(change, &store, is_done))?;
                 }
                 if !line.waiters.is_empty() {
                     awaited.notify_one();
@@ -76,7 +77,7 @@ async fn tell_changes(
             }
             Err(error) if error.is_transient() => {
                 if !std::mem::replace(&mut in_trouble, true) {
-                    printer.print("trouble", None, &format!("trouble: {error:?}"))?;
+                    printer.print("trouble", None, false, &format!("trouble: {error:?}"))?;
                 }
             }
             Err(error) => return Err(error.into()),
@@ -86,6 +87,13 @@ async fn tell_changes(
             () = Output::reader_leaves() => return Ok(Outcome::OK),
         }
     }
+}
+
+/// Reads the line. If it has just become free, also reads whether the key is an id that is done.
+async fn poll(client: &Client, key: &Key, seen: Option<&Line>) -> leasehold::Result<(Line, bool)> {
+    let line = inspect_after(client.store().as_ref(), key, seen).await?;
+    let became_free = changes(seen, &line).iter().any(|change| matches!(change, Change::Free));
+    Ok((line, became_free && client.is_done(key).await?))
 }
 
 /// Tells of each deadlock once. Ends only if it cannot print.
@@ -99,7 +107,7 @@ async fn tell_deadlocks(client: &Client, printer: &Printer<'_>, awaited: &Notify
             && let Some((last, text)) = why.last_of_deadlock().zip(describe_deadlock(&why))
             && last.claim != last_told
         {
-            if let Err(failure) = printer.print("deadlock", Some(last), &text) {
+            if let Err(failure) = printer.print("deadlock", Some(last), false, &text) {
                 return failure;
             }
             last_told = last.claim;
@@ -132,7 +140,13 @@ struct Printer<'a> {
 }
 
 impl Printer<'_> {
-    fn print(&self, event: &'static str, party: Option<&Party>, text: &str) -> Result<(), Failure> {
+    fn print(
+        &self,
+        event: &'static str,
+        party: Option<&Party>,
+        done: bool,
+        text: &str,
+    ) -> Result<(), Failure> {
         if self.json {
             return self.output.json(&WatchOutput {
                 at: Timestamp::now().to_string(),
@@ -141,6 +155,7 @@ impl Printer<'_> {
                 owner: party.map(|party| party.owner.as_str()),
                 note: party.map(|party| party.note.as_str()),
                 fence: party.and_then(|party| party.fence).map(leasehold::Fence::get),
+                done,
             });
         }
         let now = Zoned::now().round(Unit::Millisecond).unwrap_or_else(|_| Zoned::now());
