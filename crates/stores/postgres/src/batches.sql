@@ -8,71 +8,13 @@
 -- 1. The plan is the same for all batches, because planning takes longer than a small batch.
 -- OFFSET 0, as in leasehold.renew.
 
--- Grants the claims whose locks are vacant, all under the fence `drawn`.
---
--- One draw is enough, because fences are compared only within a key. But this draw comes before the
--- locks. So a key is left out if another client has drawn a later fence for its lock.
-CREATE OR REPLACE FUNCTION leasehold.enter_each(
-    the_sessions uuid[], the_claims uuid[], the_keys text[], the_units bigint[],
-    the_limits bigint[], the_notes text[], OUT served bigint[], OUT drawn bigint
-) LANGUAGE plpgsql VOLATILE
-SET search_path = pg_catalog, pg_temp SET plan_cache_mode = force_generic_plan AS $$
-BEGIN
-    PERFORM leasehold.ready();
-    SELECT fence_base + nextval('leasehold.fences') INTO drawn FROM leasehold.state;
-    WITH alone AS (
-        UPDATE leasehold.locks l SET vacant = false, session = c.session, claim = c.id, key = c.key,
-            units = c.units, key_limit = c.key_limit, note = c.note, since = clock_timestamp(),
-            fence = drawn
-        FROM unnest(the_sessions, the_claims, the_keys, the_units, the_limits, the_notes)
-            WITH ORDINALITY AS c(session, id, key, units, key_limit, note, nth),
-        LATERAL (
-            SELECT FROM leasehold.sessions s WHERE s.id = c.session AND NOT s.dead AND NOT s.kept
-                AND s.expires > clock_timestamp() AND s.grants_from <= clock_timestamp() OFFSET 0
-        ) alive,
-        LATERAL (
-            SELECT v.id FROM leasehold.locks v
-            WHERE v.id = leasehold.lock_of(c.key) AND v.vacant AND v.fence < drawn
-            FOR UPDATE SKIP LOCKED
-        ) free
-        WHERE l.id = free.id RETURNING c.nth
-    )
-    SELECT coalesce(array_agg(nth), '{}') INTO served FROM alone;
-END $$;
-
--- Releases the holds that no other claim waits for.
-CREATE OR REPLACE FUNCTION leasehold.leave_each(
-    the_sessions uuid[], the_claims uuid[], the_keys text[], OUT served bigint[]
-) LANGUAGE plpgsql VOLATILE
-SET search_path = pg_catalog, pg_temp SET plan_cache_mode = force_generic_plan AS $$
-BEGIN
-    PERFORM leasehold.ready();
-    WITH alone AS (
-        UPDATE leasehold.locks l SET vacant = true
-        FROM unnest(the_sessions, the_claims, the_keys)
-            WITH ORDINALITY AS c(session, id, key, nth),
-        LATERAL (
-            SELECT FROM leasehold.sessions s
-            WHERE s.id = c.session AND NOT s.dead AND s.expires > clock_timestamp() OFFSET 0
-        ) alive,
-        LATERAL (
-            SELECT h.id FROM leasehold.locks h
-            WHERE h.id = leasehold.lock_of(c.key) AND NOT h.vacant
-                AND h.session = c.session AND h.claim = c.id AND h.key = c.key COLLATE "C"
-            FOR UPDATE SKIP LOCKED
-        ) held
-        WHERE l.id = held.id RETURNING c.nth
-    )
-    SELECT coalesce(array_agg(nth), '{}') INTO served FROM alone;
-END $$;
-
 -- Reserves up to `many` consecutive fences for a hold that passes from task to task in its process.
 -- Returns the lowest of them and their number. `lowest` is NULL if the claim does not hold.
 --
 -- The hold gets the numbers from the first draw up to the one before the last draw, whatever the
 -- step of the sequence is. Other sessions may draw some of these numbers too, but only for other
 -- keys, because this transaction has the lock of the key. The next fence of the key is above the
--- last draw. This is also true in a batch, because the lock becomes vacant only with a later draw.
+-- last draw.
 CREATE OR REPLACE FUNCTION leasehold.reserve(
     the_session uuid, the_claim uuid, the_key text, INOUT many bigint, OUT lowest bigint
 ) LANGUAGE plpgsql VOLATILE SET search_path = pg_catalog, pg_temp AS $$
@@ -105,8 +47,8 @@ BEGIN
     lowest := lowest + (SELECT fence_base FROM leasehold.state);
 END $$;
 
--- Group commit: the batches of durable holds and of idempotency keys. One flush serves all claims,
--- and no other transaction sees their rows before it.
+-- The batches. If a batch has durable holds or records, one flush serves all its claims (group
+-- commit), and no other transaction sees their rows before it. Other batches wait for no flush.
 --
 -- Both functions first take the locks of the keys. Their later statements have new snapshots, and so
 -- see all that was committed under these locks. Of several requests for one key, only the first is
@@ -117,6 +59,9 @@ END $$;
 --
 -- A claim that `heeds` the record of its key is not granted if there is one. `known` has the numbers
 -- of these claims, with their records in `contents` and `versions`.
+--
+-- Claims whose sessions are not kept are only granted if `heeds` contains true, which saves a batch
+-- of durable holds a query. For plain locks, the client appends true after the last claim's flag.
 --
 -- A claim with a TTL above 0 begins its kept session, as in leasehold.enter_sole. With synchronous
 -- standbys, a commit that may hang must not keep the row of leasehold.state. So the call may only
@@ -153,7 +98,7 @@ BEGIN
             WHERE l.id = leasehold.lock_of(c.key) AND (l.vacant OR l.session IS NULL)
             FOR UPDATE SKIP LOCKED
         ) free);
-    IF true = ANY (heeds) THEN
+    IF true = ANY (heeds[:cardinality(the_keys)]) THEN
         SELECT array_agg(c.n), array_agg(r.value), array_agg(r.version)
             INTO known, contents, versions
             FROM unnest(the_keys) WITH ORDINALITY AS c(key, n), LATERAL (
@@ -270,6 +215,7 @@ DECLARE
     in_line bigint[];
     vacated integer[];
     ending uuid[];
+    is_lasting boolean;
     at timestamptz;
 BEGIN
     PERFORM leasehold.ready();
@@ -316,21 +262,22 @@ BEGIN
                     ELSE NOT last.kept OR last.session = ANY (ARRAY(
                         SELECT id FROM leasehold.kept_sessions WHERE id = ANY (the_sessions)
                         FOR KEY SHARE SKIP LOCKED)) END
-            RETURNING n, c.session, c.id
+            RETURNING n, c.session, c.id, c.kept
         ), copies AS (
             DELETE FROM leasehold.kept_claims WHERE ctid = ANY (ARRAY(
                 SELECT (SELECT ctid FROM leasehold.kept_claims k
                     WHERE k.session = g.session AND k.id = g.id)
                 FROM gone g WHERE NOT is_sole[g.n]))
         )
-        SELECT served || array_agg(n), array_agg(session) FILTER (WHERE is_sole[n])
-            INTO served, ending FROM gone;
+        SELECT served || array_agg(n), array_agg(session) FILTER (WHERE is_sole[n]),
+                bool_or(kept OR is_sole[n])
+            INTO served, ending, is_lasting FROM gone;
         IF ending IS NOT NULL THEN
             DELETE FROM leasehold.kept_sessions WHERE id = ANY (ending);
             DELETE FROM leasehold.sessions WHERE id = ANY (ending);
         END IF;
     END IF;
-    IF served = '{}' THEN
+    IF served = '{}' OR (is_lasting IS NOT TRUE AND 0 = ALL (keeps)) THEN
         RETURN;
     END IF;
     PERFORM leasehold.durable();
@@ -347,8 +294,32 @@ BEGIN
     END IF;
 END $$;
 
--- Revision 5 has added these two functions. They get the owner and the callers of the others,
--- whichever role has made them. Clients refuse a schema with a function of an unknown owner.
+-- Clients up to 0.2.2 send their batches of plain locks to these two functions. They read `drawn`
+-- as a fencing token even if nothing is served.
+CREATE OR REPLACE FUNCTION leasehold.enter_each(
+    the_sessions uuid[], the_claims uuid[], the_keys text[], the_units bigint[],
+    the_limits bigint[], the_notes text[], OUT served bigint[], OUT drawn bigint
+) LANGUAGE plpgsql VOLATILE SET search_path = pg_catalog, pg_temp AS $$
+DECLARE
+    many integer[] := ARRAY[cardinality(the_keys)];
+BEGIN
+    SELECT g.served, coalesce(g.drawn, 1) INTO served, drawn FROM leasehold.enter_group(
+        the_sessions, the_claims, the_keys, the_units, the_limits, the_notes,
+        array_fill(false, many) || true, array_fill(0::bigint, many), '{}', '', false) g;
+END $$;
+
+CREATE OR REPLACE FUNCTION leasehold.leave_each(
+    the_sessions uuid[], the_claims uuid[], the_keys text[], OUT served bigint[]
+) LANGUAGE plpgsql VOLATILE SET search_path = pg_catalog, pg_temp AS $$
+DECLARE
+    many integer[] := ARRAY[cardinality(the_keys)];
+BEGIN
+    served := leasehold.leave_group(the_sessions, the_claims, the_keys, array_fill(false, many),
+        '{}', array_fill(0::bigint, many));
+END $$;
+
+-- Revision 5 has added enter_group and leave_group. They get the owner and the callers of the
+-- others, whichever role has made them. Clients refuse a schema with a function of an unknown owner.
 DO $$
 DECLARE
     command text;

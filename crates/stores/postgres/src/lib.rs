@@ -24,7 +24,7 @@ use parking_lot::Mutex;
 use self::config::Config;
 use self::holds::Holds;
 pub use self::schema::{SCHEMA_SQL, schema_sql, setup_sql};
-use self::wire::{GroupCommits, PostgresBatches, Wire};
+use self::wire::{ClaimBatches, RecordBatches, Wire};
 
 /// The properties of this store. The page above has their conditions and the missing ones.
 const PROPERTIES: Properties = Properties::of(&[
@@ -95,8 +95,9 @@ pub const DESCRIPTOR: Descriptor = {
 /// ```
 pub struct Postgres {
     wire: Arc<Wire>,
-    batches: PostgresBatches,
-    groups: GroupCommits,
+    flushed: ClaimBatches,
+    unflushed: ClaimBatches,
+    writes: RecordBatches,
     mailbox: Arc<Mailbox>,
     holds: Arc<Holds>,
     sole: Mutex<SoleSessions>,
@@ -119,11 +120,12 @@ impl Postgres {
         let holds = Arc::new(Holds::default());
         let secret = random::token()?;
         let wire = Wire::new(config, Arc::clone(&mailbox), Arc::clone(&holds), &secret);
-        let (wire, batches) = (Arc::new(wire), PostgresBatches::new());
+        let wire = Arc::new(wire);
         Ok(Self {
             wire,
-            batches,
-            groups: GroupCommits::new(),
+            flushed: ClaimBatches::flushed(),
+            unflushed: ClaimBatches::unflushed(),
+            writes: RecordBatches::new(),
             mailbox,
             holds,
             sole: Mutex::default(),

@@ -109,7 +109,7 @@ END $$;
 CREATE OR REPLACE FUNCTION leasehold.ready() RETURNS void
 LANGUAGE plpgsql VOLATILE AS $$
 BEGIN
-    -- These functions are revision 5. A client reads this line, and replaces earlier functions.
+    -- These functions are revision 6. A client reads this line, and replaces earlier functions.
     --
     -- In other isolation levels the whole transaction has one snapshot. This snapshot would be
     -- older than the wait for the lock of the key, and would miss the claims that were granted

@@ -46,11 +46,11 @@ impl Postgres {
         enter: Enter,
         terms: &Terms,
     ) -> Result<Entered, Failure> {
-        let under_way = self.groups.entering.begin();
+        let under_way = self.flushed.entering.begin();
         let (heeds_record, begins) = (heeds_record(claim, enter), Some(terms.clone()));
         let entry = GroupEntry { session, claim: claim.clone(), heeds_record, begins };
         let is_among_many = under_way.is_among_many && enter != Enter::Stay;
-        let answer = match self.groups.enter(&self.wire, entry, is_among_many).await {
+        let answer = match self.flushed.enter(&self.wire, entry, is_among_many).await {
             Ok(None) => self.wire.enter_sole(session, claim, enter, terms).await,
             answer => answer.map(|answer| answer.map(Entered::from)),
         };

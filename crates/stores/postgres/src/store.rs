@@ -18,7 +18,7 @@ use leasehold_store::random;
 use leasehold_store::store::{Guarantees, Store};
 
 use super::holds::SessionUuid;
-use super::wire::{Entered, Failure, GroupEntry, GroupExit, POLL, heeds_record};
+use super::wire::{ClaimBatches, Entered, Failure, GroupEntry, GroupExit, POLL, heeds_record};
 use super::{GUARANTEES, PROPERTIES, Postgres};
 
 /// A wake-up is lost only if its connection ends, and then every waiter is woken.
@@ -79,26 +79,20 @@ impl Postgres {
             return Box::pin(self.enter_sole(session, claim, enter)).await;
         }
         let heeds_record = heeds_record(claim, enter);
-        let is_grouped = heeds_record || is_durable;
-        let under_way =
-            if is_grouped { self.groups.entering.begin() } else { self.batches.entering.begin() };
+        let batches = if heeds_record || is_durable { &self.flushed } else { &self.unflushed };
+        let under_way = batches.entering.begin();
         let is_among_many = under_way.is_among_many && enter != Enter::Stay;
-        if is_grouped {
-            let entry = GroupEntry { session, claim: claim.clone(), heeds_record, begins: None };
-            if let Some(answer) = self.groups.enter(&self.wire, entry, is_among_many).await? {
-                return Ok(answer.into());
-            }
-        } else if is_among_many
-            && let Some(fence) = self.batches.enter(&self.wire, session, claim).await?
-        {
-            return Ok(Entered::Held(fence));
+        let entry = GroupEntry { session, claim: claim.clone(), heeds_record, begins: None };
+        if let Some(answer) = batches.enter(&self.wire, entry, is_among_many).await? {
+            return Ok(answer.into());
         }
         self.wire.enter(session, claim, enter).await
     }
 
-    /// Releases a hold in a group commit. With `false`, the claim has to leave alone.
-    async fn leave_in_group(
+    /// Releases a hold in a batch. With `false`, the claim has to leave alone.
+    async fn leave_in_batch(
         &self,
+        batches: &ClaimBatches,
         session: SessionUuid,
         claim: &Claim,
         record: Option<Record>,
@@ -109,7 +103,7 @@ impl Postgres {
             Box::pin(self.decide_sole(session)).await?;
         }
         let exit = GroupExit { session, claim: claim.clone(), is_sole, record };
-        let is_served = self.groups.leave(&self.wire, exit, is_among_many).await?;
+        let is_served = batches.leave(&self.wire, exit, is_among_many).await?;
         if is_served && is_sole {
             self.sole.lock().ended(&session.session());
         }
@@ -118,17 +112,11 @@ impl Postgres {
 
     /// Ends a claim after its own batch, and in a batch if the handle is busy.
     async fn ask_to_leave(&self, session: SessionUuid, claim: &Claim) -> Result<Left, Failure> {
-        self.batches.entering.outwait(claim.id).await;
-        self.groups.entering.outwait(claim.id).await;
-        let is_grouped = !self.holds.has(session);
-        let under_way =
-            if is_grouped { self.groups.leaving.begin() } else { self.batches.leaving.begin() };
-        let is_served = if is_grouped {
-            self.leave_in_group(session, claim, None, under_way.is_among_many).await?
-        } else {
-            under_way.is_among_many && self.batches.leave(&self.wire, session, claim).await?
-        };
-        if is_served {
+        self.unflushed.entering.outwait(claim.id).await;
+        self.flushed.entering.outwait(claim.id).await;
+        let batches = if self.holds.has(session) { &self.unflushed } else { &self.flushed };
+        let under_way = batches.leaving.begin();
+        if self.leave_in_batch(batches, session, claim, None, under_way.is_among_many).await? {
             return Ok(Left::Released);
         }
         if !self.sole.lock().ends_with(&session.session(), claim.id) {
@@ -348,7 +336,7 @@ impl Store for Postgres {
 
     async fn write(&self, key: &Key, provided: Provided<'_>, record: &Record) -> Result<bool> {
         let written = if let Provided::Unchanged(version) = provided {
-            self.groups.write(&self.wire, key, version, record).await
+            self.writes.write(&self.wire, key, version, record).await
         } else {
             // The end of a job must be recorded before its hold ends.
             let _hurry = self.wire.pace.hurry();
@@ -359,9 +347,9 @@ impl Store for Postgres {
 
     async fn seal(&self, session: &SessionId, claim: &Claim, record: &Record) -> Result<bool> {
         let Some(uuid) = SessionUuid::of(session) else { return Ok(false) };
-        let (under_way, _hurry) = (self.groups.leaving.begin(), self.wire.pace.hurry());
-        let grouped =
-            self.leave_in_group(uuid, claim, Some(record.clone()), under_way.is_among_many);
+        let (under_way, _hurry) = (self.flushed.leaving.begin(), self.wire.pace.hurry());
+        let (written, is_among_many) = (Some(record.clone()), under_way.is_among_many);
+        let grouped = self.leave_in_batch(&self.flushed, uuid, claim, written, is_among_many);
         let sealed = match grouped.await {
             Ok(false) => Box::pin(self.wire.seal(uuid, claim, record)).await,
             sealed => sealed,

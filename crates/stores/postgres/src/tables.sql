@@ -71,8 +71,6 @@ CREATE UNLOGGED TABLE IF NOT EXISTS leasehold.life_began (
 -- A new fence of a key is greater than all earlier fences of the key:
 -- - Grants and reservations draw while they have the lock of the key, and use no number above their
 --   last draw. So each fence is at most fence_base + last_value, and the next draw is greater.
---   leasehold.enter_each draws before it has the lock. It grants only if its draw is greater than
---   the last fence in the row of the lock.
 -- - A crash, a promotion or a backup may take back the last draws. Then leasehold.begin_life and
 --   leasehold.raise_fences go on from the clock in microseconds. So the fences must not run ahead
 --   of the clock. Grants would have to draw 125,000 times a second for that, and leasehold.reserve

@@ -78,19 +78,43 @@ async fn a_batch_grants_nothing_during_a_quarantine() {
     assert!(matches!(place, Ok(Place::Refused(_))), "{place:?}");
 }
 
-/// A crash would forget the hold, and nobody would put it back.
+/// A hold that a batch grants is in the row of its lock. One that is granted alone is in the queue,
+/// unless the lock was vacant.
 #[tokio::test]
-async fn a_batch_grants_no_hold_that_must_be_on_the_disk() {
+async fn a_batch_grants_unused_keys_and_those_of_durable_holds() {
     let server = Server::start();
-    Node::after_using(&server.url(), &["k"]).await;
-    let kept = Node::new(&server.url()).await;
-    let granted = server.psql(&format!(
-        "SELECT served FROM leasehold.enter_each('{{{}}}', '{{{}}}', '{{k}}', '{{1}}', '{{1}}', \
-         '{{note}}')",
-        kept.session.as_str(),
-        claim("k").id.to_hex()
-    ));
-    assert_eq!(granted, "{}");
+    let (durable, used) = (Node::new(&server.url()).await, claim("used"));
+    durable.acquire(&used).await;
+    durable.leave(&used).await;
+    let node = Node::with_ttl(&server.url(), BATCHED).await;
+    for place in node.enter_among_many([&claim("used"), &claim("unused")], Enter::Try).await {
+        fence(&place.unwrap());
+    }
+    let in_rows = "SELECT string_agg(key, ' ' ORDER BY key) FROM leasehold.locks \
+                   WHERE session IS NOT NULL AND NOT vacant";
+    assert_eq!(server.psql(in_rows), "unused used");
+}
+
+/// This goes through the functions that clients up to 0.2.2 call.
+#[tokio::test]
+async fn only_a_batch_of_durable_holds_waits_for_the_disk() {
+    let server = Server::start();
+    for (ttl, is_durable) in [(BATCHED, false), (TTL, true)] {
+        let (node, db) = (Node::with_ttl(&server.url(), ttl).await, raw(&server).await);
+        let ids = format!("'{{{}}}', '{{{}}}'", node.session.as_str(), claim("k").id.to_hex());
+        let enter = format!("enter_each({ids}, '{{k}}', '{{1}}', '{{1}}', '{{note}}')");
+        let leave = format!("leave_each({ids}, '{{k}}') served");
+        db.batch_execute("SET synchronous_commit = off").await.unwrap();
+        for (call, copies) in [(enter, u8::from(is_durable)), (leave, 0)] {
+            let sql = format!(
+                "SELECT served, current_setting('synchronous_commit') = 'on' FROM leasehold.{call}"
+            );
+            let row = db.query_one(&sql, &[]).await.unwrap();
+            assert_eq!((row.get(0), row.get(1)), (vec![1_i64], is_durable), "{call}");
+            let on_disk = server.psql("SELECT count(*) FROM leasehold.kept_claims");
+            assert_eq!(on_disk, copies.to_string(), "{call}");
+        }
+    }
 }
 
 /// The claim on the blocked key goes on alone, and waits for the transaction.

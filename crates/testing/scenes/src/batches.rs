@@ -19,8 +19,8 @@ pub fn others() -> Vec<Claim> {
 }
 
 impl Node {
-    /// A session that has used these keys and those of the other requests. PostgreSQL grants a key
-    /// in a batch only after a first release. Returns the last fence too.
+    /// A session that has used these keys and those of the other requests, so that the store
+    /// remembers their fences. Returns the last fence too.
     pub async fn after_using(url: &str, keys: &[&str]) -> (Self, Fence) {
         let (node, mut last) = (Self::with_ttl(url, BATCHED).await, Fence::new(0));
         for used in keys.iter().map(|key| claim(key)).chain(others()) {

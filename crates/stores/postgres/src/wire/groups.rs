@@ -1,4 +1,5 @@
-//! Group commit: the batches of durable holds, of idempotency keys (`batches.sql`) and of records.
+//! The batches of a busy handle: claims and releases (`batches.sql`), and records. A batch that must
+//! be durable shares one flush (group commit).
 //!
 //! These functions are also the fast path of an idempotency key. So a handle that is not busy sends
 //! such a key as a batch of one.
@@ -9,7 +10,6 @@ use leasehold_core::{Claim, ClaimId, Fence, Key, Provided, Record, Terms, Versio
 use leasehold_store::batch::{BatchAnswers, Batches};
 use tokio_postgres::Row;
 
-use super::batches::{MOST, NO_KEY, numbered, served};
 use super::failure::{Failure, FailureExt as _, Sign};
 use super::lane::Lane;
 use super::link::{ServerLink, Wire};
@@ -18,6 +18,12 @@ use super::records::number_of;
 use super::shortcuts::{ENTER_GROUP, ENTER_ID, LEAVE_GROUP, LEAVE_ID};
 use super::told::{fence, get, written};
 use crate::holds::SessionUuid;
+
+/// A batch waits for no lock. So it belongs to no key whose statements wait for each other.
+const NO_KEY: &str = "";
+
+/// The most requests in a batch. Other clients wait for the rows of their keys until the commit.
+const MOST: usize = 64;
 
 /// A request for a key without claims.
 pub(in super::super) struct GroupEntry {
@@ -46,20 +52,12 @@ pub(in super::super) enum GroupAnswer {
 /// A record, with the version that it replaces.
 type GroupWrite = (Key, Option<Version>, Record);
 
-/// The group commits of a handle.
-pub(in super::super) struct GroupCommits {
-    pub(in super::super) entering: Batches<GroupEntry, GroupAnswer, Sign>,
-    pub(in super::super) leaving: Batches<GroupExit, (), Sign>,
-    writing: Batches<GroupWrite, bool, Sign>,
-}
+/// The batches of records that are written by their version.
+pub(in super::super) struct RecordBatches(Batches<GroupWrite, bool, Sign>);
 
-impl GroupCommits {
+impl RecordBatches {
     pub(in super::super) fn new() -> Self {
-        Self {
-            entering: Batches::in_turns(MOST),
-            leaving: Batches::in_turns(MOST),
-            writing: Batches::in_turns(MOST),
-        }
+        Self(Batches::in_turns(MOST))
     }
 
     /// Writes a record if it has this version. A gateway writes a history for each key, and a flush
@@ -72,15 +70,36 @@ impl GroupCommits {
         record: &Record,
     ) -> Result<bool, Failure> {
         const NO_CLAIM: ClaimId = ClaimId::from_random([0; 16]);
-        let under_way = self.writing.begin();
+        let under_way = self.0.begin();
         if under_way.is_among_many {
             let (own, write) = (Arc::clone(wire), (key.clone(), version, record.clone()));
-            let asking = self.writing.ask(NO_CLAIM, write, |all| write_group(own, all));
+            let asking = self.0.ask(NO_CLAIM, write, |all| write_group(own, all));
             if let Some(is_written) = asking.await? {
                 return Ok(is_written);
             }
         }
         wire.write(key, Provided::Unchanged(version), record).await
+    }
+}
+
+/// The batches of claims and of releases.
+pub(in super::super) struct ClaimBatches {
+    pub(in super::super) entering: Batches<GroupEntry, GroupAnswer, Sign>,
+    pub(in super::super) leaving: Batches<GroupExit, (), Sign>,
+}
+
+impl ClaimBatches {
+    /// For durable holds and idempotency keys, whose batches take turns to share a flush.
+    pub(in super::super) fn flushed() -> Self {
+        Self { entering: Batches::in_turns(MOST), leaving: Batches::in_turns(MOST) }
+    }
+
+    /// For default holds. One batch per round trip would leave a distant server idle.
+    pub(in super::super) fn unflushed() -> Self {
+        Self {
+            entering: Batches::in_turns_behind_backlog(MOST),
+            leaving: Batches::in_turns_behind_backlog(MOST),
+        }
     }
 
     /// With `None`, nothing was done, and the claim has to ask alone.
@@ -135,6 +154,9 @@ async fn enter_group(
     all: Vec<GroupEntry>,
 ) -> BatchAnswers<GroupAnswer, Sign> {
     let link = wire.link().await?;
+    let mut heeds = column(&all, |it| it.heeds_record);
+    // An extra `true` tells the function that the batch has default holds.
+    heeds.push(wire.holds.has(all[0].session));
     for is_raised in [false, true] {
         let params: [&dyn Param; 11] = [
             &column(&all, |it| Id(it.session.0)),
@@ -143,7 +165,7 @@ async fn enter_group(
             &column(&all, |it| i64::from(it.claim.units())),
             &column(&all, |it| i64::from(it.claim.limit())),
             &column(&all, |it| it.claim.note.as_str()),
-            &column(&all, |it| it.heeds_record),
+            &heeds,
             &column(&all, |it| it.begins.as_ref().map_or(0, |terms| in_micros(terms.ttl))),
             &column(&all, |it| it.begins.as_ref().map_or("", |terms| terms.owner.as_str())),
             &wire.channel(&link),
@@ -182,8 +204,10 @@ async fn leave_group(
         &column(&all, |it| it.record.as_ref().map(Record::value).unwrap_or_default()),
         &column(&all, |it| it.record.as_ref().map_or(0, |record| in_micros(record.keep()))),
     ];
-    let row = commit(&wire, &link, &all[0].claim, sql, &params).await?;
-    row.map_or(Ok(Vec::new()), |row| served(&row, all.len(), ()))
+    let Some(row) = commit(&wire, &link, &all[0].claim, sql, &params).await? else {
+        return Ok(Vec::new());
+    };
+    numbered(all.len(), get::<Vec<i64>>(&row, 0)?.into_iter().map(|nth| (nth, ())))
 }
 
 async fn write_group(wire: Arc<Wire>, all: Vec<GroupWrite>) -> BatchAnswers<bool, Sign> {
@@ -237,9 +261,22 @@ async fn try_commit(
 fn unless_rolled_back(answer: Result<Row, Failure>) -> Result<Option<Row>, Failure> {
     match answer {
         Err(failure) if failure.had_no_effect() => {
-            tracing::debug!(?failure, "sending the requests of a group commit individually");
+            tracing::debug!(?failure, "sending the requests of a batch individually");
             Ok(None)
         }
         answer => answer.map(Some),
     }
+}
+
+/// Puts answers in the order of the `count` claims, whose numbers begin at 1.
+fn numbered<A: Clone>(
+    count: usize,
+    given: impl IntoIterator<Item = (i64, A)>,
+) -> BatchAnswers<A, Sign> {
+    let mut answers = vec![None; count];
+    for (nth, answer) in given {
+        let at = usize::try_from(nth).ok().and_then(|nth| nth.checked_sub(1));
+        *at.and_then(|at| answers.get_mut(at)).ok_or_else(Failure::strange_answer)? = Some(answer);
+    }
+    Ok(answers)
 }

@@ -1,6 +1,5 @@
 //! The SQL: one statement for each method of the contract. Only this folder uses the driver.
 
-mod batches;
 mod doorbell;
 mod drive;
 mod facts;
@@ -35,10 +34,9 @@ use leasehold_store::clock;
 use tokio_postgres::Row;
 
 use super::holds::SessionUuid;
-pub(super) use batches::PostgresBatches;
 pub(super) use facts::{Blocker, Facts, Life, Standby};
 pub(super) use failure::{Failure, FailureExt};
-pub(super) use groups::{GroupCommits, GroupEntry, GroupExit};
+pub(super) use groups::{ClaimBatches, GroupEntry, GroupExit, RecordBatches};
 use lane::Lane;
 use link::ServerLink;
 pub(super) use link::Wire;

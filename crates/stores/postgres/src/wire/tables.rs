@@ -20,7 +20,7 @@ const VERSION: i32 = 6;
 const RELEASED: [i32; 2] = [3, 1];
 /// The revision of the functions, which `leasehold.ready` has in its text. A revision keeps all
 /// functions of its version with their arguments, so all clients work beside each other.
-const REVISION: i32 = 5;
+const REVISION: i32 = 6;
 /// A function that only this version has. A dump of single tables has no functions.
 const NEWEST_FUNCTION: &str = "await_turn";
 
