@@ -1,6 +1,7 @@
 //! The client: a store, a TTL, and the session that they make.
 
 mod builder;
+pub(crate) mod hot_keys;
 mod jobs;
 mod response;
 
@@ -17,6 +18,7 @@ use leasehold_store::store::Store;
 use tokio_util::sync::CancellationToken;
 
 pub use self::builder::ClientBuilder;
+use self::hot_keys::HotKeys;
 
 use crate::election::Election;
 use crate::job::{Job, Schedule};
@@ -64,6 +66,7 @@ pub struct Client {
     /// See [`Client::ended`].
     ended: Arc<[CancellationToken]>,
     limiters: Arc<Limiters>,
+    pub(crate) hot_keys: Arc<HotKeys>,
     /// `None` if the client keeps no history.
     recorder: Option<Arc<Recorder>>,
 }

@@ -13,10 +13,14 @@ use leasehold_core::{Ahead, Enter, Key, Moment};
 use leasehold_store::error::{Error, ErrorKind, Result};
 
 use crate::client::Client;
+use crate::client::hot_keys::{BRIEF, Heat};
 use crate::clock;
 use crate::guard::Guard;
 use crate::lock::{Attempt, Lock};
 use crate::session::{self, Acquired, Hold, PROMPT, Request};
+
+/// With more locks than this, a request for each costs more than a rejected attempt at all of them.
+const FEW: usize = 4;
 
 /// The result of an attempt at several locks.
 #[derive(Debug)]
@@ -42,6 +46,9 @@ impl Client {
     /// it [keeps some locks](crate::guide::many) while it waits, so it does not starve. If a lock
     /// is lost during the wait, it is taken again.
     ///
+    /// Up to four keys whose recent waits in this client were brief are acquired in order instead,
+    /// which needs fewer requests. The call then keeps the earlier keys for at most 250 ms.
+    ///
     /// ```
     /// # leasehold::doc_test(async {
     /// # let client = leasehold::Client::open("memory:")?;
@@ -62,21 +69,35 @@ impl Client {
     /// key that failed. Nothing is held then; the claims are released in the background.
     pub async fn lock_all(&self, locks: impl IntoIterator<Item = Lock>) -> Result<Vec<Guard>> {
         let locks: Vec<Lock> = locks.into_iter().collect();
-        Self::wait_for_all(&locks, &LastGrant::default()).await
+        self.wait_for_all(&locks, &LastGrant::default()).await
     }
 
-    async fn wait_for_all(locks: &[Lock], last_grant: &LastGrant) -> Result<Vec<Guard>> {
+    async fn wait_for_all(&self, locks: &[Lock], last_grant: &LastGrant) -> Result<Vec<Guard>> {
         let mut order = in_order(locks)?;
         order.sort_by_key(|at| locks[*at].rank());
         let ranked: Vec<&Lock> = order.iter().map(|at| &locks[*at]).collect();
-        let busy = match try_together(&ranked).await {
+        let (began, few) = (clock::now(), if locks.len() <= FEW { locks } else { &[] });
+        let heat = few.iter().map(|lock| self.hot_keys.heat(lock.key(), began)).max();
+        let tried = match heat {
+            Some(Heat::Busy) => Ok(Together::Apart),
+            _ => try_together(&ranked).await,
+        };
+        let busy = match tried {
             Ok(Together::Held(guards)) => return Ok(as_named(&order, guards)),
             Ok(Together::Refused(at, _)) => Some(at),
             // The wait goes on through this trouble and reports it.
             Err(error) if !error.is_transient() => return Err(error),
             Ok(Together::Apart) | Err(_) => None,
         };
-        Ok(as_named(&order, Box::pin(wait_for_each(&ranked, busy, last_grant)).await?))
+        let first = if heat > Some(Heat::Cold) { FirstWait::InOrder } else { FirstWait::For(busy) };
+        let guards = Box::pin(wait_for_each(&ranked, first, last_grant)).await?;
+        let now = clock::now();
+        if now.since(began) >= BRIEF {
+            few.iter().for_each(|lock| self.hot_keys.forget(lock.key()));
+        } else if let Some(at) = busy {
+            self.hot_keys.remember(ranked[at].key(), now);
+        }
+        Ok(as_named(&order, guards))
     }
 
     /// Like [`Client::lock_all`], but waits at most for `wait`. It is cancel safe in the same way.
@@ -99,7 +120,7 @@ impl Client {
             };
         }
         let last_grant = LastGrant::default();
-        let mut locking = pin!(Self::wait_for_all(&locks, &last_grant));
+        let mut locking = pin!(self.wait_for_all(&locks, &last_grant));
         if let Some(outcome) = first.handle().within(wait, &mut locking).await? {
             return outcome;
         }
@@ -195,17 +216,38 @@ type LastGrant = parking_lot::Mutex<Option<Moment>>;
 /// The guards so far, by the index of their lock.
 type Taken = BTreeMap<usize, Guard>;
 
-/// Waits for a lock that is `busy`, and tries the others, until all are held at the same time.
-/// `locks` and the guards are in the order of their ranks.
+/// How a call continues if it did not get all locks in one step.
+#[derive(Clone, Copy)]
+enum FirstWait {
+    /// It waits for the lock that is known to be busy, if there is one, and holds nothing meanwhile.
+    For(Option<usize>),
+    /// It waits for one lock after the other, and keeps the earlier ones for a moment.
+    InOrder,
+}
+
+/// Waits for a busy lock, and tries the others, until all are held at the same time. `locks` and the
+/// guards are in the order of their ranks.
 async fn wait_for_each(
     locks: &[&Lock],
-    mut busy: Option<usize>,
+    first: FirstWait,
     last_grant: &LastGrant,
 ) -> Result<Vec<Guard>> {
     let (mut taken, mut waits, began) = (Taken::new(), 0, clock::now());
+    let mut busy = match first {
+        FirstWait::For(busy) => busy,
+        FirstWait::InOrder => {
+            if let Err(error) = wait_in_order(locks, &mut taken, last_grant).await {
+                give_back(taken.into_values().collect()).await;
+                return Err(error);
+            }
+            None
+        }
+    };
     let error = loop {
         if let Some(at) = busy {
-            if let Err(error) = wait_for(locks, at, &mut taken, waits, began).await {
+            let spent = clock::now().since(began);
+            let kept_for = |held: &Lock| keep(held.rank(), locks[at].rank(), waits, spent);
+            if let Err(error) = wait_for(locks, at, &mut taken, kept_for).await {
                 break error;
             }
             waits += 1;
@@ -231,6 +273,22 @@ async fn wait_for_each(
     Err(error)
 }
 
+/// Acquires the locks in their order. [`BRIEF`] after the first grant, it gives back the earlier
+/// locks, and stops after the wait that is in progress.
+async fn wait_in_order(locks: &[&Lock], taken: &mut Taken, last_grant: &LastGrant) -> Result<()> {
+    let mut until = None;
+    for at in 0..locks.len() {
+        let left = until.map(|until: Moment| until.since(clock::now()));
+        wait_for(locks, at, taken, |_| left).await?;
+        let now = clock::now();
+        *last_grant.lock() = Some(now);
+        if *until.get_or_insert(now + BRIEF) <= now {
+            break;
+        }
+    }
+    Ok(())
+}
+
 /// Tries the missing locks in their order. Returns the first one that needs a wait.
 async fn try_the_rest(locks: &[&Lock], taken: &mut Taken) -> Result<Option<usize>> {
     for (at, lock) in locks.iter().enumerate() {
@@ -250,18 +308,17 @@ async fn try_the_rest(locks: &[&Lock], taken: &mut Taken) -> Result<Option<usize
     Ok(None)
 }
 
-/// Waits for one lock, and gives each of the others back when [`keep`] says so.
+/// Waits for one lock, and gives each of the others back after `kept_for`, as in [`keep`].
 async fn wait_for(
     locks: &[&Lock],
     wanted: usize,
     taken: &mut Taken,
-    waits: u32,
-    began: Moment,
+    kept_for: impl Fn(&Lock) -> Option<Duration>,
 ) -> Result<()> {
     let now = clock::now();
     let (mut kept_at, mut kept, mut limited, mut returned) = (vec![], vec![], vec![], vec![]);
     for (at, guard) in std::mem::take(taken) {
-        match keep(locks[at].rank(), locks[wanted].rank(), waits, now.since(began)) {
+        match kept_for(locks[at]) {
             Some(Duration::ZERO) => returned.push(guard),
             Some(time) => limited.push((now + time, at, guard)),
             None => {
@@ -383,7 +440,8 @@ mod tests {
         let client = Client::open("memory:").unwrap();
         let locks: Vec<_> = (0..100).map(|n| client.mutex(format!("k/{n}")).unwrap()).collect();
         let locks: Vec<_> = locks.iter().collect();
-        let guards = wait_for_each(&locks, None, &LastGrant::default()).await.unwrap();
+        let guards =
+            wait_for_each(&locks, FirstWait::For(None), &LastGrant::default()).await.unwrap();
         assert!(guards.iter().map(Guard::key).eq(locks.into_iter().map(Lock::key)));
         assert_eq!(LOOKS.get(), 1, "only before the work begins");
     }

@@ -4,8 +4,8 @@ use std::time::Duration;
 
 use futures::future::join_all;
 use leasehold::stores::Memory;
-use leasehold::{Client, Lock, clock};
-use tokio::task::JoinSet;
+use leasehold::{Client, Guard, Lock, clock};
+use tokio::task::{JoinHandle, JoinSet};
 use tokio::time::timeout;
 
 const WORK: Duration = Duration::from_mins(1);
@@ -97,4 +97,55 @@ async fn programs_that_wait_in_the_order_of_the_keys_make_no_deadlock() {
     }
     pass(Duration::from_secs(1)).await;
     timeout(WORK * 120, work_of_tenant(program(), "tenant")).await.expect("it never ends");
+}
+
+/// Starts `lock_all` for `a` and `z`, while another program holds `z`.
+async fn behind_z(client: &Client, other: &Client) -> (JoinHandle<()>, Guard) {
+    let busy = other.mutex("z").unwrap().lock().await.unwrap();
+    let (client, locks) = (client.clone(), ["z", "a"].map(|key| client.mutex(key).unwrap()));
+    let waiting = tokio::spawn(async move {
+        for guard in client.lock_all(locks).await.unwrap() {
+            guard.release().await.unwrap();
+        }
+    });
+    pass(Duration::from_millis(10)).await;
+    (waiting, busy)
+}
+
+/// Returns whether such a call holds `a` after 10 ms, and after a further `wait`.
+async fn holds_a(client: &Client, other: &Client, wait: Duration) -> [bool; 2] {
+    let is_held = async || other.mutex("a").unwrap().try_lock().await.unwrap().is_none();
+    let (waiting, busy) = behind_z(client, other).await;
+    let at_first = is_held().await;
+    pass(wait).await;
+    let at_last = is_held().await;
+    busy.release().await.unwrap();
+    waiting.await.unwrap();
+    [at_first, at_last]
+}
+
+#[tokio::test(start_paused = true)]
+async fn hot_keys_are_taken_in_order_while_waits_are_brief() {
+    let program = programs();
+    let (client, other) = (program(), program());
+    let [brief, long] = [10, 300].map(Duration::from_millis);
+    assert_eq!(holds_a(&client, &other, brief).await, [false, false], "nothing is known yet");
+    assert_eq!(holds_a(&client, &other, brief).await, [true, true]);
+    pass(Duration::from_secs(1)).await;
+    assert_eq!(holds_a(&client, &other, long).await, [true, false], "it keeps `a` for a moment");
+    assert_eq!(holds_a(&client, &other, brief).await, [false, false], "the last wait was long");
+    pass(WORK).await;
+    assert_eq!(holds_a(&client, &other, brief).await, [false, false], "the key has cooled");
+}
+
+#[tokio::test(start_paused = true)]
+async fn hot_keys_do_not_deadlock_with_the_opposite_order() {
+    let program = programs();
+    let (client, other) = (program(), program());
+    holds_a(&client, &other, Duration::ZERO).await;
+    let (waiting, busy) = behind_z(&client, &other).await;
+    let a = other.mutex("a").unwrap();
+    assert!(a.try_lock().await.unwrap().is_none(), "the call takes the keys in order");
+    drop((a.lock_within(Duration::from_secs(1)).await.unwrap(), busy));
+    timeout(Duration::from_secs(1), waiting).await.expect("it never ends").unwrap();
 }

@@ -314,7 +314,8 @@ impl ClientBuilder {
         let all = handles.iter().chain(awaited.flat_map(|handles| handles.iter()));
         let ended = all.map(|handle| handle.ended()).collect();
         let own = writing.map(|handles| Recorder::new(Arc::clone(&store), &handles, scope));
-        Ok(Client { store, handles, ended, limiters, recorder: own.or(self.recorder) })
+        let (hot_keys, recorder) = (Arc::default(), own.or(self.recorder));
+        Ok(Client { store, handles, ended, limiters, hot_keys, recorder })
     }
 
     fn chosen_store(&self) -> Result<Arc<dyn Store>> {

@@ -1,0 +1,62 @@
+//! The keys that recently made a `lock_all` wait, but only briefly.
+//!
+//! For such a key, an attempt to take all keys in one step nearly always fails, and giving up one
+//! key to wait for another only sends the caller to the back of a short queue. Acquiring the keys in
+//! order needs fewer requests.
+
+use std::collections::VecDeque;
+use std::time::Duration;
+
+use leasehold_core::{Key, Moment};
+use parking_lot::Mutex;
+
+/// A call that takes less than this has waited briefly. A caller that acquires hot keys in order
+/// also keeps its earlier keys for at most this long.
+pub(crate) const BRIEF: Duration = Duration::from_millis(250);
+
+/// How long a key is assumed to be busy after the store rejected an attempt on it.
+const ASSUMED_BUSY: Duration = Duration::from_millis(100);
+
+/// How long a key stays hot after that rejection.
+const HOT: Duration = Duration::from_secs(5);
+
+/// How many keys a client remembers.
+const MOST: usize = 32;
+
+/// What a client knows about the keys of a call.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Heat {
+    /// The keys may be free, or may be held for a long time.
+    Cold,
+    /// Recent waits for one of the keys were brief.
+    Hot,
+    /// One of the keys is hot, and was busy a moment ago.
+    Busy,
+}
+
+/// The hot keys of a client, each with the time of its last rejection.
+#[derive(Debug, Default)]
+pub(crate) struct HotKeys(Mutex<VecDeque<(Key, Moment)>>);
+
+impl HotKeys {
+    pub(crate) fn heat(&self, key: &Key, now: Moment) -> Heat {
+        match self.0.lock().iter().find(|(hot, _)| hot == key).map(|(_, at)| now.since(*at)) {
+            Some(age) if age < ASSUMED_BUSY => Heat::Busy,
+            Some(age) if age < HOT => Heat::Hot,
+            _ => Heat::Cold,
+        }
+    }
+
+    /// Records that `key` was busy, and that the call still ended within [`BRIEF`].
+    pub(crate) fn remember(&self, key: &Key, now: Moment) {
+        let mut keys = self.0.lock();
+        keys.retain(|(hot, at)| hot != key && now.since(*at) < HOT);
+        keys.truncate(MOST - 1);
+        keys.push_front((key.clone(), now));
+    }
+
+    /// Records that a call with `key` took longer than [`BRIEF`].
+    pub(crate) fn forget(&self, key: &Key) {
+        self.0.lock().retain(|(hot, _)| hot != key);
+    }
+}
