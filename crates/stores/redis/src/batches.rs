@@ -1,7 +1,6 @@
 //! The batches of a busy handle: one script takes many free mutexes, and another script releases
 //! many mutexes that nobody waits for. A third script also writes their records.
 
-use std::fmt::Write as _;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
@@ -12,6 +11,7 @@ use leasehold_store::error::ErrorKind;
 use super::keys;
 use super::servers::Servers;
 use super::session::SessionTerms;
+use super::texts::Texts;
 use super::wire::answers::BatchEntry;
 use super::wire::{Failure, FailureExt as _, Sign, answers, scripts};
 
@@ -24,37 +24,6 @@ type EnteringClaim = (SessionTerms, Claim, u64, bool);
 
 /// A hold, with its record and the milliseconds to keep it.
 type SealingClaim = (ClaimId, Key, Record, String);
-
-/// The keys and the arguments of a script, in one buffer. A batch has about a hundred.
-struct Texts {
-    all: String,
-    ends: Vec<usize>,
-}
-
-impl Texts {
-    fn with_room_for(texts: usize) -> Self {
-        Self { all: String::with_capacity(48 * texts), ends: Vec::with_capacity(texts) }
-    }
-
-    fn add(&mut self, write: impl FnOnce(&mut String)) {
-        write(&mut self.all);
-        self.ends.push(self.all.len());
-    }
-
-    fn add_each<'a>(&mut self, keys: impl Iterator<Item = &'a Key>, kind: Option<&'a str>) {
-        for key in keys {
-            self.add(|text| match kind {
-                Some(kind) => text.extend(keys::parts_beside(key, kind)),
-                None => text.push_str(key.as_str()),
-            });
-        }
-    }
-
-    fn each(&self) -> Vec<&str> {
-        let mut start = 0;
-        self.ends.iter().map(|end| &self.all[std::mem::replace(&mut start, *end)..*end]).collect()
-    }
-}
 
 /// The batches of a handle.
 #[derive(Debug)]
@@ -146,7 +115,7 @@ impl RedisBatches {
         texts.add_each(each(), Some("line"));
         let heeding = claims.iter().filter(|(.., heeds_record)| *heeds_record);
         texts.add_each(heeding.map(|(_, claim, ..)| &claim.key), Some("record"));
-        let key_count = texts.ends.len();
+        let key_count = texts.count();
         for (_, claim, ..) in &claims {
             texts.add(|text| claim.id.write_hex(text));
         }
@@ -154,7 +123,7 @@ impl RedisBatches {
             let (terms, claim, ..) = &alike[0];
             for number in [alike.len() as u128, terms.ttl().as_millis(), terms.memory().as_millis()]
             {
-                texts.add(|text| write!(text, "{number}").unwrap_or_default());
+                texts.add_number(number);
             }
             texts.add(|text| keys::write_tail(text, terms.channel(), terms.owner(), &claim.note));
         }

@@ -13,6 +13,7 @@ use super::inbox::channel_name;
 use super::late::OpenRequest;
 use super::servers::{RENEW_BATCH, Subscription};
 use super::session::SessionTerms;
+use super::texts::Texts;
 use super::wire::answers::{self, BatchEntry, Entered, EnteredAll};
 use super::wire::{Failure, FailureExt as _, scripts};
 use super::{Redis, keys};
@@ -193,7 +194,7 @@ impl Redis {
             }
         }
         // This is on the heap, so that the futures of the requests in a batch stay small.
-        Box::pin(self.enter_alone(terms, claim, enter, heeds_record, request.tombstone())).await
+        Box::pin(self.enter_alone(terms, claim, enter, heeds_record, request.number)).await
     }
 
     async fn enter_alone(
@@ -202,26 +203,34 @@ impl Redis {
         claim: &Claim,
         enter: Enter,
         heeds_record: bool,
-        tombstone: String,
+        request: u64,
     ) -> Result<Entered, Failure> {
-        let [key, meta, line, wait, shares] = keys::names(&claim.key);
-        let record =
-            if heeds_record { keys::name_beside(&claim.key, "record") } else { String::new() };
-        let names = [key, meta, line, wait, shares, tombstone, record];
-        let names = &names[..6 + usize::from(heeds_record)];
-        let (token, ttl) = (claim.id.to_hex(), terms.millis());
-        let memory = terms.memory().as_millis().to_string();
+        let mut texts = Texts::with_room_for(14);
+        texts.add_names(&claim.key);
+        texts.add(|text| keys::write_tombstone(text, &claim.key, request));
+        if heeds_record {
+            texts.add_each(std::iter::once(&claim.key), Some("record"));
+        }
+        let key_count = texts.count();
+        texts.add(|text| claim.id.write_hex(text));
+        texts.add_number(terms.ttl().as_millis());
+        texts.add_number(terms.memory().as_millis());
         let told_by = self.servers.told_by(terms, &claim.key);
-        let tail = keys::tail(&told_by, terms.owner(), &claim.note);
-        let mode = match enter {
-            Enter::Try => "try",
-            Enter::Wait => "wait",
-            Enter::Stay => "stay",
-        };
-        let (units, limit) = (claim.units().to_string(), claim.limit().to_string());
-        let arguments = [token.as_str(), &ttl, &memory, &tail, mode, &units, &limit];
-        // A mutex leaves out its units and its limit.
-        let arguments = if claim.limit() == 1 { &arguments[..5] } else { &arguments[..] };
+        texts.add(|text| keys::write_tail(text, &told_by, terms.owner(), &claim.note));
+        // A mutex leaves out the arguments that are the script's defaults.
+        let is_mutex = claim.limit() == 1;
+        match enter {
+            Enter::Wait if is_mutex => {}
+            Enter::Wait => texts.add(|text| text.push_str("wait")),
+            Enter::Try => texts.add(|text| text.push_str("try")),
+            Enter::Stay => texts.add(|text| text.push_str("stay")),
+        }
+        if !is_mutex {
+            texts.add_number(claim.units().into());
+            texts.add_number(claim.limit().into());
+        }
+        let texts = texts.each();
+        let (names, arguments) = texts.split_at(key_count);
         let answer = self.servers.request(claim.key.as_str(), async |visit| {
             let enter = (&*scripts::ENTER, names, arguments);
             let held = |entered: &Entered| matches!(entered, Entered::Held(_));
@@ -240,7 +249,7 @@ impl Redis {
     ) -> Result<EnteredAll, Failure> {
         let names = claims.iter().flat_map(|claim| keys::names(&claim.key));
         let names: Vec<_> = names.chain([tombstone.to_owned()]).collect();
-        let mut arguments = vec![terms.millis()];
+        let mut arguments = vec![terms.millis(), terms.memory().as_millis().to_string()];
         for claim in claims {
             let told_by = self.servers.told_by(terms, &claim.key);
             let tail = keys::tail(&told_by, terms.owner(), &claim.note);

@@ -10,12 +10,14 @@ use leasehold_store::error::{Error, ErrorKind, Result};
 /// All names of the store itself begin with this text.
 const OWN: &str = "leasehold:{";
 
+/// The kinds of the [`names`] that follow the key itself.
+pub(super) const KINDS: [&str; 4] = ["meta", "line", "wait", "hold"];
+
 /// The names that belong to one locked key: the key itself, its memory (the last grant and fence),
 /// its line, the data of the claims in line, and the claims that hold beside each other.
 pub(super) fn names(key: &Key) -> [String; 5] {
-    let (key, tag) = (key.as_str(), tag(key.as_str()));
-    let beside = |kind| [OWN, tag, "}:", kind, ":", key].concat();
-    [key.to_owned(), beside("meta"), beside("line"), beside("wait"), beside("hold")]
+    let [meta, line, wait, hold] = KINDS.map(|kind| name_beside(key, kind));
+    [key.as_str().to_owned(), meta, line, wait, hold]
 }
 
 /// The names that belong to the record of one key: the record, and its last version.
@@ -26,12 +28,20 @@ pub(super) fn names_of_record(key: &Key) -> [String; 2] {
 /// The name of data beside a locked key, in the same slot. The kinds that belong to claims have
 /// four letters.
 pub fn name_beside(key: &Key, kind: &str) -> String {
-    parts_beside(key, kind).concat()
+    let key = key.as_str();
+    let mut name = String::with_capacity(key.len() + 32);
+    write_beside(&mut name, tag(key), kind, key);
+    name
 }
 
-/// [`name_beside`] in its parts.
-pub(super) fn parts_beside<'a>(key: &'a Key, kind: &'a str) -> [&'a str; 6] {
-    [OWN, tag(key.as_str()), "}:", kind, ":", key.as_str()]
+/// Appends [`name_beside`]. `tag` is the tag of the key's slot.
+pub(super) fn write_beside(text: &mut String, tag: &str, kind: &str, key: &str) {
+    text.push_str(OWN);
+    text.push_str(tag);
+    text.push_str("}:");
+    text.push_str(kind);
+    text.push(':');
+    text.push_str(key);
 }
 
 /// The name of the tombstone of the request with this number, in the slot of its key.

@@ -27,6 +27,7 @@ mod servers;
 #[doc(hidden)]
 pub mod session;
 mod store;
+mod texts;
 #[doc(hidden)]
 pub mod wire;
 

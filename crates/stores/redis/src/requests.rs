@@ -14,6 +14,7 @@ use leasehold_core::{
 use leasehold_store::clock;
 
 use super::session::SessionTerms;
+use super::texts::Texts;
 use super::wire::scripts::{self, Script};
 use super::wire::{Failure, FailureExt as _, answers};
 use super::{Redis, keys};
@@ -30,7 +31,9 @@ impl Redis {
         key: &Key,
         arguments: &[&str],
     ) -> Result<Vec<u8>, Failure> {
-        let (names, mut steps) = (keys::names(key), answers::Steps::default());
+        let (mut texts, mut steps) = (Texts::with_room_for(5), answers::Steps::default());
+        texts.add_names(key);
+        let names = texts.each();
         loop {
             let answer = self
                 .servers

@@ -1,9 +1,9 @@
-//! The rules of the fast path also hold in a batch.
+//! The rules of the fast path also hold in a batch, and for several keys in one step.
 
 use std::sync::Arc;
 
 use leasehold::ErrorKind;
-use leasehold_core::{Claim, Enter, Note, Place, Provided};
+use leasehold_core::{Claim, Enter, Note, Place, Provided, Together};
 use leasehold_scenes::batches::BATCHED;
 use leasehold_scenes::node::{record, terms};
 use leasehold_testbed::{Memory, Redis};
@@ -60,18 +60,34 @@ async fn a_fence_of_a_batch_grows_if_the_clock_was_set_back() {
     assert!(fence(&place.unwrap()).get() > last);
 }
 
+#[tokio::test]
+async fn fences_of_several_keys_grow_if_the_clock_was_set_back() {
+    let server = Redis::start();
+    let (node, first) = (Node::new(&server.url()).await, claim("job"));
+    node.acquire(&first).await;
+    node.leave(&first).await;
+    let (_, last) = Raw::new(&server).put_the_last_fence_ahead();
+    let entered = node.store.enter_all(&node.session, &["job", "new"].map(claim)).await.unwrap();
+    assert!(matches!(&entered, Together::Held(fences) if fences[0].get() > last), "{entered:?}");
+}
+
 /// The hold has lapsed, and the first waiter has not noticed this yet.
 #[tokio::test]
 async fn a_batch_overtakes_no_waiter_even_without_the_memory() {
-    for has_memory in [true, false] {
+    for (has_memory, is_batch) in [(true, true), (false, true), (true, false), (false, false)] {
         let server = Redis::start();
         let (node, mut raw) = (Node::new(&server.url()).await, Raw::new(&server));
         node.acquire(&claim("job")).await;
         node.waits(&claim("job")).await;
         let memory = raw.only_key("*:meta:job");
         raw.run::<u32>(&["DEL", "job", if has_memory { "job" } else { &memory }]);
-        let [place] = node.enter_among_many([&claim("job")], Enter::Try).await;
-        assert!(matches!(place, Ok(Place::Refused(_))), "{place:?}");
+        if is_batch {
+            let [place] = node.enter_among_many([&claim("job")], Enter::Try).await;
+            assert!(matches!(place, Ok(Place::Refused(_))), "{place:?}");
+        } else {
+            let entered = node.store.enter_all(&node.session, &["new", "job"].map(claim)).await;
+            assert!(matches!(entered, Ok(Together::Refused { at: 1, .. })), "{entered:?}");
+        }
     }
 }
 

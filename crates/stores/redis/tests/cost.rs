@@ -18,15 +18,11 @@ fn expected(calls: &[(&str, u64)]) -> BTreeMap<String, u64> {
 }
 
 #[tokio::test]
-async fn an_uncontended_pair_costs_two_round_trips_and_six_commands() {
+async fn a_free_key_costs_two_round_trips_and_seven_commands() {
     let server = Redis::start();
     let node = Node::new(&server.url()).await;
-    // The first request must look at the line, because there is no memory yet that says that the
-    // line is empty.
-    let first = claim("job");
-    node.acquire(&first).await;
-    node.leave(&first).await;
-    for try_only in [false, true] {
+    // Only the first pair is on a new key.
+    for try_only in [false, false, true] {
         let held = claim("job");
         server.cli(&["CONFIG", "RESETSTAT"]);
         if try_only {
@@ -35,7 +31,8 @@ async fn an_uncontended_pair_costs_two_round_trips_and_six_commands() {
             node.acquire(&held).await;
         }
         node.leave(&held).await;
-        let pair = [("evalsha", 2), ("mget", 2), ("set", 2), ("time", 1), ("del", 1)];
+        let enter = [("exists", 1), ("get", 1), ("time", 1), ("set", 2)];
+        let pair = [&enter[..], &[("mget", 1), ("del", 1), ("evalsha", 2)]].concat();
         assert_eq!(counted(&server), expected(&pair));
     }
 }
@@ -379,7 +376,7 @@ async fn many_locks_are_one_round_trip_and_eleven_commands_each() {
     let guards = client.lock_all(locks).await.unwrap();
     let spent = counted(&server);
     let inside: u64 = spent.values().sum::<u64>() - 1;
-    assert_eq!((spent["evalsha"], inside), (1, 2 + 11 * 3), "{spent:?}");
+    assert_eq!((spent["evalsha"], inside), (1, 2 + 3 * 3), "{spent:?}");
     // Another claim holds one of the keys. One request finds this out, and writes nothing.
     let before = raw.info("persistence", "rdb_changes_since_last_save");
     let tried = ["x", "c"].map(|key| other.mutex(key).unwrap());

@@ -1,32 +1,30 @@
 -- KEYS: K M L W H of each claim, then the tombstone of this request.
--- ARGV: ttl, then for each: claim, tail, units, limit.
+-- ARGV: ttl, how long M lasts, then for each: claim, tail, units, limit.
 -- Returns {0, the fence of each claim} or {the number of the claim that is not granted, the answer
 -- of `enter` to it}.
-if redis.call('EXISTS', KEYS[#KEYS]) == 1 then return {1, {'gone'}} end
-now = micros()
-local ttl, entries, fences = ARGV[1], {}, {}
-
-local function turn_to(i)
-  K, M, L, W, H = KEYS[5 * i - 4], KEYS[5 * i - 3], KEYS[5 * i - 2], KEYS[5 * i - 1], KEYS[5 * i]
-  local meta = read_meta()
-  last = last_fence(meta)
-  return ARGV[4 * i - 2], meta
-end
-
--- Redis does not undo the writes of a script. So the script asks for all keys before it takes the
--- first one.
-for i = 1, (#KEYS - 1) / 5 do
-  local claim, meta = turn_to(i)
-  if not last then return unreadable(meta) end
-  local answer, wanted = ask(claim, ttl, 'try', ARGV[4 * i - 1], ARGV[4 * i], ARGV[4 * i + 1], meta)
-  if type(answer) == 'table' then return {i, answer} end
-  entries[i], fences[i] = wanted or false, answer or ''
-end
-for i, wanted in ipairs(entries) do
-  if wanted then
-    local claim = turn_to(i)
-    look(value_of(K))
-    fences[i] = take(claim, ttl, wanted)
+if GRANTS then
+  -- The fast path of enter.lua, if all claims are mutexes and all keys are free.
+  local count, absent, alone = (#KEYS - 1) / 5, {KEYS[#KEYS]}, true
+  for i = 1, count do
+    absent[2 * i], absent[2 * i + 1] = KEYS[5 * i - 4], KEYS[5 * i - 2]
+    alone = alone and ARGV[4 * i + 2] == '1'
+  end
+  if alone and redis.call('EXISTS', unpack(absent)) == 0 then
+    local time = redis.call('TIME')
+    local fence = time[1] .. string.sub('000000', #tostring(time[2]) + 1) .. time[2]
+    for i = 1, count do
+      local meta = redis.call('GET', KEYS[5 * i - 3])
+      alone = alone and (not meta or string.sub(meta, 1, 3) == '1- ' and string.sub(meta, 4, 19) < fence)
+    end
+    if alone then
+      local head, fences = '1- ' .. fence .. ' ' .. fence .. ' ' .. fence .. ' ' .. ARGV[1] .. ' ', {}
+      for i = 1, count do
+        local claim = ARGV[4 * i - 1]
+        redis.call('SET', KEYS[5 * i - 4], claim, 'PX', ARGV[1])
+        redis.call('SET', KEYS[5 * i - 3], head .. claim .. ' ' .. ARGV[4 * i], 'PX', ARGV[2])
+        fences[i] = fence
+      end
+      return {0, fences}
+    end
   end
 end
-return {0, fences}

@@ -62,7 +62,8 @@ macro_rules! script {
 // The fast path comes before the functions that only contention needs, because defining functions
 // takes time on the server.
 pub static ENTER: LazyLock<Script> = script!("enter", "common", "line", "ask", "enter_contended");
-pub static ENTER_ALL: LazyLock<Script> = script!("common", "line", "ask", "enter_all");
+pub static ENTER_ALL: LazyLock<Script> =
+    script!("enter_all", "common", "line", "ask", "enter_all_contended");
 pub static LEAVE: LazyLock<Script> = script!("leave", "common", "line", "leave_contended");
 pub static ENTER_EACH: LazyLock<Script> = script!("enter_each");
 pub static LEAVE_EACH: LazyLock<Script> = script!("leave_each");

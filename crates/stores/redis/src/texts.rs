@@ -1,0 +1,57 @@
+//! The keys and the arguments of a script in one buffer, which saves an allocation for each.
+
+use std::fmt::Write as _;
+
+use leasehold_core::Key;
+use leasehold_core::slot::tag;
+
+use super::keys;
+
+pub(super) struct Texts {
+    all: String,
+    ends: Vec<usize>,
+}
+
+impl Texts {
+    pub(super) fn with_room_for(texts: usize) -> Self {
+        Self { all: String::with_capacity(48 * texts), ends: Vec::with_capacity(texts) }
+    }
+
+    pub(super) const fn count(&self) -> usize {
+        self.ends.len()
+    }
+
+    pub(super) fn add(&mut self, write: impl FnOnce(&mut String)) {
+        write(&mut self.all);
+        self.ends.push(self.all.len());
+    }
+
+    pub(super) fn add_number(&mut self, number: u128) {
+        let number = u64::try_from(number).unwrap_or(u64::MAX);
+        self.add(|text| write!(text, "{number}").unwrap_or_default());
+    }
+
+    /// Adds each key, or its name of this `kind`.
+    pub(super) fn add_each<'a>(&mut self, keys: impl Iterator<Item = &'a Key>, kind: Option<&str>) {
+        for key in keys.map(Key::as_str) {
+            self.add(|text| match kind {
+                Some(kind) => keys::write_beside(text, tag(key), kind, key),
+                None => text.push_str(key),
+            });
+        }
+    }
+
+    /// Adds the five [names](keys::names) of a key.
+    pub(super) fn add_names(&mut self, key: &Key) {
+        let (key, tag) = (key.as_str(), tag(key.as_str()));
+        self.add(|text| text.push_str(key));
+        for kind in keys::KINDS {
+            self.add(|text| keys::write_beside(text, tag, kind, key));
+        }
+    }
+
+    pub(super) fn each(&self) -> Vec<&str> {
+        let mut start = 0;
+        self.ends.iter().map(|end| &self.all[std::mem::replace(&mut start, *end)..*end]).collect()
+    }
+}
