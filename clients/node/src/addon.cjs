@@ -11,7 +11,6 @@ const { performance } = builtin("perf_hooks");
 const { debuglog } = builtin("util");
 
 /** @typedef {import("./way.js").Answer} Answer */
-/** @typedef {number | boolean | string} Said One granted hold, a value, or JSON. */
 
 const PACKAGE = "leasehold-client-native";
 /** A store that answers within this time is on this machine, and a call waits for it in place. */
@@ -47,11 +46,8 @@ function load(need) {
   return (Bridge = found);
 }
 
-/** @param {Said} said @returns {Answer} */
-function read(said) {
-  if (typeof said === "string") return JSON.parse(said);
-  return { value: typeof said === "number" ? { holds: [said] } : said };
-}
+/** @param {string} said @returns {Answer} */
+const read = (said) => JSON.parse(said);
 
 /** The value of an answer. @param {Answer} answer */
 function valueOf({ value, problem, reason }) {
@@ -71,12 +67,9 @@ function valueOf({ value, problem, reason }) {
  */
 
 class Calls {
-  /**
-   * This is no `Map`. V8 links each outgrown table of a `Map` or `Set` to the next one. So one old
-   * table keeps all later entries alive until a full garbage collection.
-   * @type {Record<number, Listener>}
-   */
+  /** @type {Record<number, Listener>} This is no `Map`, for the reason in `bag.cjs`. */
   #listeners = {};
+  #handle;
   #last = 0;
   /** How many callers wait for an answer. */
   #waiting = 0;
@@ -92,22 +85,40 @@ class Calls {
 
   /** @param {string} need */
   constructor(need) {
-    this.bridge = new (load(need))(this.#hear.bind(this));
+    this.bridge = new (load(need))(this.#hearAll.bind(this));
+    this.#handle = this.bridge.handle();
   }
 
-  /** @param {number} id @param {Said} said */
-  #hear(id, said) {
-    const answer = read(said);
+  /** The milliseconds until the loss of a hold. @param {number} hold @returns {number} */
+  remaining(hold) {
+    return Bridge.remaining(this.#handle, hold);
+  }
+
+  /** @param {string} news An array in which each answer follows the id of its call. */
+  #hearAll(news) {
+    const all = JSON.parse(news);
+    for (let at = 0; at < all.length; at += 2) {
+      try {
+        this.#hear(all[at], all[at + 1]);
+      } catch (error) {
+        // A later answer may report a loss, so it must still arrive.
+        process.nextTick(() => { throw error; });
+      }
+    }
+  }
+
+  /** @param {number} id @param {Answer} answer */
+  #hear(id, answer) {
     if (answer.log !== undefined) return answer.warns ? warn(answer.log) : debug("%s", answer.log);
     const listener = this.#end(id);
     if (listener) return listener.hear(answer);
     // The caller gave up while this answer was on its way.
-    for (const hold of answer.value?.holds ?? []) this.now({ op: "release", hold });
+    for (const [hold] of answer.value?.holds ?? []) this.now({ op: "release", hold });
   }
 
   /** A call whose answer is there at once, or does not matter. @param {Answer} call */
   now(call) {
-    const said = this.bridge.call((this.#last += 1), JSON.stringify(call), NOW);
+    const said = Bridge.call(this.#handle, (this.#last += 1), JSON.stringify(call), NOW);
     return said === null ? null : valueOf(read(said));
   }
 
@@ -117,7 +128,7 @@ class Calls {
    */
   listen(call, listener) {
     const id = (this.#last += 1);
-    const said = this.bridge.call(id, JSON.stringify(call), NOW);
+    const said = Bridge.call(this.#handle, id, JSON.stringify(call), NOW);
     if (said === null) this.#listeners[id] = { hear: listener };
     else listener(read(said));
     return () => this.#cancel(id);
@@ -134,13 +145,13 @@ class Calls {
     const id = (this.#last += 1);
     if (isBrief && this.#waiting >= CROWD && this.#streak >= CROWD) {
       this.#sendAfterTurn();
-      const said = this.bridge.call(id, JSON.stringify(call), GATHERED);
+      const said = Bridge.call(this.#handle, id, JSON.stringify(call), GATHERED);
       return said === null ? this.#later(id, signal, isBrief, owner) : read(said);
     }
     // Only a lone caller waits in place.
     const lingers = isBrief && this.#waiting === 0 && this.#rest-- <= 0;
     const began = performance.now();
-    const said = this.bridge.call(id, JSON.stringify(call), lingers ? LINGERING : IN_ORDER);
+    const said = Bridge.call(this.#handle, id, JSON.stringify(call), lingers ? LINGERING : IN_ORDER);
     const took = performance.now() - began;
     if (lingers) {
       this.#rest = took > NEAR ? this.#nextRest : 0;

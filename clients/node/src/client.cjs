@@ -1,6 +1,7 @@
 // The one API over both ways. `leasehold-client.d.mts` describes its methods.
 "use strict";
 
+const { Bag } = require("./bag.cjs");
 const { holdsAround, holdsKey, inside, isBlocked, isInside, watchHandlers } = require("./blocks.cjs");
 const {
   InProgress, JobFailed, JobMissed, Nested, NoResult, NotAcquired, Unavailable, Unsupported,
@@ -81,7 +82,7 @@ class Client {
   #gateways;
   #settings;
   /** @type {import("./held.cjs").OpenHolds} */
-  #open = [];
+  #open = new Bag();
   #closings = 0;
 
   /**
@@ -130,7 +131,7 @@ class Client {
     this.#closings += 1;
     // The waits end first, or they would get the keys that are released here.
     const leaving = this.#way.endWaits();
-    const [holds, until] = [[...this.#open], now() + STOPPING];
+    const [holds, until] = [this.#open.items(), now() + STOPPING];
     for (const held of holds) held._recall();
     for (const held of holds) {
       while (held._isAtWork && !isInside(held) && now() < until) await sleep(5);
@@ -421,7 +422,7 @@ class Client {
     checkKey(key);
     const holders = await this.#way.breakLock(key, options.fence, options.reason);
     // This aborts the signals of the broken holds, whose news from the engine may come later.
-    for (const held of [...this.#open]) if (!held._isRecalled) held.remaining();
+    for (const held of this.#open.items()) if (!held._isRecalled) held.remaining();
     return holders;
   }
 

@@ -7,10 +7,7 @@ const { share } = require("./input.cjs");
 const { unwatch, watch } = require("./warnings.cjs");
 
 /** @typedef {import("./way.js").Lease} Lease */
-/**
- * The holds of a client, in any order. This is no `Set`, for the reason in `Calls` of `addon.cjs`.
- * @typedef {Holding[]} OpenHolds
- */
+/** @typedef {import("./bag.cjs").Bag<Holding>} OpenHolds The holds of a client. */
 
 const DISPOSE = Symbol.asyncDispose ?? Symbol.for("nodejs.asyncDispose");
 
@@ -22,8 +19,10 @@ const releaseAll = async (leases) =>
 class Holding {
   #leases;
   #open;
-  /** Its index in `#open`, until it is over. */
-  #index;
+  /** Its entry in `#open`, until it is over. */
+  #entry;
+  /** @type {ReturnType<typeof watch> | undefined} */
+  #watched;
   /** @type {AbortController | undefined} Most holds end before anybody asks for their signal. */
   #loss;
   /** @type {Error | undefined} */
@@ -41,20 +40,20 @@ class Holding {
   constructor(leases, open) {
     this.#leases = leases;
     this.#open = open;
-    this.#index = open.push(this) - 1;
+    this.#entry = open.add(this);
   }
 
   get signal() {
     this._mayHaveHeard = true;
+    const left = this.remaining(); // no timer has run if the event loop stood still
     if (this.#loss === undefined) {
       this.#loss = new AbortController();
       share(this.#loss.signal);
-      if (!this.#isOver) {
-        watch(this);
-        for (const lease of this.#leases) lease.watch(() => this.#lose(lease));
+      if (left > 0) {
+        this.#watched = watch(this);
+        for (const lease of this.#leases) lease.watch(() => this.#lose(lease), left);
       }
     }
-    this.remaining(); // no timer has run if the event loop stood still
     this.#tell();
     return this.#loss.signal;
   }
@@ -130,13 +129,9 @@ class Holding {
   /** Ends the right to act. Returns whether there still was one. */
   _stop() {
     const isOurs = this.remaining() > 0;
-    const last = this.#isOver ? undefined : this.#open.pop();
-    if (last && last !== this) {
-      last.#index = this.#index;
-      this.#open[last.#index] = last;
-    }
+    this.#open.delete(this.#entry);
     this.#isOver = true;
-    unwatch(this);
+    unwatch(this.#watched);
     return isOurs;
   }
 
@@ -150,7 +145,7 @@ class Holding {
   #tell() {
     if (!this.#reason) return;
     outside(() => this.#loss?.abort(this.#reason));
-    unwatch(this);
+    unwatch(this.#watched);
   }
 }
 

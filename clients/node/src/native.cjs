@@ -2,12 +2,13 @@
 "use strict";
 
 const { Calls, load, valueOf } = require("./addon.cjs");
+const { Bag } = require("./bag.cjs");
 const { atExit } = require("./blocks.cjs");
 const { serveCredentials } = require("./credentials.cjs");
 const { Invalid, anyOf, closedDuringWait, lost, notAcquired, ours, problemOf } = require("./errors.cjs");
 const { builtin } = require("./host.cjs");
 const { checkOptions, checkStoreOptions, setField } = require("./input.cjs");
-const { clearTimeout, now, setImmediate, setTimeout } = require("./time.cjs");
+const { now, setImmediate, setTimeout } = require("./time.cjs");
 const { warn } = require("./warnings.cjs");
 
 const path = builtin("path");
@@ -18,7 +19,7 @@ const path = builtin("path");
 
 const CLAIMS = new Set(["acquire", "acquire_all", "acquire_any", "campaign", "begin", "idempotent"]);
 
-/** The wait for a loss costs a task of the engine, so it begins after so many milliseconds. */
+/** The wait for a loss costs a task of the engine, so it begins within so many milliseconds. */
 const BRIEF_HOLD = 10;
 /** With less time than this until the deadline, it begins at once. So only news of a break is later. */
 const NEAR_DEADLINE = 1_000;
@@ -42,32 +43,52 @@ function connect(need) {
   return calls;
 }
 
+/** @type {Bag<{ listen: () => void, isDue: boolean }>} The waits for a loss that have not begun. */
+const deferred = new Bag();
+let isSweepPlanned = false;
+
+/** One timer serves all holds, because most of them end before it fires. */
+function planSweep() {
+  if (isSweepPlanned) return;
+  isSweepPlanned = true;
+  setTimeout(() => {
+    isSweepPlanned = false;
+    for (const wait of deferred.items()) {
+      if (wait.isDue) wait.listen();
+      wait.isDue = true;
+    }
+    if (deferred.size > 0) planSweep();
+  }, BRIEF_HOLD / 2).unref();
+}
+
 /** @implements {Lease} */
 class NativeLease {
-  #unwatch = () => {};
+  /** @type {(() => void) | undefined} */
+  #unwatch;
   #hasEnded = false;
 
-  /** @param {string} key @param {number} number */
-  constructor(key, number) {
+  /** @param {string} key @param {number[]} grant */
+  constructor(key, [number, fence]) {
     this.key = key;
     this.number = number;
-    /** @type {number} */
-    this.fence = calls.bridge.fence(number);
+    this.fence = fence;
   }
 
   /** @returns {number} */
   remaining() {
-    return calls.bridge.remaining(this.number);
+    return calls.remaining(this.number);
   }
 
-  /** @param {() => void} tell */
-  watch(tell) {
+  /** @type {Lease["watch"]} */
+  watch(tell, left) {
     const listen = () => {
-      this.#unwatch = calls.listen({ op: "lost", hold: this.number }, tell);
+      this.#unwatch?.();
+      if (!this.#hasEnded) this.#unwatch = calls.listen({ op: "lost", hold: this.number }, tell);
     };
-    if (this.remaining() < NEAR_DEADLINE) return listen();
-    const timer = setTimeout(listen, BRIEF_HOLD).unref();
-    this.#unwatch = () => clearTimeout(timer);
+    if (left < NEAR_DEADLINE) return listen();
+    const entry = deferred.add({ listen, isDue: false });
+    this.#unwatch = () => deferred.delete(entry);
+    planSweep();
   }
 
   release() {
@@ -111,7 +132,7 @@ class NativeLease {
   /** The call that ends the hold. @param {string} op */
   #last(op) {
     this.#hasEnded = true;
-    this.#unwatch();
+    this.#unwatch?.();
     return { op, hold: this.number };
   }
 }
@@ -198,7 +219,7 @@ class NativeWay {
   /** @type {Way["acquireAny"]} */
   async acquireAny(keys, options) {
     const answer = await this.#ask("acquire_any", { keys }, options);
-    const key = answer.value ? calls.bridge.key(answer.value.holds[0]) : anyOf(keys);
+    const key = answer.value ? calls.bridge.key(answer.value.holds[0][0]) : anyOf(keys);
     return leases([key], answer, options)[0];
   }
 

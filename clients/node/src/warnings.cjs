@@ -5,6 +5,7 @@
 // in use was renewed, or has signalled its loss.
 "use strict";
 
+const { Bag } = require("./bag.cjs");
 const { now, setImmediate, setTimeout } = require("./time.cjs");
 
 /** @typedef {{ remaining(): number }} Hold */
@@ -15,8 +16,8 @@ const LOOK = 50;
 /** So many warnings wait at most. */
 const MOST = 1_000;
 
-/** @type {Set<Hold>} The holds whose signal is in use. */
-const watched = new Set();
+/** @type {Bag<Hold>} The holds whose signal is in use. */
+const watched = new Bag();
 /** @type {Map<Hold, number>} The holds that the warnings wait for, each with its time of loss. */
 const awaited = new Map();
 /** @type {string[]} */
@@ -31,7 +32,7 @@ const emit = (text) => process.emitWarning(text, "LeaseholdWarning");
 function warn(text) {
   if (watched.size === 0 && waiting.length === 0) return emit(text);
   if (waiting.length >= MOST || waiting.push(text) > 1) return;
-  for (const hold of watched) {
+  for (const hold of watched.items()) {
     const left = hold.remaining();
     if (left < FAR) awaited.set(hold, now() + left);
   }
@@ -55,12 +56,15 @@ function look() {
 }
 
 /** @param {Hold} hold */
-const watch = (hold) => void watched.add(hold);
+const watch = (hold) => watched.add(hold);
 
-/** Call this at the loss or the end of a hold. The program may end next. @param {Hold} hold */
-function unwatch(hold) {
-  watched.delete(hold);
-  if (awaited.delete(hold) && awaited.size === 0) look();
+/**
+ * Call this at the loss or the end of a hold. The program may end next.
+ * @param {ReturnType<typeof watch> | undefined} entry
+ */
+function unwatch(entry) {
+  watched.delete(entry);
+  if (entry && awaited.size > 0 && awaited.delete(entry.item) && awaited.size === 0) look();
 }
 
 module.exports = { unwatch, warn, warnOnce, watch };

@@ -63,8 +63,8 @@ export interface Lease {
   readonly fence: number;
   /** 0 after the loss, and after the end. */
   remaining(): number;
-  /** Calls `tell` at the loss. There is one listener at most. */
-  watch(tell: () => void): void;
+  /** Calls `tell` at the loss. There is one listener at most. `left` is at most `remaining()`. */
+  watch(tell: () => void, left: number): void;
   /** Returns whether the hold was still ours. */
   release(): Soon<boolean>;
   end(outcome: Outcome): Promise<void>;

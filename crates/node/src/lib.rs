@@ -2,7 +2,7 @@
 //!
 //! Each thread of Node has a [`Bridge`]. Calls and answers are JSON, and JavaScript knows stores,
 //! holds and streams by numbers. So the garbage collector ends no hold. An answer is
-//! `{"value": …}` or `{"problem": …}`, unless it has a short form (`thread::Answer`).
+//! `{"value": …}` or `{"problem": …}`.
 
 mod thread;
 
@@ -11,15 +11,15 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use leasehold_binding::{
-    Call, CredentialsOptions, Engine, EngineOptions, Work, check_built, configured_credentials,
+    CredentialsOptions, Engine, EngineOptions, Work, check_built, configured_credentials,
     default_store, fence,
 };
 use napi::Env;
-use napi::bindgen_prelude::{Function, Uint8Array};
+use napi::bindgen_prelude::{External, Function, Uint8Array};
 use napi_derive::napi;
 use serde_json::{Value, json};
 
-use crate::thread::{Answer, News, NodeThread, to_json};
+use crate::thread::{NodeThread, to_json};
 
 /// When a call begins. `addon.cjs` has the same numbers.
 #[napi]
@@ -59,13 +59,11 @@ pub struct Bridge {
 #[napi]
 #[expect(clippy::needless_pass_by_value, reason = "napi gives the arguments by value")]
 impl Bridge {
-    /// `hear` gets each answer that comes later, with the `id` of its call, and the lines of the
+    /// `hear` gets the answers that come later, with the ids of their calls, and the lines of the
     /// log. It does not keep the event loop alive.
     #[napi(constructor, catch_unwind)]
-    pub fn new(env: Env, hear: Function<'_, News, ()>) -> napi::Result<Self> {
-        let hear = hear.build_threadsafe_function::<News>().weak::<true>().build()?;
-        let thread =
-            NodeThread::open(hear).map_err(|problem| napi::Error::from_reason(problem.detail))?;
+    pub fn new(env: Env, hear: Function<'_, String, ()>) -> napi::Result<Self> {
+        let thread = NodeThread::open(&hear)?;
         // A worker that is terminated runs no more JavaScript.
         env.add_env_cleanup_hook(Arc::clone(&thread), |thread| thread.finish(&[]))?;
         Ok(Self { thread })
@@ -147,24 +145,31 @@ impl Bridge {
         to_json(opened)
     }
 
+    /// The first argument of the static methods that every lock uses. They are static because napi's
+    /// checks of `this` take longer than their own work.
+    #[napi(catch_unwind)]
+    #[must_use]
+    pub fn handle(&self) -> External<Bridge> {
+        External::new(Self { thread: Arc::clone(&self.thread) })
+    }
+
     /// Makes a call. Returns its answer, or nothing if `hear` gets the answer later.
     #[napi(catch_unwind)]
     #[must_use]
-    pub fn call(&self, id: i64, call: String, start: Start) -> Option<Answer> {
+    pub fn call(bridge: &External<Bridge>, id: i64, call: String, start: Start) -> Option<String> {
+        let thread = &bridge.thread;
         let waits = match start {
             Start::Now => false,
-            Start::InOrder | Start::Lingering => self.thread.gathering.is_open(),
+            Start::InOrder | Start::Lingering => thread.gathering.is_open(),
             Start::Gathered => true,
         };
-        match Call::read(call.as_bytes())
-            .and_then(|call| call.begin(&self.thread.dispatcher.handles))
-        {
-            Ok(work) if waits => {
-                self.thread.gather(id, work);
-                None
-            }
-            Ok(work) => self.thread.run(id, work, start == Start::Lingering),
-            Err(problem) => Some(self.thread.reply(Err(problem))),
+        if waits {
+            thread.gather(id, call);
+            return None;
+        }
+        match thread.work_of(&call) {
+            Ok(work) => thread.run(id, work, start == Start::Lingering),
+            Err(problem) => Some(thread.reply(Err(problem))),
         }
     }
 
@@ -177,7 +182,7 @@ impl Bridge {
     /// Like [`Bridge::call`], for a write under a fence.
     #[napi(catch_unwind)]
     #[must_use]
-    pub fn write(&self, id: i64, path: String, token: i64, contents: Uint8Array) -> Option<Answer> {
+    pub fn write(&self, id: i64, path: String, token: i64, contents: Uint8Array) -> Option<String> {
         let (path, contents) = (PathBuf::from(path), contents.to_vec());
         let write = move || fence::write(&path, token.unsigned_abs(), &contents);
         self.thread.run(id, Work::blocking(write), false)
@@ -187,14 +192,6 @@ impl Bridge {
     #[napi(catch_unwind)]
     pub fn cancel(&self, id: i64) {
         self.thread.cancel(id);
-    }
-
-    /// The fencing token of a hold; 0 after its end. JavaScript rounds a token above 2^53.
-    #[napi(catch_unwind)]
-    #[must_use]
-    pub fn fence(&self, hold: i64) -> i64 {
-        let hold = self.thread.dispatcher.handles.hold(hold);
-        hold.map_or(0, |hold| i64::try_from(hold.fence()).unwrap_or(i64::MAX))
     }
 
     /// The key of a hold; empty after its end.
@@ -212,8 +209,9 @@ impl Bridge {
     /// The milliseconds until the loss of a hold; 0 after its end.
     #[napi(catch_unwind)]
     #[must_use]
-    pub fn remaining(&self, hold: i64) -> f64 {
-        self.thread
+    pub fn remaining(bridge: &External<Bridge>, hold: i64) -> f64 {
+        bridge
+            .thread
             .dispatcher
             .handles
             .hold(hold)

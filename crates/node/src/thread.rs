@@ -1,20 +1,24 @@
 //! Runs the calls of one thread of Node, and ends its holds with it.
 
-use std::fmt;
+use std::fmt::{self, Write as _};
+use std::future::poll_fn;
 use std::io::Write as _;
+use std::mem;
 use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::pin::Pin;
 use std::sync::{Arc, OnceLock};
-use std::task::{Poll, Waker};
+use std::task::{Context, Poll, Waker};
 use std::time::Duration;
 
 use leasehold_binding::log::{self, Level};
-use leasehold_binding::{Dispatcher, Gathering, Problem, Reply, Result, Runtime, Work};
+use leasehold_binding::{Call, Dispatcher, Gathering, Problem, Reply, Result, Runtime, Work};
 use napi::Status;
-use napi::bindgen_prelude::{Either3, FnArgs};
+use napi::bindgen_prelude::Function;
 use napi::threadsafe_function::{ThreadsafeFunction, ThreadsafeFunctionCallMode};
 use parking_lot::Mutex;
 use serde_json::{Value, json};
-use tokio::runtime::Handle;
+use tokio::sync::oneshot;
+use tokio::task::JoinHandle;
 use tokio::time::timeout;
 
 /// How long a call may block the event loop. The timers of tokio add up to a millisecond.
@@ -25,20 +29,24 @@ static RUNTIME: OnceLock<Result<Runtime>> = OnceLock::new();
 /// The threads that have not finished. The oldest gets the log.
 static THREADS: Mutex<Vec<Arc<NodeThread>>> = Mutex::new(Vec::new());
 
-/// JSON is slow, so the answers of a lock and of its release have none: a number is the grant of
-/// this one hold, and a boolean is the value itself.
-pub(crate) type Answer = Either3<i64, bool, String>;
-/// The id of a call and its answer, or 0 and a line of the log.
-pub(crate) type News = FnArgs<(i64, Answer)>;
+/// Wakes the event loop, which then takes all answers that have arrived.
+type Listener = ThreadsafeFunction<(), (), String, Status, false, true>;
 
-type Listener = ThreadsafeFunction<News, (), News, Status, false, true>;
+/// A call together with the delivery of its answer.
+type Task = Pin<Box<dyn Future<Output = ()> + Send>>;
 
 pub(crate) struct NodeThread {
     pub(crate) dispatcher: Arc<Dispatcher>,
-    pub(crate) gathering: Gathering<(i64, Work)>,
+    /// Calls wait here as JSON. Memory that one thread allocates and another frees is expensive, and
+    /// the text is much smaller than its future.
+    pub(crate) gathering: Gathering<(i64, String)>,
     runtime: &'static Runtime,
     /// `None` after the end of the thread, when Node frees the function.
     listener: Mutex<Option<Listener>>,
+    /// The answers that JavaScript has not taken, as a JSON array without its closing bracket. Each
+    /// follows the id of its call, and a line of the log has the id 0. Calling into JavaScript costs
+    /// far more than parsing an answer, so a busy loop gets many answers in one call.
+    news: Arc<Mutex<String>>,
 }
 
 impl fmt::Debug for NodeThread {
@@ -52,33 +60,66 @@ pub(crate) fn to_json(outcome: Result<Value>) -> String {
         Ok(value) => ("value", value),
         Err(problem) => ("problem", problem.answer()),
     };
-    Value::Object([(name.to_owned(), value)].into_iter().collect()).to_string()
+    format!(r#"{{"{name}":{value}}}"#)
 }
 
 impl NodeThread {
-    pub(crate) fn open(listener: Listener) -> Result<Arc<Self>> {
+    pub(crate) fn open(hear: &Function<'_, String, ()>) -> napi::Result<Arc<Self>> {
+        let news = Arc::<Mutex<String>>::default();
+        let unread = Arc::clone(&news);
+        let listener = hear.build_threadsafe_function::<()>().weak::<true>();
+        let listener =
+            listener.build_callback(move |_| Ok(mem::take(&mut *unread.lock()) + "]"))?;
         let runtime = RUNTIME.get_or_init(|| {
             log::forward(|level, line| {
                 if let Some(thread) = THREADS.lock().first() {
                     let line = json!({ "log": line, "warns": level <= Level::WARN });
-                    thread.tell(0, Answer::C(line.to_string()));
+                    thread.tell(0, &line.to_string());
                 }
             });
             Runtime::start()
         });
+        let runtime = runtime.as_ref().map_err(|it| napi::Error::from_reason(&it.detail))?;
         let thread = Arc::new(Self {
             dispatcher: Arc::default(),
             gathering: Gathering::new(),
-            runtime: runtime.as_ref().map_err(Clone::clone)?,
+            runtime,
             listener: Mutex::new(Some(listener)),
+            news,
         });
         THREADS.lock().push(Arc::clone(&thread));
         Ok(thread)
     }
 
-    fn tell(&self, id: i64, answer: Answer) {
+    /// Adds an answer to the news. Returns whether it is the first, so that the loop must be woken.
+    fn add_news(&self, id: i64, answer: &str) -> bool {
+        let mut news = self.news.lock();
+        let is_first = news.is_empty();
+        let _ = write!(news, "{}{id},{answer}", if is_first { '[' } else { ',' });
+        is_first
+    }
+
+    fn wake(&self) {
         if let Some(listener) = &*self.listener.lock() {
-            listener.call((id, answer).into(), ThreadsafeFunctionCallMode::NonBlocking);
+            listener.call((), ThreadsafeFunctionCallMode::NonBlocking);
+        }
+    }
+
+    fn tell(&self, id: i64, answer: &str) {
+        if self.add_news(id, answer) {
+            self.wake();
+        }
+    }
+
+    /// Delivers the outcome of a call from its task, and wakes the loop after the other ready tasks
+    /// have run. A loop that woke at once would take the answers of a batch one by one, and its next
+    /// calls would then form no batch.
+    fn delivery(self: &Arc<Self>, id: i64) -> impl FnOnce(Result<Reply>) + use<> {
+        let thread = Arc::clone(self);
+        move |outcome| {
+            if thread.add_news(id, &thread.reply(outcome)) {
+                tokio::spawn(async move { thread.wake() });
+            }
         }
     }
 
@@ -86,7 +127,7 @@ impl NodeThread {
     ///
     /// The way to the thread of the runtime and back takes as long as a request to a server on this
     /// machine. So with `lingers`, this thread does the IO itself, for a moment.
-    pub(crate) fn run(self: &Arc<Self>, id: i64, mut work: Work, lingers: bool) -> Option<Answer> {
+    pub(crate) fn run(self: &Arc<Self>, id: i64, mut work: Work, lingers: bool) -> Option<String> {
         let at_once = if lingers {
             let lingering = async { timeout(LINGER, &mut work.future).await };
             self.runtime.block_on(lingering).map(|done| done.map_or(Poll::Pending, Poll::Ready))
@@ -98,20 +139,19 @@ impl NodeThread {
             Ok(Poll::Ready(outcome)) => return Some(self.reply(outcome)),
             Err(problem) => return Some(self.reply(Err(problem))),
         }
-        let thread = Arc::clone(self);
-        let tell = move |outcome| thread.tell(id, thread.reply(outcome));
-        // A gathered call is on the thread of the runtime already, and saves a system call.
-        let spawn = |task| match Handle::try_current() {
-            Ok(runtime) => Ok(runtime.spawn(task)),
-            Err(_) => self.runtime.spawn(task),
-        };
-        let started = self.dispatcher.start(id, work, spawn, tell);
+        let spawn = |task| self.runtime.spawn(task);
+        let started = self.dispatcher.start(id, work, spawn, self.delivery(id));
         started.err().map(|problem| self.reply(Err(problem)))
     }
 
+    /// Checks a call, and returns its work.
+    pub(crate) fn work_of(&self, call: &str) -> Result<Work> {
+        Call::read(call.as_bytes())?.begin(&self.dispatcher.handles)
+    }
+
     /// Lets the call begin later, on the thread of the runtime. The listener gets the answer.
-    pub(crate) fn gather(self: &Arc<Self>, id: i64, work: Work) {
-        let Some(gate) = self.gathering.add((id, work)) else { return };
+    pub(crate) fn gather(self: &Arc<Self>, id: i64, call: String) {
+        let Some(gate) = self.gathering.add((id, call)) else { return };
         let thread = Arc::clone(self);
         let task = async move { thread.gathering.serve(gate, || thread.spawn_next()).await };
         if self.runtime.spawn(task).is_err() {
@@ -119,24 +159,60 @@ impl NodeThread {
         }
     }
 
+    /// Spawns a task that begins the oldest call and runs it to its end. The task gets its own
+    /// handle, because only its first poll decides which call the dispatcher cancels with it.
     fn spawn_next(self: &Arc<Self>) {
-        let thread = Arc::clone(self);
-        tokio::spawn(async move {
-            thread.gathering.begin_next(|(id, work)| thread.run_gathered(id, work));
-        });
+        let (thread, (sender, own)) = (Arc::clone(self), oneshot::channel());
+        let _ = sender.send(tokio::spawn(async move {
+            let (mut own, mut running) = (own.await.ok(), None::<Task>);
+            poll_fn(|context| {
+                if let Some(own) = own.take() {
+                    let begin = |(id, call)| thread.run_in_task(id, call, own, context);
+                    running = thread.gathering.begin_next(begin).flatten();
+                    return if running.is_some() { Poll::Pending } else { Poll::Ready(()) };
+                }
+                running.as_mut().map_or(Poll::Ready(()), |task| task.as_mut().poll(context))
+            })
+            .await;
+        }));
     }
 
-    fn run_gathered(self: &Arc<Self>, id: i64, work: Work) {
+    /// Polls a call once in the task `own`. Returns the rest of the call, if it is not done.
+    fn run_in_task(
+        self: &Arc<Self>,
+        id: i64,
+        call: String,
+        own: JoinHandle<()>,
+        context: &mut Context<'_>,
+    ) -> Option<Task> {
+        let mut running = None;
+        self.answer_gathered(id, call, |work| {
+            let adopt = |task| {
+                running = Some(task);
+                Ok(own)
+            };
+            let started = self.dispatcher.start(id, work, adopt, self.delivery(id));
+            running.take_if(|task| task.as_mut().poll(context).is_ready());
+            started.err().map(|problem| self.reply(Err(problem)))
+        });
+        running
+    }
+
+    /// Passes the work of a gathered call to `run`, which returns the answer if it has one already.
+    fn answer_gathered(&self, id: i64, call: String, run: impl FnOnce(Work) -> Option<String>) {
         // The calls behind a panic would otherwise never begin.
-        let ran = catch_unwind(AssertUnwindSafe(|| self.run(id, work, false)));
-        if let Some(answer) = ran.unwrap_or_else(|_| Some(self.reply(Err(Problem::panicked())))) {
-            self.tell(id, answer);
+        let ran = catch_unwind(AssertUnwindSafe(move || self.work_of(&call).map(run)));
+        let ran = ran.unwrap_or_else(|_| Err(Problem::panicked()));
+        if let Some(answer) = ran.unwrap_or_else(|problem| Some(self.reply(Err(problem)))) {
+            self.tell(id, &answer);
         }
     }
 
     /// The dispatcher knows only the calls that have begun.
     fn run_all_gathered(self: &Arc<Self>) {
-        self.gathering.begin_all(|(id, work)| self.run_gathered(id, work));
+        self.gathering.begin_all(|(id, call)| {
+            self.answer_gathered(id, call, |work| self.run(id, work, false));
+        });
     }
 
     /// Gives up a wait.
@@ -147,18 +223,21 @@ impl NodeThread {
         }
     }
 
-    /// A grant has the number of each hold.
-    pub(crate) fn reply(&self, outcome: Result<Reply>) -> Answer {
-        let keep = |hold| self.dispatcher.handles.keep(hold);
-        Answer::C(to_json(match outcome {
-            Ok(Reply::Holds(mut all)) if all.len() == 1 => return Answer::A(keep(all.remove(0))),
+    /// A grant has the number and the fencing token of each hold.
+    pub(crate) fn reply(&self, outcome: Result<Reply>) -> String {
+        match outcome {
             Ok(Reply::Holds(all)) => {
-                Ok(json!({ "holds": all.into_iter().map(keep).collect::<Value>() }))
+                let mut text = String::with_capacity(64);
+                text.push_str(r#"{"value":{"holds":["#);
+                for (at, hold) in all.into_iter().enumerate() {
+                    let (comma, fence) = (if at == 0 { "" } else { "," }, hold.fence());
+                    let _ = write!(text, "{comma}[{},{fence}]", self.dispatcher.handles.keep(hold));
+                }
+                text + "]}}"
             }
-            Ok(Reply::Value(Value::Bool(value))) => return Answer::B(value),
-            Ok(Reply::Value(value)) => Ok(value),
-            Err(problem) => Err(problem),
-        }))
+            Ok(Reply::Value(value)) => to_json(Ok(value)),
+            Err(problem) => to_json(Err(problem)),
+        }
     }
 
     /// `ended` has the runs of jobs that end with an exit code. This may be called again.
