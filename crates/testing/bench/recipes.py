@@ -3,12 +3,11 @@
     recipes.py ids PROGRAM COUNT   the time and the memory of so many ids, through `PROGRAM pipe`
     recipes.py partitions          256 partitions and 20 workers under kills and pauses
     recipes.py transactions COUNT  the median time of so many bare and fenced transactions
-    recipes.py transfers ROUNDS    the speed of `transaction` on two keys, divided by `lock_all`'s
     recipes.py metrics ROUNDS      the speed of locks with metrics, divided by that without
 
-All but `ids` need `leasehold_client` with its native engine. `transactions` and `transfers` run
-under clients/databases.sh with psycopg, and `transactions` also needs PyMySQL. `metrics` needs
-prometheus_client. See docs/performance/README.md.
+All but `ids` need `leasehold_client` with its native engine. `transactions` runs under
+clients/databases.sh with psycopg and PyMySQL. `metrics` needs prometheus_client. See
+docs/performance/README.md.
 """
 
 import asyncio
@@ -17,7 +16,6 @@ import functools
 import json
 import multiprocessing
 import os
-import random
 import signal
 import socket
 import statistics
@@ -27,7 +25,6 @@ import tempfile
 import time
 from collections import Counter
 from collections.abc import Callable, Iterator
-from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
 AT_ONCE = 64
@@ -251,48 +248,6 @@ def transactions(database: str, db: Any, count: int, port: int) -> None:
     print(f"{database}: {', '.join(medians)}")
 
 
-def transfers(rounds: int, accounts: int, threads: int, port: int) -> None:
-    """Compares `transaction` on two keys with `lock_all` around a plain transaction."""
-    import psycopg
-    from leasehold_client import Client, create_transaction_tables
-
-    url, client = new_postgres(f"bench_{os.urandom(6).hex()}"), Client(f"redis://127.0.0.1:{port}")
-    connections = [psycopg.connect(url) for _ in range(threads)]
-    setup = connections[0]
-    create_transaction_tables(setup)
-    setup.execute("CREATE TABLE accounts (id int PRIMARY KEY, balance bigint)")
-    setup.execute(f"INSERT INTO accounts SELECT generate_series(0, {accounts - 1}), 0")
-    setup.commit()
-
-    @contextlib.contextmanager
-    def plain(keys: list[str], db: Any) -> Iterator[None]:
-        with client.lock_all(keys):
-            yield
-            db.commit()
-
-    def send(block: Callable[..., Any], db: Any) -> None:
-        for _ in range(100):
-            pair = random.sample(range(accounts), 2)
-            with block([f"accounts/{n}" for n in pair], db):
-                for n, amount in zip(pair, (-1, 1), strict=True):
-                    [(old,)] = db.execute("SELECT balance FROM accounts WHERE id = %s", [n])
-                    db.execute("UPDATE accounts SET balance = %s WHERE id = %s", [old + amount, n])
-
-    def seconds(block: Callable[..., Any]) -> float:
-        began = time.perf_counter()
-        list(pool.map(functools.partial(send, block), connections))
-        return time.perf_counter() - began
-
-    with client, ThreadPoolExecutor(threads) as pool:
-        # The two take short turns, and the first round warms up.
-        ratios = [seconds(plain) / seconds(client.transaction) for _ in range(rounds + 1)][1:]
-    assert setup.execute("SELECT sum(balance) FROM accounts").fetchone() == (0,)
-    for db in connections:
-        db.close()
-    low, median, high = statistics.quantiles(ratios)
-    print(f"{accounts} accounts, {threads} threads: {median:.2f} (quartiles {low:.2f}, {high:.2f})")
-
-
 @functools.cache
 def client_of(port: int, has_metrics: bool) -> Any:
     from leasehold_client import Client, enable_prometheus
@@ -348,10 +303,6 @@ if __name__ == "__main__":
             with redis_server() as own_port:
                 for product, connection in new_databases():
                     transactions(product, connection, int(count), own_port)
-        case ["transfers", count]:
-            with redis_server() as own_port:
-                for load in ((10_000, 1), (10_000, 4), (4, 4)):
-                    transfers(int(count), *load, own_port)
         case ["metrics", count]:
             with redis_server() as own_port:
                 metrics(int(count), own_port)

@@ -75,25 +75,8 @@ pub(crate) struct Advisory {
 }
 
 impl Advisory {
-    pub(crate) const PLAIN: &[&str] =
-        &["SELECT pg_advisory_lock(1)", "SELECT pg_advisory_unlock(1)"];
-
-    /// The least that a queue in rows adds: a row for each claim, and a fencing token at its grant.
-    /// There is no lease, and nothing is checked.
-    pub(crate) const FENCED: &[&str] = &[
-        "INSERT INTO line VALUES (pg_backend_pid())",
-        "UPDATE line SET fence = nextval('fences') \
-         WHERE id = pg_backend_pid() AND (SELECT pg_advisory_lock(1)) IS NOT NULL",
-        "DELETE FROM line WHERE id = pg_backend_pid() RETURNING pg_advisory_unlock(1)",
-    ];
-
-    /// The schema for [`Self::FENCED`]. The tables of leasehold are UNLOGGED too.
-    pub(crate) const SCHEMA: &str = "\
-        CREATE UNLOGGED TABLE line (id integer PRIMARY KEY, fence bigint); \
-        CREATE SEQUENCE fences; GRANT ALL ON line TO public; GRANT ALL ON fences TO public";
-
-    /// `sql` has the statements of a pair.
-    pub(crate) async fn connect(url: &str, sql: &[&str]) -> Self {
+    pub(crate) async fn connect(url: &str) -> Self {
+        let sql = ["SELECT pg_advisory_lock(1)", "SELECT pg_advisory_unlock(1)"];
         let (client, connection) = tokio_postgres::connect(url, NoTls).await.unwrap();
         tokio::spawn(connection);
         let statements = try_join_all(sql.iter().map(|sql| client.prepare(sql))).await.unwrap();

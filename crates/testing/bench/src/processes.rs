@@ -22,7 +22,6 @@ pub(crate) const PROGRAM: &str = "`leasehold run`";
 pub(crate) const FLOCK: &str = "`flock`";
 pub(crate) const RSLOCK: &str = "rslock";
 pub(crate) const ADVISORY: &str = "`pg_advisory_lock`";
-pub(crate) const FENCED: &str = "`pg_advisory_lock` with a row and a fence";
 
 /// The environment variable that makes this program one of the processes. It contains the lock, the
 /// URL of the store and the path of `leasehold`, in a line each.
@@ -95,8 +94,7 @@ pub(crate) async fn take_part() {
             answer(flock).await;
         }
         RSLOCK => answer(Rslock::new(place)).await,
-        ADVISORY => answer(Advisory::connect(url, Advisory::PLAIN).await).await,
-        FENCED => answer(Advisory::connect(url, Advisory::FENCED).await).await,
+        ADVISORY => answer(Advisory::connect(url).await).await,
         _ => panic!("there is no lock {lock}"),
     }
 }

@@ -7,8 +7,6 @@ use leasehold_testbed::{
     SeaweedFs, ZooKeeper,
 };
 
-use crate::peers::Advisory;
-
 /// One store.
 pub(crate) struct Subject {
     /// Its name in the tables.
@@ -82,9 +80,7 @@ fn mysql(options: MysqlOptions) -> Subject {
 
 fn postgres(options: PostgresOptions) -> Subject {
     let options = options.config("shared_buffers", "128MB").config("max_wal_size", "1GB");
-    let server = options.durable().start();
-    server.psql(Advisory::SCHEMA);
-    Subject::of("PostgreSQL", server, Postgres::url)
+    Subject::of("PostgreSQL", options.durable().start(), Postgres::url)
 }
 
 fn etcd() -> Subject {

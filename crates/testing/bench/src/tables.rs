@@ -7,13 +7,15 @@ mod program;
 pub(crate) mod rivals;
 mod server_time;
 mod stores;
+mod transfers;
 
 use crate::table::Table;
 
 /// All tables, in the order of the page.
-pub(crate) const ALL: [&Table; 7] = [
+pub(crate) const ALL: [&Table; 8] = [
     &load::TABLE,
     &durable::TABLE,
+    &transfers::TABLE,
     &stores::TABLE,
     &one_key::TABLE,
     &rivals::TABLE,

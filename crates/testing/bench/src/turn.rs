@@ -43,6 +43,13 @@ impl Turn {
         Self { rate, median, p99 }
     }
 
+    /// Reads a worker's line, whose times are in microseconds.
+    pub(crate) fn read(said: &str) -> Self {
+        let figures: Vec<f64> = said.split(' ').map(|it| it.parse().unwrap()).collect();
+        let [rate, median, p99] = figures[..] else { panic!("the worker said {said}") };
+        Self { rate, median: median / 1000.0, p99: p99 / 1000.0 }
+    }
+
     /// The medians of several turns, after one that warms up.
     pub(crate) async fn typical_of<C: Caller>(mut callers: Vec<C>, effort: Effort) -> Self {
         let mut turns = Vec::new();

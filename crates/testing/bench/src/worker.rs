@@ -16,7 +16,6 @@ use tokio::process::Command;
 
 use crate::built::{built, root};
 use crate::effort::Effort;
-use crate::gateway::Gateway;
 use crate::partner::Partner;
 use crate::peers::RawRedis;
 use crate::table::{Row, ratio, show};
@@ -31,7 +30,7 @@ pub(crate) enum Language {
     /// The major version.
     Node(u8),
     Java,
-    /// The work: `locks` or `ids`.
+    /// The work: `locks`, `unflushed` or `ids`.
     Python(&'static str),
 }
 
@@ -39,7 +38,6 @@ pub(crate) enum Worker {
     Here(Client, RawRedis),
     /// The folder has the files that the process needs.
     Process(Box<Partner>, TempDir),
-    Gateways(Box<[Gateway; 2]>),
 }
 
 impl Worker {
@@ -55,7 +53,7 @@ impl Worker {
                 node(&conda(&format!("nodejs={version}"), "node"), folder.path()).await
             }
             Language::Java => with_program(&root().join("clients/java/examples/benchmark/run.sh")),
-            Language::Python(work) => python(work, folder.path()).await,
+            Language::Python(work) => python("python.py", &[work], folder.path()).await,
         };
         Self::Process(Box::new(Partner::of(command.arg(url))), folder)
     }
@@ -70,17 +68,10 @@ impl Worker {
             Self::Process(process, _) => {
                 let mut turn = async |side: &str| {
                     process.tell(&format!("{side} {callers} {}", lasts.as_millis())).await;
-                    let said = process.hear().await;
-                    let figures: Vec<f64> = said.split(' ').map(|it| it.parse().unwrap()).collect();
-                    let [rate, median, p99] = figures[..] else { panic!("the worker said {said}") };
-                    Turn { rate, median: median / 1000.0, p99: p99 / 1000.0 }
+                    Turn::read(&process.hear().await)
                 };
                 (turn("ours").await, turn("theirs").await)
             }
-            Self::Gateways(both) => (
-                Turn::of(&mut both[0].callers(callers).await, lasts).await,
-                Turn::of(&mut both[1].callers(callers).await, lasts).await,
-            ),
         }
     }
 
@@ -104,7 +95,6 @@ impl Worker {
         match self {
             Self::Here(ours, _) => ours.close().await.unwrap(),
             Self::Process(process, _folder) => process.ends().await,
-            Self::Gateways(_) => {}
         }
     }
 }
@@ -137,7 +127,7 @@ async fn node(program: &Path, folder: &Path) -> Command {
     command
 }
 
-async fn python(work: &str, folder: &Path) -> Command {
+pub(crate) async fn python(worker: &str, arguments: &[&str], folder: &Path) -> Command {
     let packages = ["clients/python/leasehold_client", "crates/python/leasehold_native"];
     run(Command::new("cp").arg("-R").args(packages).arg(folder).current_dir(root())).await;
     fs::copy(engine("python"), folder.join("leasehold_native/_native.abi3.so")).unwrap();
@@ -148,7 +138,7 @@ async fn python(work: &str, folder: &Path) -> Command {
     let install = ["install", "--quiet", "--disable-pip-version-check", "-r", "requirements.txt"];
     run(Command::new(peers.join("bin/pip")).args(install).current_dir(WORKERS)).await;
     let mut command = Command::new(peers.join("bin/python"));
-    command.arg(format!("{WORKERS}/python.py")).arg(work).env("PYTHONPATH", folder);
+    command.arg(format!("{WORKERS}/{worker}")).args(arguments).env("PYTHONPATH", folder);
     command
 }
 

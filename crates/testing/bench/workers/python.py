@@ -1,9 +1,10 @@
 """The benchmark's worker for Python.
 
-    python.py locks REDIS_URL       `async with` against the `Lock` of redis-py
-    python.py locks POSTGRESQL_URL  durable holds against INSERT and DELETE, over ten connections
-    python.py ids REDIS_URL         `@idempotent` in threads against AWS Powertools
-    python.py ids POSTGRESQL_URL    the same against INSERT and UPDATE, with a connection a thread
+    python.py locks REDIS_URL           `async with` against the `Lock` of redis-py
+    python.py locks POSTGRESQL_URL      durable holds against INSERT and DELETE on ten connections
+    python.py unflushed POSTGRESQL_URL  default holds against durable holds
+    python.py ids REDIS_URL             `@idempotent` in threads against AWS Powertools
+    python.py ids POSTGRESQL_URL        the same against INSERT and UPDATE, a connection per thread
 
 PYTHONPATH names a folder with `leasehold_client` and `leasehold_native`, and the interpreter has
 the packages of requirements.txt.
@@ -85,11 +86,13 @@ async def lock_by_row(url: str) -> Lock:
     return lock
 
 
-async def locks(url: str) -> None:
+async def locks(work: str, url: str) -> None:
     sides: dict[str, Lock]
     if url.startswith("redis"):
         server = redis.asyncio.Redis.from_url(url)
         sides = {"ours": Client(url).lock, "theirs": lambda key: server.lock(key, timeout=TTL)}
+    elif work == "unflushed":
+        sides = {"ours": Client(url).lock, "theirs": Client(f"{url}?durability=commit").lock}
     else:
         sides = {"ours": Client(f"{url}?durability=commit").lock, "theirs": await lock_by_row(url)}
 
@@ -149,8 +152,8 @@ def ids(url: str) -> None:
 
 
 match sys.argv[1:]:
-    case ["locks", store_url]:
-        asyncio.run(locks(store_url))
+    case ["locks" | "unflushed" as kind, store_url]:
+        asyncio.run(locks(kind, store_url))
     case ["ids", store_url]:
         ids(store_url)
     case _:

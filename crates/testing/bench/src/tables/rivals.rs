@@ -2,9 +2,7 @@
 
 use crate::built::Installed;
 use crate::effort::Effort;
-use crate::processes::{
-    ADVISORY, FENCED, FLOCK, LIBRARY, PROCESSES, PROGRAM, Processes, RSLOCK, fairness,
-};
+use crate::processes::{ADVISORY, FLOCK, LIBRARY, PROCESSES, PROGRAM, Processes, RSLOCK, fairness};
 use crate::subject::Subject;
 use crate::table::{Row, Sheet, Table, ratio, show};
 use crate::turn::median;
@@ -30,11 +28,10 @@ pub(crate) const TABLE: Table = Table {
 };
 
 /// Each store with a part of leasehold, and with a lock that does the same.
-const RIVALS: [(&str, &str, &str); 5] = [
+const RIVALS: [(&str, &str, &str); 4] = [
     ("SQLite", PROGRAM, FLOCK),
     ("Redis", LIBRARY, RSLOCK),
     ("Redlock, 5 servers", LIBRARY, RSLOCK),
-    ("PostgreSQL", LIBRARY, FENCED),
     ("PostgreSQL", LIBRARY, ADVISORY),
 ];
 

@@ -1,0 +1,71 @@
+//! Transfers between two accounts, under each of the calls that can lock both.
+
+use leasehold_testbed::Redis;
+
+use crate::effort::Effort;
+use crate::partner::Partner;
+use crate::subject::Subject;
+use crate::table::{Row, Sheet, Table, ratio, show};
+use crate::turn::Turn;
+use crate::worker::python;
+
+pub(crate) const TABLE: Table = Table {
+    name: "transfers",
+    title: "Transfers between accounts",
+    about: "Python threads read and update two random rows in PostgreSQL, with the locks in Redis. \
+            The baseline is two nested `lock` blocks in sorted order.",
+    columns: &[
+        "accounts",
+        "processes × threads",
+        "call",
+        "transfers/s",
+        "÷ nested locks",
+        "median, ms",
+        "p99, ms",
+    ],
+    stores: &["postgres"],
+    measure: |sheet, subject, effort| Box::pin(measure(sheet, subject, effort)),
+};
+
+/// The accounts, the processes, and the threads of each.
+const LOADS: [[usize; 3]; 3] = [[4, 3, 4], [4, 8, 1], [10_000, 2, 4]];
+
+/// The calls by their names in the worker and in the table. The first is the baseline.
+const CALLS: [(&str, &str); 4] = [
+    ("nested", "nested locks"),
+    ("lock_all", "`lock_all`"),
+    ("transaction", "`transaction`"),
+    ("advisory", "`pg_advisory_xact_lock`"),
+];
+
+async fn measure(sheet: &mut Sheet, subject: &Subject, effort: Effort) {
+    let redis = Redis::start();
+    for load in LOADS {
+        sheet.add(&load[0].to_string(), rows([&subject.url, &redis.url()], load, effort)).await;
+    }
+}
+
+async fn rows([database, store]: [&str; 2], load: [usize; 3], effort: Effort) -> Vec<Row> {
+    let [accounts, processes, threads] = load.map(|number| number.to_string());
+    let folder = tempfile::tempdir().unwrap();
+    let arguments = [database, store, &accounts, &processes, &threads];
+    let mut worker = Partner::of(&mut python("transfers.py", &arguments, folder.path()).await);
+    // A usual turn would have too few transfers for a 99th percentile.
+    let (lasts, mut turns) = (effort.turn() * 2, CALLS.map(|_| Vec::new()));
+    for _ in 0..=effort.rounds() {
+        for ((call, _), turns) in CALLS.iter().zip(&mut turns) {
+            worker.tell(&format!("{call} {}", lasts.as_millis())).await;
+            turns.push(Turn::read(&worker.hear().await));
+        }
+    }
+    worker.ends().await;
+    // The first round warms up.
+    let rates = |turns: &[Turn]| turns[1..].iter().map(|turn| turn.rate).collect::<Vec<_>>();
+    let row = |((_, call), own): (&(&str, &str), &Vec<Turn>)| {
+        let Turn { rate, median, p99 } = Turn::typical(&own[1..]);
+        let (setup, ratio) =
+            (format!("{processes} × {threads}"), ratio(&rates(own), &rates(&turns[0])));
+        vec![setup, (*call).to_owned(), show(rate), ratio, show(median), show(p99)]
+    };
+    CALLS.iter().zip(&turns).map(row).collect()
+}
