@@ -120,7 +120,7 @@ test("gathered releases need no event loop", async () => {
 test("each gathered call gets its own token, or its own error", async () => {
   const [client, keys] = [new Client(STORE), [...crowd("own"), "", ...crowd("also")]];
   const calls = await Promise.allSettled(keys.map((key) => client.acquire(key)));
-  assert.deepEqual(calls.map(({ reason }) => reason?.name), keys.map((key) => (key ? undefined : "Invalid")));
+  assert.deepEqual(calls.map(({ reason }) => reason?.constructor.name), keys.map((key) => (key ? undefined : "Invalid")));
   for (const { value: held } of calls.filter(({ value }) => value)) {
     assert.equal((await client.inspect(held.key)).holders[0].fence, held.fence);
     assert.ok(await held.release());
