@@ -5,7 +5,7 @@ use std::slice;
 use std::time::Duration;
 
 use leasehold::{Client, ErrorKind, Property, Severity, clock};
-use leasehold_core::{Claim, Left, Place, Renewed};
+use leasehold_core::{Claim, Left, Place, Renewed, Together};
 use leasehold_scenes::node::{one_unit, replace_holds};
 use leasehold_scenes::stalls::patient;
 use leasehold_testbed::proxy::{Direction, Mode};
@@ -39,6 +39,17 @@ async fn renewed(node: &Node, roll: &[Claim]) -> Renewed {
 
 fn holder(place: Place) -> leasehold_core::Party {
     ahead(place).holder.unwrap()
+}
+
+#[tokio::test]
+async fn several_free_keys_are_not_granted_in_a_quarantine() {
+    let redis = Redis::start();
+    redis.end_quarantine();
+    let node = Node::with_ttl(&url(&redis, LEASE), LEASE).await;
+    redis.restart(Memory::Lost);
+    renewed(&node, &[claim("k")]).await;
+    let entered = node.store.enter_all(&node.session, &["a", "b"].map(claim)).await;
+    assert!(matches!(entered, Ok(Together::Refused { at: 0, .. })), "{entered:?}");
 }
 
 #[tokio::test]
