@@ -93,7 +93,9 @@ impl Client {
         let guards = Box::pin(wait_for_each(&ranked, first, last_grant)).await?;
         let now = clock::now();
         if now.since(began) >= BRIEF {
-            few.iter().for_each(|lock| self.hot_keys.forget(lock.key()));
+            for lock in few {
+                self.hot_keys.forget(lock.key());
+            }
         } else if let Some(at) = busy {
             self.hot_keys.remember(ranked[at].key(), now);
         }
