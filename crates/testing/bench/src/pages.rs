@@ -22,7 +22,8 @@ pub(crate) fn write(folder: &str, sheets: &[Sheet]) {
     let file = folder.join("figures.md");
     let before = fs::read_to_string(&file).unwrap_or_default();
     let (version, cores) = (env!("CARGO_PKG_VERSION"), thread::available_parallelism().unwrap());
-    let origin = format!("These figures are for leasehold {version}, on {cores} cores.");
+    let model = processor().map(|name| format!(" ({name})")).unwrap_or_default();
+    let origin = format!("These figures are for leasehold {version}, on {cores} cores{model}.");
     let mut parts = vec![format!("# Figures\n\n{origin}\n{HEAD}")];
     for table in tables::ALL {
         parts.extend(match sheets.iter().find(|sheet| sheet.table.name == table.name) {
@@ -40,6 +41,13 @@ pub(crate) fn write(folder: &str, sheets: &[Sheet]) {
         let headline = overview::headline(&figures);
         replace(&root().join("README.md"), &format!("{origin}\n\n{headline}"));
     }
+}
+
+/// The processor's model, if Linux names it.
+fn processor() -> Option<String> {
+    let info = fs::read_to_string("/proc/cpuinfo").ok()?;
+    let line = info.lines().find(|line| line.starts_with("model name"))?;
+    Some(line.split_once(':')?.1.trim().replace("(R)", "").replace("(TM)", ""))
 }
 
 /// Replaces the text between the marks of a page.
