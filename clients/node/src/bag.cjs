@@ -1,7 +1,18 @@
 // An unordered collection for things that come and go with every lock.
 "use strict";
 
-/** @template T @typedef {{ item: T, index: number }} Entry */
+/**
+ * This is a class, because V8 may allocate object literals in the old generation, where a dead entry
+ * would keep its item alive until a full garbage collection.
+ * @template T
+ */
+class Entry {
+  /** @param {T} item @param {number} index */
+  constructor(item, index) {
+    this.item = item;
+    this.index = index;
+  }
+}
 
 /**
  * This is no `Set`. V8 links each outgrown table of a `Map` or `Set` to the next one, so one old
@@ -18,7 +29,7 @@ class Bag {
 
   /** Returns the entry that `delete` takes. @param {T} item */
   add(item) {
-    const entry = { item, index: this.#entries.length };
+    const entry = new Entry(item, this.#entries.length);
     this.#entries.push(entry);
     return entry;
   }

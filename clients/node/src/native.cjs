@@ -43,7 +43,17 @@ function connect(need) {
   return calls;
 }
 
-/** @type {Bag<{ listen: () => void, isDue: boolean }>} The waits for a loss that have not begun. */
+/** A wait for a loss that has not begun. It is a class for the reason in `bag.cjs`. */
+class DeferredWait {
+  isDue = false;
+
+  /** @param {() => void} listen */
+  constructor(listen) {
+    this.listen = listen;
+  }
+}
+
+/** @type {Bag<DeferredWait>} */
 const deferred = new Bag();
 let isSweepPlanned = false;
 
@@ -86,7 +96,7 @@ class NativeLease {
       if (!this.#hasEnded) this.#unwatch = calls.listen({ op: "lost", hold: this.number }, tell);
     };
     if (left < NEAR_DEADLINE) return listen();
-    const entry = deferred.add({ listen, isDue: false });
+    const entry = deferred.add(new DeferredWait(listen));
     this.#unwatch = () => deferred.delete(entry);
     planSweep();
   }
