@@ -7,7 +7,7 @@ const { share } = require("./input.cjs");
 const { unwatch, watch } = require("./warnings.cjs");
 
 /** @typedef {import("./way.js").Lease} Lease */
-/** @typedef {import("./bag.cjs").Bag<Holding>} OpenHolds The holds of a client. */
+/** @typedef {InstanceType<typeof import("./bag.cjs").Bag<Holding>>} OpenHolds The holds of a client. */
 
 const DISPOSE = Symbol.asyncDispose ?? Symbol.for("nodejs.asyncDispose");
 

@@ -53,7 +53,7 @@ class DeferredWait {
   }
 }
 
-/** @type {Bag<DeferredWait>} */
+/** @type {InstanceType<typeof Bag<DeferredWait>>} */
 const deferred = new Bag();
 let isSweepPlanned = false;
 

@@ -16,7 +16,7 @@ const LOOK = 50;
 /** So many warnings wait at most. */
 const MOST = 1_000;
 
-/** @type {Bag<Hold>} The holds whose signal is in use. */
+/** @type {InstanceType<typeof Bag<Hold>>} The holds whose signal is in use. */
 const watched = new Bag();
 /** @type {Map<Hold, number>} The holds that the warnings wait for, each with its time of loss. */
 const awaited = new Map();
