@@ -3,8 +3,11 @@
 
 const { outside } = require("./blocks.cjs");
 const { Invalid, Lost, lost } = require("./errors.cjs");
+const { builtin } = require("./host.cjs");
 const { share } = require("./input.cjs");
 const { unwatch, watch } = require("./warnings.cjs");
+
+const { getEventListeners } = builtin("events");
 
 /** @typedef {import("./way.js").Lease} Lease */
 /** @typedef {InstanceType<typeof import("./bag.cjs").Bag<Holding>>} OpenHolds The holds of a client. */
@@ -14,6 +17,21 @@ const DISPOSE = Symbol.asyncDispose ?? Symbol.for("nodejs.asyncDispose");
 /** @param {Lease[]} leases */
 const releaseAll = async (leases) =>
   (await Promise.all(leases.map(async (lease) => lease.release()))).every(Boolean);
+
+/**
+ * Aborts, and also notifies listeners that the running code adds afterwards. Reading `held.signal`
+ * can detect a loss, so it may abort between a check of `aborted` and `addEventListener`.
+ * @param {AbortController | undefined} controller @param {unknown} reason
+ */
+function abort(controller, reason) {
+  if (controller === undefined || controller.signal.aborted) return;
+  const { signal } = controller;
+  controller.abort(reason);
+  for (const notified of /** @type {(() => void)[]} */ (getEventListeners(signal, "abort"))) {
+    for (const capture of [false, true]) signal.removeEventListener("abort", notified, { capture });
+  }
+  void Promise.resolve().then(() => signal.dispatchEvent(new Event("abort")));
+}
 
 /** One lease, or several that stand and fall together. */
 class Holding {
@@ -144,7 +162,7 @@ class Holding {
 
   #tell() {
     if (!this.#reason) return;
-    outside(() => this.#loss?.abort(this.#reason));
+    outside(() => abort(this.#loss, this.#reason));
     unwatch(this.#watched);
   }
 }
@@ -213,7 +231,7 @@ class Partition extends Held {
 
   /** @param {unknown} [loss] */
   _revoke(loss) {
-    this.#revoked.abort(loss);
+    abort(this.#revoked, loss);
   }
 }
 

@@ -50,6 +50,24 @@ test("no listener of warnings runs between trouble and the signal of the loss", 
   assert.equal(await warned, true);
 });
 
+test("a listener hears of a loss that reading `signal` has just found", async () => {
+  const [stop, heard] = [new AbortController(), []];
+  await first.withPartitions("late", 1, async (partition) => {
+    const listen = (when) => {
+      for (const name of ["signal", "revoked"]) {
+        partition[name].addEventListener("abort", () => heard.push(`${when} ${name}`), { capture: name === "signal" });
+      }
+    };
+    listen("early");
+    // The loss comes between a check of `aborted` and the next statement.
+    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 6_000);
+    listen("late");
+    await sleep(0);
+    stop.abort();
+  }, { ttl: 6_000, signal: stop.signal });
+  assert.deepEqual(heard.sort(), ["early revoked", "early signal", "late revoked", "late signal"]);
+});
+
 test("close aborts a block before it releases", async () => {
   const options = { version: "1" };
   for (const [method, given] of [["withLock", {}], ["withJob", options]]) {
