@@ -21,11 +21,12 @@ async function run(file) {
   const env = { ...process.env, STORE: STORE.replace("NUMBER", number), CASES: file };
   delete env.NODE_TEST_CONTEXT; // `node --test` sets it, and its children do not speak TAP
   const command = ["--test-reporter=tap", file.endsWith(".txt") ? "tests/steps.mjs" : file];
-  const options = { cwd: here, env, stdio: ["ignore", "pipe", "inherit"] };
+  const options = { cwd: here, env, stdio: ["ignore", "pipe", "inherit"], timeout: 300_000, killSignal: "SIGKILL" };
   const child = spawn(process.execPath, command, options);
   const ended = once(child, "exit");
   process.stdout.write(`# ${file}\n${await text(child.stdout)}`);
   const [code] = await ended;
+  if (child.killed) console.log(`not ok - ${file} was killed, because it hangs after the last test above`);
   if (code !== 0) process.exitCode = 1;
 }
 

@@ -41,10 +41,10 @@ static_checks() {
 
 check_clients() { # check_clients NAME…
     local name
-    for name; do section "clients/$name/check.sh" "clients/$name/check.sh"; done
+    for name; do section "clients/$name/check.sh" within 1200 "clients/$name/check.sh"; done
 }
 
-lint() { cargo clippy "${build[@]}" --all-targets --test beside -- -D warnings; }
+lint() { cargo clippy --quiet "${build[@]}" --all-targets --test beside -- -D warnings; }
 
 run_tests() {
     local summary status=0
@@ -60,7 +60,7 @@ documentation_tests() { cargo test "${build[@]}" --doc; }
 
 # Without the program, whose pages would have the same names as the library's. With the examples,
 # the dependencies have the features that clippy has checked them with.
-documentation() { RUSTDOCFLAGS='-D warnings' cargo doc "${build[@]}" --lib --examples --no-deps; }
+documentation() { RUSTDOCFLAGS='-D warnings' cargo doc --quiet "${build[@]}" --lib --examples --no-deps; }
 
 dependencies() {
     cargo-deny "${build[@]}" check --hide-inclusion-graph bans licenses sources

@@ -28,6 +28,33 @@ section() { # section TITLE COMMAND…: goes on after a failure, so that one run
     fi
 }
 
+# within SECONDS COMMAND…: if the command hangs, lists and kills its processes, so that the run
+# still ends with a report. `timeout COMMAND` would move them out of reach of Ctrl-C.
+within() (
+    local parent=$BASHPID
+    {
+        timeout "$1" tail --pid "$parent" --sleep-interval 0.2 --follow /dev/null || (($? != 124)) || {
+            local own=$BASHPID hanging
+            mapfile -t hanging < <(descendants "$parent" "$own")
+            echo "These processes are killed, because they are still running after $1 s:"
+            ps -ww --forest -o pid,etime,args -p "${hanging[*]}"
+            kill -KILL "${hanging[@]}"
+        }
+    } &
+    "${@:2}"
+    # Without a last command, bash would replace this subshell with the one above.
+    exit
+)
+
+descendants() { # descendants PID EXCEPT
+    local child
+    for child in $(pgrep --parent "$1"); do
+        [[ $child != "$2" ]] || continue
+        echo "$child"
+        descendants "$child" "$2"
+    done
+}
+
 # Without these there is no point in going on.
 section_or_stop() {
     section "$@"
