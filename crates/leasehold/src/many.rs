@@ -13,7 +13,7 @@ use leasehold_core::{Ahead, Enter, Key, Moment};
 use leasehold_store::error::{Error, ErrorKind, Result};
 
 use crate::client::Client;
-use crate::client::hot_keys::{BRIEF, Heat};
+use crate::client::hot_keys::{BRIEF, Heat, HotKeys};
 use crate::clock;
 use crate::guard::Guard;
 use crate::lock::{Attempt, Lock};
@@ -90,14 +90,14 @@ impl Client {
             Ok(Together::Apart) | Err(_) => None,
         };
         let first = if heat > Some(Heat::Cold) { FirstWait::InOrder } else { FirstWait::For(busy) };
+        let mut cooling = Cooling { hot_keys: &self.hot_keys, locks: few };
         let guards = Box::pin(wait_for_each(&ranked, first, last_grant)).await?;
         let now = clock::now();
-        if now.since(began) >= BRIEF {
-            for lock in few {
-                self.hot_keys.forget(lock.key());
+        if now.since(began) < BRIEF {
+            cooling.locks = &[];
+            if let Some(at) = busy {
+                self.hot_keys.remember(ranked[at].key(), now);
             }
-        } else if let Some(at) = busy {
-            self.hot_keys.remember(ranked[at].key(), now);
         }
         Ok(as_named(&order, guards))
     }
@@ -173,6 +173,20 @@ impl Client {
             Together::Refused(at, ahead) => Ok(AttemptAll::Refused(locks[at].key().clone(), ahead)),
             // All clients try in this order, so the client that gets the first key gets all keys.
             Together::Apart => try_each(&locks, &order).await,
+        }
+    }
+}
+
+/// Makes keys cold when it is dropped, so that a failed or cancelled wait counts as a long one.
+struct Cooling<'a> {
+    hot_keys: &'a HotKeys,
+    locks: &'a [Lock],
+}
+
+impl Drop for Cooling<'_> {
+    fn drop(&mut self) {
+        for lock in self.locks {
+            self.hot_keys.forget(lock.key());
         }
     }
 }

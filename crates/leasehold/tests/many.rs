@@ -139,6 +139,25 @@ async fn hot_keys_are_taken_in_order_while_waits_are_brief() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn a_call_that_gives_up_makes_its_keys_cold() {
+    let program = programs();
+    let (client, other) = (program(), program());
+    holds_a(&client, &other, Duration::ZERO).await;
+    let (waiting, busy) = behind_z(&client, &other).await;
+    waiting.abort();
+    pass(Duration::from_millis(10)).await;
+    busy.release().await.unwrap();
+    assert_eq!(holds_a(&client, &other, Duration::ZERO).await, [false, false], "after a cancel");
+
+    let busy = other.mutex("z").unwrap().lock().await.unwrap();
+    let locks = ["a", "z"].map(|key| client.mutex(key).unwrap());
+    client.lock_all_within(locks, Duration::from_millis(100)).await.unwrap_err();
+    pass(Duration::from_millis(10)).await;
+    busy.release().await.unwrap();
+    assert_eq!(holds_a(&client, &other, Duration::ZERO).await, [false, false], "after a timeout");
+}
+
+#[tokio::test(start_paused = true)]
 async fn hot_keys_do_not_deadlock_with_the_opposite_order() {
     let program = programs();
     let (client, other) = (program(), program());

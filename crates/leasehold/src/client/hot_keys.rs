@@ -55,7 +55,7 @@ impl HotKeys {
         keys.push_front((key.clone(), now));
     }
 
-    /// Records that a call with `key` took longer than [`BRIEF`].
+    /// Records that a call with `key` gave up, or took longer than [`BRIEF`].
     pub(crate) fn forget(&self, key: &Key) {
         self.0.lock().retain(|(hot, _)| hot != key);
     }
