@@ -42,6 +42,10 @@ pub(super) const SIXTH: Release = Release {
     ..FIRST
 };
 
+/// Version 6 with revision 5 of the functions.
+pub(super) const WITH_GROUPS: Release =
+    Release { dump: include_str!("../../../../tests/formats/b815a4a6/postgres.sql"), ..SIXTH };
+
 /// A client of a release, with a hold.
 struct OldHolder {
     connection: tokio_postgres::Client,
