@@ -35,6 +35,7 @@ static_checks() {
     until grep -qs Starting "$LOG" || [[ -e $COUNTS ]]; do sleep 1; done
     chrt --idle --pid 0 "$BASHPID" 2>/dev/null || true
     section "lints" lint
+    [[ $tier == nightly ]] || return 0
     section "documentation" documentation
     section "features" feature_matrix
 }
@@ -71,15 +72,12 @@ dependencies() {
     fi
 }
 
-# Without any feature, and nightly with each store as the only one. Features that share no code are
-# checked together.
+# Without any feature, and with each store as the only one. Features that share no code are checked
+# together.
 feature_matrix() {
     local features stores=(crates/stores/*)
-    # The program passes most features on. Without any, it checks the library with `metrics` alone.
-    lint_alone leasehold-cli ""
-    [[ $tier == nightly ]] || return 0
     for features in "" cron,tower "${stores[@]##*/}"; do lint_alone leasehold "$features"; done
-    for features in serve pipe cron,otel,sqlite; do lint_alone leasehold-cli "$features"; done
+    for features in "" serve pipe cron,otel,sqlite; do lint_alone leasehold-cli "$features"; done
 }
 
 lint_alone() { # lint_alone CRATE FEATURES: with these features and no other
