@@ -30,7 +30,8 @@ function abort(controller, reason) {
   for (const notified of /** @type {(() => void)[]} */ (getEventListeners(signal, "abort"))) {
     for (const capture of [false, true]) signal.removeEventListener("abort", notified, { capture });
   }
-  void Promise.resolve().then(() => signal.dispatchEvent(new Event("abort")));
+  // This fails if a test environment has replaced `Event`. The abort itself has happened by then.
+  Promise.resolve().then(() => signal.dispatchEvent(new Event("abort"))).catch(() => {});
 }
 
 /** One lease, or several that stand and fall together. */
