@@ -24,10 +24,14 @@ export OLDER_FOLDER=$PWD/tests/formats/$commit
 tests=(cargo test --locked --workspace --all-features --test beside --)
 if [[ $save == no ]]; then
     "${tests[@]}" --skip save:: --show-output
-    # The randomized checker needs today's features, so it only runs with the latest release.
+    # The randomized checker needs today's features, so it only runs with the latest release, on its stores.
     if [[ $(latest_release) == "$commit"* ]]; then
+        skipped=()
+        for store in crates/stores/*; do
+            [[ -d $OLDER_CHECKOUT/$store ]] || skipped+=(--skip "on_${store##*/}")
+        done
         LEASEHOLD_TURMOIL_PREVIOUS=$OLDER_PROGRAM LEASEHOLD_TURMOIL_SECONDS=${LEASEHOLD_TURMOIL_SECONDS-60} \
-            cargo test --locked --workspace --all-features --test program -- checker:: --test-threads 2 --show-output
+            cargo test --locked --workspace --all-features --test program -- checker:: "${skipped[@]}" --test-threads 2 --show-output
     fi
     exit
 fi
