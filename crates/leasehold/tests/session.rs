@@ -32,6 +32,9 @@ const TTL: Duration = Duration::from_millis(600);
 enum Call {
     Open,
     Renew,
+    /// The response to a renewal.
+    Renewed,
+    Disturbed,
     Enter,
     Leave,
     Inspect,
@@ -68,7 +71,7 @@ impl Gate {
 #[derive(Clone, Default)]
 struct Caught {
     memory: Memory,
-    gates: Arc<[Gate; 6]>,
+    gates: Arc<[Gate; 8]>,
     /// Tells that a leave was carried out.
     left: Arc<Notify>,
     /// How many hours the store's clock is ahead.
@@ -133,6 +136,37 @@ async fn a_session_that_opens_after_the_close_grants_nothing() {
     store.release(Call::Open);
     let error = within(locking).await.unwrap().expect_err("nobody would renew it");
     assert_eq!(error.kind(), ErrorKind::Invalid, "{error}");
+}
+
+/// An operator breaks a grant before its waiter hears of it, and the claim enters again. The client
+/// cannot tell which grant a late response is about, so it gives up the second one too.
+#[tokio::test(start_paused = true)]
+async fn a_late_report_of_a_break_ends_the_claims_next_hold() {
+    let store = Caught::simulated();
+    let other = Client::builder().store(store.memory.clone()).build().unwrap();
+    let mutex = other.mutex("key").unwrap();
+    let first = mutex.lock().await.unwrap();
+    // Like MySQL, this store reports a break to a waiter only in the response to a renewal.
+    store.catch(Call::Disturbed, usize::MAX);
+    let waiter = store.builder().ttl(PATIENCE).build().unwrap().mutex("key").unwrap();
+    let (key, locking) = (first.key().clone(), tokio::spawn(async move { waiter.lock().await }));
+    while store.inspect(&key).await.unwrap().waiters.is_empty() {
+        tokio::task::yield_now().await;
+    }
+    store.catch(Call::Enter, usize::MAX);
+    store.catch(Call::Renewed, 1);
+    for _ in ["the first hold", "the waiter's grant"] {
+        let holder = store.inspect(&key).await.unwrap().holders[0].claim.unwrap();
+        assert!(store.revoke(&key, &holder).await.unwrap());
+    }
+    store.caught(Call::Renewed).await;
+    store.catch(Call::Enter, 0);
+    let second = within(locking).await.unwrap().unwrap();
+    second.check().unwrap();
+    store.release(Call::Renewed);
+    within(second.lost()).await;
+    assert!(mutex.try_lock().await.unwrap().is_none(), "the store has not ended this hold");
+    assert_eq!(second.release().await.unwrap(), Released::Lost);
 }
 
 #[tokio::test]

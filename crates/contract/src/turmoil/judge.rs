@@ -183,7 +183,9 @@ pub(crate) fn judge(history: &RunHistory, rules: Rules) -> Result<Verdict, Breac
     }
     let turns = turns(history, rules)?;
     for turn in &turns {
-        if let Some(at) = turn.missed.filter(|at| turn.ended.is_none_or(|ended| *at < ended)) {
+        if let Some(at) = turn.missed.filter(|at| turn.ended.is_none_or(|ended| *at < ended))
+            && !may_have_had_a_broken_grant(turn, &turns, history)
+        {
             let found = Span { from: at, to: at };
             return Err(turn.breach("the store ended a hold before its deadline", found));
         }
@@ -273,6 +275,20 @@ fn turns(history: &RunHistory, rules: Rules) -> Result<Vec<TurnHistory>, Breach>
     turns.sort_by(|one, other| (&one.key, one.fence).cmp(&(&other.key, other.fence)));
     find_ended(&mut turns, history);
     Ok(turns)
+}
+
+/// Whether an operator broke a grant that no turn saw, while this turn waited for the key. If it was
+/// this turn's grant, a late report of the break makes the client give up the claim's next hold.
+fn may_have_had_a_broken_grant(
+    turn: &TurnHistory,
+    turns: &[TurnHistory],
+    history: &RunHistory,
+) -> bool {
+    history.broken.iter().any(|BrokenHold { key, fence, at }| {
+        *key == turn.key
+            && turn.wait().meets(Span { from: *at, to: *at })
+            && !turns.iter().any(|other| other.key == *key && other.fence == Some(*fence))
+    })
 }
 
 /// Finds the holds that may have ended before their deadline. The turns are in the order of their

@@ -94,6 +94,21 @@ fn a_broken_hold_may_overlap_with_the_next_one() {
     judge(&broken(&but(5, "1 0 22 left lost"), 1), RULES).unwrap();
 }
 
+/// Process 2 is granted the fence 2 and never hears of it. Its claim enters again, and gets 3.
+#[test]
+fn a_break_of_an_unseen_grant_excuses_only_a_loss() {
+    let mut lines = but(9, "2 0 42 left lost");
+    lines[6] = "2 0 30 held 3 70";
+    judge(&broken(&lines, 2), RULES).unwrap();
+    let why = "ended a hold before its deadline";
+    refused(&broken(&lines, 1), why);
+    let mut before_the_wait = broken(&lines, 2);
+    before_the_wait.broken[0].at = at(4);
+    refused(&before_the_wait, why);
+    lines.extend(["3 0 7 want 1 1 k", "3 0 35 held 4 70", "3 0 36 leaving", "3 0 37 left held"]);
+    refused(&broken(&lines, 2), "too many holders");
+}
+
 #[test]
 fn the_next_fence_after_a_break_must_be_greater() {
     let mut lines = but(2, "1 0 10 held 3 50");

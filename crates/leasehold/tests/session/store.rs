@@ -27,7 +27,9 @@ impl Store for Caught {
             self.gate(Call::Renew).opened.notified().await;
             self.memory.close(session).await?;
         }
-        self.memory.renew(session, roll).await
+        let renewed = self.memory.renew(session, roll).await;
+        self.gate(Call::Renewed).pass().await;
+        renewed
     }
 
     async fn renew_hold(&self, session: &SessionId, claim: &Claim) -> Result<bool> {
@@ -67,6 +69,7 @@ impl Store for Caught {
     }
 
     async fn disturbed(&self, session: &SessionId) {
+        self.gate(Call::Disturbed).pass().await;
         self.memory.disturbed(session).await;
     }
 
