@@ -1,3 +1,3 @@
 """The version of the client. The native package must have the same."""
 
-__version__ = "0.2.3"
+__version__ = "0.2.4"
