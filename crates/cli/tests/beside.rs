@@ -76,6 +76,10 @@ fn fill(lab: &Lab, store: Store) -> Value {
         let yearly = ["once", "job/cron", "--cron", "0 0 1 1 *", "--catch-up", "--", "true"];
         assert_eq!(lab.run(&yearly).code, Some(0));
         exits(1, lab, "once job/failed --version v1", Some("false"));
+        let has_reasons = owed::jobs_of(lab).to_string().contains("failure_reason");
+        if has_reasons {
+            fail_with_a_reason(lab);
+        }
         exits(0, lab, "limit api --rate 3/day --units 2", None);
         exits(0, lab, "slots pool 5", None);
         let has_pauses = run(lab, "pause --help", None).code == Some(0);
@@ -91,7 +95,8 @@ fn fill(lab: &Lab, store: Store) -> Value {
             exits(0, lab, "break broken --yes --reason hangs", None);
             let history = |key| exits(0, lab, &format!("history {key} --json"), None).json();
             let keys = ["fenced", "office", "broken", "job/version", "job/failed"];
-            expected["histories"] = keys.map(history).into();
+            let keys = keys.into_iter().chain(has_reasons.then_some("job/reason"));
+            expected["histories"] = keys.map(history).collect();
         }
         // The log of incidents came with the same release as pauses.
         if has_pauses {
@@ -103,6 +108,7 @@ fn fill(lab: &Lab, store: Store) -> Value {
             let mut kinds: Vec<_> = owed::list(&log["incidents"]).map(|it| &it["kind"]).collect();
             // A bucket tells its time in whole seconds, so close incidents come in any order.
             kinds.sort_by_key(|kind| kind.as_str());
+            kinds.dedup();
             assert_eq!(kinds, ["broken", "failed"], "{log}");
             expected["incidents"] = log;
         }
@@ -112,6 +118,22 @@ fn fill(lab: &Lab, store: Store) -> Value {
     }
     expected["grant_of_held"] = exits(0, lab, "acquire held --ttl 50s --note nightly", None).json();
     expected
+}
+
+/// Fails `job/reason` through a gateway, because the CLI only stores a command's exit code.
+fn fail_with_a_reason(lab: &Lab) {
+    const REASON: &str = "ValueError: no table \"café\"";
+    let gateway = Gateway::start(lab);
+    let turn = &gateway.post("jobs/job%2Freason/begin", &json!({ "version": "v1" }))["turn"];
+    let end = json!({
+        "token": turn["token"], "fence": turn["fence"], "ok": false, "failure_reason": REASON,
+    });
+    assert_eq!(gateway.post("jobs/job%2Freason/end", &end)["ok"], false);
+    eventually("the reason in the history and the incidents", || {
+        let history = run(lab, "history job/reason --json", None).json();
+        let is_listed = run(lab, "history --json", None).stdout.contains("job/reason");
+        (history["runs"][0]["failure_reason"] == REASON && is_listed).then_some(())
+    });
 }
 
 /// Whether the older program ended because the store has a newer format.

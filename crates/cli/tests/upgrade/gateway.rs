@@ -30,7 +30,11 @@ impl Gateway {
 
     /// Returns the grant, the place or the problem.
     pub(crate) fn acquire(&self, key: &str, request: &Value) -> Value {
-        let url = format!("{}/v1/locks/{key}/acquire", self.url);
+        self.post(&format!("locks/{key}/acquire"), request)
+    }
+
+    pub(crate) fn post(&self, route: &str, request: &Value) -> Value {
+        let url = format!("{}/v1/{route}", self.url);
         self.agent.post(url).send_json(request).unwrap().body_mut().read_json().unwrap()
     }
 }

@@ -260,6 +260,12 @@ fn s3_opens_the_data_of_each_release() {
     opens_whole(Store::S3);
 }
 
+#[test]
+#[cfg(feature = "all-stores")]
+fn dynamodb_opens_the_data_of_each_release() {
+    opens_whole(Store::Dynamodb);
+}
+
 /// The releases that have this file.
 fn releases_with(file: &str) -> Vec<PathBuf> {
     let mut releases = releases();

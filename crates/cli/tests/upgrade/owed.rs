@@ -127,7 +127,9 @@ fn check_history(lab: &Lab, then: &Value) {
         let listed = now.json()[list].as_array().unwrap().clone();
         for entry in then[list].as_array().unwrap().iter().filter(|_| days < kept_days) {
             let fields = ["owner", "fence", "state", "began_unix_ms", "reason", "exit_code"];
-            let is_same = |one: &Value| fields.iter().all(|field| one[field] == entry[field]);
+            let fields =
+                fields.into_iter().chain(entry.get("failure_reason").map(|_| "failure_reason"));
+            let is_same = |one: &Value| fields.clone().all(|field| one[field] == entry[field]);
             assert!(listed.iter().any(is_same), "{entry} is not in {now:?}");
         }
     }
@@ -186,6 +188,9 @@ fn check_jobs(lab: &Lab, jobs: &Value, days: u64) {
         assert_eq!(exits(code, lab, line, Some("echo ran")).stdout, output, "{line}");
     }
     exits(0, lab, "forget job/failed", None);
+    if list(jobs).any(|job| job["key"] == "job/reason") {
+        exits(0, lab, "forget job/reason", None);
+    }
     let listed = jobs_of(lab);
     let keys: Vec<_> = list(&listed).filter(|job| !is_paused(job)).map(|job| &job["key"]).collect();
     assert_eq!(keys, ["job/cron", "job/new", "job/version"]);
