@@ -101,7 +101,7 @@ impl Client {
             let limit = if is_last { grant.ttl() } else { short_limit(grant.ttl()) };
             match Box::pin(self.renew_place(&grant, limit)).await {
                 Ok(true) => break sent,
-                Ok(false) => return Err(gone(lock)),
+                Ok(false) => return unless_superseded(lock, &grant, Err(gone(lock))).await,
                 Err(error) => next_try.after(error, &mut patience).await?,
             }
         };
@@ -111,7 +111,8 @@ impl Client {
         let mut claim = DetachedClaim::new(self, lock, grant, extended);
         claim.is_known = true;
         let course = Course::of_token((&mut patience).now_or_never().is_none());
-        claim.settle(Enter::Stay, course, &mut patience).await
+        let claimed = claim.settle(Enter::Stay, course, &mut patience).await;
+        unless_superseded(lock, &claim.grant, claimed).await
     }
 
     /// Ends the session of a detached claim, and with it everything of the claim that is left. Call
@@ -202,7 +203,7 @@ impl Client {
             claim.is_known = matches!(claimed, Ok(Claimed::Held(..) | Claimed::Waiting(..)));
             let is_lost = claimed.as_ref().is_err_and(|error| error.kind() == ErrorKind::Lost);
             if !is_lost || claim.is_answered {
-                return claimed;
+                return unless_superseded(lock, &claim.grant, claimed).await;
             }
             drop(claim);
             if rounds.after_failure(Setback::Lapsed) != Round::Quietly {
@@ -227,6 +228,20 @@ impl Client {
 fn gone(lock: &Lock) -> Error {
     let detail = "the request has expired, or was released or broken. Retry without a `place`";
     lock.error(ErrorKind::Lost, ATTEMPT, detail)
+}
+
+/// Replaces [`ErrorKind::Lost`] with [`ErrorKind::Superseded`] if a newer request has arrived.
+async fn unless_superseded(
+    lock: &Lock,
+    grant: &Grant,
+    claimed: Result<Claimed>,
+) -> Result<Claimed> {
+    if claimed.as_ref().is_err_and(|error| error.kind() == ErrorKind::Lost)
+        && let Some(contender) = Contender::of(lock, &grant.claim.id).map(Box::new)
+    {
+        Box::pin(contender.check_expired()).await?;
+    }
+    claimed
 }
 
 /// Whether the renewal of one claim extended its lease.

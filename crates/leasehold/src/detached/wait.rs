@@ -45,8 +45,8 @@ impl Client {
     ///
     /// # Errors
     ///
-    /// [`ErrorKind::Lost`] if the claim has ended: begin again without a `place`. For stored slots,
-    /// see [`Lock::fail_on_outdated_place`].
+    /// [`ErrorKind::Lost`] if the claim has ended and no newer request has superseded it: begin
+    /// again without a `place`. For stored slots, see [`Lock::fail_on_outdated_place`].
     /// [`ErrorKind::Invalid`] if `place` belongs to another lock or TTL. Otherwise as for
     /// [`Lock::lock`], and if the store was in trouble when `patience` was ready. After
     /// [`ErrorKind::Deadlock`] and [`ErrorKind::Superseded`], release the `place`.

@@ -39,6 +39,14 @@ struct Stored {
     started: Option<Named>,
 }
 
+impl Stored {
+    fn contest(&self) -> Contest {
+        let [announced, started] =
+            [&self.announced, &self.started].map(|it| it.as_ref().map(Named::candidate));
+        Contest { announced, started }
+    }
+}
+
 impl Named {
     const fn candidate(&self) -> Candidate {
         Candidate { id: self.id, sequence: self.sequence }
@@ -104,6 +112,16 @@ impl<'a> Contender<'a> {
         self.judge(is_new, true).await
     }
 
+    /// Fails if a newer request is known. Call this before reporting that a detached claim has
+    /// ended, because its caller would retry with a new claim and supersede the newer request.
+    pub(crate) async fn check_expired(&self) -> Result<()> {
+        let (stored, _) = records::read::<Stored>(self.lock.handle(), &self.record, KIND).await?;
+        let mut stored = stored.unwrap_or_default();
+        // The caller never received a grant, so a recorded start gives it no precedence.
+        stored.started.take_if(|started| started.id == self.own.id);
+        self.verdict(&stored, false).map(drop)
+    }
+
     /// Like `step`, and through trouble with the store.
     pub(super) async fn insist<F: Future<Output = Result<()>>>(
         &self,
@@ -118,15 +136,9 @@ impl<'a> Contender<'a> {
         loop {
             let (stored, reading) = records::read::<Stored>(handle, &self.record, KIND).await?;
             let mut stored = stored.unwrap_or_default();
-            let [announced, started] =
-                [&stored.announced, &stored.started].map(|it| it.as_ref().map(Named::candidate));
-            let contest = Contest { announced, started };
-            match (contest.judge(own, is_new), &stored.announced, &stored.started) {
-                (Verdict::YieldsToStarted, _, Some(newer)) => {
-                    return Err(self.ended_by(newer, START_ANEW));
-                }
-                (Verdict::YieldsToWaiter, Some(newer), _) => return Err(self.ended_by(newer, "")),
-                (Verdict::Stays, ..) if !starts => return Ok(()),
+            let contest = stored.contest();
+            match self.verdict(&stored, is_new)? {
+                Verdict::Stays if !starts => return Ok(()),
                 // A start ends only the smaller numbers, so it needs no announcement.
                 _ if starts => {}
                 _ => stored.announced = Some(self.own.clone()),
@@ -151,6 +163,17 @@ impl<'a> Contender<'a> {
         }
     }
 
+    /// Returns an error if the request has to yield.
+    fn verdict(&self, stored: &Stored, is_new: bool) -> Result<Verdict> {
+        let verdict = stored.contest().judge(self.own.candidate(), is_new);
+        match (verdict, &stored.announced, &stored.started) {
+            (Verdict::YieldsToStarted, _, Some(newer)) => Err(self.ended_by(newer, START_ANEW)),
+            (Verdict::YieldsToWaiter, Some(newer), _) => Err(self.ended_by(newer, "")),
+            _ => Ok(verdict),
+        }
+    }
+
+    /// Gateway clients look for `from OWNER` in this message to recognize their own requests.
     fn ended_by(&self, Named { sequence, owner, note, .. }: &Named, advice: &str) -> Error {
         let number =
             sequence.map(|number| format!(" with sequence number {number}")).unwrap_or_default();
