@@ -5,8 +5,9 @@ use std::time::Duration;
 
 use axum::Json;
 use axum::extract::State;
-use leasehold::{Attempt, Claimed, Delivery, Fence, Grant, clock};
+use leasehold::{Attempt, Claimed, Delivery, ErrorKind, Fence, Grant, clock};
 use leasehold_operations::{Ended, Granted, IdempotentRequest};
+use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
@@ -74,6 +75,7 @@ pub(crate) async fn begin(
     let _seat = (!wait.is_zero()).then(|| gateway.admission.join(&caller.name)).transpose()?;
     let _room = gateway.sessions.admit().await?;
     let lock = id.detached_lock();
+    let holder = Mutex::new(None);
     let claim = || async {
         let claimed = client.try_claim(&lock).await?;
         gateway.sessions.remember(&claimed, true);
@@ -88,7 +90,10 @@ pub(crate) async fn begin(
             Claimed::Held(grant, deadline) => {
                 Attempt::Held((Unanswered::new(&gateway.sessions, &grant), grant, deadline))
             }
-            Claimed::Waiting(.., ahead) | Claimed::Refused(ahead) => Attempt::Refused(ahead),
+            Claimed::Waiting(.., ahead) | Claimed::Refused(ahead) => {
+                *holder.lock() = locks::holder_ahead(&caller, lock.key(), &ahead);
+                Attempt::Refused(ahead)
+            }
         })
     };
     let needless = |(unanswered, grant, _)| {
@@ -104,7 +109,13 @@ pub(crate) async fn begin(
         delivery = id.repeat_measured(Some(wait), attempt) => delivery,
         () = gateway.closing.cancelled(), if !wait.is_zero() => attempt().await,
     };
-    Ok(Json(match delivery.inspect_err(|error| id.count_refusal(error))? {
+    let delivery = delivery.map_err(|error| {
+        id.count_refusal(&error);
+        // A caller needs the holder to recognize a request of its own whose response was lost.
+        let holder = holder.lock().take().filter(|_| error.kind() == ErrorKind::InProgress);
+        Problem::from(error).held_by(holder)
+    });
+    Ok(Json(match delivery? {
         Delivery::Done(result) => BegunOnce { turn: None, result },
         Delivery::First((unanswered, grant, deadline)) => {
             let turn = locks::granted(&grant, deadline, began)?;
