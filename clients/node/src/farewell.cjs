@@ -81,4 +81,4 @@ function endAtExit(/** @type {Claim} */ claim) {
   return () => void claims.delete(claim);
 }
 
-module.exports = { endAtExit };
+module.exports = { claims, endAtExit };

@@ -131,7 +131,8 @@ fn who_waits_for_one_that_fails_is_told_or_tries_again() {
         }
         let first = begin(&lab, &once(&flags, script));
         let waiting = [(); 2].map(|()| lab.start(&once(&flags, script)));
-        lab.wait_for_line("job", 1, 2);
+        // Through a gateway, the hosts poll instead of queueing.
+        lab.wait_for_line("job", 1, if lab.store() == lab.direct_store() { 2 } else { 0 });
         std::fs::write(lab.path("go"), "").unwrap();
         let [second, third] = waiting;
         let mut ended = [first, second, third].map(|host| host.finish().code.unwrap());

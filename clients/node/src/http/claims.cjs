@@ -2,8 +2,9 @@
 "use strict";
 
 const errors = require("../errors.cjs");
+const { Doubt } = require("./doubt.cjs");
 const { endAtExit } = require("../farewell.cjs");
-const { ANSWER, PROMPT, SETTLED, pathOf } = require("./gateways.cjs");
+const { ANSWER, SETTLED, pathOf } = require("./gateways.cjs");
 const { builtin } = require("../host.cjs");
 const { plainFields, whole } = require("../input.cjs");
 const { GatewayLease, ending } = require("./leases.cjs");
@@ -15,7 +16,7 @@ const { warn } = require("../warnings.cjs");
 const os = builtin("os");
 
 const {
-  AWAY, Invalid, LeaseholdError, NotAcquired, Unavailable, anyOf, notAcquired, ours, problemOf,
+  AWAY, InProgress, Invalid, LeaseholdError, NotAcquired, Unavailable, anyOf, notAcquired, ours, problemOf,
 } = errors;
 
 /** @typedef {import("../way.js").Answer} Answer */
@@ -37,10 +38,6 @@ const QUEUED = ["note", "shared", "slots", "stored_slots", "units"];
 /** Whether a claim goes on after this error. @param {import("../way.js").LeaseholdError} error */
 const passes = ({ status, answer }) => [409, 410, 429, ...AWAY].includes(status) &&
   !["disagrees", "deadlock", "superseded"].includes(problemOf(answer));
-
-/** NotAcquired would say that another client works under the lock. @param {string} key */
-const doubt = (key) => new Unavailable(`a response was lost, so this request may hold the lock on ${key} ` +
-  "for up to one TTL. Retry, or use a longer `wait`.", null, { isDoubtful: true });
 
 /** Inside the command of a `leasehold run`, the name tells `why` that the run waits for us. */
 function myself() {
@@ -115,45 +112,44 @@ class Claims {
    */
   async #ask(kind, key, fields, until, options) {
     const { ttl = TTL, wait = Infinity, owner = myself(), signal, maxHold } = options;
-    const { ask, gateways } = this.#link;
+    const { gateways } = this.#link;
     const path = pathOf(kind, key, kind === "locks" ? "acquire" : "campaign");
     /** @type {Answer} */
     const body = { ...fields, ttl_ms: whole(ttl), owner, place: null };
     const late = (/** @type {Answer} */ answer) => this.#giveBack(kind, key, answer);
     const forget = endAtExit({ gateways, lastWords: () => body.place && ending(kind, key, body) });
-    const [pause, nesting] = [new Pause(2_000), new Nesting(key, options)];
-    let isDoubtful = false; // an earlier request may have taken the lock, and its answer was lost
-    const refusal = (/** @type {Answer} */ answer) =>
-      (isDoubtful && this.#mayBeOwn(key, answer, body) ? doubt(key) : notAcquired(key, wait, answer));
+    const [nesting, doubt] = [new Nesting(key, options), new Doubt(key, body)];
+    const refusal = (/** @type {Answer} */ answer) => doubt.orElse(notAcquired(key, wait, answer), answer);
+    let pause = new Pause(2_000);
     try {
       for (;;) {
         signal?.throwIfAborted();
-        const left = Math.min(POLL, nesting.longest, Math.max(0, until - now()));
-        body.wait_ms = Math.round(left);
-        const patience = left + gateways.patience(until - now() - left);
-        const reply = await ask(path, body, patience, signal, { until, late })
-          .catch((error) => ours(error, signal));
+        // Only a place tells a gateway that a retry is not the newest request.
+        const longest = Math.min(fields.newest && !body.place ? 1 : POLL, nesting.longest);
+        const reply = await doubt.watch(() => this.#poll(path, body, signal, { until, late }, longest));
         const { answer } = reply;
         if (reply instanceof LeaseholdError) {
           const { status } = reply;
           if (nesting.isUnknown(reply, body)) continue;
-          if (!passes(reply)) throw reply;
-          // A place may remain after the number of slots has changed.
-          if (status === 410 && body.place && fields.stored_slots) late({ ...body });
-          if (status === 410) body.place = null; // it lapsed
-          isDoubtful ||= answer.isDoubtful;
+          if (status === 410 || (now() < until && doubt.isOwnNewer(reply))) {
+            // A place may remain after a change of the number of slots, or after it was superseded.
+            if (body.place && (fields.stored_slots || fields.newest)) late({ ...body });
+            if (body.place) [body.place, pause] = [null, new Pause(2_000)];
+          } else if (!passes(reply)) throw reply;
           if (now() >= until) throw status === 409 ? refusal(answer) : lapsed(reply);
           gateways.outlasts(reply);
           nesting.nameHolds(body);
         } else if (answer.token !== undefined) {
+          const { place } = body;
           body.place = answer.token; // released if the fence is too great
           const lease = new GatewayLease(this.#link, kind, answer, reply.sent, ttl);
-          body.place = null;
-          if (await this.#isUsable(lease, until, signal)) return lease.limit(maxHold);
+          // After a late grant, a new claim would supersede the callers that have arrived since.
+          body.place = fields.newest && now() < until && lease.remaining() <= 0 ? place : null;
+          if (body.place) lease.detach();
+          else if (await this.#isUsable(lease, until, signal)) return lease.limit(maxHold);
         } else {
           body.place = answer.place;
-          isDoubtful ||= answer.isDoubtful;
-          if (left <= 0 && now() >= until) throw refusal(answer);
+          if (!body.wait_ms && now() >= until) throw refusal(answer);
           nesting.nameHolds(body);
           nesting.hear(answer, body);
           continue;
@@ -176,29 +172,25 @@ class Claims {
     checkMaxHold(options);
     const late = (/** @type {Answer} */ { turn }) => turn && this.#giveBack("jobs", key, turn);
     const [asked, path, pause] = [now(), pathOf("jobs", key, "begin"), new Pause(2_000)];
+    const doubt = new Doubt(key, body);
     let until = asked + wait;
-    let isDoubtful = false; // an earlier request may have begun the job, and its answer was lost
     for (; ; await sleep(Math.min(pause.next(), until - now()), signal)) {
       // The time spent waiting for another run does not count as lateness.
       if (noLaterThan !== undefined) body.no_later_than_ms = whole(noLaterThan + now() - asked);
       // The gateway waits for a job that is due soon.
-      const reply = await this.#link.ask(path, body, POLL + ANSWER, signal, { until, late })
-        .catch((error) => ours(error, signal));
+      const reply = await doubt.watch(() => this.#link.ask(path, body, POLL + ANSWER, signal, { until, late })
+        .catch((error) => ours(error, signal)));
       const { answer } = reply;
       if (reply instanceof LeaseholdError) {
         // After 410, the hold was lost before the run began.
         if (![410, 429, ...AWAY].includes(reply.status) || now() >= until) throw lapsed(reply);
         this.#link.gateways.outlasts(reply);
-        isDoubtful ||= answer.isDoubtful;
       } else if (answer.outcome === "turn") {
         const lease = new GatewayLease(this.#link, "jobs", answer.turn, reply.sent, ttl);
         if (await this.#isUsable(lease, until, signal)) return { lease: lease.limit(maxHold) };
-      } else {
+      } else if (!doubt.addsRetry(answer)) {
         // The others skip a job that a lost request holds, so this caller outlasts its lease.
-        if ((isDoubtful || answer.isDoubtful) && this.#mayBeOwn(key, answer, body)) {
-          until = Math.max(until, now() + ttl + PROMPT);
-        }
-        isDoubtful = false;
+        until = doubt.outlast(answer, asked + wait);
         const isHeld = answer.outcome === "running" || Boolean(answer.holder); // also by a freeze
         if (!isHeld || now() >= until) return { ...answer, lease: undefined };
       }
@@ -213,11 +205,14 @@ class Claims {
     const body = { ...plainFields("idempotent", options), fingerprint, ttl_ms: whole(ttl), owner };
     const late = (/** @type {Answer} */ { turn }) => turn && this.#giveBack("locks", key, turn);
     const [until, path, pause] = [now() + wait, pathOf("idempotency", key, "begin"), new Pause(2_000)];
-    for (let next; ; await sleep(Math.min(next, until) - now(), signal)) {
+    const doubt = new Doubt(key, body);
+    for (let next, end = until; ; await sleep(Math.min(next, end) - now(), signal)) {
       next = now() + pause.next(); // The wait at the gateway counts as a pause.
-      const reply = await this.#poll(path, body, signal, { until, late }, ID_POLL);
+      const reply = await doubt.watch(() => this.#poll(path, body, signal, { until, late }, ID_POLL));
       if (reply instanceof LeaseholdError) {
-        if (!passes(reply) || now() >= until) throw lapsed(reply);
+        const isBusy = reply instanceof InProgress;
+        end = isBusy && !doubt.isLost ? doubt.outlast(reply.answer, until) : until;
+        if (!passes(reply) || now() >= end) throw isBusy ? doubt.orElse(reply, reply.answer) : lapsed(reply);
         this.#link.gateways.outlasts(reply);
         continue;
       }
@@ -252,12 +247,11 @@ class Claims {
       return giveBack(places).finally(() => own.forEach((forget) => forget()));
     };
     const late = (/** @type {Answer} */ answer) => giveBack([...(answer.places ?? []), ...("token" in answer ? [answer] : [])]);
-    const [until, pause] = [now() + wait, new Pause(2_000)];
+    const [until, pause, doubt] = [now() + wait, new Pause(2_000), new Doubt(anyOf(keys), lock)];
     try {
-      for (let isDoubtful = false; ; ) {
-        const reply = await this.#poll("acquire-any", body, signal, { until, late, again: leave });
+      for (;;) {
+        const reply = await doubt.watch(() => this.#poll("acquire-any", body, signal, { until, late, again: leave }));
         const { answer } = reply;
-        isDoubtful ||= answer.isDoubtful;
         if (reply instanceof LeaseholdError) {
           if (!passes(reply) || (reply.status !== 409 && now() >= until)) throw lapsed(reply);
           gateways.outlasts(reply);
@@ -271,9 +265,8 @@ class Claims {
           await leave();
           if (await this.#isUsable(lease, until, signal)) return lease.limit(maxHold);
         }
-        if (now() >= until) {
-          throw isDoubtful ? doubt(anyOf(keys)) : notAcquired(anyOf(keys), wait, { holder: answer.holder });
-        }
+        // The response only names the holder of the first member, which rules out no lost request.
+        if (now() >= until) throw doubt.orElse(notAcquired(anyOf(keys), wait, { holder: answer.holder }), {});
         if (body.places.length === 0) await sleep(Math.min(pause.next(), until - now()), signal);
       }
     } catch (error) {
@@ -312,6 +305,7 @@ class Claims {
    * @param {number} until @param {AbortSignal} [signal]
    */
   async #isUsable(lease, until, signal) {
+    await lease.confirm();
     if (lease.remaining() > 0 && !signal?.aborted) return true;
     await this.#link.gateways.tidyUp(lease.release());
     signal?.throwIfAborted();
@@ -321,14 +315,6 @@ class Claims {
     if (!this.#wasLate) warn(`a lock was granted too late to be used: ${error.message}`);
     this.#wasLate = true;
     return false;
-  }
-
-  /**
-   * Whether the holder may be a request of this client whose answer was lost.
-   * @param {string} key @param {Answer} answer @param {Answer} body
-   */
-  #mayBeOwn(key, { holder }, { owner }) {
-    return (holder?.owner ?? owner) === owner && !this.#link.renewals.has(key);
   }
 }
 

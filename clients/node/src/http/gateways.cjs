@@ -51,6 +51,7 @@ class Gateways {
   #all;
   #best = 0; // the gateway that last carried out a request
   #isInTrouble = false;
+  #hasResponded = false;
   #responseTimeout;
 
   /**
@@ -131,8 +132,13 @@ class Gateways {
         if (error.isStale) turns.splice(index + 1, 0, { gateway, isFresh: true });
         continue;
       }
-      const { status, answer } = path === "renew" ? asOne(reply) : reply;
-      isDoubtful ||= AWAY.includes(status) && !NOTHING_DONE.includes(problemOf(answer));
+      let { status, answer } = path === "renew" ? asOne(reply) : reply;
+      isDoubtful ||= status >= 500 && status !== 501 && !NOTHING_DONE.includes(problemOf(answer));
+      if ([200, 202].includes(status) || String(answer.type).includes("#")) this.#hasResponded = true;
+      else if (this.#hasResponded && ![400, 401, 403, 407, ...AWAY].includes(status)) {
+        // Traefik, for example, returns 404 while the gateway's container restarts.
+        [status, answer] = [502, { detail: `a proxy returned HTTP ${status}` }];
+      }
       answer.isDoubtful = isDoubtful;
       if ([200, 202, 409, 429].includes(status) && problemOf(answer) !== "too-many-waiting") {
         this.#best = this.#all.indexOf(gateway);

@@ -19,6 +19,8 @@ const { Pause, now, setTimeout, sleep } = require("../time.cjs");
  * @property {import("../way.js").Ask} ask
  */
 
+/** The part of a time that has passed for certain, if another clock measured it. */
+const TRUSTED = 0.9;
 const ENDS_BY = { locks: "release", elections: "resign", jobs: "end" };
 
 /**
@@ -39,6 +41,7 @@ class GatewayLease {
   #kind;
   #term;
   #forget;
+  #isShortened;
   #isEnding = false;
   /** @type {import("../way.js").Outcome | undefined} */
   #outcome;
@@ -59,10 +62,25 @@ class GatewayLease {
     this.fence = fence;
     this.#link = link;
     this.#kind = kind;
-    // The gateway counts from a later moment, so this client gives up first.
-    this.#term = new Term({ key, token, fence }, ttl, sent + grant.waited_ms + grant.left_ms);
+    // The gateway's clock measured the wait and may run fast, so the drift margin applies to it.
+    const granted = Math.min(sent + grant.waited_ms * TRUSTED, now());
+    this.#term = new Term({ key, token, fence }, ttl, granted + grant.left_ms);
     this.#forget = endAtExit(this);
-    link.renewals.add(this.#term);
+    this.#isShortened = grant.waited_ms > ttl;
+    if (!this.#isShortened) link.renewals.add(this.#term);
+  }
+
+  /** Renews a grant before its first use, if the margin for a long wait has shortened it. */
+  async confirm() {
+    if (!this.#isShortened) return;
+    const [term, path] = [this.#term, pathOf("locks", this.key, "renew")];
+    try {
+      const { sent, answer } = await this.#link.ask(path, { token: term.hold.token }, Math.min(ANSWER, term.ttl / 2));
+      [term.deadline, term.due] = [sent + answer.left_ms, sent + term.ttl / 3];
+    } catch (error) {
+      term.isLost ||= ours(error).status === 410;
+    }
+    if (!term.isLost) this.#link.renewals.add(term);
   }
 
   /** Signals the loss a grace before this time, and ends the hold then, even if its work hangs. */
@@ -213,4 +231,4 @@ class GatewayLease {
   }
 }
 
-module.exports = { GatewayLease, ending };
+module.exports = { GatewayLease, TRUSTED, ending };

@@ -112,11 +112,6 @@ class Renewals {
     }
   }
 
-  /** @param {string} key */
-  has(key) {
-    return [...this.#terms].some(({ hold }) => hold.key === key);
-  }
-
   /** @param {number} moment */
   #plan(moment) {
     const time = now();

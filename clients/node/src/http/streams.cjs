@@ -72,7 +72,10 @@ async function* follow(gateways, path, signal) {
       }
     } catch (error) {
       signal?.throwIfAborted();
-      if (error instanceof LeaseholdError && failures + 1 >= all.length) throw error;
+      if (error instanceof LeaseholdError && failures + 1 >= all.length) {
+        const isRestarting = error.status === 404 && last && !error.answer.type;
+        if (!isRestarting) throw error;
+      }
       trouble = /** @type {Error} */ (error).message; // another gateway goes on
     } finally {
       signal?.removeEventListener("abort", stop);

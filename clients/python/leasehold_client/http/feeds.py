@@ -49,7 +49,8 @@ class GatewayFeed:
         if status != 200:
             error = error_of(parsed((yield from connection.body())), status or 500)
             is_last = self._failures + 1 >= len(self._gateways)
-            if status in (400, 401, 403, 404, 422, 501) and is_last:
+            is_restarting = status == 404 and self._last is not None and "type" not in error.answer
+            if status in (400, 401, 403, 404, 422, 501) and is_last and not is_restarting:
                 raise error
             raise NoAnswer(str(error))
 

@@ -246,7 +246,7 @@ class Gateways:
         self.all = [Gateway(address, token, tls, timeout) for address in addresses]
         self.best = 0  # the gateway that last carried out a request
         self.response_timeout = timeout or RESPONSE
-        self._in_trouble = False
+        self._in_trouble = self._has_responded = False
         self._brief = Queues(MOST_BRIEF)
         #: For each queue and gateway: when a request last found it silent, and the error.
         self._silences: dict[tuple[str, int], tuple[float, str]] = {}
@@ -323,7 +323,12 @@ class Gateways:
                 trouble: Error = Unavailable(said, answer={"doubtful": doubtful})
                 continue
             is_known = str(answer.get("type")).endswith(NOTHING_DONE)
-            doubtful = doubtful or (status in AWAY and not is_known)
+            doubtful = doubtful or (status >= 500 and status != 501 and not is_known)
+            if status in (200, 202) or "#" in str(answer.get("type")):
+                self._has_responded = True
+            elif self._has_responded and status not in (400, 401, 403, 407, *AWAY):
+                # Traefik, for example, returns 404 while the gateway's container restarts.
+                status, answer = 502, {"detail": f"a proxy returned HTTP {status}"}
             answer["doubtful"] = doubtful
             if status in (200, 202, 409):
                 self.best = index

@@ -18,6 +18,7 @@ from .answers import has_fields
 from .gateways import ANSWER, SETTLED, Gateways, Probe, quoted
 
 RENEW_AT_LEAST = 50.0  # seconds, so that the gateway keeps the connection
+TRUSTED = 0.9  # the part of a time that has passed for certain, if another clock measured it
 BATCH = 200_000  # bytes of one renewal: a gateway takes 256 KiB
 
 
@@ -31,11 +32,12 @@ class Lease:
         self.fence: int = grant["fence"]
         self.token: str = grant["token"]
         self.ttl, self.pause = terms.ttl, Pause(terms.ttl / 20)
-        # The gateway counts from a later moment, so this client gives up first.
-        self.deadline: float = sent + (grant["waited_ms"] + grant["left_ms"]) / 1000
+        self._waited: float = grant["waited_ms"] / 1000
+        # The gateway's clock measured the wait and may run fast, so the drift margin applies to it.
+        self.deadline: float = min(sent + self._waited * TRUSTED, now()) + grant["left_ms"] / 1000
         self.cap = math.inf if terms.max_hold is None else now() + terms.max_hold
         self.is_lost = False
-        self.renew_at = now() + min(self.ttl / 3, self.left() / 2, RENEW_AT_LEAST)
+        self.renew_at = now() + min(self.ttl / 3, self._left() / 2, RENEW_AT_LEAST)
         self._renewals, self._gateways, self._ends_by = renewals, renewals.gateways, ends_by
         self._on_loss: Callable[[], object] = int
         #: The fields that `finish` repeats, if this is the hold of an idempotency key.
@@ -43,9 +45,24 @@ class Lease:
         #: The first end that was asked for, with the `ok` of a job's run.
         self._ends: dict[str, tuple[bool | None, Errand | None]] = {}
 
-    def left(self) -> float:
+    def confirm(self) -> Steps[None]:
+        """Renews a grant before its first use, if the margin for a long wait has shortened it."""
+        if self._waited <= self.ttl:
+            return
+        path, body = f"locks/{quoted(self.key)}/renew", {"token": self.token}
+        try:
+            sent, answer = yield from self._gateways.ask(path, body, min(ANSWER, self.ttl / 2))
+        except Error as error:
+            self.is_lost = error.status == 410
+        else:
+            self.deadline, self.renew_at = sent + answer["left_ms"] / 1000, sent + self.ttl / 3
+
+    def _left(self) -> float:
         # The signal comes a little before the deadline, so that there is time to stop.
-        left = min(self.deadline, self.cap) - self.ttl / 20 - now()
+        return min(self.deadline, self.cap) - self.ttl / 20 - now()
+
+    def left(self) -> float:
+        left = self._left()
         self.is_lost |= left <= 0.0
         return 0.0 if self.is_lost else left
 

@@ -19,7 +19,6 @@ from ..errors import (
     NotAcquired,
     Unavailable,
     closed_during_wait,
-    holder_in,
     not_acquired,
 )
 from ..logs import warn
@@ -28,8 +27,9 @@ from ..steps import Abandoned, Pause, Steps, Wait
 from ..system import now
 from ..way import Feed, Grip, release_all
 from ..wishes import MOST_OUTER, Fields, LockWish, RateWish, Terms, end_of, in_millis
+from .doubt import Doubt
 from .feeds import GatewayFeed
-from .gateways import ANSWER, LINGER, PROMPT, SETTLED, Gateways, quoted
+from .gateways import ANSWER, LINGER, SETTLED, Gateways, quoted
 from .nesting import QUIET, Nesting
 from .permits import Permits
 from .pools import ACQUIRE_ANY, places_of
@@ -240,60 +240,47 @@ class GatewayWay:
         body: Answer = {**in_millis(wish.fields, millis), **terms_for_gateway(terms), "place": None}
         path = paths[0].format(quoted(key)) if isinstance(key, str) else paths[0]
         pause, nesting = Pause(2.0), Nesting(str(key), wish)
-        doubtful = False  # an earlier request may have taken the lock, and its answer was lost
+        doubt, is_newest = Doubt(key, body, self._renewals), bool(body.get("newest"))
         try:
             while True:
+                # Only a place tells a gateway that a retry is not the newest request.
+                longest = 0.001 if is_newest and not body["place"] else POLL
                 try:
-                    sent, answer = yield from self._poll(path, body, until, nesting)
+                    polling = self._poll(path, body, until, nesting, longest)
+                    sent, answer = yield from doubt.watch(polling)
                 except Error as error:
                     if nesting.is_unknown(error, body):
                         continue
-                    if error.status == 410:
-                        may_remain = paths is POOL or body.get("stored_slots")
+                    if error.status == 410 or (now() < until and doubt.is_own_newer(error)):
+                        may_remain = paths is POOL or body.get("stored_slots") or is_newest
                         self._leave_later(key, body["place"] if may_remain else [])
-                        body["place"] = None  # it lapsed
+                        body["place"], pause = None, Pause(2.0) if body["place"] else pause
                     elif error.status not in (None, 409, 429, *AWAY) or is_final(error):
                         raise
-                    doubtful = doubtful or error.answer["doubtful"]
                     if now() >= until:
                         if error.status in (409, 410):
-                            raise self._refusal(key, wait, error.answer, body, doubtful) from None
+                            raise doubt.or_else(not_acquired(key, wait, error.answer)) from None
                         raise
                     self.gateways.outlast(error)
                     yield pause.rest(until)
                     continue
                 if "token" in answer:
+                    lease = Lease(self._renewals, answer, sent, terms, paths[1])
+                    if is_newest and body["place"] and now() < until and lease.left() <= 0.0:
+                        continue  # a new claim would supersede the callers that have arrived since
                     body["place"] = None
                     self._leave_later(key, answer.pop("places", []))
-                    lease = Lease(self._renewals, answer, sent, terms, paths[1])
                     if (yield from self._keep(lease, until, pause)):
                         return lease
                     continue
                 body["place"] = answer.pop("places" if paths is POOL else "place")
                 nesting.hear(answer, body)
-                doubtful = doubtful or answer["doubtful"]
                 if not body["wait_ms"] and now() >= until:
-                    raise self._refusal(key, wait, answer, body, doubtful)
+                    raise doubt.or_else(not_acquired(key, wait, answer))
         except (Abandoned, Exception) as error:
             if body["place"]:
                 yield from self.gateways.tidy_up(self._leave_all(key, body["place"]), error)
             raise
-
-    def _may_be_own(self, answer: Answer, body: Answer) -> bool:
-        """Whether the holder may be a request of this client whose answer was lost."""
-        holder, known = holder_in(answer), [it.fence for it in list(self._renewals.leases)]
-        is_named_so = holder.get("owner", body["owner"]) == body["owner"]
-        return bool(is_named_so) and holder.get("fence") not in known
-
-    def _refusal(
-        self, key: str | list[str], wait: float | None, answer: Answer, body: Answer, doubtful: bool
-    ) -> Error:
-        """NotAcquired would say that another client works under the lock."""
-        # The answer for a pool names only the holder of its first member.
-        if not (doubtful and (isinstance(key, list) or self._may_be_own(answer, body))):
-            return not_acquired(key, wait, answer)
-        said = f"a response was lost, so {key!r} may stay locked for up to one TTL"
-        return Unavailable(f"{said}. Retry, or use a longer `wait`.", answer={"doubtful": True})
 
     def _leave_later(self, key: str | list[str], place: object) -> list[Errand]:
         places = places_of(key, place) if place else []
@@ -336,6 +323,11 @@ class GatewayWay:
 
     def _keep(self, lease: Lease, until: float, pause: Pause) -> Steps[bool]:
         """Begins to renew a hold. A grant that came after its deadline is given back."""
+        try:
+            yield from lease.confirm()
+        except Abandoned as abandoned:
+            yield from self.gateways.tidy_up(lease.release(), abandoned)
+            raise
         if lease.left() > 0.0:
             self._renewals.add(lease)
             return True
@@ -354,8 +346,8 @@ class GatewayWay:
         self, key: str, wish: Fields, terms: Terms, wait: float | None
     ) -> Steps[Grip | Answer]:
         fields = {**in_millis(wish, millis), **terms_for_gateway(terms)}
-        asked, until, pause = now(), end_of(wait, now()), Pause(2.0)
-        doubtful = False  # an earlier request may have begun the job, and its answer was lost
+        asked, pause, doubt = now(), Pause(2.0), Doubt(key, fields, self._renewals)
+        until = end = end_of(wait, asked)
         while True:
             # The time spent waiting for another run does not count as lateness.
             if "no_later_than_ms" in wish:
@@ -364,13 +356,12 @@ class GatewayWay:
                 path = f"jobs/{quoted(key)}/begin"
                 # The gateway waits for a job that is due soon.
                 asking = self.gateways.ask(path, fields, POLL + ANSWER, None, until)
-                sent, answer = yield from asking
+                sent, answer = yield from doubt.watch(asking)
             except Error as error:
                 # After 410, the hold was lost before the run began.
                 if error.status not in (None, 410, 429, *AWAY) or now() >= until:
                     raise
                 self.gateways.outlast(error)
-                doubtful = doubtful or error.answer["doubtful"]
                 yield pause.rest(until)
                 continue
             if answer["outcome"] == "turn":
@@ -378,10 +369,10 @@ class GatewayWay:
                 if (yield from self._keep(lease, until, pause)):
                     return lease
                 continue
+            if doubt.adds_retry(answer):
+                continue
             # The others skip a job that a lost request holds, so this caller outlasts its lease.
-            if (doubtful or answer["doubtful"]) and self._may_be_own(answer, fields):
-                until = max(until, now() + terms.ttl + PROMPT)
-            doubtful = False
+            until = doubt.outlast(answer, end)
             is_held = answer["outcome"] == "running" or answer.get("holder")  # also by a freeze
             if not is_held or now() >= until:
                 return answer
@@ -392,14 +383,16 @@ class GatewayWay:
     ) -> Steps[Grip | Answer]:
         repeated, path = in_millis(wish, millis), f"idempotency/{quoted(key)}/begin"
         body: Answer = {**repeated, **terms_for_gateway(terms), "place": None}
-        until, pause, nesting = end_of(wait, now()), Pause(0.5), Nesting(key, LockWish())
+        end, pause, nesting = end_of(wait, now()), Pause(0.5), Nesting(key, LockWish())
+        doubt = Doubt(key, body, self._renewals)
         while True:
             try:
-                sent, answer = yield from self._poll(path, body, until, nesting, ID_POLL)
+                sent, answer = yield from doubt.watch(self._poll(path, body, end, nesting, ID_POLL))
             except Error as error:
-                passes = error._is("in-progress") or error.status in (None, 429, *AWAY)
-                if not passes or now() >= until:
-                    raise
+                is_busy = error._is("in-progress")
+                until = doubt.outlast(error.answer, end) if is_busy and not doubt.is_lost else end
+                if not (is_busy or error.status in (None, 429, *AWAY)) or now() >= until:
+                    raise doubt.or_else(error) if is_busy else error from None
                 self.gateways.outlast(error)
                 yield pause.rest(until)
                 continue
@@ -407,7 +400,7 @@ class GatewayWay:
                 return answer
             lease = Lease(self._renewals, answer["turn"], sent, terms, LOCK[1])
             lease.repeated = repeated
-            if (yield from self._keep(lease, until, pause)):
+            if (yield from self._keep(lease, end, pause)):
                 return lease
 
     def _adopt(self, key: str, token: str) -> Steps[Grip]:

@@ -1,11 +1,17 @@
 //! The gateway addresses in a store URL, each with its TLS files, its proxy and its access token.
 
+use std::sync::Arc;
+
 use hyper::Uri;
 use hyper_util::client::proxy::matcher::{Intercept, Matcher};
 use leasehold::{CredentialsProvider, Result};
 use leasehold_operations::process_environment;
 use leasehold_store::credentials::Authenticator;
+use leasehold_store::failure::Failure;
+use leasehold_store::tls;
 use leasehold_store::url::{Member, StoreUrl, Tls, encode_path, invalid};
+use parking_lot::Mutex;
+use rustls::ClientConfig;
 
 pub(super) const TOKEN_VARIABLE: &str = "LEASEHOLD_ACCESS_TOKEN";
 const OPTIONS: [&str; 4] = ["ca", "cert", "key", "credentials_file"];
@@ -24,6 +30,22 @@ pub(super) struct Address {
     pub(super) proxy: Option<Intercept>,
     /// Its password is the access token.
     pub(super) login: Authenticator,
+    last_tls_config: Mutex<Option<Arc<ClientConfig>>>,
+}
+
+impl Address {
+    /// Reads the TLS `files` for each connection, so they can be replaced while a command runs. If
+    /// they have become unreadable, as after a command's clean-up, their last contents apply.
+    pub(super) fn tls_config(&self, files: &Tls) -> Result<Arc<ClientConfig>, Failure> {
+        let provider = tls::provider();
+        let config = tls::verifier(files.ca.as_deref(), "ca", &provider)
+            .and_then(|verifier| tls::client(provider, verifier, files.identity.as_ref()));
+        let mut last = self.last_tls_config.lock();
+        match config {
+            Ok(config) => Ok(Arc::clone(last.insert(Arc::new(config)))),
+            Err(failure) => last.clone().ok_or(failure),
+        }
+    }
 }
 
 /// Parses `https://A,B/PREFIX?OPTIONS`, or a comma-separated list of such URLs. A URL without
@@ -73,7 +95,16 @@ fn parse_one(url: &str, provider: Option<&CredentialsProvider>) -> Result<Vec<Ad
         let uri = base.parse().map_err(|_| invalid("the gateway's host name is not valid"))?;
         let proxy = proxy_for(&uri, &named)?;
         let (prefix, tls, login) = (prefix.clone(), tls.clone(), login.clone());
-        Ok(Address { base, server, authority, prefix, tls, proxy, login })
+        Ok(Address {
+            base,
+            server,
+            authority,
+            prefix,
+            tls,
+            proxy,
+            login,
+            last_tls_config: Mutex::default(),
+        })
     };
     url.members(default_port)?.into_iter().map(address).collect()
 }

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use leasehold::duration::exact;
 use leasehold::{Ahead, Client, CredentialsProvider, Error, ErrorKind, Key, Moment, Result, Wait};
-use leasehold::{Party, clock};
+use leasehold::{Party, Timing, clock};
 use leasehold_json::millis;
 use leasehold_store::error::QuarantineLeft;
 use leasehold_store::random;
@@ -25,6 +25,8 @@ use super::lease::{Lease, RETRY, Shared};
 
 /// How long the end of the process waits for the response to an abandoned claim.
 const ABANDONED: Duration = Duration::from_secs(1);
+/// How long after its TTL a store may still show a hold.
+const LAPSE_DELAY: Duration = Duration::from_secs(10);
 /// The least time between two requests, in case a gateway does not let them wait.
 const PACE: Duration = Duration::from_millis(50);
 
@@ -69,7 +71,7 @@ pub(super) enum Step<T> {
 pub(crate) struct Remote {
     pub(super) shared: Arc<Shared>,
     owner: String,
-    /// When a claim last went without a response. It may hold its key for a TTL.
+    /// When the response to a claim was last lost. That claim may hold its key for a TTL.
     lost_claim: Arc<Mutex<Option<Moment>>>,
     is_failing: AtomicBool,
     /// Whether the last job run of this client was recorded as failed.
@@ -139,11 +141,14 @@ impl Remote {
 
     /// Sends a new claim from a task that outlives a cancelled caller. `adopt` turns the response
     /// into tickets, so a grant that nobody is waiting for any more is released.
-    pub(super) async fn claim<T: DeserializeOwned + Send, U: Send + 'static>(
+    pub(super) async fn claim<T: DeserializeOwned + Send, F>(
         &self,
         call: Call,
-        adopt: impl FnOnce(&Arc<Shared>, Result<Reply<T>, Fault>) -> Result<U> + Send + 'static,
-    ) -> Result<U> {
+        adopt: impl FnOnce(Arc<Shared>, Result<Reply<T>, Fault>) -> F + Send + 'static,
+    ) -> Result<F::Output>
+    where
+        F: Future<Output: Send + 'static> + Send,
+    {
         let (shared, lost_claim) = (Arc::clone(&self.shared), Arc::clone(&self.lost_claim));
         let closing = self.closing.clone();
         let task = self.shared.cleanup.spawn(async move {
@@ -154,20 +159,53 @@ impl Remote {
             if call.is_in_doubt() {
                 *lost_claim.lock() = Some(clock::now());
             }
-            Some(adopt(&shared, outcome))
+            Some(adopt(shared, outcome).await)
         });
         let aborted = || self.error(ErrorKind::Unavailable, "lock", "the request was aborted");
-        task.await.ok().flatten().unwrap_or_else(|| Err(aborted()))
+        task.await.ok().flatten().ok_or_else(aborted)
+    }
+
+    /// Notices if a proxy has repeated the claim that was `sent` at that moment. The first copy then
+    /// holds the key under this client's name. Containers can share that name, so only a hold that
+    /// began during the request counts.
+    pub(super) fn note_holder(&self, holder: Option<&Party>, sent: Moment) {
+        let is_new = |age| Timing::trusted(age) <= clock::now().since(sent);
+        if holder.is_some_and(|it| it.owner.as_str() == self.owner && it.age.is_some_and(is_new)) {
+            *self.lost_claim.lock() = Some(clock::now());
+        }
     }
 
     /// Whether the caller may be behind its own claim, whose response was lost.
     pub(super) fn may_be_own(&self, holder: Option<&Party>) -> bool {
         let Some(lost) = *self.lost_claim.lock() else { return false };
+        let (since, ttl) = (clock::now().since(lost), self.shared.timing.ttl());
         match holder {
-            Some(holder) if holder.owner.as_str() == self.owner => true,
+            // Nobody renews a lost claim, so a hold that lasts belongs to a client with the same name.
+            Some(holder) if holder.owner.as_str() == self.owner => {
+                holder.age.unwrap_or(since).min(since) < ttl + LAPSE_DELAY
+            }
             Some(holder) if holder.units == holder.limit => false,
-            _ => clock::now().since(lost) < self.shared.timing.ttl(),
+            _ => since < ttl,
         }
+    }
+
+    pub(super) fn has_lost_claim(&self) -> bool {
+        self.lost_claim.lock().is_some()
+    }
+
+    /// Whether `error` may be the work of a lost claim that reached a gateway after its retry.
+    pub(super) fn may_have_superseded_itself(&self, error: &Error) -> bool {
+        error.kind() == ErrorKind::Superseded
+            && self.has_lost_claim()
+            && format!("{error} ").contains(&format!("request from {} ", self.owner))
+    }
+
+    /// The error for a key that [may be held](Self::may_be_own) by a lost claim. "Busy" would mean
+    /// that another client is doing the work.
+    pub(super) fn behind_lost_claim(&self, attempt: &'static str, key: &Key) -> Error {
+        let detail = "a response was lost, so this request may keep the key locked for up to one \
+                      TTL. Retry, or use a longer --wait";
+        self.error(ErrorKind::Unavailable, attempt, detail).about(key)
     }
 
     /// Releases a grant that arrived too late to be used.
@@ -221,8 +259,11 @@ impl Remote {
                 }
                 Ok(Step::Busy(_)) => pause = pause.min(left),
                 Ok(Step::Blocked) => {}
-                // The place expired, or the hold was lost before its response.
-                Err(error) if error.kind() == ErrorKind::Lost && !left.is_zero() => {}
+                // The place expired, or the hold was lost before its response. With `--newest`, a
+                // newer caller that arrives during this pause would be superseded.
+                Err(error) if error.kind() == ErrorKind::Lost && !left.is_zero() => {
+                    pause = pause.min(PACE);
+                }
                 Err(error) if error.is_transient() && !left.is_zero() => {
                     self.note_trouble(Some(&error));
                     (waiter.observe)(key, &Wait::Trouble(&error));

@@ -10,7 +10,7 @@ use http_body_util::{BodyExt as _, Limited};
 use hyper::body::{Bytes, Incoming};
 use hyper::client::conn::http1;
 use hyper::header::{self, HeaderValue};
-use hyper::{Method, Request, Response};
+use hyper::{Method, Request, Response, StatusCode};
 use hyper_util::client::proxy::matcher::Intercept;
 use hyper_util::rt::TokioIo;
 use leasehold::ErrorKind;
@@ -18,6 +18,7 @@ use leasehold_store::dial::{Stream, dial};
 use leasehold_store::failure::Failure;
 use leasehold_store::tls::{self, Tls};
 use leasehold_store::url::{Member, without_zone};
+use rustls::ClientConfig;
 use rustls::pki_types::ServerName;
 use tokio_rustls::TlsConnector;
 
@@ -45,7 +46,7 @@ impl<'a> Connection<'a> {
             if let Some(proxy) = proxy {
                 stream = tunnel(stream, proxy, server).await?;
             }
-            stream = secure(stream, &server.host, tls).await?;
+            stream = secure(stream, &server.host, address.tls_config(tls)?).await?;
         }
         Ok(Self { address, stream })
     }
@@ -84,7 +85,14 @@ impl<'a> Connection<'a> {
             Ok(Response::from_parts(head, body.to_bytes()))
         };
         let response = send(self.stream, request.body(body.unwrap_or_default()), read).await;
-        response.map_err(|error| failed("the connection ended without a response", error))
+        let response =
+            response.map_err(|error| failed("the connection ended without a response", error))?;
+        match proxy {
+            Some(proxy) if response.status() == StatusCode::PROXY_AUTHENTICATION_REQUIRED => {
+                Err(login_rejected(proxy, response.status(), "HTTP_PROXY"))
+            }
+            _ => Ok(response),
+        }
     }
 }
 
@@ -128,8 +136,11 @@ async fn tunnel(
     };
     match send(stream, request.body(String::new()), read).await {
         Ok(Ok(tunnel)) => Ok(Box::new(TokioIo::new(tunnel))),
+        Ok(Err(status)) if matches!(status.as_u16(), 401 | 407) => {
+            Err(login_rejected(proxy, status, "HTTPS_PROXY"))
+        }
         Ok(Err(status)) => {
-            let is_denied = matches!(status.as_u16(), 401 | 403 | 407);
+            let is_denied = status == StatusCode::FORBIDDEN;
             let kind = if is_denied { ErrorKind::Denied } else { ErrorKind::Unavailable };
             let detail = format!("the proxy responded with {status}. Check HTTPS_PROXY");
             Err(Failure::new(kind, detail))
@@ -138,19 +149,24 @@ async fn tunnel(
     }
 }
 
-/// The files are read for each connection, so they can be replaced while a command runs.
+fn login_rejected(proxy: &Intercept, status: StatusCode, variable: &str) -> Failure {
+    let host = proxy.uri().host().unwrap_or_default();
+    let detail = format!(
+        "the proxy {host} responded with {status}, so the gateway was not contacted. Check the user \
+         and password in {variable}"
+    );
+    Failure::new(ErrorKind::Denied, detail)
+}
+
 async fn secure(
     stream: Box<dyn Stream>,
     host: &str,
-    files: &Tls,
+    config: Arc<ClientConfig>,
 ) -> Result<Box<dyn Stream>, Failure> {
     let name = ServerName::try_from(without_zone(host).to_owned()).map_err(|_| {
         Failure::new(ErrorKind::Invalid, format!("{host:?} is not a valid name for a certificate"))
     })?;
-    let provider = tls::provider();
-    let verifier = tls::verifier(files.ca.as_deref(), "ca", &provider)?;
-    let config = tls::client(provider, verifier, files.identity.as_ref())?;
-    match TlsConnector::from(Arc::new(config)).connect(name, stream).await {
+    match TlsConnector::from(config).connect(name, stream).await {
         Ok(stream) => Ok(Box::new(stream)),
         Err(error) => {
             Err(failed("the TLS handshake failed. Check that this port uses TLS", error.into()))

@@ -143,27 +143,37 @@ pub(super) struct Gateways {
     pub(super) name: String,
     /// The index of the gateway to try first.
     preferred: AtomicUsize,
+    /// Whether a gateway has responded, which shows that the address is right.
+    has_responded: AtomicBool,
 }
 
 impl Gateways {
     pub(super) fn new(addresses: Vec<Address>) -> Self {
         let name = addresses.iter().map(|it| it.base.as_str()).collect::<Vec<_>>().join(",");
         let all = addresses.into_iter().map(|it| (it, Semaphore::new(MOST_REQUESTS))).collect();
-        Self { all, name, preferred: AtomicUsize::new(0) }
+        Self { all, name, preferred: AtomicUsize::new(0), has_responded: AtomicBool::new(false) }
     }
 
     pub(super) fn count(&self) -> usize {
         self.all.len()
     }
 
-    /// Makes the next request start at another gateway.
-    pub(super) fn rotate(&self) {
-        self.preferred.fetch_add(1, Relaxed);
+    pub(super) fn preferred(&self) -> usize {
+        self.preferred.load(Relaxed)
     }
 
     /// Tries each gateway at most once.
     pub(super) async fn send<T: DeserializeOwned>(&self, call: &Call) -> Result<Reply<T>, Fault> {
-        let (first, began) = (self.preferred.load(Relaxed), clock::now());
+        self.send_from(self.preferred(), call).await
+    }
+
+    /// Like [`Self::send`], but starts at the gateway with the index `first`.
+    pub(super) async fn send_from<T: DeserializeOwned>(
+        &self,
+        first: usize,
+        call: &Call,
+    ) -> Result<Reply<T>, Fault> {
+        let began = clock::now();
         let (mut turn, mut rejection) = (0, None);
         loop {
             let (index, is_last) = ((first + turn) % self.count(), turn + 1 == self.count());
@@ -196,7 +206,8 @@ impl Gateways {
         }
     }
 
-    /// Like [`Self::send`], but retries after transient errors until `until`.
+    /// Like [`Self::send`], but retries until `until`. Once a gateway has responded, only a gateway
+    /// can end the retries early, because work that is not reported would run again.
     pub(super) async fn insist<T: DeserializeOwned>(
         &self,
         call: &Call,
@@ -205,8 +216,12 @@ impl Gateways {
         let mut backoff = random::backoff((Duration::from_millis(50), Duration::from_millis(500)));
         loop {
             let (outcome, pause) = (self.send(call).await, backoff.next_wait());
+            let may_pass = |Fault { error, problem }: &Fault| {
+                error.is_transient()
+                    || (!problem.is_of_gateway() && self.has_responded.load(Relaxed))
+            };
             match &outcome {
-                Err(fault) if fault.error.is_transient() && clock::now() + pause < until => {}
+                Err(fault) if may_pass(fault) && clock::now() + pause < until => {}
                 _ => return outcome,
             }
             sleep(pause).await;
@@ -224,19 +239,36 @@ impl Gateways {
         address.login.ready().await?;
         let attempt = |account: Account| async move {
             let _permit = requests.acquire().await;
-            let (connection, token) = (Connection::open(address).await?, account.expose_password());
-            let sent = clock::now();
-            is_sent.store(true, Relaxed);
-            let response = match connection.exchange(&call.path, call.text(wait), token).await {
+            let (token, mut sent) = (account.expose_password(), clock::now());
+            let exchange = async {
+                let connection = Connection::open(address).await?;
+                sent = clock::now();
+                is_sent.store(true, Relaxed);
+                connection.exchange(&call.path, call.text(wait), token).await
+            };
+            // Only a rejected token makes the login fetch a new one, so other failures are `Ok`.
+            let response = match exchange.await {
                 Ok(response) => response,
-                Err(lost) if lost.kind.is_transient() => return Err(lost.outcome_unknown().into()),
+                Err(lost) if lost.kind.is_transient() && is_sent.load(Relaxed) => {
+                    return Err(lost.outcome_unknown().into());
+                }
+                Err(failure) if failure.kind == ErrorKind::Denied => {
+                    return Ok(Err(failure.into()));
+                }
                 Err(failure) => return Err(failure.into()),
             };
             if response.status().is_success() {
-                return Ok(Ok(Reply { body: call.parse(response.body())?, sent }));
+                let body = call.parse(response.body())?;
+                self.has_responded.store(true, Relaxed);
+                return Ok(Ok(Reply { body, sent }));
             }
-            // Only a rejected token makes the login fetch a new one.
-            let failure = problem::read(&response, call.key.as_ref(), token);
+            let mut failure = problem::read(&response, call.key.as_ref(), token);
+            if failure.sign.is_of_gateway() {
+                self.has_responded.store(true, Relaxed);
+            } else if failure.kind == ErrorKind::Invalid && self.has_responded.load(Relaxed) {
+                // Traefik, for example, returns 404 while the gateway's container restarts.
+                failure.kind = ErrorKind::Unavailable;
+            }
             if failure.sign.is_authenticated() { Ok(Err(failure)) } else { Err(failure) }
         };
         let began = clock::now();

@@ -15,6 +15,7 @@ use serde::Deserialize;
 use serde::de::IgnoredAny;
 use serde_json::json;
 use tokio::sync::watch;
+use tokio::time::timeout;
 use tokio_util::task::{AbortOnDropHandle, TaskTracker};
 
 use super::gateways::{Call, Gateways, RESPONSE, Reply};
@@ -130,18 +131,31 @@ impl fmt::Debug for Lease {
     }
 }
 
+/// The end of a grant's lease. The gateway's clock measured the wait and may run fast, so the drift
+/// margin applies to the wait too. After a long wait that leaves too little, so `renew` is sent.
+async fn first_deadline(shared: &Shared, grant: &Granted, sent: Moment, renew: &Call) -> Moment {
+    let (ttl, waited) = (shared.timing.ttl(), Duration::from_millis(grant.waited_ms));
+    let granted = (sent + Timing::trusted(waited)).min(clock::now());
+    if waited > ttl {
+        match timeout(ttl / 2, shared.gateways.send::<Renewal>(renew)).await {
+            Ok(Ok(reply)) => return reply.deadline().min(reply.sent + ttl),
+            Ok(Err(fault)) if fault.error.kind() == ErrorKind::Lost => return sent,
+            _ => {}
+        }
+    }
+    granted + Duration::from_millis(grant.left_ms).min(ttl)
+}
+
 impl Lease {
     /// Starts to renew a grant whose request was `sent` at that moment.
-    pub(super) fn new(ticket: Ticket, grant: &Granted, sent: Moment) -> Self {
-        // The gateway's clock measured the wait, and may be faster than ours.
-        let granted = (sent + Duration::from_millis(grant.waited_ms)).min(clock::now());
-        let left = Duration::from_millis(grant.left_ms).min(ticket.shared.timing.ttl());
-        let state =
-            watch::Sender::new(State { expires: granted + left, cap: NEVER, is_lost: false });
-        let (key, metrics) = (ticket.key.clone(), DetachedMetrics::new([&ticket.key]));
-        let held = metrics.held(&key);
+    pub(super) async fn start(ticket: Ticket, grant: &Granted, sent: Moment) -> Self {
+        let key = ticket.key.clone();
         let call = Call::about("renew", "locks/KEY/renew", &key);
         let call = call.post(json!({ "token": ticket.token }));
+        let expires = first_deadline(&ticket.shared, grant, sent, &call).await;
+        let state = watch::Sender::new(State { expires, cap: NEVER, is_lost: false });
+        let metrics = DetachedMetrics::new([&key]);
+        let held = metrics.held(&key);
         let renewer = Renewer {
             shared: Arc::clone(&ticket.shared),
             key,
@@ -242,7 +256,7 @@ impl Renewer {
             () = self.until(|state| state.cap) => self.lose(USED_UP),
         }
         // The hold must outlast its command, so that a job can still record its failure.
-        let _ = tokio::time::timeout(self.shared.timing.grace(), renewing).await;
+        let _ = timeout(self.shared.timing.grace(), renewing).await;
     }
 
     /// Waits until one grace period before a moment that may still move.
@@ -273,16 +287,16 @@ impl Renewer {
         let hedge = HEDGE.min(timing.slack() / 4);
         let (mut requests, mut backoff) =
             (FuturesUnordered::new(), random::backoff((hedge / 8, hedge)));
-        let (mut next, mut is_failing) = (lost_at() - timing.slack(), false);
+        let (mut next, mut is_failing, mut first) = (lost_at() - timing.slack(), false, 0);
         loop {
             let outcome = tokio::select! {
                 biased;
                 Some(outcome) = requests.next() => outcome,
                 () = sleep_until(next) => {
-                    if !requests.is_empty() {
-                        gateways.rotate();
-                    }
-                    requests.push(gateways.send::<Renewal>(&self.call));
+                    // Each lease counts for itself. With a shared index, an even number of leases
+                    // would all come back to the same silent gateway.
+                    first = if requests.is_empty() { gateways.preferred() } else { first + 1 };
+                    requests.push(gateways.send_from::<Renewal>(first, &self.call));
                     next = clock::now() + hedge;
                     continue;
                 }

@@ -56,6 +56,11 @@ pub(super) fn ahead(rank: Option<u32>, holder: Option<Party>) -> Ahead {
     Ahead::new(rank, holder, is_foreign)
 }
 
+/// Whether this process runs inside the command of another `leasehold`, which holds a lock.
+pub(super) fn is_nested() -> bool {
+    process_environment(ClientBuilder::OUTER_HOLDER).is_some()
+}
+
 impl Remote {
     /// Acquires the locks, and returns them in the same order. Only a caller that does not wait is
     /// refused. A wait that runs out is an error.
@@ -81,13 +86,10 @@ impl Remote {
                     (leases[0].key(), (need == Need::Office).then(|| leases[0].fence()));
                 DetachedMetrics::new([key]).granted(key, began, term);
             }
-            // "Busy" would claim that another client is working under the lock.
             Waited::Refused(key, ahead)
                 if self.may_be_own(ahead.holder.as_ref().filter(|_| need != Need::Any)) =>
             {
-                let detail = "a response was lost, so this request may keep the key locked for up \
-                              to one TTL. Retry, or use a longer --wait";
-                return Err(self.error(ErrorKind::Unavailable, "lock", detail).about(key));
+                return Err(self.behind_lost_claim("lock", key));
             }
             Waited::Refused(..) if waiter.wait.is_zero() => {}
             Waited::Refused(_, ahead) if need == Need::Any => {
@@ -160,7 +162,7 @@ impl Remote {
         waiter: &Waiter<'_>,
     ) -> Result<Waited<Lease>> {
         let mut request = LockRequest { on_deadlock: Some(OnDeadlock::Fail), ..request.clone() };
-        if need != Need::Any && process_environment(ClientBuilder::OUTER_HOLDER).is_some() {
+        if need != Need::Any && is_nested() {
             // The owner name links this wait to the `leasehold run` around it, but a gateway only
             // looks for a deadlock from the keys in `within`. No hold has the fencing token 0.
             request.within.push(Within { key: keys[0].to_string(), fence: 0 });
@@ -169,15 +171,34 @@ impl Remote {
         let mut places: Vec<Ticket> = Vec::new();
         let step = async |left: Duration| {
             let mut call = self.call(keys, &request, need, &places);
-            let keys = keys.to_vec();
+            let (keys, sent) = (keys.to_vec(), clock::now());
             let (step, returned) = if places.is_empty() {
                 // The first request returns a place at once, which then survives its gateway.
                 call.wait = waiter.wait.min(Duration::from_millis(1));
-                self.claim(call, move |shared, reply| Ok(adopt(shared, &keys, need, reply))).await?
+                self.claim(call, move |shared, reply| adopt(shared, keys, need, reply)).await?
             } else {
                 call.wait = left.min(poll);
-                adopt(&self.shared, &keys, need, self.shared.gateways.send(&call).await)
+                let reply = self.shared.gateways.send(&call).await;
+                adopt(Arc::clone(&self.shared), keys, need, reply).await
             };
+            let may_retry = request.newest == Some(true) && !waiter.left().is_zero();
+            let step = match step {
+                // A new claim would supersede the callers that have arrived since. Asking with the
+                // place lets the gateway decide, so the late grant must not be released.
+                Ok(Step::Done(late))
+                    if may_retry && !places.is_empty() && late.remaining().is_zero() =>
+                {
+                    late.detach();
+                    return Ok(Step::Blocked);
+                }
+                Err(error) if may_retry && self.may_have_superseded_itself(&error) => {
+                    Ok(Step::Blocked)
+                }
+                step => step,
+            };
+            if let (Ok(Step::Queued(ahead) | Step::Busy(ahead)), []) = (&step, &places[..]) {
+                self.note_holder(ahead.holder.as_ref(), sent);
+            }
             // A place lives on in its new token, or in the grant.
             let granted = if let Ok(Step::Done(lease)) = &step { Some(lease.key()) } else { None };
             for place in &mut places {
@@ -215,22 +236,24 @@ impl Remote {
 }
 
 /// Takes charge of the grant or the places in a response.
-fn adopt(
-    shared: &Arc<Shared>,
-    keys: &[Key],
+async fn adopt(
+    shared: Arc<Shared>,
+    keys: Vec<Key>,
     need: Need,
     outcome: Result<Reply<Response>, Fault>,
 ) -> Progress {
     let ticket = |key: &str, token: String, route| {
         let key = keys.iter().find(|asked| asked.as_str() == key)?;
-        Some(Ticket::new(shared, key.clone(), token, (route, None)))
+        Some(Ticket::new(&shared, key.clone(), token, (route, None)))
     };
     let (step, places) = match outcome.map(|reply| (reply.body, reply.sent)) {
         Ok((Response::Granted(grant), sent)) => {
             let route = if need == Need::Office { "elections/KEY/resign" } else { RELEASE };
-            let ticket = ticket(&grant.key, grant.token.clone(), route);
-            let lease = ticket.map(|ticket| Step::Done(Lease::new(ticket, &grant, sent)));
-            (lease.ok_or_else(|| unreadable().into_error("lock").at(&shared.gateways.name)), vec![])
+            let step = match ticket(&grant.key, grant.token.clone(), route) {
+                Some(ticket) => Ok(Step::Done(Lease::start(ticket, &grant, sent).await)),
+                None => Err(unreadable().into_error("lock").at(&shared.gateways.name)),
+            };
+            (step, vec![])
         }
         Ok((Response::Queued { key, place, rank, holder }, _)) => {
             (Ok(Step::Queued(ahead(rank, holder))), vec![Place { key, token: place }])

@@ -52,9 +52,13 @@ impl Problem {
         FINAL.iter().any(|(kind, _)| self.is(*kind))
     }
 
+    pub(super) fn is_of_gateway(&self) -> bool {
+        !self.page.is_empty()
+    }
+
     /// Whether a gateway accepted the access token.
     pub(super) fn is_authenticated(&self) -> bool {
-        !self.page.is_empty() && !self.is(Kind::Unauthenticated)
+        self.is_of_gateway() && !self.is(Kind::Unauthenticated)
     }
 }
 

@@ -5,20 +5,26 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use leasehold::metrics::{DetachedMetrics, IdOutcome};
-use leasehold::{Ahead, Begin, Delivery, ErrorKind, Key, Moment, Released, Result, Times, clock};
+use leasehold::{
+    Ahead, Begin, Delivery, ErrorKind, Key, Moment, Released, Result, RunState, Times, clock,
+};
 use leasehold_json::{Job, Party, Pause, millis};
 use leasehold_operations::{Ended, Granted, IdempotentRequest, JobRequest, LockRequest};
 use serde::Deserialize;
 use serde_json::{Value, json};
 
 use super::client::{Remote, Step, Waited, Waiter};
-use super::gateways::{Call, Reply, unreadable};
+use super::gateways::{Call, Fault, Reply, unreadable};
 use super::lease::{Lease, RELEASE, RETRY, Ticket};
-use super::locks::{Need, ahead};
+use super::locks::{Need, ahead, is_nested};
 
 const END: &str = "jobs/KEY/end";
 /// The gateway waits for a job that is due soon, for up to its `--longest-wait`.
 const BEGIN_TIMEOUT: Duration = Duration::from_secs(65);
+/// How many retries a caller may add for its own lost requests, so that it gives up eventually.
+const MAX_EXTRA_RETRIES: u32 = 10;
+/// The note of a caller that only waits for a job's key, and releases it as soon as it is granted.
+const WAITING: &str = "waiting for the job";
 
 #[derive(Deserialize)]
 struct JobResponse {
@@ -86,17 +92,17 @@ impl Remote {
         waiter: &Waiter<'_>,
     ) -> Result<Waited<JobStart>> {
         let began = clock::now();
-        let (mut is_held, mut retry_until) = (false, None);
+        let (mut should_queue, mut retry_until, mut retries) = (false, None, request.retries);
         let step = async |left: Duration| {
-            // `begin` has no queue. So the caller waits for the key like a lock, and passes it on.
-            if std::mem::take(&mut is_held) && !left.is_zero() {
-                let (keys, request) = (std::slice::from_ref(key), LockRequest::default());
-                match self.lock_one(keys, &request, Need::All, waiter).await? {
-                    Waited::Got(lease) => lease.release().await?,
+            // `begin` has no queue, but deadlock detection only sees queued callers.
+            if std::mem::take(&mut should_queue) && !left.is_zero() {
+                let request = LockRequest { note: Some(WAITING.into()), ..LockRequest::default() };
+                match self.lock_one(std::slice::from_ref(key), &request, Need::All, waiter).await? {
+                    Waited::Got(lease) => drop(lease),
                     Waited::Refused(_, ahead) => return Ok(Step::Busy(ahead)),
-                };
+                }
             }
-            let step = match self.try_job(key, request, asked).await {
+            let step = match self.try_job(key, request, asked, &mut retries).await {
                 // The request may have started the run, which other hosts would then skip.
                 Err(error)
                     if error.is_transient()
@@ -108,7 +114,10 @@ impl Remote {
                 }
                 step => step?,
             };
-            (is_held, retry_until) = (matches!(step, Step::Busy(_)), None);
+            // Callers that queued behind each other would pass the key around forever.
+            should_queue = is_nested()
+                && matches!(&step, Step::Busy(Ahead { holder: Some(it), .. }) if it.note.as_str() != WAITING);
+            retry_until = None;
             Ok(step)
         };
         // A version behind a freeze is an error, because no other host will run it.
@@ -132,41 +141,56 @@ impl Remote {
         }
     }
 
+    /// Sends `begin` once, with `retries` instead of the request's own.
     async fn try_job(
         &self,
         key: &Key,
         request: &JobRequest,
         asked: Moment,
+        retries: &mut u32,
     ) -> Result<Step<JobStart>> {
-        let (mut fields, spent) = (self.fields(request), millis(clock::now().since(asked)));
-        fields["no_later_than_ms"] =
-            request.no_later_than_ms.map(|late| late.saturating_add(spent)).into();
+        let (mut fields, sent) = (self.fields(request), clock::now());
+        fields["retries"] = (*retries).into();
+        fields["no_later_than_ms"] = request
+            .no_later_than_ms
+            .map(|late| late.saturating_add(millis(sent.since(asked))))
+            .into();
         let mut call = Call::about("start the job", "jobs/KEY/begin", key).post(fields);
         call.timeout = BEGIN_TIMEOUT;
         let own = key.clone();
-        let claiming = self.claim(call, move |shared, reply| {
+        let claiming = self.claim(call, async move |shared, reply| {
             let Reply::<JobResponse> { mut body, sent } = reply?;
-            let lease = body.turn.take().map(|turn| {
-                let ticket = Ticket::new(shared, own, turn.token.clone(), (END, Some(turn.fence)));
-                Lease::new(ticket, &turn, sent)
-            });
-            Ok((lease, body))
+            let Some(turn) = body.turn.take() else { return Ok((None, body)) };
+            let ticket = Ticket::new(&shared, own, turn.token.clone(), (END, Some(turn.fence)));
+            Ok::<_, Fault>((Some(Lease::start(ticket, &turn, sent).await), body))
         });
-        match claiming.await? {
+        let step = match claiming.await?? {
             (Some(lease), _) => {
                 let (lease, has_failed) = (self.in_time(lease)?, Arc::clone(&self.has_failed_run));
-                Ok(Step::Done(JobStart::Turn(Box::new(RemoteTurn { lease, has_failed }))))
+                Step::Done(JobStart::Turn(Box::new(RemoteTurn { lease, has_failed })))
             }
             (None, response) => self
-                .without_turn(response)
-                .ok_or_else(|| unreadable().into_error("start the job").at(self).about(key)),
+                .without_turn(response, sent)
+                .ok_or_else(|| unreadable().into_error("start the job").at(self).about(key))?,
+        };
+        // The store cannot tell a lost `begin` from a crash, and fails a job after four crashes.
+        if let Step::Done(JobStart::NoTurn { why, .. }) = &step
+            && let Begin::Failed(run) = &**why
+            && (run.state == RunState::Died && run.owner == self.owner() && self.has_lost_claim())
+            && run.failures > *retries
+            && run.failures <= request.retries.saturating_add(MAX_EXTRA_RETRIES)
+        {
+            *retries = run.failures;
+            return Ok(Step::Blocked);
         }
+        Ok(step)
     }
 
     /// `None` if the response makes no sense.
-    fn without_turn(&self, response: JobResponse) -> Option<Step<JobStart>> {
+    fn without_turn(&self, response: JobResponse, sent: Moment) -> Option<Step<JobStart>> {
         let JobResponse { action, reason, run, pause, holder, times, .. } = response;
         let (reason, is_error, ahead) = (reason?, action != "skip", ahead(None, holder));
+        self.note_holder(ahead.holder.as_ref(), sent);
         if reason == "running" && self.may_be_own(ahead.holder.as_ref()) {
             // Other hosts skip a job that a lost claim holds, so this one must outlast that claim.
             return Some(Step::Blocked);
@@ -206,14 +230,19 @@ impl Remote {
         let mut call = Call::about("process", "idempotency/KEY/begin", key);
         // The gateway only rejects a nested call if it waits.
         call.wait = Duration::from_millis(will_retry.into());
-        let (own, fields) = (key.clone(), self.fields(request));
-        let claiming = self.claim(call.post(fields), move |shared, reply| {
+        let (own, fields, sent) = (key.clone(), self.fields(request), clock::now());
+        let claiming = self.claim(call.post(fields), async move |shared, reply| {
             let Reply::<IdResponse> { body, sent } = reply?;
             let Some(turn) = body.turn else { return Ok(Delivery::Done(body.result)) };
-            let ticket = Ticket::new(shared, own, turn.token.clone(), (RELEASE, None));
-            Ok(Delivery::First(Lease::new(ticket, &turn, sent)))
+            let ticket = Ticket::new(&shared, own, turn.token.clone(), (RELEASE, None));
+            Ok(Delivery::First(Lease::start(ticket, &turn, sent).await))
         });
-        let outcome = claiming.await;
+        let outcome = claiming.await?.map_err(|Fault { error, problem }| {
+            let holder = problem.holder.map(Party::read);
+            self.note_holder(holder.as_ref(), sent);
+            let is_own = error.kind() == ErrorKind::InProgress && self.may_be_own(holder.as_ref());
+            if is_own { self.behind_lost_claim("process", key) } else { error }
+        });
         self.note_trouble(outcome.as_ref().err().filter(|it| will_retry && it.is_transient()));
         Ok(match outcome? {
             Delivery::Done(result) => Delivery::Done(result),

@@ -1,4 +1,5 @@
-//! Gateways that die, freeze or lose responses. `clients/cases/gateways.txt` has the same cases.
+//! Gateways that die, freeze or lose responses. `clients/cases/faults.table` has the cases
+//! that the CLI shares with Python and Node.
 
 use std::fs;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
@@ -7,7 +8,7 @@ use leasehold_proxy::{Direction, Proxy};
 use leasehold_testbed::Port;
 
 use super::UNTIL_GO;
-use crate::lab::{Lab, Process, SHORT_LEASE, eventually, is_running};
+use crate::lab::{LEASEHOLD, Lab, Process, SHORT_LEASE, eventually, is_running};
 use crate::serve::gateway::Gateway;
 
 fn proxy_before(gateway: &Gateway) -> (Proxy, String) {
@@ -115,29 +116,19 @@ fn a_lost_response_is_not_reported_as_busy_or_lost() {
 }
 
 #[test]
-fn a_job_runs_once_although_responses_are_lost() {
+fn a_job_that_waits_inside_a_lock_finds_a_deadlock() {
     let lab = Lab::new();
     let gateway = lab.gateway(&[]);
-    // A single address stands for a load balancer.
-    let (proxy, url) = proxy_before(&gateway);
-    let lost = [("a", "/begin ", "--ttl=12s"), ("b", "/end ", "--ttl=5m")];
-    for (key, request, ttl) in lost {
-        proxy.drop_reply_to(request.as_bytes());
-        let once = ["once", key, "--version=1", ttl, "--", "echo", "ran"];
-        let outputs = [(); 2].map(|()| lab.run_through(&url, &once));
-        let seen = outputs.each_ref().map(|done| (done.code, done.stdout.as_str()));
-        assert_eq!(seen, [(Some(0), "ran\n"), (Some(0), "")], "{outputs:?}");
-    }
-}
-
-#[test]
-fn an_unrecorded_success_is_not_reported_as_done() {
-    let lab = Lab::new();
-    for work in [&["once", "job", "--version=1"][..], &["idempotent", "id"]] {
-        let gateway = lab.gateway(&[]);
-        let kill = format!("kill -KILL {}", gateway.process.pid());
-        let arguments = [work, &["--ttl=12s", "--grace=100ms", "--", "sh", "-c", &kill]].concat();
-        let done = lab.run_through(&gateway.url(), &arguments);
-        assert!(done.code == Some(69) && done.stderr.contains("may run again"), "{done:?}");
-    }
+    let nested = |outer: &str, other: &str, inner: &str| {
+        let script = format!(
+            "touch {outer}; until [ -e {other} ]; do sleep 0.05; done; {LEASEHOLD} {inner} -- true"
+        );
+        Process::of(&mut lab.through(&gateway.url(), &["run", outer, "--", "sh", "-c", &script]))
+    };
+    let both = [
+        nested("a", "b", "once b --version=1 --wait"),
+        nested("b", "a", "once a --version=1 --wait"),
+    ];
+    let codes = both.map(|it| it.finish().code);
+    assert!(codes.contains(&Some(95)), "{codes:?}");
 }

@@ -123,6 +123,20 @@ fn https_passes_a_proxy_unless_no_proxy_names_the_host() {
 }
 
 #[test]
+fn a_proxy_that_rejects_its_password_is_named() {
+    let (lab, proxy) = (Lab::new(), fixed("407 Proxy Authentication Required", ""));
+    let proxy = proxy.replace("//", &format!("//me:{TOKEN}@"));
+    for (scheme, variable) in [("http", "HTTP_PROXY"), ("https", "HTTPS_PROXY")] {
+        let command = ("LEASEHOLD_CREDENTIALS_COMMAND", "echo t0ken");
+        let variables = [(variable, &*proxy), ("NO_PROXY", ""), ("no_proxy", ""), command];
+        let done = run_with(&lab, &format!("{scheme}://127.0.0.1:1"), &variables);
+        let blames_the_proxy = done.stderr.contains(&format!("user and password in {variable}"))
+            && !done.stderr.contains("the password came from");
+        assert!(done.code == Some(77) && blames_the_proxy, "{done:?}");
+    }
+}
+
+#[test]
 fn a_redirect_is_not_followed() {
     let lab = Lab::new();
     let (elsewhere, heads) = server(|_, _| {});

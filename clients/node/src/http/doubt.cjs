@@ -1,0 +1,90 @@
+// Recognizes the effects of a call's own requests whose responses were lost.
+"use strict";
+
+const { Unavailable } = require("../errors.cjs");
+const { claims } = require("../farewell.cjs");
+const { PROMPT } = require("./gateways.cjs");
+const { GatewayLease, TRUSTED } = require("./leases.cjs");
+const { now } = require("../time.cjs");
+
+/** @typedef {import("../way.js").Answer} Answer */
+
+/** How many retries a job may get for lost requests, so that its caller gives up eventually. */
+const MAX_EXTRA_RETRIES = 10;
+
+/** @type {Doubt | undefined} The last call of this process with `newest`. */
+let newest;
+
+/** The state of one call. */
+class Doubt {
+  /** Whether a response was lost. */
+  isLost = false;
+  /** Whether its request would have made a new claim. */
+  #hasLostClaim = false;
+  /** When a request that was lost, or repeated by a proxy, may last have taken the key. */
+  #takenAt = -Infinity;
+  #key;
+  #body;
+  #maxRetries;
+
+  /** @param {string} key @param {Answer} body The fields of the call's requests. */
+  constructor(key, body) {
+    [this.#key, this.#body, this.#maxRetries] = [key, body, (body.retries ?? 0) + MAX_EXTRA_RETRIES];
+    if (body.newest) newest = this;
+  }
+
+  /**
+   * Sends a request, and records what its reply or its error shows.
+   * @template {{ answer: Answer }} Reply @param {() => Promise<Reply>} send
+   */
+  async watch(send) {
+    const [asked, isClaim] = [now(), !this.#body.place];
+    const reply = await send();
+    const { isDoubtful = false, holder } = reply.answer;
+    this.isLost ||= isDoubtful;
+    this.#hasLostClaim ||= isDoubtful && isClaim;
+    // Containers can share a name, so only a hold that began during the request counts.
+    const isNew = (holder?.age_ms ?? Infinity) * TRUSTED <= now() - asked;
+    if (isDoubtful || (isNew && this.#mayHold(reply.answer))) this.#takenAt = now();
+    return reply;
+  }
+
+  /** Whether the holder has this client's name, and this process does not hold the key. */
+  #mayHold(/** @type {Answer} */ { holder }) {
+    const { owner } = this.#body;
+    return (holder?.owner ?? owner) === owner &&
+      ![...claims].some((it) => it instanceof GatewayLease && it.key === this.#key && it.remaining() > 0);
+  }
+
+  /** Extends a wait until a hold of a lost request has expired. @param {Answer} answer @param {number} until */
+  outlast(answer, until) {
+    const expires = this.#takenAt + this.#body.ttl_ms + PROMPT;
+    return expires > until && this.#mayHold(answer) ? expires : until;
+  }
+
+  /**
+   * Replaces a refusal that may wrongly say that another client is doing the work.
+   * @param {Error} refusal @param {Answer} answer
+   */
+  orElse(refusal, answer) {
+    if (!this.isLost || !this.#mayHold(answer)) return refusal;
+    return new Unavailable(`a response was lost, so this request may hold the lock on ${this.#key} ` +
+      "for up to one TTL. Retry, or use a longer `wait`.", null, { isDoubtful: true });
+  }
+
+  /** Whether the call may be superseded by a lost request that arrived after its retry. */
+  isOwnNewer(/** @type {Error} */ { message }) {
+    return this.#hasLostClaim && newest === this && `${message} `.includes(`request from ${this.#body.owner} `);
+  }
+
+  /** The store cannot tell a lost `begin` from a crash, and fails a job after four crashes. */
+  addsRetry(/** @type {Answer} */ { outcome, run }) {
+    const body = this.#body;
+    const isOwn = this.#takenAt > -Infinity && outcome === "failed" && run?.state === "died" &&
+      run.owner === body.owner && run.failures > (body.retries ?? 0) && run.failures <= this.#maxRetries;
+    if (isOwn) body.retries = run.failures;
+    return isOwn;
+  }
+}
+
+module.exports = { Doubt };

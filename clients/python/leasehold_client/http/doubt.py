@@ -1,0 +1,87 @@
+"""Recognizes the effects of a call's own requests whose responses were lost."""
+
+from __future__ import annotations
+
+import math
+
+from ..errors import Answer, Error, Unavailable, holder_in
+from ..process import this_process
+from ..steps import Steps
+from ..system import now
+from .answers import has_fields
+from .gateways import PROMPT
+from .renewals import TRUSTED, Renewals
+
+MAX_EXTRA_RETRIES = 10  # that a job may get for lost requests, so that its caller gives up
+
+
+class Doubt:
+    """The state of one call, whose requests have the fields in `body`."""
+
+    _newest: Doubt | None = None  # the last call of this process with `newest`
+
+    def __init__(self, key: str | list[str], body: Answer, renewals: Renewals) -> None:
+        self._key, self._body, self._renewals = key, body, renewals
+        self._max_retries = (body.get("retries") or 0) + MAX_EXTRA_RETRIES
+        #: Whether a response was lost, and whether its request would have made a new claim.
+        self.is_lost = self._has_lost_claim = False
+        #: When a request that was lost, or repeated by a proxy, may last have taken the key.
+        self._taken_at = -math.inf
+        if body.get("newest"):
+            Doubt._newest = self
+
+    def watch(self, request: Steps[tuple[float, Answer]]) -> Steps[tuple[float, Answer]]:
+        """Sends a request, and records what its outcome shows."""
+        asked, is_claim = now(), not self._body.get("place")
+        answer: Answer = {}
+        try:
+            sent, answer = yield from request
+            return sent, answer
+        except Error as error:
+            answer = error.answer
+            raise
+        finally:
+            holder, is_lost = holder_in(answer), bool(answer.get("doubtful"))
+            self.is_lost |= is_lost
+            self._has_lost_claim |= is_lost and is_claim
+            # Containers can share a name, so only a hold that began during the request counts.
+            age = holder["age_ms"] / 1000 if has_fields(holder, age_ms=int) else math.inf
+            if is_lost or (age * TRUSTED <= now() - asked and self._may_hold(answer)):
+                self._taken_at = now()
+
+    def _may_hold(self, answer: Answer) -> bool:
+        """Whether the holder has this client's name, and is no hold that this process knows."""
+        holder, owner = holder_in(answer), self._body["owner"]
+        return holder.get("owner", owner) == owner and not any(
+            it.key == self._key and holder.get("fence") in (None, it.fence)
+            for it in [*self._renewals.leases, *this_process().holds]
+        )
+
+    def outlast(self, answer: Answer, until: float) -> float:
+        """Extends a wait until a hold of a lost request has expired."""
+        expires: float = self._taken_at + self._body["ttl_ms"] / 1000 + PROMPT
+        return expires if expires > until and self._may_hold(answer) else until
+
+    def or_else(self, refusal: Error) -> Error:
+        """Replaces a refusal that may wrongly say that another client is doing the work."""
+        # The response for a pool only names the holder of its first member.
+        if not (self.is_lost and (isinstance(self._key, list) or self._may_hold(refusal.answer))):
+            return refusal
+        said = f"a response was lost, so {self._key!r} may stay locked for up to one TTL"
+        return Unavailable(f"{said}. Retry, or use a longer `wait`.", answer={"doubtful": True})
+
+    def is_own_newer(self, error: Error) -> bool:
+        """Whether the call may be superseded by a lost request that arrived after its retry."""
+        is_named = f"request from {self._body['owner']} " in f"{error} "
+        return self._has_lost_claim and Doubt._newest is self and is_named
+
+    def adds_retry(self, answer: Answer) -> bool:
+        """The store cannot tell a lost `begin` from a crash, and fails a job after four crashes."""
+        run, body = answer.get("run"), self._body
+        if self._taken_at == -math.inf or not (run and has_fields(run, failures=int)):
+            return False
+        seen = (answer["outcome"], run.get("state"), run.get("owner"))
+        is_new = (body.get("retries") or 0) < run["failures"] <= self._max_retries
+        if is_own := is_new and seen == ("failed", "died", body["owner"]):
+            body["retries"] = run["failures"]
+        return bool(is_own)
