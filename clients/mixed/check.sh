@@ -2,6 +2,7 @@
 # Java, Go, Python, Node and `leasehold run` compete for one key in SQLite, Redis and PostgreSQL.
 # judge.py kills and pauses them. Before this, each front end plays the rows of ../cases/runs.table.
 # With arguments, only those rows are played whose text or front end has each of them.
+# The CLI, Python and Node then play ../cases/faults.table. `check.sh faults [WORD…]` plays only that.
 # At the end comes a short run of bank/judge.py. `check.sh bank [TRANSFERS]` runs only the bank.
 # It uses the files of `cargo build --workspace --all-features`.
 set -euo pipefail
@@ -105,6 +106,12 @@ run_bank() { # run_bank [TRANSFERS]
     wait "${judges[1]}"
 }
 
+if [[ ${1-} == faults ]]; then
+    cd "$work"
+    start_redis
+    XDG_CONFIG_HOME=$work python3 -B "$root/clients/mixed/faults/play.py" "$redis" "${@:2}"
+    exit
+fi
 install_clients
 [[ ${1-} == bank ]] || build_contenders
 [[ ${1-bank} != bank ]] || build_bank
@@ -114,6 +121,7 @@ if [[ ${1-} != bank ]]; then
     start_redis
     python3 -B "$root/clients/mixed/runs/play.py" "$root/clients/cases/runs.table" "$redis" "$@"
     (($# == 0)) || exit 0
+    python3 -B "$root/clients/mixed/faults/play.py" "$redis"
     database=mixed_$RANDOM$RANDOM
     createdb -h 127.0.0.1 -p "$TEST_POSTGRES_PORT" -U postgres "$database"
     postgres=postgres://postgres@127.0.0.1:$TEST_POSTGRES_PORT/$database

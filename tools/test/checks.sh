@@ -13,7 +13,7 @@ needs_of_checks() {
     [[ $tier != nightly ]] || echo rabbitmq-server
     needs_of_go
     printf '%s\n' "${TOOLS[@]/#/conda:}" git curl jq binutils:objdump python3 python3-venv nodejs:node npm \
-        uwsgi-plugin-python3:uwsgi_python3 prometheus:promtool ruby
+        uwsgi-plugin-python3:uwsgi_python3 prometheus:promtool ruby openssl
 }
 
 with_tools() { # with_tools COMMAND…

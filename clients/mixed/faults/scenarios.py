@@ -1,0 +1,307 @@
+"""The scenarios in faults.table. Each returns the outcome of the client under test.
+
+A `sleep` here is the fault itself: a delay, or the length of an outage.
+"""
+
+import itertools
+import ssl
+import subprocess
+import threading
+import time
+from functools import partial
+
+from proxy import CLAIMS, grant_in
+from scene import PATIENCE, TWIN, eventually
+
+#: The TTL in seconds where a scenario waits for a lease to expire.
+TTL = 8
+#: Longer than `TTL`. The CLI waits for a response for at most 15 s.
+LONG_WAIT = 12
+
+
+def wait_long(scene, rate=1.0, then=lambda: None):
+    """Makes the first claim wait for `LONG_WAIT`, as measured by a clock with this rate."""
+    claims = itertools.count()
+
+    def rule(request):
+        if request.verb not in CLAIMS or next(claims) > 0:
+            return request.forward()
+        time.sleep(LONG_WAIT)
+        response = request.forward()
+        grant_in(response)["waited_ms"] += round(LONG_WAIT * rate * 1000)
+        then()
+        return response
+
+    scene.proxy.rule = rule
+
+
+def fast_clock(scene, renews=True):
+    def delay_the_grant():
+        if not renews:
+            scene.proxy.rule = lambda it: (502, "") if it.verb == "renew" else it.forward()
+        time.sleep(1.3)
+
+    wait_long(scene, 1.1, delay_the_grant)
+    client = scene.client(ttl=TTL, wait=60)
+    eventually(client.lines, "the grant")
+    extended = max(at for at, verb, _ in scene.proxy.log if verb in ("acquire", "renew"))
+    excess = float(client.lines()[0].removeprefix("deadline ")) - (extended + TTL)
+    assert excess < 0, f"the client's deadline is {excess:.2f} s after its lease"
+    return client.outcome()
+
+
+def long_wait(scene, is_broken=False):
+    wait_long(scene, then=lambda: is_broken and scene.leasehold("break", scene.key, "--yes"))
+    client = scene.client("date +%s.%N; echo began", ttl=TTL, wait=60).began()
+    before = [entry[1:] for entry in scene.proxy.log if entry[0] < float(client.lines()[0])]
+    assert ("renew", 410 if is_broken else 200) in before, f"no renewal before the work: {before}"
+    assert sum(verb in CLAIMS for verb, _ in before) >= 1 + is_broken, before
+    return client.outcome()
+
+
+def network_cut(scene):
+    client = scene.client(scene.WAITS, ttl=TTL).began()
+    scene.proxy.rule = lambda _: time.sleep(PATIENCE)
+    return client.outcome()
+
+
+def silent_first_gateway(scene):
+    client = scene.client(scene.WAITS, via=f"{scene.proxy.url},{scene.direct}", ttl=9).began()
+    scene.proxy.rule = lambda _: time.sleep(PATIENCE)
+    time.sleep(10)
+    return client.finish().outcome()
+
+
+def expired_place(scene, newer=None):
+    around = TWIN if newer == "twin" else ()
+    holder, older = scene.rival(), scene.client(ttl=TTL, wait=80, around=around)
+    scene.until_waiting()
+    scene.proxy.cut()
+    eventually(lambda: not scene.line()["waiters"], "the end of the place")
+    if newer is None:
+        scene.proxy.heal()
+        holder.finish()
+        return older.outcome()
+    other = scene.client(via=scene.direct, wait=80, around=around)
+    scene.until_waiting()
+    if newer == "has run":
+        holder.finish()
+        other.outcome()
+    scene.proxy.heal()
+    eventually(lambda: older.has_ended() or (other.has_ended() and newer != "has run"), "a loser")
+    holder.finish()
+    assert other.outcome() == "ran", f"the newer caller was {other.outcome()}"
+    return older.outcome()
+
+
+def late_grant(scene):
+    has_run = threading.Event()
+
+    def rule(request):
+        response = request.forward()
+        if grant_in(response):
+            has_run.wait(PATIENCE)
+        return response
+
+    scene.proxy.rule = rule
+    holder, older = scene.rival(), scene.client(ttl=TTL, wait=80)
+    scene.until_waiting()
+    holder.finish()
+    eventually(lambda: ("acquire", 200) in [it[1:] for it in scene.proxy.log], "the grant")
+    eventually(lambda: not scene.line()["holders"], "the end of the lease")
+    assert scene.client(via=scene.direct, wait=80).outcome() == "ran"
+    has_run.set()
+    return older.outcome()
+
+
+def delayed_first_request(scene):
+    delayed = []
+
+    def rule(request):
+        scene.proxy.heal()
+        delayed.append(request)
+
+    scene.proxy.rule = rule
+    holder, client = scene.rival(), scene.client(ttl=TTL, wait=80)
+    scene.until_waiting()
+    threading.Thread(target=delayed[0].forward, daemon=True).start()
+    eventually(lambda: ("acquire", 409) in [it[1:] for it in scene.proxy.log], "the supersession")
+    holder.finish()
+    return client.outcome()
+
+
+def interrupted_first_runner(scene, is_nested=False):
+    def rule(request):
+        time.sleep(0.1)
+        response = request.forward()
+        time.sleep(0.1)
+        return response
+
+    def host(number):
+        outer = scene.command("run", f"{scene.key}/{number}", "--")
+        return scene.client(wait=60, around=outer if is_nested else ())
+
+    scene.proxy.rule = rule
+    first = scene.rival("once", scene.key, "--version=1")
+    hosts = [host(number) for number in range(12)]
+    eventually(lambda: len(scene.proxy.log) >= 3 * len(hosts), "the waiting hosts")
+    first.popen.terminate()
+    outcomes = sorted(it.outcome() for it in hosts)
+    assert outcomes[:-1] == ["done"] * (len(hosts) - 1), outcomes
+    return outcomes[-1]
+
+
+def failing_releases(scene):
+    scene.proxy.rule = lambda it: (502, "") if it.verb == "release" else it.forward()
+    first, client = scene.rival("once", scene.key, "--version=1"), scene.client(wait=40)
+    eventually(lambda: len(scene.proxy.log) >= 4, "the wait")
+    first.popen.terminate()
+    return client.outcome()
+
+
+def second_key_busy(scene):
+    holder, client = scene.rival("run", f"{scene.key}/1"), scene.client(wait=80)
+    scene.until_waiting(f"{scene.key}/1")
+    is_free = scene.leasehold("run", f"{scene.key}/0", "--try", "--", "true").returncode == 0
+    holder.finish()
+    assert client.outcome() == "ran", client.outcome()
+    return "first free" if is_free else "first held"
+
+
+def outage(scene, status):
+    """Returns this status until two requests have received it, or for at most 20 s."""
+    rejected = threading.Semaphore(0)
+    scene.proxy.cut((status, "page not found"))
+    scene.proxy.rule = lambda _: rejected.release() or (status, "page not found")
+    for _ in range(2):
+        rejected.acquire(timeout=10)
+    scene.proxy.heal()
+
+
+def status_from_the_start(scene, status):
+    scene.proxy.cut((status, "no"))
+    return scene.client(wait=3600).outcome()
+
+
+def status_during_the_wait(scene, status):
+    """The client has had a response from the gateway before."""
+    scene.proxy.rule = lambda it: it.shorten_wait().forward()
+    holder, client = scene.rival(), scene.client(wait=80)
+    eventually(lambda: len(scene.proxy.log) >= 2, "the wait")
+    outage(scene, status)
+    holder.finish()
+    return client.outcome()
+
+
+def is_not_repeated(scene, client):
+    outcome = client.outcome()
+    again = scene.client(via=scene.direct).outcome()
+    assert again == ("ran" if scene.call == "lock" else "done"), f"{outcome}, and then {again}"
+    return outcome
+
+
+def status_after_the_work(scene, status):
+    client = scene.client(scene.WAITS).began()
+    threading.Timer(0.2, client.finish).start()
+    outage(scene, status)
+    return is_not_repeated(scene, client)
+
+
+def ca_file_removed(scene):
+    ca, key = scene.folder / "ca.pem", scene.folder / "key.pem"
+    request = "req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=gateway"
+    files = ["-addext", "subjectAltName=IP:127.0.0.1", "-keyout", key, "-out", ca]
+    subprocess.run(["openssl", *request.split(), *files], check=True, capture_output=True)
+    tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+    tls.load_cert_chain(ca, key)
+    url = scene.new_proxy(tls).url
+    return is_not_repeated(scene, scene.client(f"rm {ca}; echo began", via=url, ca=str(ca)))
+
+
+def lose(scene, is_wanted, count=1):
+    """Loses the first responses for which `is_wanted(request, response)` is true."""
+    lost = itertools.count()
+
+    def rule(request):
+        response = request.forward()
+        return (502, "") if is_wanted(request, response) and next(lost) < count else response
+
+    scene.proxy.rule = rule
+
+
+def lost_grants(scene, count=1, has_second_address=False):
+    lose(scene, lambda _, response: grant_in(response), count)
+    via = scene.proxy.url + f",{scene.direct}" * has_second_address
+    ttl = TTL if scene.call == "job" else 600
+    return scene.client(via=via, ttl=ttl, wait=80 * (count > 1)).outcome()
+
+
+def four_crashes(scene):
+    for _ in range(4):
+        scene.client(scene.WAITS, ttl=TTL, wait=80, around=TWIN).began().kill()
+    return scene.client(wait=80, around=TWIN).outcome()
+
+
+def repeated_request(scene):
+    def rule(request):
+        scene.proxy.heal()
+        request.forward()
+        return request.forward()
+
+    scene.proxy.rule = rule
+    return scene.client(ttl=TTL).outcome()
+
+
+def twin_at_work(scene):
+    scene.client(scene.WAITS, ttl=600, around=TWIN).began()
+    time.sleep(1)
+    return scene.client(ttl=600, around=TWIN).outcome()
+
+
+def lost_report(scene):
+    lose(scene, lambda request, _: request.verb in ("end", "finish"))
+    return is_not_repeated(scene, scene.client())
+
+
+def no_gateway_for_the_report(scene):
+    client = scene.client(scene.WAITS, ttl=12).began()
+    scene.proxy.cut()
+    return client.finish().outcome()
+
+
+def lost_release(scene):
+    lose(scene, lambda request, _: request.verb == "release")
+    return scene.client().outcome()
+
+
+SCENARIOS = {
+    "fast clock": fast_clock,
+    "fast clock, then no renewals": partial(fast_clock, renews=False),
+    "long wait": long_wait,
+    "long wait, then a break": partial(long_wait, is_broken=True),
+    "network cut": network_cut,
+    "silent first gateway": silent_first_gateway,
+    "expired place": expired_place,
+    "expired place, newer waiter": partial(expired_place, newer="waiter"),
+    "expired place, newer has run": partial(expired_place, newer="has run"),
+    "expired place, newer twin": partial(expired_place, newer="twin"),
+    "late grant, newer has run": late_grant,
+    "delayed first request": delayed_first_request,
+    "interrupted first runner": interrupted_first_runner,
+    "interrupted first runner, nested": partial(interrupted_first_runner, is_nested=True),
+    "failing releases": failing_releases,
+    "second key busy": second_key_busy,
+    **{f"{it} from the start": partial(status_from_the_start, status=it) for it in (404, 407)},
+    **{f"{it} during the wait": partial(status_during_the_wait, status=it) for it in (403, 404)},
+    **{f"{it} after the work": partial(status_after_the_work, status=it) for it in (403, 404, 429)},
+    "CA file removed": ca_file_removed,
+    "lost grant": lost_grants,
+    "lost grant, second address": partial(lost_grants, has_second_address=True),
+    "four lost grants": partial(lost_grants, count=4),
+    "four crashes of twins": four_crashes,
+    "repeated request": repeated_request,
+    "twin at work": twin_at_work,
+    "lost report": lost_report,
+    "no gateway for the report": no_gateway_for_the_report,
+    "lost release": lost_release,
+}
