@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use leasehold_contract::turmoil::any_seed;
 use leasehold_testbed::Server;
+use serde_json::Value;
 
 use self::replicated::{ReplicatedPostgres, ReplicatedRedis};
 use crate::lab::{Lab, PATIENCE, Process, within};
@@ -21,7 +22,7 @@ fn number(variable: &str) -> Option<u64> {
 }
 
 /// Runs one seed. `disturb` gets a number that grows from the seed.
-fn check(name: &str, url: &str, options: &[&str], mut disturb: impl FnMut(u64)) {
+fn check(name: &str, url: &str, options: &[&str], mut disturb: impl FnMut(u64)) -> Value {
     let seed = number("LEASEHOLD_TURMOIL_SEED").unwrap_or_else(any_seed);
     let seconds = number("LEASEHOLD_TURMOIL_SECONDS").unwrap_or(10);
     println!("{name}: LEASEHOLD_TURMOIL_SEED={seed}");
@@ -47,6 +48,7 @@ fn check(name: &str, url: &str, options: &[&str], mut disturb: impl FnMut(u64)) 
     println!("{name}: {report}");
     assert!(report["reached"]["audits"].as_u64() > Some(0), "{done:?}");
     assert!(!done.stderr.contains("could not delete"), "{done:?}");
+    report
 }
 
 /// With a shorter TTL, few sessions on a busy machine outlive a stalled connection.
@@ -69,7 +71,8 @@ fn postgres_keeps_the_rules() {
 fn on_redis_with_the_cli() {
     let mut redis = ReplicatedRedis::start();
     let options = [&REPLICATED[..], &["--workers", "7"]].concat();
-    check("cli", &redis.url(), &options, |turn| redis.crash(turn.is_multiple_of(2)));
+    let report = check("cli", &redis.url(), &options, |turn| redis.crash(turn.is_multiple_of(2)));
+    assert!(report["reached"]["job_takeovers"].as_u64() > Some(0), "{report}");
 }
 
 fn restart(server: &Server) {

@@ -1,9 +1,11 @@
 //! Collects the evidence for the liveness rules: with the workload paused and every process alive,
-//! all locks must become free and each rate limit must grant a permit.
+//! all locks must become free, each rate limit must grant a permit, and a waiting host must take
+//! over an interrupted job.
 //!
 //! An audit never concludes anything from silence or slowness alone. It records what the store
 //! responded to a request that was sent after the time allowed, so a busy machine only delays it.
 
+use std::collections::HashSet;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -13,6 +15,7 @@ use leasehold::{Key, Moment, clock};
 use leasehold_core::waiter::LEASE;
 
 use super::caller::Caller;
+use super::frontend::{Claim, Outcome, Purpose};
 use super::mix::{Feature, LONG_KEYS, LONG_TTL, RATE};
 use super::notes::Notes;
 use super::observation::Event;
@@ -25,6 +28,8 @@ pub(super) const OWNER: &str = "torture ";
 const POLL: Duration = Duration::from_millis(250);
 /// A store that fails all requests for this many times the patience fails the audit.
 const OUTAGE: u32 = 4;
+/// How many hosts wait for a job.
+const HOSTS: usize = 12;
 
 pub(super) struct Audit<'a> {
     pub(super) store: &'a dyn Store,
@@ -50,7 +55,57 @@ impl Audit<'_> {
         }
         let (is_free, permitted) = tokio::join!(self.until_free(idle_since), join_all(probes));
         self.notes.count("audits");
-        is_free && permitted.into_iter().all(|is_permitted| is_permitted)
+        let mut is_fine = is_free && permitted.into_iter().all(|is_permitted| is_permitted);
+        for caller in callers.iter().filter(|it| it.frontend.waits_for_jobs()) {
+            if let Some(job) = workload.audited_job(caller).filter(|_| is_fine) {
+                is_fine = self.until_taken_over(caller, &job).await;
+            }
+        }
+        is_fine
+    }
+
+    /// Interrupts a job's first runner while other hosts wait for it.
+    async fn until_taken_over(&self, caller: &Caller, job: &str) -> bool {
+        let claim = caller.claim_for(Purpose::Job, job.to_owned(), self.patience * OUTAGE);
+        let mut first = caller.claim(&Claim { wait: self.patience, ..claim.clone() }).await;
+        if first.is_empty() {
+            return true;
+        }
+        let host = async |_| {
+            let Some(hold) = caller.claim(&claim).await.pop() else { return false };
+            caller.complete(hold, Outcome::Job { succeeded: true }).await;
+            true
+        };
+        let mut holders = HashSet::new();
+        let interrupt = async {
+            caller.work(&mut first, caller.ttl).await;
+            caller.release(first.remove(0)).await;
+            loop {
+                let line = self.store.inspect(&key(job)).await.unwrap_or_default();
+                holders.extend(line.holders.iter().filter_map(|holder| holder.claim));
+                // sleep: the store does not announce a grant.
+                tokio::time::sleep(POLL / 4).await;
+            }
+        };
+        let began = clock::now();
+        let ran = tokio::select! {
+            ran = join_all((0..HOSTS).map(host)) => ran.contains(&true),
+            never = interrupt => never,
+        };
+        for hold in first {
+            caller.release(hold).await;
+        }
+        // A host may take the key once to wait for it, and once to find that the job is done.
+        let why = match holders.len() {
+            count if count > HOSTS * 3 => format!("{HOSTS} hosts took its key {count} times"),
+            _ if !ran => format!("none of {HOSTS} waiting hosts ran it"),
+            _ => {
+                self.notes.count("job_takeovers");
+                return true;
+            }
+        };
+        self.notes.observe(job, began, Event::Stranded { why });
+        false
     }
 
     async fn until_free(&self, idle_since: Moment) -> bool {

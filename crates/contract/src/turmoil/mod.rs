@@ -128,7 +128,7 @@ pub async fn torture_programs(
     // A dead waiter may block others for as long as it has waited.
     let rules = rules_for(&guarantees, plan, linger + plan.ttl * LONGEST_WAIT + SLACK_OF_THE_SUITE);
     let features = Feature::select(plan.seed, &guarantees, !linger.is_zero());
-    let workload = Arc::new(Workload::new(features, guarantees.has(Property::Counting)));
+    let workload = Arc::new(Workload::new(features, &guarantees));
     let coverage =
         |history: &RunHistory| Coverage::of(history, &workload.features, &programs.store);
     let end = clock::now() + plan.time;

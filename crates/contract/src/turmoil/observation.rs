@@ -33,4 +33,6 @@ pub(crate) enum Event {
     Locked { owner: String, idle_since: Moment },
     /// An audit got no permit, although no process has waited for one since `idle_since`.
     Starved { why: String, idle_since: Moment },
+    /// The hosts that waited for a job did not take over from its interrupted runner.
+    Stranded { why: String },
 }

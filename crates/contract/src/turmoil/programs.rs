@@ -108,7 +108,7 @@ impl Launcher {
         log(format!("started as {owner}"));
         let store = url.unwrap_or(store).to_owned();
         let Started { child, reader, frontend } =
-            (role.start)(Launch { command, store, owner, linger: *linger, log });
+            (role.start)(Launch { command, store, owner, linger: *linger, seed, log });
         let caller = Arc::new(Caller {
             process,
             frontend,

@@ -1,4 +1,4 @@
-//! The rules for everything that is built on locks, and the two liveness rules. `judge` has the
+//! The rules for everything that is built on locks, and the liveness rules. `judge` has the
 //! rules for the locks themselves.
 //!
 //! Each rule compares fencing tokens, or uses the end of a request's span that favors the product.
@@ -117,6 +117,7 @@ impl KeyHistory<'_> {
             Event::Starved { why, idle_since } => overdue(idle_since).map(|idle| {
                 format!("a rate limit is starved: {why} {idle:.1?} after the last waiter left")
             }),
+            Event::Stranded { why } => Some(format!("an interrupted job is stuck: {why}")),
             Event::Completing { .. } | Event::Permitted { .. } => None,
         }
     }

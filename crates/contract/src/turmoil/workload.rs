@@ -6,7 +6,8 @@ use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::Duration;
 
 use futures::future::join_all;
-use leasehold::{Moment, clock};
+use leasehold::store::Guarantees;
+use leasehold::{Moment, Property, clock};
 use leasehold_core::line::Share;
 use serde_json::{Value, json};
 use tokio::sync::{OwnedRwLockWriteGuard, RwLock, watch};
@@ -28,7 +29,9 @@ const GROUP: &str = "group";
 /// The state that the loops of all processes share.
 pub(super) struct Workload {
     pub(super) features: Vec<Feature>,
+    /// Whether the store has semaphores and read-write locks.
     counts: bool,
+    has_records: bool,
     began: Moment,
     /// Part of each key that has a record, so that records of an earlier run cannot interfere.
     run: String,
@@ -42,12 +45,12 @@ pub(super) struct Workload {
 }
 
 impl Workload {
-    /// `counts` is whether the store has semaphores and read-write locks.
-    pub(super) fn new(features: Vec<Feature>, counts: bool) -> Self {
+    pub(super) fn new(features: Vec<Feature>, guarantees: &Guarantees) -> Self {
         let [a, b, c, d, ..] = random_bytes();
         Self {
             features,
-            counts,
+            counts: guarantees.has(Property::Counting),
+            has_records: guarantees.has(Property::Records),
             began: clock::now(),
             run: format!("{:08x}", u32::from_le_bytes([a, b, c, d])),
             round: AtomicU32::new(0),
@@ -86,6 +89,12 @@ impl Workload {
 
     pub(super) fn long_key(&self) -> String {
         format!("{LONG_KEYS}{}", self.round.load(Ordering::Relaxed))
+    }
+
+    /// A new job for the audit of this round. `None` if the store keeps no records.
+    pub(super) fn audited_job(&self, caller: &Caller) -> Option<String> {
+        let round = self.round.load(Ordering::Relaxed);
+        self.has_records.then(|| format!("job/{}/audit/{round}/{}", self.run, caller.process))
     }
 
     /// The key and the burst of each rate limit.

@@ -1,9 +1,12 @@
-//! Takes locks with the CLI (`acquire`, `renew` and `release`) through a gateway. The faults hit
-//! the gateway, which receives the rest of the workload directly.
+//! Uses the CLI through a gateway. Jobs, idempotency keys and every other lock run a command, and
+//! the remaining locks use `acquire`, `renew` and `release`. The faults hit the gateway, which
+//! receives the rest of the workload directly.
 
+use std::collections::HashMap;
 use std::ffi::OsString;
-use std::process::{Command, Stdio};
-use std::sync::Arc;
+use std::process::{Command, ExitStatus, Stdio};
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use async_trait::async_trait;
@@ -12,16 +15,50 @@ use leasehold_core::line::Share;
 use serde_json::Value;
 
 use super::gateway::{self, Gateway};
+use super::relay::{Relay, Route};
+use super::shell::{Shell, Start};
 use super::{
     Call, Claim, Claimed, Frontend, Launch, Lease, Outcome, Problem, Purpose, Started, duration,
     millis, number, released, spawn,
 };
+use crate::turmoil::mix::LONG_TTL;
+
+/// The latency for jobs. Hosts that wait for a job only get in each other's way on a slow network.
+const JOB_LATENCY: Duration = Duration::from_millis(200);
+/// The commands need `sh`.
+const HAS_SHELL: bool = cfg!(unix);
 
 struct Cli {
     gateway: Arc<Gateway>,
+    distant: Relay,
     program: OsString,
     /// The variables to set, or to remove if they have no value.
     env: Vec<(OsString, Option<OsString>)>,
+    claims: AtomicU64,
+    /// The running commands, by the number in the `handle` of their lease.
+    commands: Mutex<HashMap<u64, Arc<Running>>>,
+}
+
+struct Running {
+    shell: tokio::sync::Mutex<Shell>,
+    purpose: Purpose,
+    /// The CLI stops its command one grace period before the lease expires. A shell that is alive
+    /// therefore holds the lock for that long, and half of it allows for the delay of the signal.
+    valid_for: Duration,
+}
+
+impl Running {
+    /// The deadline that the command can rely on, or `None` if the CLI has stopped it.
+    async fn deadline(&self) -> Option<Moment> {
+        let sent = clock::now();
+        self.shell.lock().await.is_alive().await.then_some(sent + self.valid_for)
+    }
+
+    /// Fails unless the CLI exits with `code`.
+    async fn end(&self, script: &str, code: i32) -> Result<(), Problem> {
+        let ended = self.shell.lock().await.end(script).await;
+        if ended == Some(code) { Ok(()) } else { Err(Problem::no_response(format!("{ended:?}"))) }
+    }
 }
 
 pub(super) fn start(launch: Launch) -> Started {
@@ -33,13 +70,39 @@ pub(super) fn start(launch: Launch) -> Started {
     env.push(("NO_PROXY".into(), Some("*".into())));
     let program = launch.command.get_program().to_owned();
     let (child, reader, gateway) = gateway::serve(launch);
-    Started { child, reader, frontend: Arc::new(Cli { gateway, program, env }) }
+    let distant = Relay::start(Route { latency: JOB_LATENCY, ..gateway.route.clone() });
+    let (claims, commands) = Default::default();
+    let frontend = Arc::new(Cli { gateway, distant, program, env, claims, commands });
+    Started { child, reader, frontend }
+}
+
+/// Interprets the exit status of a CLI that was granted nothing.
+fn denial(status: ExitStatus, errors: &str) -> Result<(), Problem> {
+    match status.code() {
+        Some(75 | 99 | 124) => Ok(()),
+        Some(69 | 96 | 97) => Err(Problem::no_response(errors)),
+        _ => Err(Problem::new(&status.to_string(), errors)),
+    }
+}
+
+fn options(claim: &Claim) -> Vec<String> {
+    let (ttl, wait) = (millis(claim.ttl), millis(claim.wait));
+    let mut options = vec![format!("--ttl={ttl}ms"), format!("--wait={wait}ms")];
+    match claim.purpose {
+        Purpose::Job => options.push("--version=v1".to_owned()),
+        Purpose::Lock(Share::READER) => options.push("--shared".to_owned()),
+        Purpose::Lock(Share::MUTEX | Share::WRITER) | Purpose::IdempotencyKey => {}
+        Purpose::Lock(Share { units, limit }) => {
+            options.extend([format!("--slots={limit}"), format!("--units={units}")]);
+        }
+    }
+    options.extend(claim.note.iter().map(|note| format!("--note={note}")));
+    options
 }
 
 impl Cli {
-    /// Returns the JSON output, or `None` if the lock was not free.
-    async fn run(&self, arguments: &[&str], token: &str) -> Result<Option<Value>, Problem> {
-        let port = self.gateway.port().await.map_err(Problem::no_response)?;
+    fn command(&self, subcommand: &str, key: &str) -> Command {
+        let relay = if subcommand == "once" { &self.distant } else { &self.gateway.relay };
         let mut command = Command::new(&self.program);
         for (name, value) in &self.env {
             match value {
@@ -47,26 +110,79 @@ impl Cli {
                 None => command.env_remove(name),
             };
         }
-        command.args(arguments).arg(format!("--store=http://127.0.0.1:{port}"));
-        command.env("LEASEHOLD_TOKEN", token);
-        command.stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::piped());
-        let done = spawn(command).wait_with_output().await.map_err(Problem::no_response)?;
-        let said = String::from_utf8_lossy(&done.stderr);
-        match done.status.code() {
-            Some(0 | 97) => serde_json::from_slice(&done.stdout)
-                .map(Some)
-                .map_err(|error| Problem::new("malformed", error)),
-            Some(75 | 124) => Ok(None),
-            Some(69 | 96) => Err(Problem::no_response(said)),
-            _ => Err(Problem::new(&done.status.to_string(), said)),
+        command.args([subcommand, key, &format!("--store=http://127.0.0.1:{}", relay.port)]);
+        command
+    }
+
+    fn command_for(&self, subcommand: &str, claim: &Claim, number: u64) -> Command {
+        let mut command = self.command(subcommand, &claim.keys[0]);
+        command.args(options(claim));
+        // Jobs wait differently if they are nested, so both ways are used. A nested waiter also
+        // posts a notice, which would outlast the run if it were killed with a long TTL.
+        if claim.ttl == LONG_TTL || (claim.purpose == Purpose::Job && number.is_multiple_of(2)) {
+            command.env_remove("LEASEHOLD_HOLDER");
         }
+        command
+    }
+
+    fn commands(&self) -> MutexGuard<'_, HashMap<u64, Arc<Running>>> {
+        self.commands.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    fn take_command(&self, lease: &Lease) -> Option<Arc<Running>> {
+        self.commands().remove(&lease.handle.as_u64()?)
+    }
+
+    async fn run_command(&self, claim: &Claim, number: u64) -> Result<Claimed, Problem> {
+        let (purpose, key, grace) = (claim.purpose, claim.keys[0].clone(), claim.ttl / 4);
+        let subcommand = match purpose {
+            Purpose::Lock(_) => "run",
+            Purpose::IdempotencyKey => "idempotent",
+            Purpose::Job => "once",
+        };
+        let mut command = self.command_for(subcommand, claim, number);
+        command.arg(format!("--grace={}ms", millis(grace)));
+        let (shell, fence) = match Shell::start(command).await? {
+            Start::Running(shell, fence) => (tokio::sync::Mutex::new(*shell), fence),
+            Start::Exited { status, line, .. } if status.success() => {
+                return Ok(Claimed::Done(line));
+            }
+            Start::Exited { status, errors, .. } => {
+                return denial(status, &errors).map(|()| Claimed::Denied);
+            }
+        };
+        let running = Arc::new(Running { shell, purpose, valid_for: grace / 2 });
+        let deadline = running.deadline().await.unwrap_or(Moment::ORIGIN);
+        self.commands().insert(number, running);
+        Ok(Claimed::Granted(vec![Lease { key, fence, deadline, handle: number.into() }]))
+    }
+
+    async fn acquire(&self, claim: &Claim) -> Result<Claimed, Problem> {
+        let (key, command) = (claim.keys[0].clone(), self.command_for("acquire", claim, 0));
+        let Some(grant) = json_of(command).await? else { return Ok(Claimed::Denied) };
+        // A stall between the two readings only makes the deadline earlier.
+        let (now, wall) = (clock::now(), SystemTime::now().duration_since(UNIX_EPOCH));
+        let deadline = now + duration(&grant["deadline_unix_ms"])? - wall.unwrap_or_default();
+        let (fence, handle) = (Fence::new(number(&grant["fence"])?), grant["token"].clone());
+        Ok(Claimed::Granted(vec![Lease { key, fence, deadline, handle }]))
     }
 
     async fn with_token(&self, subcommand: &str, lease: &Lease) -> Result<Value, Problem> {
-        let token = lease.handle.as_str().unwrap_or_default();
-        let output = self.run(&[subcommand, &lease.key, "--json"], token).await?;
+        let mut command = self.command(subcommand, &lease.key);
+        command.arg("--json").env("LEASEHOLD_TOKEN", lease.handle.as_str().unwrap_or_default());
+        let output = json_of(command).await?;
         output.ok_or_else(|| Problem::new("malformed", "the exit code of a busy lock"))
     }
+}
+
+/// Returns the JSON output, or `None` if the lock was not free.
+async fn json_of(mut command: Command) -> Result<Option<Value>, Problem> {
+    command.stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::piped());
+    let done = spawn(command).wait_with_output().await.map_err(Problem::no_response)?;
+    if !matches!(done.status.code(), Some(0 | 97)) {
+        return denial(done.status, &String::from_utf8_lossy(&done.stderr)).map(|()| None);
+    }
+    serde_json::from_slice(&done.stdout).map(Some).map_err(|it| Problem::new("malformed", it))
 }
 
 #[async_trait]
@@ -75,41 +191,50 @@ impl Frontend for Cli {
         false
     }
 
+    fn waits_for_jobs(&self) -> bool {
+        HAS_SHELL
+    }
+
     async fn claim(&self, claim: &Claim) -> Result<Claimed, Problem> {
-        let Purpose::Lock(share) = claim.purpose else { return self.gateway.claim(claim).await };
-        let (ttl, wait) = (millis(claim.ttl), millis(claim.wait));
-        let mut options = vec![format!("--ttl={ttl}ms"), format!("--wait={wait}ms")];
-        match share {
-            Share::READER => options.push("--shared".to_owned()),
-            Share::MUTEX | Share::WRITER => {}
-            Share { units, limit } => {
-                options.extend([format!("--slots={limit}"), format!("--units={units}")]);
-            }
+        let number = self.claims.fetch_add(1, Ordering::Relaxed);
+        match claim.purpose {
+            Purpose::Lock(_) if !HAS_SHELL || number.is_multiple_of(2) => self.acquire(claim).await,
+            _ if HAS_SHELL => self.run_command(claim, number).await,
+            _ => self.gateway.claim(claim).await,
         }
-        options.extend(claim.note.iter().map(|note| format!("--note={note}")));
-        let key = claim.keys[0].clone();
-        let arguments = ["acquire", &key].into_iter().chain(options.iter().map(String::as_str));
-        let arguments: Vec<_> = arguments.collect();
-        let Some(grant) = self.run(&arguments, "").await? else { return Ok(Claimed::Denied) };
-        // A stall between the two readings only makes the deadline earlier.
-        let (now, wall) = (clock::now(), SystemTime::now().duration_since(UNIX_EPOCH));
-        let deadline = now + duration(&grant["deadline_unix_ms"])? - wall.unwrap_or_default();
-        let (fence, handle) = (Fence::new(number(&grant["fence"])?), grant["token"].clone());
-        Ok(Claimed::Granted(vec![Lease { key, fence, deadline, handle }]))
     }
 
     async fn renew(&self, lease: &Lease) -> Result<Option<Moment>, Problem> {
+        let running = lease.handle.as_u64().and_then(|it| self.commands().get(&it).cloned());
+        if let Some(running) = running {
+            return Ok(running.deadline().await);
+        }
         let (sent, renewed) = (clock::now(), self.with_token("renew", lease).await?);
         let is_held = renewed["held"] == true;
         is_held.then(|| Ok(sent + duration(&renewed["left_ms"])?)).transpose()
     }
 
     async fn release(&self, lease: &Lease) -> Result<Released, Problem> {
-        released(&self.with_token("release", lease).await?["held"])
+        let Some(running) = self.take_command(lease) else {
+            return released(&self.with_token("release", lease).await?["held"]);
+        };
+        // A job that exits with 1 has failed, but one that is terminated may run again.
+        let (script, code) =
+            if running.purpose == Purpose::Job { ("kill $$", 143) } else { ("exit 1", 1) };
+        running.end(script, code).await.map(|()| Released::Held)
     }
 
     async fn complete(&self, lease: &Lease, outcome: &Outcome) -> Result<(), Problem> {
-        self.gateway.complete(lease, outcome).await
+        let Some(running) = self.take_command(lease) else {
+            return self.gateway.complete(lease, outcome).await;
+        };
+        match outcome {
+            Outcome::Result(result) => {
+                running.end(&format!("printf '{result}' >\"$LEASEHOLD_RESULT\"; exit 0"), 0).await
+            }
+            Outcome::Job { succeeded: true } => running.end("exit 0", 0).await,
+            Outcome::Job { succeeded: false } => running.end("exit 1", 1).await,
+        }
     }
 
     async fn take(&self, key: &str, fields: Value, wait: Duration) -> Result<bool, Problem> {

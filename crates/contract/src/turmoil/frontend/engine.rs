@@ -27,7 +27,7 @@ struct Engine {
     waiting: Mutex<Waiting>,
 }
 
-pub(super) fn start(Launch { mut command, store, owner, linger, log }: Launch) -> Started {
+pub(super) fn start(Launch { mut command, store, owner, linger, log, .. }: Launch) -> Started {
     command.arg("pipe").stdin(Stdio::piped()).stdout(Stdio::piped());
     let mut child = spawn(command);
     let (lines, queued) = mpsc::unbounded_channel();
@@ -141,10 +141,9 @@ impl Frontend for Engine {
         let Some(holds) = response["holds"].as_array() else {
             return Ok(Claimed::without_grant(claim.purpose, &response));
         };
-        let leases =
-            claim.keys.iter().zip(holds).map(|(key, hold)| {
-                Lease::new(key, hold, &hold["hold"], sent, &response["waited_ms"])
-            });
+        let leases = claim.keys.iter().zip(holds).map(|(key, hold)| {
+            Lease::new(key, hold, &hold["hold"], sent + duration(&response["waited_ms"])?)
+        });
         leases.collect::<Result<_, _>>().map(Claimed::Granted)
     }
 

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use async_trait::async_trait;
-use leasehold::{Moment, Released, clock};
+use leasehold::{Moment, Released, Timing, clock};
 use serde_json::{Value, json};
 use tokio::io::{AsyncBufReadExt as _, AsyncReadExt as _, AsyncWriteExt as _, BufReader};
 use tokio::net::TcpStream;
@@ -14,6 +14,7 @@ use tokio::process::Child;
 use tokio::sync::watch;
 use tokio::task::JoinHandle;
 
+use super::relay::{Relay, Route};
 use super::{
     Call, Claim, Claimed, Frontend, Launch, Lease, Outcome, Problem, Purpose, Started, duration,
     flag, millis, released, spawn,
@@ -24,8 +25,8 @@ const LONGEST_WAIT: Duration = Duration::from_secs(50);
 
 pub(super) struct Gateway {
     owner: String,
-    /// Known once the gateway has logged its address.
-    port: watch::Receiver<Option<u16>>,
+    pub(super) route: Route,
+    pub(super) relay: Relay,
 }
 
 pub(super) fn start(launch: Launch) -> Started {
@@ -34,7 +35,7 @@ pub(super) fn start(launch: Launch) -> Started {
 }
 
 pub(super) fn serve(
-    Launch { mut command, store, owner, log, .. }: Launch,
+    Launch { mut command, store, owner, seed, log, .. }: Launch,
 ) -> (Child, JoinHandle<()>, Arc<Gateway>) {
     command.args(["serve", "--listen", "127.0.0.1:0", "--no-history"]);
     // Other users could read a password on the command line.
@@ -50,19 +51,16 @@ pub(super) fn serve(
             log(line);
         }
     });
-    (child, reader, Arc::new(Gateway { owner, port }))
+    // The drift margin covers clocks that differ by up to a tenth.
+    let rate = 90 + 10 * (seed % 3);
+    let route = Route { gateway: port, rate, latency: Duration::ZERO };
+    (child, reader, Arc::new(Gateway { owner, relay: Relay::start(route.clone()), route }))
 }
 
 impl Gateway {
-    pub(super) async fn port(&self) -> std::io::Result<u16> {
-        let mut port = self.port.clone();
-        let port = *port.wait_for(Option::is_some).await.map_err(std::io::Error::other)?;
-        Ok(port.expect("it was awaited"))
-    }
-
     /// Uses a new connection for each request, because closing it is how a client cancels.
     async fn exchange(&self, path: &str, body: &str) -> std::io::Result<String> {
-        let port = self.port().await?;
+        let port = self.relay.port;
         let mut stream = TcpStream::connect((Ipv4Addr::LOCALHOST, port)).await?;
         let request = format!(
             "POST {path} HTTP/1.1\r\nHost: 127.0.0.1:{port}\r\nConnection: close\r\n\
@@ -124,7 +122,8 @@ impl Frontend for Gateway {
         if !grant["token"].is_string() {
             return Ok(Claimed::without_grant(claim.purpose, &response));
         }
-        let lease = Lease::new(key, grant, &grant["token"], sent, &grant["waited_ms"])?;
+        let waited = Timing::trusted(duration(&grant["waited_ms"])?);
+        let lease = Lease::new(key, grant, &grant["token"], sent + waited)?;
         Ok(Claimed::Granted(vec![lease]))
     }
 

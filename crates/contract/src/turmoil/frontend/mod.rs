@@ -7,6 +7,8 @@
 mod cli;
 mod engine;
 mod gateway;
+mod relay;
+mod shell;
 
 use std::process::Command;
 use std::sync::Arc;
@@ -51,6 +53,7 @@ pub(super) struct Launch {
     /// The name under which the store shows the locks of this process.
     pub(super) owner: String,
     pub(super) linger: Duration,
+    pub(super) seed: u64,
     /// Receives each log line of the process.
     pub(super) log: Box<dyn Fn(String) + Send>,
 }
@@ -67,6 +70,10 @@ pub(super) struct Started {
 pub(super) trait Frontend: Send + Sync {
     /// Whether one [`Claim`] may name several keys.
     fn locks_several_keys(&self) -> bool;
+    /// Whether the frontend has its own logic to wait for a job, which an audit then tests.
+    fn waits_for_jobs(&self) -> bool {
+        false
+    }
     async fn claim(&self, claim: &Claim) -> Result<Claimed, Problem>;
     /// Returns the new deadline, or `None` if the lock is lost.
     async fn renew(&self, lease: &Lease) -> Result<Option<Moment>, Problem>;
@@ -161,16 +168,9 @@ pub(super) struct Lease {
 }
 
 impl Lease {
-    /// Computes the deadline as the protocols prescribe, from the moment the request was `sent`.
-    fn new(
-        key: &str,
-        grant: &Value,
-        handle: &Value,
-        sent: Moment,
-        waited_ms: &Value,
-    ) -> Result<Self, Problem> {
-        let left = duration(&grant["left_ms"])?;
-        let deadline = (sent + duration(waited_ms)?).min(clock::now()) + left;
+    /// `granted` is when the request was sent, plus as much of its wait as the protocol allows.
+    fn new(key: &str, grant: &Value, handle: &Value, granted: Moment) -> Result<Self, Problem> {
+        let deadline = granted.min(clock::now()) + duration(&grant["left_ms"])?;
         let fence = Fence::new(number(&grant["fence"])?);
         Ok(Self { key: key.to_owned(), fence, deadline, handle: handle.clone() })
     }
