@@ -178,8 +178,8 @@ pub struct Granted {
     pub token: String,
     /// The time left on the hold when the gateway responded.
     pub left_ms: u64,
-    /// How long this request waited. Unless it is renewed, the hold expires `waited_ms + left_ms`
-    /// after the caller sent the request.
+    /// How long this request waited, by the gateway's clock, which may run up to 10% fast. Unless it
+    /// is renewed, the hold is safe for `0.9 * waited_ms + left_ms` after the caller sent the request.
     pub waited_ms: u64,
 }
 
