@@ -1,24 +1,27 @@
-//! The rules of a store that has only a versioned register for each key.
+//! The rules for a store that offers only one versioned register (a compare-and-set value) per key.
 //!
-//! A client reads the register, calls [`decide`], and writes the result on the condition that the
-//! version is the same. The write confirms the read, so a stale read never makes two holders.
+//! A client reads the register, calls [`decide`], and writes the result on condition that the
+//! version is unchanged. The write validates the read, so a stale read never produces two holders.
 //!
-//! Either of two proofs ends a claim, and neither needs the wall clock of a client:
+//! A claim expires on either of two proofs, and neither uses a client's wall clock:
 //!
-//! - **Watched:** its beat stayed the same for its TTL, on the monotonic clock of the watcher.
-//! - **Aged:** the server's time has passed its `until` and the skew. This serves a process that
-//!   lives too briefly to watch.
+//! - **Watched:** its beat (a random number that each renewal changes) stayed the same for its TTL,
+//!   on the observer's monotonic clock.
+//! - **Aged:** the server's time has passed its `until` plus the skew. This serves processes that
+//!   are too short-lived to watch.
 //!
-//! The caller has five duties. `tests/register` shows that they and each rule here are necessary.
+//! The caller must meet five requirements. `tests/register` shows that each of them, and each rule
+//! in this module, is necessary.
 //!
-//! 1. Each write has new random bytes, so that no version comes back.
-//! 2. An update of a missing register fails, and a deletion is conditional.
-//! 3. The answers of a decision with a write count only when the write is acknowledged.
-//! 4. A conflict is no refusal, because it may answer a repeated write. Read and decide again.
-//! 5. The view learns of each acknowledged write ([`View::wrote`]), so that no later answer comes
-//!    from an older copy of the register.
+//! 1. Every write includes new random bytes, so that no version recurs.
+//! 2. Updating a missing register fails, and deletes are conditional.
+//! 3. If a decision includes a write, its responses are valid only once the write is acknowledged.
+//! 4. A conflict is not a rejection, because it may be the response to a duplicated write. Read and
+//!    decide again.
+//! 5. Every acknowledged write is reported to the view ([`View::wrote`]), so that no later response
+//!    is based on an older copy of the register.
 //!
-//! A write that can wait is not sent before [`Writer::quiet_until`], so that holders can renew.
+//! Writes that can wait are delayed until [`Writer::quiet_until`], so that holders can renew.
 
 mod operation;
 mod pacing;

@@ -1,26 +1,26 @@
-//! The way of one claim to a grant by a majority.
+//! Acquires one claim on a majority of servers.
 
 use super::{Vote, majority};
 use crate::Fence;
 
-/// A counter that is further ahead of the smallest one comes from a wrong clock. In microseconds.
+/// A counter that exceeds the smallest by more than this many microseconds indicates a bad clock.
 const FAR_AHEAD: u64 = 60_000_000;
 
-/// One claim's attempt to get a grant from a majority. An attempt knows no time and sends nothing.
-/// The caller tells it the answers of the servers, and it says what to do next.
+/// One claim's attempt to get a grant from a majority.
+///
+/// It reads no clock and performs no I/O. The caller reports the servers' responses, and the
+/// attempt returns the next step.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub struct Attempt {
     servers: Vec<ServerState>,
 }
 
-/// The state of one server in an attempt.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 enum ServerState {
-    /// The first request is under way.
     Asked,
-    /// The server has our token. Its counter has this value.
+    /// The server has our token, and its counter has this value.
     Stands(u64),
-    /// The server has our token. Its counter had the first value, and was asked to rise to the
+    /// The server has our token, and was told to raise its counter from the first value to the
     /// second.
     Raising(u64, u64),
     /// The server denied the claim, failed, or lost our token.
@@ -30,32 +30,31 @@ enum ServerState {
 /// The next step of an attempt.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Step {
-    /// Wait for more answers.
+    /// Wait for more responses.
     Wait,
-    /// Ask these servers to raise their counters to the fence, then wait.
+    /// Tell these servers to raise their counters to the fence, then wait.
     Raise {
-        /// Servers by their index.
+        /// The servers' indexes.
         servers: Vec<usize>,
-        /// The fence.
+        /// The value to raise the counters to.
         fence: u64,
     },
-    /// The counters of a majority equal this fence. The claim is granted if its deadline has not
-    /// passed.
+    /// A majority's counters equal this fence. The claim is granted unless its deadline has passed.
     Granted(Fence),
-    /// A majority is out of reach. Release the claim on all servers, also on those that did not
-    /// answer.
+    /// A majority is no longer possible. Release the claim on all servers, including those that did
+    /// not respond.
     Failed,
 }
 
 impl Attempt {
-    /// An attempt whose first request was sent to all servers; `servers` is their number.
+    /// Starts an attempt whose first request has been sent to all `servers` servers.
     #[must_use]
     pub fn new(servers: usize) -> Self {
         Self { servers: vec![ServerState::Asked; servers] }
     }
 
-    /// Records a server's answer to the first request. A duplicate changes nothing, nor does an
-    /// answer that comes after the server was raised or given up.
+    /// Records a server's response to the first request. Ignores duplicates, and responses that
+    /// arrive after the server was raised or given up on.
     pub fn answered(&mut self, server: usize, vote: Vote) {
         if self.servers[server] == ServerState::Asked {
             self.servers[server] = match vote {
@@ -65,8 +64,8 @@ impl Attempt {
         }
     }
 
-    /// Records a server's answer to the request to raise its counter to `fence`. An answer without
-    /// such a request changes nothing, nor does a second answer.
+    /// Records a server's response to a request to raise its counter to `fence`. Ignores
+    /// unsolicited and duplicate responses.
     pub fn raised(&mut self, server: usize, fence: u64, vote: Vote) {
         if matches!(self.servers[server], ServerState::Raising(_, to) if to == fence) {
             self.servers[server] = match vote {
@@ -76,15 +75,15 @@ impl Attempt {
         }
     }
 
-    /// Gives up on a server that failed or did not answer in time. Changes nothing if no answer of
-    /// the server is awaited.
+    /// Gives up on a server that failed or timed out. Does nothing if no response from it is
+    /// pending.
     pub fn gave_up(&mut self, server: usize) {
         if matches!(self.servers[server], ServerState::Asked | ServerState::Raising(..)) {
             self.servers[server] = ServerState::Out;
         }
     }
 
-    /// The next step. The attempt does not wait for a slow server once a majority has our token.
+    /// Returns the next step. Once a majority has our token, slow servers are not waited for.
     pub fn step(&mut self) -> Step {
         let majority = majority(self.servers.len());
         let count = |wanted: &dyn Fn(&ServerState) -> bool| {
@@ -99,7 +98,7 @@ impl Attempt {
         });
         let mut told: Vec<u64> = told.collect();
         told.sort_unstable();
-        // One server with a wrong clock must not raise the fences of all, as long as the others may
+        // One server with a bad clock must not raise everyone's fences while the others can still
         // agree without it.
         let far = told.first().map_or(u64::MAX, |smallest| smallest.saturating_add(FAR_AHEAD));
         let near = told.partition_point(|counter| *counter <= far);
@@ -109,8 +108,8 @@ impl Attempt {
         let Some(&fence) = told.last() else {
             return Step::Wait;
         };
-        // The counter must be equal. A greater counter does not prove that our token was there when
-        // the counter had the value of the fence.
+        // The counter must match exactly. A greater one does not prove that our token was there
+        // when the counter equaled the fence.
         if count(&|state| *state == ServerState::Stands(fence)) >= majority {
             return Step::Granted(Fence::new(fence));
         }

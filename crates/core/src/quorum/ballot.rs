@@ -1,34 +1,36 @@
-//! A question that a majority decides.
+//! A yes-or-no vote that a majority of servers decides.
 
 use super::majority;
 
-/// The answers of the servers to a question with yes or no.
+/// The servers' votes on a yes-or-no question.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub struct Ballot(Vec<Option<bool>>);
 
 impl Ballot {
-    /// A question that was sent to all servers; `servers` is their number.
+    /// Starts a ballot that has been sent to all `servers` servers.
     #[must_use]
     pub fn new(servers: usize) -> Self {
         Self(vec![None; servers])
     }
 
-    /// Records a server's answer. A second answer of the server changes nothing.
+    /// Records a server's vote. A second vote from the same server is ignored.
     pub fn told(&mut self, server: usize, says_yes: bool) {
         self.0[server].get_or_insert(says_yes);
     }
 
-    /// Records whether a server has a token, for the question whether its hold goes on.
+    /// Records whether a server has a token, in a ballot on whether that token's hold is still
+    /// active.
     ///
-    /// A server in quarantine may have forgotten the token, and the holder may still rely on that
-    /// vote. So such a server abstains, unless it has the token.
+    /// A server in quarantine abstains unless it has the token, because it may have forgotten a
+    /// vote that the holder still relies on.
     pub fn saw(&mut self, server: usize, has_token: bool, in_quarantine: bool) {
         if has_token || !in_quarantine {
             self.told(server, has_token);
         }
     }
 
-    /// Whether a majority says yes. `None` as long as the missing answers can change this.
+    /// Returns whether a majority voted yes, or `None` while the missing votes could change the
+    /// result.
     #[must_use]
     pub fn result(&self) -> Option<bool> {
         let say = |wanted| self.0.iter().filter(|answer| **answer == Some(wanted)).count();

@@ -1,28 +1,31 @@
-//! The renewals of a hold.
+//! Renews a hold on a majority of servers.
 
 use super::{Beat, majority, proposal};
 use crate::Fence;
 
-/// The renewals of one hold, round after round. A renewal knows no time and sends nothing. The
-/// caller tells it the answers of the servers, and it says what they prove.
+/// Tracks the renewal rounds of one hold.
 ///
-/// A server counts only if our tenure there was not interrupted since the hold was last proven.
-/// Every tenure begins with a raised counter, so the counter identifies the tenure: a server counts
-/// if it extended the token *and* its counter is the one that was last proven.
+/// It reads no clock and performs no I/O. The caller reports the servers' responses, and the
+/// renewal determines what they prove.
 ///
-/// After the grant, the proven counter of every server is the fence, also of a server that had not
-/// answered by then. This is safe. Suppose another attempt began after the grant and got a
-/// majority. It shares a server with the majority of the grant, and began above our fence there, so
-/// its own fence is greater. But the counters of a majority equal our fence now. One of these
-/// servers also granted the other attempt, so its counter would have had to fall. Counters never
-/// fall, so there was no such attempt. Therefore a process that only knows the fence can renew the
-/// hold as well.
+/// A server counts toward the majority only if our tenure there has been uninterrupted since the
+/// hold was last proven. Every tenure starts by raising the counter, so the counter identifies the
+/// tenure: a server counts if it extended the token *and* its counter is the one last proven.
 ///
-/// A server that lost the token gets it again after the round has proven the hold
-/// ([`Renewal::without`], [`Renewal::given`]), because then nobody else holds. The new tenure needs
-/// a number of its own ([`Renewal::proposal`]). The server counts again once a later round has
-/// proven the hold without it. The tenure must have been known when this round was sent. Until
-/// then, the server may have voted for another claim that still asks for its majority.
+/// After the grant, every server's proven counter is the fence, even for a server that had not
+/// responded yet. To see why this is safe, suppose that another attempt started after the grant and
+/// won a majority. That majority shares a server with the grant's, where the attempt started above
+/// our fence, so its own fence is greater. But a majority's counters equal our fence now, and one
+/// of those servers also granted the other attempt, so its counter must have decreased. Counters
+/// never decrease, so there was no such attempt. A process that knows only the fence can therefore
+/// renew the hold too.
+///
+/// If a server has lost the token, the token is restored after a round has proven the hold
+/// ([`Renewal::without`], [`Renewal::given`]), because no other client holds at that point. The new
+/// tenure needs its own number ([`Renewal::proposal`]). The server counts again once a later round
+/// has proven the hold without it, provided that the tenure was already known when that round was
+/// sent. Until then, the server may have voted for another claim that is still collecting its
+/// majority.
 ///
 /// ```
 /// use leasehold_core::Fence;
@@ -42,19 +45,18 @@ pub struct Renewal {
     tenures: Vec<Tenure>,
 }
 
-/// One server, as the hold knows it.
+/// This hold's view of one server.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 struct Tenure {
-    /// The counter of our tenure, by the last answer before this round.
+    /// Our tenure's counter, from the last response before this round.
     known: u64,
     /// The value of `known` when the hold was last proven. If the counter still has this value, our
-    /// tenure was not interrupted since.
+    /// tenure has been uninterrupted since.
     proven: u64,
     answer: Answer,
 }
 
 impl Tenure {
-    /// The counter of our tenure, by the last answer.
     fn latest(&self) -> u64 {
         match self.answer {
             Answer::Beat(Beat::Extended(counter)) => counter,
@@ -62,7 +64,7 @@ impl Tenure {
         }
     }
 
-    /// Whether the server extended the token in this round, and kept it since the last proof.
+    /// Whether the server extended the token in this round and has had it since the last proof.
     fn counts(&self) -> bool {
         self.answer == Answer::Beat(Beat::Extended(self.proven))
     }
@@ -75,24 +77,24 @@ enum Answer {
     Beat(Beat),
 }
 
-/// The result of a round of renewals.
+/// The result of a renewal round.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Verdict {
-    /// Too few answers so far: wait for more.
+    /// Wait for more responses.
     Wait,
-    /// A majority kept our token without an interruption. The lease now counts from the moment
-    /// before this round was sent. This is also true if the old deadline has passed: nobody else
-    /// held in between.
+    /// A majority kept our token without interruption. The lease is now measured from just before
+    /// this round was sent. This applies even if the old deadline has passed, because no other
+    /// client held in between.
     Kept,
-    /// So many servers are without our token that no majority can have kept it. The holder has to
-    /// stop, and then releases the claim on all servers, because a minority may still have it.
+    /// So many servers lack our token that no majority can have kept it. The holder must stop, and
+    /// then release the claim on all servers, because a minority may still have it.
     Lost,
-    /// Too few servers answered. The deadline stays; ask again before it.
+    /// Too few servers responded. The deadline is unchanged, so retry before it.
     Unknown,
 }
 
 impl Renewal {
-    /// The renewals of a hold that a majority of `servers` servers granted with `fence`.
+    /// Starts tracking a hold that a majority of `servers` servers granted with `fence`.
     #[must_use]
     pub fn new(servers: usize, fence: Fence) -> Self {
         let at = fence.get();
@@ -102,14 +104,14 @@ impl Renewal {
         }
     }
 
-    /// The fence, which each request carries.
+    /// Returns the fence, which every request carries.
     #[must_use]
     pub const fn fence(&self) -> Fence {
         self.fence
     }
 
-    /// Begins a round, in which the requests go to all servers. The answers to earlier rounds must
-    /// not be recorded any more.
+    /// Starts a round, in which requests are sent to all servers. Responses to earlier rounds must
+    /// no longer be recorded.
     pub fn again(&mut self) {
         for tenure in &mut self.tenures {
             tenure.known = tenure.latest();
@@ -117,17 +119,17 @@ impl Renewal {
         }
     }
 
-    /// Records a server's answer. A second answer in the same round changes nothing, nor does an
-    /// answer after the server was given up.
+    /// Records a server's response. Ignores a second response in the same round, and a response
+    /// from a server that was given up on.
     pub fn told(&mut self, server: usize, beat: Beat) {
         if self.tenures[server].answer != Answer::Awaited {
             return;
         }
         let was_kept = self.step() == Verdict::Kept;
         self.tenures[server].answer = Answer::Beat(beat);
-        // This round proves nothing about later answers, because another claim may hold in between.
-        // Nor does it prove a tenure that was not known before, because that tenure may have begun
-        // after the round was sent.
+        // This round proves nothing about later responses, because another claim may hold in
+        // between. Nor does it prove a previously unknown tenure, which may have started after the
+        // round was sent.
         if !was_kept && self.step() == Verdict::Kept {
             for tenure in self.tenures.iter_mut().filter(|tenure| !tenure.counts()) {
                 tenure.proven = tenure.known;
@@ -135,43 +137,43 @@ impl Renewal {
         }
     }
 
-    /// Gives up on a server for this round, because it failed or did not answer in time. The
-    /// request may have had an effect.
+    /// Gives up on a server for this round, because it failed or timed out. The request may still
+    /// have taken effect.
     pub fn gave_up(&mut self, server: usize) {
         if self.tenures[server].answer == Answer::Awaited {
             self.tenures[server].answer = Answer::None;
         }
     }
 
-    /// The number that a server is asked to begin with when it gets the token again. `clock` is the
-    /// client's own clock in microseconds since 1970.
+    /// Returns the counter to propose when restoring the token on a server. `clock` is the client's
+    /// clock, in microseconds since 1970.
     ///
-    /// The server may have forgotten its counter, and with it a vote for another claim. If it began
-    /// at a number that it had before, this would look like a tenure without an interruption. If a
-    /// majority began at the same number, another process would take this number for the fence.
+    /// The server may have forgotten its counter, along with a vote for another claim. If it
+    /// restarted at a number that it had before, the tenure would look uninterrupted. If a majority
+    /// restarted at the same number, another process would mistake that number for the fence.
     ///
-    /// The clock may be behind that of the process that got the grant. So the number is also above
-    /// all counters that the servers have told.
+    /// The clock may be behind that of the process that got the grant, so the result also exceeds
+    /// every counter that the servers have reported.
     #[must_use]
     pub fn proposal(&self, clock: u64) -> u64 {
         let greatest = self.tenures.iter().map(Tenure::latest).fold(self.fence.get(), u64::max);
         proposal(clock).max(greatest.saturating_add(1))
     }
 
-    /// Records the counter of a server that got the token again. Call this after the round that
-    /// proved the hold, and before the next one.
+    /// Records the counter of a server whose token was restored. Call this after the round that
+    /// proved the hold and before the next round.
     pub fn given(&mut self, server: usize, counter: u64) {
         self.tenures[server].known = counter;
     }
 
-    /// The servers that said in this round that the token is not there.
+    /// Returns the servers that reported the token missing in this round.
     pub fn without(&self) -> impl Iterator<Item = usize> + '_ {
         let gone = |tenure: &Tenure| tenure.answer == Answer::Beat(Beat::Gone);
         self.tenures.iter().enumerate().filter(move |(_, it)| gone(it)).map(|(server, _)| server)
     }
 
-    /// The result so far. The renewal does not wait for a slow server once the result is certain.
-    /// The caller should still record a late answer of this round, so that the server counts later.
+    /// Returns the verdict so far, without waiting for slow servers once it is certain. The caller
+    /// should still record late responses to this round, so that those servers count later.
     #[must_use]
     pub fn step(&self) -> Verdict {
         let (mut kept, mut gone, mut awaited) = (0, 0, 0);
@@ -255,7 +257,7 @@ mod tests {
         assert_eq!(round(&mut renewal, [SAME, None, NEW]), Verdict::Kept);
     }
 
-    /// The server may have voted for another claim after the first of the others answered.
+    /// The server may have voted for another claim after the first of the others responded.
     #[test]
     fn a_round_does_not_prove_a_tenure_that_it_finds_first() {
         let mut renewal = hold();

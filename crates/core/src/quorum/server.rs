@@ -1,50 +1,50 @@
-//! The answers of each server, and the numbers that a client may ask it for.
+//! Server responses, and the counter values that a client may request.
 
 use std::num::NonZeroU32;
 
 use crate::{Fence, Fences};
 
-/// How far a proposal may push a server's counter ahead of its clock, in microseconds. The bound
-/// keeps one client with a wrong clock from using up the numbers.
+/// How far a proposal may push a server's counter ahead of its clock, in microseconds. This keeps
+/// one client with a bad clock from exhausting the numbers.
 pub const PROPOSAL_AHEAD: u64 = 10_000_000;
 
-/// How far the reserved fences of a client may be ahead of its proposals, in microseconds. Without
-/// this room, a client could not reserve fences after a client whose clock is a little ahead.
+/// How far a client's reserved fences may be ahead of its proposals, in microseconds. Without this
+/// margin, it could not reserve fences after a client whose clock is slightly ahead.
 const RESERVED_AHEAD: u64 = 1_000_000;
 
-/// A server's answer to an attempt.
+/// A server's response to an attempt.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, PartialOrd, Ord)]
 pub enum Vote {
-    /// The token is at the server. The counter has this value.
+    /// The server has the token, and its counter has this value.
     Granted(u64),
-    /// Another token is at the server. A raise is also denied if no token is there.
+    /// The server has a different token. A raise is also denied if the server has no token.
     Denied,
 }
 
-/// A server's answer to a renewal.
+/// A server's response to a renewal.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, PartialOrd, Ord)]
 pub enum Beat {
-    /// The token is at the server. Its TTL begins again, and the counter has this value.
+    /// The server has the token and restarted its TTL. The counter has this value.
     Extended(u64),
-    /// The token is not at the server.
+    /// The server does not have the token.
     Gone,
 }
 
-/// The number that a client proposes; `clock` is the client's own clock in microseconds since 1970.
+/// Returns the counter that a client proposes, given its clock in microseconds since 1970.
 ///
-/// If all servers begin at the same number, one round trip is enough. So the proposal is ahead of
-/// the servers' clocks, by half of [`PROPOSAL_AHEAD`]. The servers' clocks may be up to this half
-/// ahead of the client's clock, or up to the other half behind it.
+/// One round trip is enough if all servers start at the same number, so the proposal is ahead of
+/// the clock by half of [`PROPOSAL_AHEAD`]. This tolerates server clocks that are up to that much
+/// ahead of or behind the client's.
 #[must_use]
 pub const fn proposal(clock: u64) -> u64 {
     clock.saturating_add(PROPOSAL_AHEAD / 2)
 }
 
-/// The fences that a hold reserves next, at most `count`. `last` is the greatest number that the
-/// hold had or asked for, and `clock` is the client's own clock in microseconds since 1970.
+/// Returns the next block of at most `count` fences for a hold to reserve.
 ///
-/// `None` if the numbers have run too far ahead of the clock. The next grant could then not be
-/// proposed above them.
+/// `last` is the greatest number that the hold has had or requested, and `clock` is the client's
+/// clock in microseconds since 1970. Returns `None` if the numbers are too far ahead of the clock,
+/// because the next grant could then not be proposed above them.
 #[must_use]
 pub fn block(last: Fence, count: NonZeroU32, clock: u64) -> Option<Fences> {
     let most = proposal(clock).saturating_add(RESERVED_AHEAD);

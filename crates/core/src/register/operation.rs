@@ -1,4 +1,4 @@
-//! The requests to a register, and their answers.
+//! Operations on a register, and their responses.
 
 use std::num::NonZeroU32;
 
@@ -6,78 +6,79 @@ use crate::record::{Reading, Record, Version};
 use crate::table::NoEntry;
 use crate::{Ahead, Claim, ClaimId, Enter, Fences, Left, Line, Place, Terms};
 
-/// A claim, and the proof that the caller knows its session.
+/// A claim, with proof that the caller knows its session.
 #[derive(Debug, Clone)]
 pub struct ClaimTicket {
     /// The claim.
     pub claim: Claim,
-    /// A hash of the name of its session.
+    /// A hash of the session id.
     pub session: u64,
 }
 
-/// A request of the contract, for one key.
+/// A store operation on one key.
 #[derive(Debug, Clone)]
 pub enum Operation {
-    /// Joins the line, or finds the place and renews it. Without terms, the claim cannot join.
+    /// Joins the queue, or finds and renews an existing position. Joining requires terms.
     Enter(ClaimTicket, Enter, Option<Terms>),
-    /// Renews a claim that holds or waits.
+    /// Renews a holding or waiting claim.
     Renew(ClaimTicket),
     /// Renews a claim only if it holds.
     RenewHold(ClaimTicket),
-    /// Ends a claim.
+    /// Releases or withdraws a claim.
     Leave(ClaimTicket),
-    /// Gives a hold the note of the ticket, and its units if they are fewer.
+    /// Sets a hold's note to the ticket's, and its units too if the ticket has fewer.
     Amend(ClaimTicket),
-    /// Reserves fences for a hold.
+    /// Reserves fencing tokens for a hold.
     Reserve(ClaimTicket, NonZeroU32),
-    /// Ends the claim of another client.
+    /// Removes another client's claim.
     Revoke(ClaimId),
     /// Writes the record.
     Write(Condition, Record),
     /// Reads the record.
     Read,
-    /// Reads the line.
+    /// Reads the queue.
     Inspect,
 }
 
 /// The condition for writing the record.
 #[derive(Debug, Clone)]
 pub enum Condition {
-    /// The record has this version. With `None`: there is no record.
+    /// The record has this version. `None` requires that there is no record.
     Unchanged(Option<Version>),
     /// This claim holds.
     Held(ClaimTicket),
 }
 
-/// The answer to an [`Operation`].
+/// The response to an [`Operation`].
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Response {
-    /// The place of a claim that entered.
+    /// The status of a claim that entered.
     Place(Place),
-    /// The line is full, and keeps nothing of a claim that wants to wait.
+    /// The claim wants to wait, but the queue is full and keeps no state for it.
     Outside(Ahead),
     /// The claim cannot enter.
     NoEntry(NoEntry),
-    /// The state in which a claim was left.
+    /// The claim's state when it was removed.
     Left(Left),
-    /// Whether a renewal, an amendment, a revocation or a write was carried out.
+    /// Whether a renewal, amendment, revocation or write was applied.
     Done(bool),
-    /// The reserved fences, if the claim holds.
+    /// The reserved fencing tokens, if the claim holds.
     Reserved(Option<Fences>),
     /// The record.
     Record(Reading),
-    /// The line.
+    /// The queue.
     Line(Line),
 }
 
 impl Operation {
-    /// Whether a repetition would get another answer, because it finds the effect of the first.
+    /// Returns whether a retry would get a different response because it sees the first attempt's
+    /// effect.
     #[must_use]
     pub const fn answers_once(&self) -> bool {
         matches!(self, Self::Leave(_) | Self::Revoke(_) | Self::Write(..))
     }
 
-    /// Whether it asks for no change.
+    /// Returns whether the operation is read-only.
     #[must_use]
     pub const fn only_reads(&self) -> bool {
         matches!(self, Self::Read | Self::Inspect)

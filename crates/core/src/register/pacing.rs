@@ -1,7 +1,8 @@
-//! The rules of progress: a holder's renewal must win against the writes of other clients.
+//! Delays other clients' writes so that a holder's renewal can succeed.
 //!
-//! A write succeeds only if no other write lands between its read and itself. So without these
-//! rules the nearest client wins. They only delay writes, so exclusion does not depend on them.
+//! A write succeeds only if no other write lands after its read, so without pacing the client
+//! nearest to the server would win. These rules only delay writes, and mutual exclusion does not
+//! depend on them.
 //!
 //! ```text
 //!  the holder asked       due   late                                  lapse
@@ -19,15 +20,15 @@ use super::view::{Bounds, View};
 use super::writer::Writer;
 use crate::Moment;
 
-/// The longest window for a holder that is near its server.
+/// The longest quiet window for a holder that is close to its server.
 const LONGEST_WINDOW: Duration = Duration::from_secs(3);
-/// So many sessions may wait in line, however slow their writes are. One stall of the service
-/// should not end the order of a short line.
+/// This many sessions may queue regardless of how slow their writes are, so that one service stall
+/// does not break the order of a short queue.
 const FEW: usize = 8;
 
 impl Writer {
-    /// The end of the window in which this client sends no write that can wait. The window ends
-    /// earlier if its holder renews.
+    /// Returns the end of the quiet window, during which this client delays any write that can
+    /// wait. The window ends early if the holder renews.
     #[must_use]
     pub fn quiet_until(&self, view: &View, bounds: &Bounds, now: Moment) -> Option<Moment> {
         let state = view.state.as_ref()?;
@@ -41,14 +42,14 @@ impl Writer {
             let trip = pace.trip.max(self.trip).max(self.write_interval);
             let age = view.age(entry, now) + pace.lag;
             let Range { start, end } = window(entry.ttl, trip, age)?;
-            // If nobody wrote for a whole window, other writers are not the holder's trouble.
+            // If there was no write for a whole window, contention is not the holder's problem.
             (start + unwritten < end).then(|| now + end.saturating_sub(age))
         });
         ends.max()
     }
 
-    /// Whether the service has writes left for another waiter. The waiters in line renew at most
-    /// about half as often as the service takes writes.
+    /// Whether the service has write capacity for another waiter. Renewals by queued waiters use at
+    /// most about half of that capacity.
     pub(super) fn has_writes_left(&self, view: &View, state: &RegisterState) -> bool {
         let waiters = state.line.iter().filter(|entry| entry.fence.is_none());
         // One write renews all claims of a session.
@@ -61,18 +62,18 @@ impl Writer {
     }
 }
 
-/// The window that contains this age of a holder. A holder renews after a third of its TTL, and is
+/// Returns the quiet window that contains `age`. A holder renews after a third of its TTL, and is
 /// late after two fifths.
 ///
-/// The first window opens early for a slow holder, which has no time for many attempts. Gaps follow
-/// the windows, because the holder may be dead.
+/// The first window opens early for a slow holder, which has time for only a few attempts. There
+/// are gaps between the windows, because the holder may have crashed.
 fn window(ttl: Duration, trip: Duration, age: Duration) -> Option<Range<Duration>> {
     let (late, length) = (ttl * 2 / 5, (ttl / 4).min(LONGEST_WINDOW) + trip * 2);
     let period = length + length.max(ttl / 10);
     let number = age.saturating_sub(late).as_nanos().checked_div(period.as_nanos())?;
     let start = late + period * u32::try_from(number).ok()?;
     let lead = if number == 0 { trip * 3 } else { Duration::ZERO };
-    // After this age the holder has given up.
+    // Beyond this age, the holder has given up.
     let window = start.saturating_sub(lead)..(start + length).min(ttl * 17 / 20);
     window.contains(&age).then_some(window)
 }
@@ -81,7 +82,7 @@ fn window(ttl: Duration, trip: Duration, age: Duration) -> Option<Range<Duration
 mod tests {
     use super::*;
 
-    /// The windows of a TTL in seconds and a trip in milliseconds, in milliseconds.
+    /// The windows in milliseconds, for a TTL in seconds and a round trip in milliseconds.
     fn windows(ttl: u64, trip: u64) -> Vec<(u128, u128)> {
         let (ages, trip) = ((0..ttl * 10).map(|it| it * 100), Duration::from_millis(trip));
         let found = ages

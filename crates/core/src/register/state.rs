@@ -1,4 +1,4 @@
-//! The contents of a register. All times of day are those of the server, since 1970.
+//! The contents of a register. All timestamps are the server's time since 1970.
 
 use std::time::Duration;
 
@@ -6,119 +6,122 @@ use crate::line::Share;
 use crate::record::Written;
 use crate::{ClaimId, Fence, Note};
 
-/// The most bytes of a line. With a record, it fits into the 256 KiB of a Kubernetes object.
+/// The maximum size of a queue. Together with a record, it fits in a 256 KiB Kubernetes object.
 const LINE_BYTES: usize = 128 * 1024;
-/// The most bytes of a claim without its texts.
+/// The maximum size of a claim, excluding its strings.
 const ENTRY_BYTES: usize = 320;
-/// The most bytes that one byte of a text takes in JSON.
+/// The maximum size of one string byte after JSON escaping.
 const ESCAPED: usize = 6;
 
 /// Everything that the store keeps for a key.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct RegisterState {
-    /// The last fence, or the last version of the record.
+    /// The last fencing token or record version issued.
     pub fence: u64,
-    /// An upper bound of the time of the last write.
+    /// An upper bound on the time of the last write.
     pub written: Duration,
-    /// The claims in the order of their arrival.
+    /// The claims in arrival order.
     pub line: Vec<LineEntry>,
-    /// The record. Its time may be over.
+    /// The record, which may have expired.
     pub record: Option<StoredRecord>,
-    /// The holder that we showed to other programs last. Any other holder is foreign.
+    /// The holder name that leasehold last published to other programs. Any other holder is
+    /// foreign.
     pub identity: String,
-    /// The end of the lease of a foreign holder, as a client estimated it.
+    /// A client's estimate of when a foreign holder's lease expires.
     pub foreign: Option<ForeignLease>,
 }
 
-/// A claim in the line.
+/// A claim in the queue.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct LineEntry {
-    /// The id of the claim.
+    /// The claim's id.
     pub id: ClaimId,
-    /// A hash of the name of its session.
+    /// A hash of the session id.
     pub session: u64,
-    /// The name of its client.
+    /// The client's name.
     pub owner: Note,
-    /// Its note.
+    /// The claim's note.
     pub note: Note,
-    /// Its units and its limit.
+    /// The claim's units and limit.
     pub share: Share,
-    /// Its TTL.
+    /// The claim's TTL.
     pub ttl: Duration,
     /// A random number that changes with each renewal.
     pub beat: u64,
-    /// About when it entered, or was granted.
+    /// Approximately when the claim entered or was granted.
     pub since: Duration,
-    /// A lower bound of the time of its last renewal.
+    /// A lower bound on the time of the last renewal.
     pub renewed: Duration,
-    /// An upper bound of the time of its last renewal, plus the TTL.
+    /// An upper bound on the time of the last renewal, plus the TTL.
     pub until: Duration,
-    /// Its fence, if it was granted.
+    /// The fencing token, if the claim was granted.
     pub fence: Option<Fence>,
-    /// Whether another program has overwritten the hold. Its owner may not know this yet, so the
-    /// claim keeps its place until it lapses.
+    /// Whether another program has overwritten the hold. The owner may not know yet, so the claim
+    /// keeps its position until it expires.
     pub is_ousted: bool,
 }
 
-/// How slow the last renewal of a claim was. This is a hint for other clients, and may be missing.
+/// The latency of a claim's last renewal. This is an optional hint for other clients.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Pace {
-    /// The time from the request to its write. The owner counts its lease from the request.
+    /// The time from the request to its write. The owner measures its lease from the request.
     pub lag: Duration,
-    /// How long a write of the owner takes.
+    /// The round-trip time of the owner's writes.
     pub trip: Duration,
 }
 
-/// A record with its end.
+/// A record and its expiry.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct StoredRecord {
-    /// The bytes and the version.
+    /// The contents and version.
     pub written: Written,
-    /// The time until which it is kept.
+    /// When the record expires.
     pub until: Duration,
 }
 
-/// The `until` of a foreign holder, who writes none.
+/// The estimated `until` of a foreign holder, which does not write one itself.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ForeignLease {
-    /// The identity and the beat that it is true for.
+    /// The identity and beat that this estimate applies to.
     pub beat: String,
-    /// An upper bound of the time of that beat, plus the TTL.
+    /// An upper bound on the time of that beat, plus the TTL.
     pub until: Duration,
 }
 
-/// A holder in the form that other programs read and write, such as the `spec` of a Lease. If its
-/// identity is not that of the last [`Leading`], it belongs to another program.
+/// A holder in the format that other programs read and write, such as a Kubernetes Lease's `spec`.
+///
+/// It belongs to another program if its identity differs from that of the last [`Leading`].
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Foreign {
-    /// The name of the holder. It is not empty.
+    /// The holder's name, which is never empty.
     pub identity: String,
-    /// A text that changes with each renewal.
+    /// A string that changes with each renewal.
     pub beat: String,
     /// How long the hold lasts after a renewal.
     pub ttl: Duration,
 }
 
-/// The change that a write makes to the holder that other programs see.
+/// How a write changes the holder that other programs see.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Leading<'a> {
-    /// The holder stays as it is: it belongs to another program, or the write renews no hold.
+    /// The holder is unchanged, because it belongs to another program or the write renews no hold.
     Untouched,
-    /// Nobody holds the key.
+    /// The key has no holder.
     Nobody,
-    /// Clients of leasehold hold the key. Other programs must take this write for a renewal.
+    /// leasehold clients hold the key. Other programs must see this write as a renewal.
     Held {
-        /// The name to show. It contains the owner and the fence, and no secret.
+        /// The name to publish. It contains the owner and the fencing token, but no secret.
         identity: &'a str,
-        /// The fence of the first holder.
+        /// The first holder's fencing token.
         fence: Fence,
-        /// The longest TTL of the holders. Round it up.
+        /// The longest TTL among the holders. Round it up.
         ttl: Duration,
     },
 }
 
 impl RegisterState {
-    /// The time from which nothing here counts any more, and no clock is behind a fence.
+    /// Returns the time after which everything here has expired and no clock is behind a fencing
+    /// token.
     #[must_use]
     pub fn needed_until(&self) -> Duration {
         let claims = self.line.iter().map(|entry| entry.until);
@@ -126,7 +129,7 @@ impl RegisterState {
         ends.fold(self.written.max(Duration::from_micros(self.fence)), Duration::max)
     }
 
-    /// Whether the claim was granted.
+    /// Returns whether the claim was granted.
     #[must_use]
     pub fn is_granted(&self, id: ClaimId) -> bool {
         self.holders().any(|entry| entry.id == id)
@@ -136,7 +139,7 @@ impl RegisterState {
         self.line.iter().filter(|entry| entry.fence.is_some())
     }
 
-    /// Whether any further claim fits into the line.
+    /// Whether one more claim of any size fits in the queue.
     pub(super) fn has_room(&self, longest_line: usize) -> bool {
         let texts = self.line.iter().flat_map(|entry| [&entry.owner, &entry.note]);
         let size = |byte: u8| if byte < b' ' || b"\"\\".contains(&byte) { ESCAPED } else { 1 };
@@ -148,7 +151,7 @@ impl RegisterState {
 }
 
 impl Foreign {
-    /// The name of its present renewal.
+    /// Identifies its current renewal.
     pub(super) fn renewal(&self) -> String {
         format!("{} {}", self.identity, self.beat)
     }

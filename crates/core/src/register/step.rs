@@ -1,4 +1,4 @@
-//! One atomic step: removes the lapsed claims, carries out operations, and grants what fits.
+//! One atomic register update: removes expired claims, applies operations, and grants what fits.
 
 use std::num::NonZeroU32;
 use std::time::Duration;
@@ -13,31 +13,32 @@ use crate::table::NoEntry;
 use crate::waiter::LEASE;
 use crate::{Ahead, ClaimId, Enter, Fence, Fences, Left, Line, Moment, Place, Terms, Waiting};
 
-/// A waiter learns of its turn by reading. It enters again after this time at the latest.
+/// A waiter learns of its turn by reading, but re-enters after this time at the latest.
 const RECHECK: Duration = Duration::from_mins(1);
 
 /// The result of [`decide`].
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Plan {
-    /// These answers need no write. They count only if the view was read for these operations.
+    /// These responses need no write. They are valid only if the view was read for these
+    /// operations.
     Answer(Vec<Response>),
-    /// These answers count if the write is acknowledged.
+    /// These responses are valid once the write is acknowledged.
     Write(Update, Vec<Response>),
-    /// There is no register. Create this empty one, and decide again. The absence of a register is
-    /// a version that comes back, so a delayed creation must not carry a claim.
+    /// The register does not exist. Create this empty one, then decide again. Absence is a version
+    /// that can recur, so a delayed create must not carry a claim.
     Create(Update),
 }
 
-/// The next contents of a register.
+/// The new contents of a register.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Update {
-    /// The state.
+    /// The new state.
     pub state: RegisterState,
     changes_shown: bool,
 }
 
 impl Update {
-    /// The holder that other programs must see.
+    /// Returns the holder that other programs must see.
     #[must_use]
     pub fn leading(&self) -> Leading<'_> {
         if !self.changes_shown {
@@ -53,7 +54,7 @@ impl Update {
         })
     }
 
-    /// The shown holder after this write to the register of `view`.
+    /// Returns the published holder after this write is applied to the register in `view`.
     #[must_use]
     pub fn shown(&self, view: &View) -> Option<Foreign> {
         match self.leading() {
@@ -66,7 +67,8 @@ impl Update {
     }
 }
 
-/// [`Writer::decide`] for a client that knows only whether it [is in doubt](Writer::is_in_doubt).
+/// Calls [`Writer::decide`] for a client that tracks only whether it [is in
+/// doubt](Writer::is_in_doubt).
 #[must_use]
 pub fn decide<'a>(
     view: &View,
@@ -79,15 +81,14 @@ pub fn decide<'a>(
     Writer { is_in_doubt, ..Writer::default() }.decide(view, operations, bounds, now, beat)
 }
 
-/// [`Writer::turn`] for a client that has met no trouble.
+/// Calls [`Writer::turn`] for a client that has seen no errors.
 #[must_use]
 pub fn turn(view: &View, id: ClaimId, bounds: &Bounds) -> Turn {
     Writer::default().turn(view, id, bounds)
 }
 
 impl Writer {
-    /// Carries out `operations` in their order, on the register as `view` has it. `beat` is a new
-    /// random number.
+    /// Applies `operations` in order to the register in `view`. `beat` must be a new random number.
     #[must_use]
     pub fn decide<'a>(
         &self,
@@ -110,7 +111,7 @@ impl Writer {
             });
             step.grant();
             needs_line |= !matches!(operation, Operation::Read);
-            // A request to enter may still be on its way.
+            // A request to enter may still be in flight.
             leaves |= matches!(operation, Operation::Leave(_));
         }
         let may_be_stale = bounds.stale_reads || self.must_confirm || view.is_behind();
@@ -123,8 +124,8 @@ impl Writer {
             let state = RegisterState { written, ..RegisterState::default() };
             return Plan::Create(Update { state, changes_shown: false });
         };
-        // An inspection writes too if it hides a lapsed claim. Otherwise a renewal that is under
-        // way could bring back a claim that somebody saw gone.
+        // An inspection also writes if it omits an expired claim. Otherwise an in-flight renewal
+        // could revive a claim that a client has already seen disappear.
         let changes = step.renews || (needs_line && step.state != *before);
         if changes || leaves || confirms || (self.is_in_doubt && !answers.is_empty()) {
             Plan::Write(step.end(), answers)
@@ -133,7 +134,8 @@ impl Writer {
         }
     }
 
-    /// The prospect of a claim that waits, inside the line or outside, as of the last answer.
+    /// Returns when a claim waiting inside or outside the queue can proceed, as of the last
+    /// response.
     #[must_use]
     pub fn turn(&self, view: &View, id: ClaimId, bounds: &Bounds) -> Turn {
         let now = view.answered();
@@ -161,11 +163,9 @@ struct Transaction<'a> {
     now: Moment,
     beat: u64,
     state: RegisterState,
-    /// The holder of another program. It stands at the head of the line, with all units.
+    /// Another program's holder, which is at the front of the queue and takes all units.
     foreign: Option<&'a Foreign>,
-    /// Whether a lease was extended.
     renews: bool,
-    /// Whether a hold began or was extended.
     leads: bool,
 }
 
@@ -179,7 +179,7 @@ impl<'a> Transaction<'a> {
     ) -> Self {
         let mut state = view.state.clone().unwrap_or_default();
         state.line.retain(|entry| view.lapses_at(entry, bounds) > now);
-        // Its owner did not learn that such a claim has lapsed, so the claim joins again.
+        // The owner was never told that such a claim expired, so the claim rejoins.
         state.line.retain(|entry| view.is_usable(entry) || writer.kept_place(entry.id).is_none());
         if view.is_overwritten(bounds) {
             state.line.iter_mut().for_each(|entry| entry.is_ousted = entry.fence.is_some());
@@ -200,7 +200,7 @@ impl<'a> Transaction<'a> {
             self.state.identity.clear();
             return Update { state: self.state, changes_shown: false };
         }
-        // The identity has no claim id, because other programs write it to their logs.
+        // The identity omits the claim id, because other programs log it.
         let name = |entry: &LineEntry| Some(format!("{}#{}", entry.owner.as_str(), entry.fence?));
         let identity = self.state.holders().find_map(name).unwrap_or_default();
         let changes_shown =
@@ -275,19 +275,18 @@ impl<'a> Transaction<'a> {
             }
             None => Place::Waiting(Waiting { ahead: self.ahead(Some(at)), recheck: RECHECK }),
         };
-        // The caller counts its lease from this request, so the answer needs a write.
+        // The caller measures its lease from this request, so the response needs a write.
         self.renew(at);
         Ok(Response::Place(place))
     }
 
-    /// Whether a claim can join the line.
     fn admits(&self, id: ClaimId) -> bool {
         self.state.has_room(self.bounds.longest_line)
             && (self.writer.kept_place(id).is_some()
                 || self.writer.has_writes_left(self.view, &self.state))
     }
 
-    /// Puts a claim at the end of the line, or in its kept place. It has no lease until it is
+    /// Adds a claim at the back of the queue, or at its saved position. It has no lease until it is
     /// renewed.
     fn join(&mut self, ticket: &ClaimTicket, terms: &Terms) -> usize {
         let line = &self.state.line;
@@ -324,7 +323,7 @@ impl<'a> Transaction<'a> {
         self.leads |= entry.fence.is_some();
     }
 
-    /// Renews a claim that waits for the short lease. Its TTL stays, for the next renewal.
+    /// Renews a waiting claim for the short lease only. Its TTL is kept for the next renewal.
     fn shorten(&mut self, ticket: &ClaimTicket) -> Response {
         let waits = self.usable(ticket).filter(|at| self.state.line[*at].fence.is_none());
         self.change(waits, |step, at| {
@@ -357,8 +356,8 @@ impl<'a> Transaction<'a> {
         is_true
     }
 
-    /// Gives an `until` to a foreign holder, and to claims whose `until` is impossibly far ahead,
-    /// because the server's clock was set back. Otherwise a newcomer would be refused for ever.
+    /// Sets `until` for a foreign holder, and for claims whose `until` is impossibly far ahead
+    /// because the server's clock was set back. Otherwise new clients would be rejected forever.
     fn restamp(&mut self) {
         let (latest, delay) = (self.latest(), self.bounds.lapse_delay());
         let is_possible = |until, ttl: Duration| until <= (latest + ttl * 2).saturating_add(delay);
@@ -388,8 +387,9 @@ impl<'a> Transaction<'a> {
         }
     }
 
-    /// Up to `count` new fences. They end at a time that the server's clock has shown, so the
-    /// fences after a deletion are greater. A coarse clock stands for all of its step.
+    /// Issues up to `count` fencing tokens. They end at a time that the server's clock has shown,
+    /// so tokens issued after a deletion are greater. A coarse clock's reading covers its whole
+    /// tick.
     fn draw(&mut self, count: NonZeroU32) -> Fences {
         let micros = |time: Duration| u64::try_from(time.as_micros()).unwrap_or_default();
         let time = micros(self.writer.presumed_time.unwrap_or(self.view.stamp.time));
@@ -424,7 +424,7 @@ impl<'a> Transaction<'a> {
         (!self.view.has_aged(record.until, self.bounds)).then_some(&record.written)
     }
 
-    /// The claims ahead of this place in the line, or ahead of a claim outside.
+    /// The claims ahead of this queue position, or ahead of a claim outside the queue.
     fn ahead(&self, at: Option<usize>) -> Ahead {
         let rank = at.map(|at| at.saturating_sub(self.state.holders().count()));
         let ours = || Some(self.view.party(self.state.holders().next()?, self.now, self.bounds));

@@ -1,36 +1,36 @@
-//! The inputs of a client to a decision, beside its view of the register.
+//! The client state that a decision depends on, apart from the view of the register.
 
 use std::time::Duration;
 
 use crate::ClaimId;
 
-/// The circumstances of one client. The default is a client that has met no trouble.
+/// One client's write state. The default is a client that has seen no errors.
 #[derive(Debug, Clone, Default)]
 #[non_exhaustive]
 pub struct Writer {
-    /// An earlier write of this client may still arrive. The step then writes in any case, because
-    /// the new version stops the earlier write.
+    /// Whether an earlier write from this client may still arrive. If so, the step always writes,
+    /// because the new version invalidates the earlier write.
     pub is_in_doubt: bool,
-    /// The answers count only after a write, because the view may be stale.
+    /// Whether the view may be stale, so that responses are valid only after a write.
     pub must_confirm: bool,
-    /// A time for new fences, in place of the last time that the server told. The server must
-    /// refuse the write unless its clock is in [`View::presumed`](super::View::presumed).
+    /// The time to use for new fencing tokens instead of the server's last reported time. The
+    /// server must reject the write unless its clock is within
+    /// [`View::presumed`](super::View::presumed).
     pub presumed_time: Option<Duration>,
-    /// The least time between two writes that the service takes for one key.
+    /// The minimum interval that the service allows between writes to one key.
     pub write_interval: Duration,
-    /// How long a recent write of this client took.
+    /// The duration of one of this client's recent writes.
     pub trip: Duration,
-    /// The waiters of this client that yielded, each with the claims that were ahead of it. If the
-    /// lease of such a waiter has lapsed, the waiter gets its place again.
+    /// This client's waiters that yielded, each with the claims that were ahead of it. If such a
+    /// waiter's lease has expired, it gets its position back.
     pub kept_places: Vec<(ClaimId, Vec<ClaimId>)>,
-    /// The indexes of the operations that leave a claim alone if it holds: a
-    /// [`Revoke`](super::Operation::Revoke), or a [`Renew`](super::Operation::Renew) that gives the
+    /// The indexes of operations that must not affect a claim that holds: a
+    /// [`Revoke`](super::Operation::Revoke), or a [`Renew`](super::Operation::Renew) that sets the
     /// [short lease](crate::waiter).
     pub only_for_waiters: Vec<usize>,
 }
 
 impl Writer {
-    /// The claims that were ahead of a waiter whose place is kept.
     pub(super) fn kept_place(&self, id: ClaimId) -> Option<&[ClaimId]> {
         self.kept_places.iter().find(|(kept, _)| *kept == id).map(|(_, ahead)| &ahead[..])
     }
