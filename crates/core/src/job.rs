@@ -1,44 +1,44 @@
-//! The beginning and the end of a job's run: whether a caller runs, skips or gets an error, and
-//! what the record of the job says afterwards.
+//! The rules for a job run: whether a caller runs, skips or fails, and what the job's record says
+//! afterwards.
 //!
-//! Each front end only reports facts, and gets these decisions. `tests/job.rs` is their model, and
-//! `clients/cases/runs.table` shows them on every front end.
+//! Front ends only report facts and leave the decisions to this module. `tests/job.rs` models the
+//! rules, and `clients/cases/runs.table` checks them on every front end.
 
 use crate::schedule::Due;
 
-/// The next step of a caller that got no turn and no error.
+/// What a caller does when it neither gets to run the job nor receives an error.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 #[non_exhaustive]
 pub enum Purpose {
-    /// It asks again at its next trigger. This is the default of a period.
+    /// It tries again at its next trigger. This is the default for a periodic job.
     Periodic,
-    /// It leaves the version to the client that has run it, or runs it now. This is the default of
-    /// a version.
+    /// It leaves the version to the client that ran it or is running it. This is the default for a
+    /// versioned job.
     Version,
-    /// It relies on the work, so the version must be done.
+    /// It depends on the work, so the version must have completed.
     Migration,
 }
 
-/// Why a caller gets no turn.
+/// Why a caller does not get to run a job.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 #[non_exhaustive]
 pub enum Reason {
     /// A run has succeeded.
     Done,
-    /// Another client runs the job, and the caller waits no longer.
+    /// Another client is running the job, and the caller has stopped waiting.
     Running,
-    /// The last success began too short a time ago.
+    /// The last successful run started too recently.
     TooSoon,
     /// An operator has paused the job.
     Paused,
-    /// The job failed, and has no retry left.
+    /// The job failed and has no retries left.
     Failed,
-    /// The period began too long ago, or has not begun.
+    /// The period started too long ago, or has not started yet.
     Missed,
 }
 
 impl Reason {
-    /// The reason that the records of a job give. `None` if the holder of its lock may run it.
+    /// Derives the reason from a job's records. Returns `None` if the lock holder may run the job.
     #[must_use]
     pub const fn of(due: Due, is_paused: bool) -> Option<Self> {
         match due {
@@ -51,19 +51,19 @@ impl Reason {
         }
     }
 
-    /// Whether the caller gets an error. Otherwise it skips the work and goes on.
+    /// Returns whether the caller gets an error. Otherwise it skips the work and continues.
     #[must_use]
     pub const fn is_error(self, purpose: Purpose) -> bool {
         match self {
             Self::Done => false,
             Self::Running => matches!(purpose, Purpose::Migration),
-            // A period comes again. Nobody would run the version.
+            // A periodic job gets another period, but nothing would run a skipped version.
             Self::TooSoon | Self::Paused => !matches!(purpose, Purpose::Periodic),
             Self::Failed | Self::Missed => true,
         }
     }
 
-    /// The name in lower case: `done`, `running`, `too_soon`, `paused`, `failed` or `missed`.
+    /// Returns `done`, `running`, `too_soon`, `paused`, `failed` or `missed`.
     #[must_use]
     pub const fn as_str(self) -> &'static str {
         match self {
@@ -77,21 +77,21 @@ impl Reason {
     }
 }
 
-/// The way in which the work of a run ended.
+/// How a run's work ended.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub enum WorkEnd {
-    /// It came to its end.
+    /// It returned normally.
     Returned,
-    /// It ended with an error of its own.
+    /// It failed with its own error.
     Failed,
-    /// It was asked to stop and may have done so early, or it did not begin.
+    /// It was told to stop and may have stopped early, or it never started.
     Stopped,
-    /// It still ran at the signal of `max_hold`.
+    /// It was still running when `max_hold` was signaled.
     MaxHold,
 }
 
 impl From<Option<bool>> for WorkEnd {
-    /// Reads the field `ok` of a request.
+    /// Converts a request's `ok` field.
     fn from(ok: Option<bool>) -> Self {
         match ok {
             Some(true) => Self::Returned,
@@ -104,29 +104,31 @@ impl From<Option<bool>> for WorkEnd {
 /// The state of a run's hold when its work ends.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub enum Tenure {
-    /// The lease is good. This is also so while its client closes.
+    /// The lease is valid. This includes the time while the client is closing.
     Held,
-    /// The signal of `max_hold` has come. The store keeps the hold for a last record.
+    /// `max_hold` was signaled. The store keeps the hold for one final record.
     MaxHold,
-    /// Another client may have the lock.
+    /// Another client may hold the lock.
     Lost,
 }
 
-/// The end of a run, for the record of its job.
+/// A run's outcome, as stored in the job's record.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub enum Outcome {
-    /// The period or the version is done.
+    /// The period or version is complete.
     Success,
     /// The job runs again only if it has a retry left.
     Failure,
-    /// The same, for work that reached `max_hold`. It would otherwise hang on each host in turn.
+    /// A failure because the work reached `max_hold`. If it were not a failure, the work would hang
+    /// on each host in turn.
     Overrun,
     /// The next client runs the job.
     Interruption,
 }
 
 impl Outcome {
-    /// Decides about a run. `None` if nothing may be recorded, so that the run counts as a death.
+    /// Determines a run's outcome. Returns `None` if nothing may be recorded, in which case the run
+    /// is treated as a crash.
     #[must_use]
     pub const fn of(work: WorkEnd, tenure: Tenure) -> Option<Self> {
         Some(match (work, tenure) {
@@ -139,7 +141,7 @@ impl Outcome {
         })
     }
 
-    /// The field `ok` of the record.
+    /// Returns the record's `ok` field.
     #[must_use]
     pub const fn ok(self) -> Option<bool> {
         match self {

@@ -1,67 +1,64 @@
-//! Whether a job is due: at most one successful run for each period or version.
+//! Decides whether a job is due, allowing at most one successful run per period or version.
 //!
-//! Times are durations since 1970, by the store's clock if it has one.
+//! Times are durations since 1970, from the store's clock if it has one.
 
 use std::time::Duration;
 
-/// The longest time by which a trigger may come early. Triggers come at whole minutes, so half a
-/// minute separates early triggers from late ones best.
+/// How early a trigger may fire. Triggers fire on whole minutes, so half a minute best separates
+/// early ones from late ones.
 const TOLERANCE: Duration = Duration::from_secs(30);
 
-/// How far the clock of a trigger may be from the clock that counts, at the end of `span`: a tenth
-/// of `span`, at most half a minute.
+/// How far a trigger's clock may be from the reference clock after `span`.
 fn tolerance_of(span: Duration) -> Duration {
     (span / 10).min(TOLERANCE)
 }
 
-/// The pause after the first failure of a period, and the longest pause.
+/// The delay after a period's first failure, and the maximum delay.
 const PAUSES: (Duration, Duration) = (Duration::from_secs(1), Duration::from_secs(30));
 
-/// How long a job rests after this number of failures. The pause doubles with each failure.
 fn pause_after(failures: u32) -> Duration {
     let (first, longest) = PAUSES;
     first.saturating_mul(1_u32 << failures.saturating_sub(1).min(9)).min(longest)
 }
 
-/// The period that one run is for: a stretch of time, or a version.
+/// What one run covers: a time interval or a version.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Period {
-    /// The name that distinguishes the runs: a version, or the beginning of the period in
-    /// milliseconds.
+    /// The run's identifier: a version, or the period's start in milliseconds.
     pub name: String,
-    /// When the period begins; `None` for a version, and before the first period.
+    /// When the period starts. `None` for a version, or before the first period.
     pub begins: Option<Duration>,
-    /// When the next period begins; `None` for a version, and if there is no next period.
+    /// When the next period starts. `None` for a version, or if there is no next period.
     pub next: Option<Duration>,
 }
 
 impl Period {
-    /// The period of a version.
+    /// Returns the period for a version.
     #[must_use]
     pub fn version(name: &str) -> Self {
         Self { name: name.to_owned(), begins: None, next: None }
     }
 
-    /// The period that begins at `begins`.
+    /// Returns the period that starts at `begins`.
     #[must_use]
     pub fn from(begins: Duration, next: Option<Duration>) -> Self {
         Self { name: begins.as_millis().to_string(), begins: Some(begins), next }
     }
 
-    /// The time before the first period, which has no run.
+    /// Returns the time before the first period, in which nothing runs.
     #[must_use]
     pub const fn before(first: Duration) -> Self {
         Self { name: String::new(), begins: None, next: Some(first) }
     }
 
-    /// The period around `now`, if periods are `every` long and begin at multiples of `every` since
+    /// Returns the period that contains `now`, where periods start at multiples of `every` since
     /// 1970.
     ///
-    /// The periods depend on the clock and not on the last run. Hosts that ask once a period, at
-    /// slightly different moments and in changing order, would otherwise run the job only every
-    /// other time.
+    /// Periods are aligned to the clock rather than to the last run. Otherwise hosts that trigger
+    /// once per period, at slightly different times and in varying order, would run the job only
+    /// every other period.
     ///
-    /// `every` must be at least a millisecond.
+    /// `every` must be at least one millisecond.
     #[must_use]
     pub fn around(now: Duration, every: Duration) -> Self {
         let millis = |time: Duration| u64::try_from(time.as_millis()).unwrap_or(u64::MAX);
@@ -78,8 +75,8 @@ impl Period {
         }
     }
 
-    /// How long to wait if the next period begins within the tolerance after `now`. The trigger
-    /// then belongs to the next period, because its clock may be ahead.
+    /// Returns how long to wait if the next period starts within the tolerance after `now`. The
+    /// trigger is then assigned to the next period, because its clock may be ahead.
     #[must_use]
     pub fn early(&self, now: Duration) -> Option<Duration> {
         let wait = self.next?.saturating_sub(now);
@@ -87,52 +84,53 @@ impl Period {
     }
 }
 
-/// The last run, as the record has it.
+/// The last run, as stored in the job's record.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct LastRun<'a> {
     /// The name of its period.
     pub period: &'a str,
-    /// When that period began; `None` for a version.
+    /// When that period started. `None` for a version.
     pub period_begins: Option<Duration>,
-    /// When it began.
+    /// When the run started.
     pub started: Duration,
-    /// When it ended; `None` while it runs, and if its runner died.
+    /// When the run finished. `None` if it is still running or its runner crashed.
     pub ended: Option<Duration>,
-    /// Whether the run succeeded; `None` while it runs, and if its runner died or was interrupted.
+    /// Whether the run succeeded. `None` if it is still running, was interrupted, or its runner
+    /// crashed.
     pub ok: Option<bool>,
-    /// How many runs of this period failed, including this run.
+    /// The number of failed runs in this period, including this one.
     pub failures: u32,
 }
 
 impl LastRun<'_> {
-    /// Whether the run began so far after `now` that a clock was wrong, then or now. Such a run
-    /// does not count for another period. Otherwise the job might not run for years.
+    /// Returns whether the run started so far after `now` that a clock must have been wrong, then
+    /// or now. Such a run is ignored for other periods, or the job might not run for years.
     #[must_use]
     pub fn is_ahead(&self, now: Duration, period: &Period) -> bool {
         self.period != period.name && self.started > now.saturating_add(period.tolerance())
     }
 
-    /// How long the job still rests after a failure. Without this pause, hosts that ask at the same
-    /// time would use up all tries in a moment.
+    /// The remaining backoff after a failure. Without it, hosts that trigger at the same time would
+    /// use up all retries at once.
     fn rest(&self, now: Duration, period: &Period) -> Option<Duration> {
-        // A new period does not wait for the failure of the last one. Versions have no such border,
-        // and two of them may fail in turns.
+        // A new period ignores the previous period's failure. Versions have no such boundary, and
+        // two of them may fail alternately.
         let counts = self.ok == Some(false) && self.period_begins == period.begins;
         let pause = pause_after(self.failures);
         let left = self.ended.filter(|_| counts)?.saturating_add(pause).saturating_sub(now);
-        // If more is left, a clock was set back since.
+        // A longer remainder means that a clock was set back.
         (!left.is_zero() && left <= 2 * pause).then_some(left)
     }
 }
 
-/// The rules for running again.
+/// The rules for running a job again.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub struct Policy {
-    /// The shortest time between the beginnings of a run that succeeded and of the next run.
+    /// The minimum time from the start of a successful run to the start of the next run.
     pub at_least: Duration,
-    /// How often a failed run is repeated in its period.
+    /// How many times a failed run is retried within its period.
     pub retries: u32,
-    /// How long after its beginning a period may have its first run; `None` for the whole period.
+    /// How long after its start a period's first run may begin. `None` allows the whole period.
     pub late: Option<Duration>,
 }
 
@@ -141,25 +139,24 @@ pub struct Policy {
 pub enum Due {
     /// Run it now.
     Now,
-    /// Do not run it: this period, or a later one, has had its run.
+    /// Skip it, because this period or a later one has already run.
     Ran,
-    /// Do not run it: the runs of this period, or of a later one, failed, and no more tries are
-    /// allowed.
+    /// Skip it, because the runs for this period or a later one failed and no retries are left.
     Failed,
-    /// Do not run it: the last run succeeded, and began too short a time ago.
+    /// Skip it, because the last run succeeded and started too recently.
     TooSoon,
-    /// Run it after this time. The last run failed a moment ago. Or it succeeded and began nearly
-    /// long enough ago, and the clock of the trigger may be ahead.
+    /// Run it after this delay. Either the last run just failed, or it succeeded almost long enough
+    /// ago and the trigger's clock may be ahead.
     Soon(Duration),
-    /// Do not run it: the period began too long ago, or the first period has not begun.
+    /// Skip it, because the period started too long ago or the first period has not started.
     Missed,
 }
 
-/// Whether a run of `period` is due at `now`, if nobody else runs the job at this moment.
+/// Returns whether a run for `period` is due at `now`, assuming that no other client is running the
+/// job.
 ///
-/// `done` says whether a version has had its run.
-///
-/// If a run began and did not end, its runner died. The run is repeated.
+/// `done` reports whether a version has already run. A run that started but never finished is
+/// treated as crashed, and is repeated.
 #[must_use]
 pub fn due(
     now: Duration,
@@ -176,8 +173,8 @@ pub fn due(
     }
     let same = last.is_some_and(|last| last.period == period.name);
     if let Some(last) = last.filter(|last| !last.is_ahead(now, period)) {
-        // After the times of a job were changed, or a clock was set back, a period may lie before
-        // that of the last run. This run then counts for the period as well.
+        // After a schedule change or a clock being set back, this period may precede the last
+        // run's. That run then covers this period too.
         let is_earlier =
             period.begins.zip(last.period_begins).is_some_and(|(ours, theirs)| ours < theirs);
         let covers = same || is_earlier;
@@ -190,9 +187,9 @@ pub fn due(
         if let Some(rest) = last.rest(now, period) {
             return Due::Soon(rest);
         }
-        // `at_least` keeps a short job from being done twice by two triggers. A run that failed or
-        // died has done nothing, and a permitted repetition must not wait so long. `at_least` also
-        // does not count from a run that began after `now`, because a clock was set back since.
+        // `at_least` keeps two triggers from running a short job twice. It does not apply after a
+        // failed or crashed run, which achieved nothing and whose retry must not wait that long.
+        // Nor does it apply if the run started after `now`, because a clock was set back.
         let counts = last.ok == Some(true) && last.started <= now;
         let left = last.started.saturating_add(policy.at_least).saturating_sub(now);
         if counts && !left.is_zero() {
@@ -200,7 +197,7 @@ pub fn due(
             return if soon { Due::Soon(left) } else { Due::TooSoon };
         }
     }
-    // A run that is repeated began in time.
+    // The `late` limit does not apply to a retry, whose first run started in time.
     if let (Some(begins), Some(limit), false) = (period.begins, policy.late, same)
         && now > begins.saturating_add(limit)
     {
@@ -209,9 +206,10 @@ pub fn due(
     Due::Now
 }
 
-/// [`due`] for a scheduler that tells no periods, and gives each trigger a version of its own. The
-/// triggers of all hosts come at about the same time, so `at_least` counts after a failure too.
-/// Otherwise each host would repeat the failed run in turn.
+/// Like [`due`], for a scheduler that has no periods and uses a new version for each trigger.
+///
+/// All hosts trigger at about the same time, so `at_least` also applies after a failure. Otherwise
+/// each host would repeat the failed run in turn.
 #[must_use]
 pub fn due_for_trigger(
     now: Duration,
@@ -243,7 +241,7 @@ mod tests {
         false
     }
 
-    /// A run that ended at once.
+    /// A run that finished instantly.
     fn last(period: &Period, started: Duration, ok: Option<bool>, failures: u32) -> LastRun<'_> {
         let (period, period_begins, ended) = (&period.name, period.begins, ok.map(|_| started));
         LastRun { period, period_begins, started, ended, ok, failures }
@@ -291,13 +289,13 @@ mod tests {
         assert_eq!(after(Some(false), &second, 1), Due::TooSoon);
         assert_eq!(after(Some(false), &second, 5), Due::Now);
         assert_eq!(after(None, &second, 1), Due::Now);
-        // The version that has failed is never done.
+        // The failed version is never treated as done.
         assert_eq!(after(Some(false), &first, 1), Due::Failed);
     }
 
     #[test]
     fn a_run_as_often_as_allowed_is_not_skipped_every_other_time() {
-        // The trigger of the last run came at the hour, and the run began a moment later.
+        // The last trigger fired on the hour, and its run started a moment later.
         let second = Duration::from_secs(1);
         let before = Period::around(at(60), HOUR);
         let ran = last(&before, at(60) + second, Some(true), 0);
@@ -336,7 +334,7 @@ mod tests {
         assert_eq!(ran(at(9) + Duration::from_secs(1)), Due::Now, "the clock was set back");
     }
 
-    /// Ten hosts used up five tries within 160 ms.
+    /// Without backoff, ten hosts can use up five attempts within 160 ms.
     #[test]
     fn a_failed_run_is_repeated_after_a_pause_that_doubles() {
         let seconds = Duration::from_secs;
@@ -395,7 +393,7 @@ mod tests {
             let policy = Policy { at_least: HOUR, ..Policy::default() };
             assert_eq!(due(now, &ours, Some(&ran), never, policy), Due::Now, "{ok:?}");
         }
-        // A small difference between the clocks does not count as a wrong clock.
+        // A small skew is not treated as a wrong clock.
         let next = Period::around(at(120), HOUR);
         let ran = last(&next, at(120), Some(true), 0);
         let before = at(120).saturating_sub(Duration::from_secs(20));
@@ -420,7 +418,7 @@ mod tests {
         assert_eq!(due(at(240), &period, Some(&failed), never, policy), Due::Missed);
     }
 
-    /// A job had failed, and its time was changed to an earlier one. Then it was told as done.
+    /// Moving a failed job's schedule to an earlier time must not make it look done.
     #[test]
     fn a_failed_run_of_a_later_period_has_not_done_the_job() {
         let [ours, later] = [60, 120].map(|minute| Period::from(at(minute), Some(at(1_500))));

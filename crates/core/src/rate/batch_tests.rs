@@ -11,7 +11,6 @@ fn at(millis: u32) -> Moment {
     Moment::ORIGIN + 1_000 * MILLI + millis * MILLI
 }
 
-/// A batch after an exchange that took `taken` permits. Nobody has spent any of them.
 fn stocked(quota: Quota, taken: u32) -> Batch {
     let (mut batch, mut meter) = (Batch::new(quota), Meter::new(quota, 0));
     meter.take(taken);
@@ -20,7 +19,7 @@ fn stocked(quota: Quota, taken: u32) -> Batch {
     batch
 }
 
-/// The permits that are taken ahead of demand if `left` are there.
+/// The permits that are prefetched if `left` are available.
 fn ahead(batch: &mut Batch, now: Moment, left: u32) -> u32 {
     batch.order(now, std::iter::empty()).0.pick(left)
 }
@@ -39,17 +38,15 @@ fn a_stock_is_spent_within_its_window_or_never() {
 fn the_window_counts_from_the_beginning_of_the_exchange() {
     let quota = quota("100/s", 10);
     let (mut batch, meter) = (Batch::new(quota), Meter::new(quota, 0));
-    // The answer took 40 ms. The waiting callers get their permits, and the rest can be spent for
-    // 60 ms.
+    // The response took 40 ms. Waiting callers get their permits, and the rest last 60 ms.
     assert_eq!(batch.arrive(at(40), at(0), meter, 6), 6);
     batch.keep(at(0), 5, 6);
     assert_eq!((batch.stock(at(99)), batch.stock(at(100))), (5, 0));
-    // The answer took 200 ms. The rest can be spent for as long.
+    // The response took 200 ms, so the rest last another 200 ms.
     assert_eq!(batch.arrive(at(400), at(200), meter, 6), 6);
     batch.keep(at(200), 5, 6);
     assert_eq!((batch.stock(at(599)), batch.stock(at(600))), (5, 0));
-    // The process was paused before it could look at the answer. Only the waiting callers get
-    // permits.
+    // The process was paused before it read the response. Only waiting callers get permits.
     assert_eq!(batch.arrive(at(9_000), at(600), meter, 6), 6);
     batch.keep(at(600), 5, 6);
     assert_eq!(batch.stock(at(9_000)), 0);
@@ -63,7 +60,7 @@ fn a_new_batch_gives_the_old_one_no_more_time() {
     assert_eq!(batch.arrive(at(50), at(50), meter, 2), 5, "the waiting callers can spend both");
     batch.keep(at(50), 5, 2);
     assert_eq!(batch.stock(at(149)), 2, "the three older permits have expired");
-    // An exchange that took no permits changes nothing.
+    // A request that took no permits changes nothing.
     assert_eq!(batch.arrive(at(60), at(60), meter, 0), 2);
     batch.keep(at(60), 2, 0);
     assert_eq!((batch.stock(at(149)), batch.stock(at(150))), (2, 0));
@@ -115,8 +112,8 @@ fn no_more_is_taken_ahead_than_the_rate_soon_replaces() {
     }
 }
 
-/// The caller asks for one permit after the other. Each answer takes 50 ms, after an attempt that
-/// failed and also took 50 ms.
+/// The caller requests one permit at a time. Each response takes 50 ms, after a failed attempt that
+/// also took 50 ms.
 #[test]
 fn a_lone_caller_of_a_slow_store_has_many_calls_too() {
     let quota = quota("1000/s", 1_000);
@@ -144,7 +141,7 @@ fn a_stock_that_expires_before_the_answer_does_not_count() {
 
 #[test]
 fn under_pressure_an_exchange_waits_until_it_is_worth_it() {
-    // The rate gives 5 permits in the time of a batch. Half of the burst may be less.
+    // 5 permits accrue per batch interval. Half the burst may be less.
     for (burst, wait) in [(1_000, 50), (6, 30)] {
         let mut batch = stocked(quota("100/s", burst), burst);
         assert!(batch.spend(at(0), burst).is_some());

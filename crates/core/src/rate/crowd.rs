@@ -1,18 +1,18 @@
-//! How a process waits when many others want the same permits.
+//! Backoff for a process that competes with many others for the same permits.
 
 use std::time::Duration;
 
 use crate::Moment;
 use crate::backoff::Random;
 
-/// The pause after the first race that was lost.
 const SHORTEST: Duration = Duration::from_millis(1);
-/// How often the pause doubles.
 const LEVELS: u32 = 8;
 
-/// The pauses between the exchanges of one process. When other processes took the permits first,
-/// the next pause doubles; when the process gets its permits, the pause halves. With N processes
-/// the store then has a few requests at a time instead of N, and answers each of them in time.
+/// The adaptive delay between one process's requests for permits.
+///
+/// The delay doubles when other processes took the permits first, and halves on success. With N
+/// processes, the store then sees a few concurrent requests instead of N, and responds to each in
+/// time.
 #[derive(Debug, Clone)]
 pub struct Crowd {
     level: u32,
@@ -21,28 +21,28 @@ pub struct Crowd {
 }
 
 impl Crowd {
-    /// The longest pause.
+    /// The maximum delay.
     pub const LONGEST: Duration = Duration::from_millis(1 << LEVELS);
 
-    /// No other process is known. The seed spreads processes that lose at the same time.
+    /// Starts with no delay. The seed adds jitter between processes that lose at the same time.
     #[must_use]
     pub const fn new(seed: u64) -> Self {
         Self { level: 0, until: Moment::ORIGIN, random: Random::new(seed) }
     }
 
-    /// Other processes took the permits first.
+    /// Records that other processes took the permits first.
     pub fn lost(&mut self, now: Moment) {
         let pause = SHORTEST * (1 << self.level);
         self.level = (self.level + 1).min(LEVELS);
         self.until = now + pause.mul_f64(0.5 + 0.5 * self.random.fraction());
     }
 
-    /// The store had the permits.
+    /// Records that the store had the permits.
     pub const fn won(&mut self) {
         self.level = self.level.saturating_sub(1);
     }
 
-    /// When the process may ask the store again; `None` if it may ask now.
+    /// Returns when the process may contact the store again, or `None` if it may do so now.
     #[must_use]
     pub fn until(&self, now: Moment) -> Option<Moment> {
         (now < self.until).then_some(self.until)

@@ -24,7 +24,7 @@ fn a_burst_and_then_the_rate() {
     assert!(!refused.allowed);
     assert_eq!(refused.retry_after, Duration::from_millis(100));
     assert_eq!(refused.reset_after, Duration::from_millis(300));
-    // The next permit comes exactly after its time and not a nanosecond earlier.
+    // The next permit is available exactly on time, and not a nanosecond earlier.
     assert_eq!(at(meter, 7 + SECOND / 10 - 1).available(), 0);
     let mut later = at(meter, 7 + SECOND / 10);
     assert_eq!(later.available(), 1);
@@ -36,7 +36,7 @@ fn a_burst_and_then_the_rate() {
     assert_eq!(at(meter, 8 * SECOND).available(), 3, "never more than the burst");
 }
 
-/// Once, the answer allowed the call and also told it to wait.
+/// A decision must not both allow the call and tell it to wait.
 #[test]
 fn a_permit_in_stock_needs_no_wait_whatever_others_owe() {
     let mut theirs = Meter::new(quota("1/s", 10), 0);
@@ -158,7 +158,7 @@ fn a_lowered_rate_holds_at_once_and_does_not_block() {
     let (opened, write) = open(0);
     assert_eq!((opened.available(), write), (0, false), "the debt is 99 above the new burst");
     assert_eq!(open(980).0.available(), 0);
-    // By then the part above the new burst is paid off at the old rate. The new rate counts for the
+    // By then, the old rate has paid off the part above the new burst. The new rate applies to the
     // rest.
     let (opened, write) = open(990);
     assert_eq!((opened.available(), write), (0, true));
@@ -177,12 +177,12 @@ fn a_clock_that_is_set_back_neither_blocks_nor_gives() {
     let (opened, write) = open(1_000, Now::Store);
     assert_eq!((opened.available(), write), (0, true), "no permit is gained");
     assert_eq!(opened.drained_to(1_001 * SECOND).available(), 10, "time goes on from there");
-    // After a small step back, time stands still, and also if each client has its own clock.
+    // Time stands still after a small step back, or if each client uses its own clock.
     assert_eq!(open(4_999, Now::Store), (meter, false));
     assert_eq!(open(1_000, Now::Own), (meter, false));
 }
 
-/// The most units that were taken in any time, beyond the units that `rate` gives in that time.
+/// Tracks the most units taken in any interval beyond what `rate` allows in that interval.
 #[derive(Default)]
 struct Watch {
     level: u128,
@@ -223,7 +223,7 @@ proptest! {
             let decision = meter.take(permits);
             if decision.allowed {
                 watch.taken(now, permits, quota.rate());
-                // The record has whole microseconds.
+                // Records have microsecond precision.
                 let at = (now / MICRO * MICRO, meter);
                 written = Some(Meter::from_parts(meter.parts()).unwrap());
                 prop_assert_eq!((at.0, written.unwrap()), (meter.at, at.1));

@@ -1,9 +1,13 @@
-//! Rates: how many permits a fleet may use, and how a process takes them in batches.
+//! Rate limiting: how many permits a fleet may use, and how a process takes them in batches.
 //!
-//! [`Meter`] is the part that a fleet shares: the generic cell rate algorithm (GCRA, ITU-T I.371)
-//! in integers. [`Order`] is a request to the meter, [`Batch`] holds the permits that a process has
-//! taken, and [`Crowd`] makes a process wait when many others want the same. [`Turn`] reserves
-//! permits for a waiter that others overtake. None of these types reads a clock.
+//! - [`Meter`] is the shared state. It implements the generic cell rate algorithm (GCRA, ITU-T
+//!   I.371) in integers.
+//! - [`Order`] is a request to the meter.
+//! - [`Batch`] holds the permits that a process has taken.
+//! - [`Crowd`] makes a process back off under contention.
+//! - [`Turn`] reserves permits for a waiter that others keep overtaking.
+//!
+//! These types never read a clock.
 
 mod batch;
 mod crowd;

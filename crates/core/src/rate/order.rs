@@ -1,7 +1,7 @@
-//! A request for permits, in a form that a store can carry out in one step.
+//! A request for permits, in a form that a store can execute atomically.
 //!
-//! [`Order::fill`] is this step. A store that runs it in another language (a Lua script, a function
-//! in SQL) uses the numbers of [`Order::numbers`], and the tests compare it with `fill`.
+//! [`Order::fill`] is the reference implementation. A store that implements it in Lua or SQL uses
+//! [`Order::numbers`], and the tests compare that implementation with `fill`.
 
 use std::time::Duration;
 
@@ -10,78 +10,78 @@ use super::quota::Quota;
 use super::text;
 use crate::Record;
 
-/// A list of offers. The store takes as many permits as the greatest offer that fits.
+/// A request for permits, as a list of offers. The store takes the largest offer that fits.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Order {
     quota: Quota,
     offers: Vec<Offer>,
 }
 
-/// For each `i` from 0 to `more`: take `take + i × step` permits if `room + i × stride` are there.
+/// A series of amounts: for each `i` from 0 to `more`, take `take + i × step` permits if
+/// `room + i × stride` are available.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Offer {
-    /// The permits of the first step.
+    /// The permits to take at the first step.
     pub take: u32,
-    /// How many more permits each further step takes.
+    /// The additional permits to take at each later step.
     pub step: u32,
-    /// How many permits must be there for the first step.
+    /// The permits that must be available for the first step.
     pub room: u32,
-    /// How many more permits must be there for each further step.
+    /// The additional permits that must be available for each later step.
     pub stride: u32,
-    /// How many steps there are after the first.
+    /// The number of steps after the first.
     pub more: u32,
 }
 
 /// The result of an order.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Drawn {
-    /// The meter afterwards, at the store's time.
+    /// The updated meter, at the store's time.
     pub meter: Meter,
-    /// How many permits the store took.
+    /// The number of permits taken.
     pub taken: u32,
-    /// The burst in the old record; `None` if there was no record.
+    /// The burst in the previous record, or `None` if there was no record.
     pub burst: Option<u32>,
 }
 
-/// The answer of a store to an order.
+/// A store's response to an order.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Taken {
-    /// The store carried out the order.
+    /// The store executed the order.
     Drawn(Drawn),
-    /// The store has no such step, or cannot use it with the contents of this record. Read and
-    /// write the record instead.
+    /// The store cannot execute orders, or cannot do so with this record's contents. Read and write
+    /// the record instead.
     Apart,
 }
 
-/// The numbers of an order, for a step in another language.
+/// An order's parameters, for an implementation in another language.
 ///
-/// One permit costs `each` whole microseconds and `each_rest` parts of a microsecond. A microsecond
-/// has `per_us` parts. All numbers are below 2^53.
+/// One permit costs `each` whole microseconds plus `each_rest` parts, where a microsecond has
+/// `per_us` parts. All numbers are below 2^53.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Numbers {
     /// The burst.
     pub burst: u32,
-    /// How many parts a microsecond has.
+    /// The number of parts in a microsecond.
     pub per_us: u64,
     /// The cost of one permit, in whole microseconds.
     pub each: u64,
-    /// The rest of this cost, in parts.
+    /// The remainder of a permit's cost, in parts.
     pub each_rest: u64,
     /// The cost of a burst, in whole microseconds.
     pub full: u64,
-    /// The rest of this cost, in parts.
+    /// The remainder of a burst's cost, in parts.
     pub full_rest: u64,
 }
 
 impl Order {
-    /// The greatest number of offers in an order. The next order asks for the rest.
+    /// The maximum number of offers in an order. Remaining calls are left for the next order.
     pub const MAX_OFFERS: usize = 64;
 
-    /// Asks for the permits of the calls in `queue`, in their order. `stock` permits are already
-    /// there. The order takes permits for as many calls from the head of the queue as possible. The
-    /// second value is the number of calls that the order covers.
+    /// Builds an order for the calls in `queue`, given `stock` permits already in hand.
     ///
-    /// [`Order::ahead`] adds the permits that are taken ahead of demand.
+    /// The order serves as many calls as possible from the front of the queue, and the second value
+    /// is how many it covers. Use [`Order::ahead`] to prefetch more permits.
     pub fn new(quota: Quota, queue: impl IntoIterator<Item = u32>, stock: u32) -> (Self, usize) {
         let mut order = Self { quota, offers: Vec::new() };
         let (mut sum, mut covered) = (0_u32, 0);
@@ -96,14 +96,14 @@ impl Order {
         (order, covered)
     }
 
-    /// Takes `permits`, also if they are not earned yet.
+    /// Takes `permits` even if they have not accrued yet.
     pub(super) fn reserving(quota: Quota, permits: u32) -> Self {
         Self { quota, offers: vec![Offer { take: permits, step: 1, room: 0, stride: 1, more: 0 }] }
     }
 
-    /// Adds permits ahead of demand, for the case that the store can serve all calls in the queue.
-    /// They are for up to `calls` further calls of `each` permits. The order takes at most half of
-    /// the permits that are left then, because the other half is for other processes.
+    /// Prefetches permits for up to `calls` more calls of `each` permits, if the store can serve
+    /// the whole queue. The order takes at most half of the permits that then remain, leaving the
+    /// rest for other processes.
     #[must_use]
     pub fn ahead(mut self, calls: u32, each: u32) -> Self {
         let base = self.offers.last().map_or(0, |last| last.take + last.more * last.step);
@@ -115,7 +115,7 @@ impl Order {
         self
     }
 
-    /// Adds an offer, which must be greater than all others. `false` if the order is full.
+    /// Adds an offer, which must be the largest so far. Returns `false` if the order is full.
     fn offer(&mut self, take: u32, room: u32) -> bool {
         if let Some(last) = self.offers.last_mut() {
             let step = take - (last.take + last.more * last.step);
@@ -124,7 +124,7 @@ impl Order {
                 (last.step, last.stride, last.more) = (step, stride, last.more + 1);
                 return true;
             }
-            // The last offer is for `ahead`.
+            // The last offer is reserved for `ahead`.
             if self.offers.len() + 1 >= Self::MAX_OFFERS {
                 return false;
             }
@@ -133,19 +133,19 @@ impl Order {
         true
     }
 
-    /// The rate and the burst.
+    /// Returns the rate and burst.
     #[must_use]
     pub const fn quota(&self) -> Quota {
         self.quota
     }
 
-    /// The offers, in the order of the permits that they need.
+    /// Returns the offers, sorted by the permits that they need.
     #[must_use]
     pub fn offers(&self) -> &[Offer] {
         &self.offers
     }
 
-    /// How many permits the store takes if `available` are there.
+    /// Returns how many permits the store takes when `available` are available.
     #[must_use]
     pub fn pick(&self, available: u32) -> u32 {
         let fits = self.offers.iter().rev().find(|offer| offer.room <= available);
@@ -155,8 +155,8 @@ impl Order {
         })
     }
 
-    /// The step itself. It gets the record and the store's clock, and returns the result and the
-    /// new record, if there is one. `None` stands for [`Taken::Apart`].
+    /// Executes the order against the stored record, at the store's time `now`. Returns the result
+    /// and any record to write, or `None` for [`Taken::Apart`].
     #[must_use]
     pub fn fill(&self, written: Option<&[u8]>, now: Duration) -> Option<(Drawn, Option<Record>)> {
         let before = match written {
@@ -169,8 +169,8 @@ impl Order {
         Some(self.draw(before, Now::Store(now)))
     }
 
-    /// The same step for a caller that reads and writes the record itself. The meter that was
-    /// written may have any rate.
+    /// Executes the order for a caller that reads and writes the record itself. The `written` meter
+    /// may have any rate.
     #[doc(hidden)]
     #[must_use]
     pub fn draw(&self, written: Option<Meter>, now: Now) -> (Drawn, Option<Record>) {
@@ -182,14 +182,14 @@ impl Order {
         (Drawn { meter, taken, burst }, record)
     }
 
-    /// The beginning of the record for this rate. `"burst":N,"at_us":N,"owed_us":N,"rest":N}`
-    /// follows it.
+    /// Returns the record's prefix for this rate. It is followed by
+    /// `"burst":N,"at_us":N,"owed_us":N,"rest":N}`.
     #[must_use]
     pub fn head(&self) -> String {
         text::head(self.quota.rate())
     }
 
-    /// The numbers for a step in another language.
+    /// Returns the parameters for an implementation in another language.
     #[must_use]
     pub fn numbers(&self) -> Numbers {
         let per_us = self.quota.rate().per_us();
@@ -198,8 +198,8 @@ impl Order {
         Numbers { burst: self.quota.burst(), per_us, each, each_rest, full, full_rest }
     }
 
-    /// Reads the answer of such a step: the permits that it took, the time, the debt at that time,
-    /// and the burst in the old record. `None` if the answer makes no sense.
+    /// Decodes such an implementation's response: the permits taken, the time, the debt at that
+    /// time, and the previous record's burst. Returns `None` if the values are invalid.
     #[must_use]
     pub fn drawn(
         &self,

@@ -7,8 +7,8 @@ fn quota(rate: &str, burst: u32) -> Quota {
     Quota::new(rate.parse().unwrap(), burst).unwrap()
 }
 
-/// The permits to take, computed step by step: first for the calls from the head of the queue that
-/// fit, then ahead of demand.
+/// Computes the permits to take step by step: first for the queued calls that fit, then the
+/// prefetch.
 fn planned(queue: &[u32], stock: u32, calls: u32, each: u32, available: u32) -> u32 {
     let (mut needed, mut all) = (0_u32, true);
     for permits in queue {
@@ -74,7 +74,7 @@ fn all_numbers_of_an_order_are_exact_as_doubles() {
         for number in [each, full, Meter::MOST_OWED_US] {
             assert!(number < EXACT / 8, "{rate} {number}");
         }
-        // A script multiplies them by digits of base 1024.
+        // A script multiplies them by base-1024 digits.
         assert!(each_rest < per_us && full_rest < per_us && per_us * 2_048 < EXACT, "{rate}");
     }
 }
@@ -92,7 +92,7 @@ proptest! {
         prop_assume!(covered == queue.len());
         let order = order.ahead(calls, each);
         prop_assert_eq!(order.pick(available), planned(&queue, stock, calls, each, available));
-        // A script finds the amount in this way, because it has only the offers.
+        // A script relies on this to find the amount, because it has only the offers.
         let ends = |offer: &Offer| offer.room + offer.more * offer.stride;
         let apart = order.offers().windows(2).all(|two| ends(&two[0]) < two[1].room);
         prop_assert!(apart, "{:?}", order);

@@ -1,4 +1,4 @@
-//! A rate and its burst, as numbers and as text.
+//! Rates and bursts, with their validation, parsing and formatting.
 
 use std::fmt;
 use std::str::FromStr;
@@ -10,20 +10,19 @@ use crate::duration::{self, exact};
 /// A microsecond in nanoseconds.
 pub(super) const MICRO: u64 = 1_000;
 
-/// How long the permits of an exchange can be spent, counted from the beginning of the exchange. If
-/// the answer took more than half of this time, they can be spent for twice the time of the answer.
+/// How long a batch of permits stays valid, measured from the start of its request.
 ///
-/// This bounds how far the fleet can exceed the rate ([`Quota::overshoot`]): a process that was
-/// paused finds its batch expired.
+/// If the response took more than half this time, the batch is valid for twice the response time.
+/// Because a paused process finds its batch expired, this bounds how far the fleet can exceed the
+/// rate ([`Quota::overshoot`]).
 pub const WINDOW: Duration = Duration::from_millis(100);
 
-/// How long a process waits for the store. This covers one exchange with all its repetitions. A
-/// later answer is not used, and its permits are lost.
+/// The timeout for one request to the store, including retries. A later response is ignored, and
+/// its permits are lost.
 pub const ANSWER: Duration = Duration::from_secs(1);
 
-/// How long the permits of an exchange can be spent if its answer took so long. At least half of
-/// the time is left when the answer arrives. Otherwise a caller that asks for one permit after the
-/// other would find each batch of a slow store expired.
+/// How long a batch stays valid, given its response time. At least half is left when the response
+/// arrives. Otherwise, with a slow store, a sequential caller would find every batch expired.
 pub(super) fn window(answer: Duration) -> Duration {
     2 * answer.max(WINDOW / 2)
 }
@@ -44,43 +43,43 @@ pub struct Rate {
     pub(super) period: u64,
 }
 
-/// A rate, and the number of permits that can be taken at once after an idle time.
+/// A rate and its burst, which is the number of permits available at once after an idle period.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub struct Quota {
     pub(super) rate: Rate,
     pub(super) burst: u32,
 }
 
-/// Why a text or numbers do not make a [`Rate`] or a [`Quota`].
+/// An error from creating or parsing a [`Rate`] or a [`Quota`].
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum RateError {
-    /// The text has no such form.
+    /// The string is not a valid rate.
     #[error("{} is not a rate such as 100/s, 5/min, 1000/h or 10/500ms", crate::text::quoted(.text))]
     Text {
-        /// The text.
+        /// The input.
         text: String,
     },
-    /// The number of permits is not 1 to [`Quota::MAX_BURST`].
+    /// The number of permits is not between 1 and [`Quota::MAX_BURST`].
     #[error("a rate must have 1 to {max} permits, not {permits}", max = Quota::MAX_BURST)]
     Permits {
         /// The number of permits.
         permits: u64,
     },
-    /// The period is outside [`Rate::MIN_PERIOD`] to [`Rate::MAX_PERIOD`].
+    /// The period is not between [`Rate::MIN_PERIOD`] and [`Rate::MAX_PERIOD`].
     #[error("a rate's period must be between {} and {}, not {}",
         exact(Rate::MIN_PERIOD), exact(Rate::MAX_PERIOD), exact(*.period))]
     Period {
         /// The period.
         period: Duration,
     },
-    /// The burst is not 1 to [`Quota::MAX_BURST`].
+    /// The burst is not between 1 and [`Quota::MAX_BURST`].
     #[error("a burst must be 1 to {max} permits, not {burst}", max = Quota::MAX_BURST)]
     Burst {
         /// The burst.
         burst: u32,
     },
-    /// Earning the burst would take longer than [`Quota::MAX_REFILL`].
+    /// Refilling the burst would take longer than [`Quota::MAX_REFILL`].
     #[error(
         "a burst of {burst} takes more than {days} days to refill at {rate}, which is longer than \
          any store keeps the count. Use a smaller burst",
@@ -100,11 +99,12 @@ impl Rate {
     /// The longest period.
     pub const MAX_PERIOD: Duration = Duration::from_hours(24 * 366);
 
-    /// `permits` per `period`.
+    /// Creates a rate of `permits` per `period`.
     ///
     /// # Errors
     ///
-    /// Unless there are 1 to [`Quota::MAX_BURST`] permits, and the period is within its bounds.
+    /// Fails if `permits` is not between 1 and [`Quota::MAX_BURST`], or if `period` is out of
+    /// range.
     pub fn new(permits: u32, period: Duration) -> Result<Self, RateError> {
         if !(1..=Quota::MAX_BURST).contains(&permits) {
             return Err(RateError::Permits { permits: permits.into() });
@@ -115,29 +115,27 @@ impl Rate {
         Ok(Self { permits, period: whole_nanos(period.as_nanos()) })
     }
 
-    /// How many permits each period gives.
+    /// Returns the permits per period.
     #[must_use]
     pub const fn permits(self) -> u32 {
         self.permits
     }
 
-    /// The period.
+    /// Returns the period.
     #[must_use]
     pub const fn period(self) -> Duration {
         Duration::from_nanos(self.period)
     }
 
-    /// How many parts one microsecond has in a record: the parts that it pays off.
+    /// The units of debt that one microsecond pays off, which a record calls parts.
     pub(super) fn per_us(self) -> u64 {
         u64::from(self.permits) * MICRO
     }
 
-    /// How many whole permits the rate gives in `span`.
     pub(super) fn gives(self, span: Duration) -> u64 {
         whole_nanos(span.as_nanos() * u128::from(self.permits) / u128::from(self.period))
     }
 
-    /// Whether this rate gives more permits than `other` in the same time.
     pub(super) fn is_faster_than(self, other: Self) -> bool {
         u128::from(self.permits) * u128::from(other.period)
             > u128::from(other.permits) * u128::from(self.period)
@@ -145,18 +143,17 @@ impl Rate {
 }
 
 impl Quota {
-    /// The greatest burst, and the most permits per period.
+    /// The maximum burst, and the maximum permits per period.
     pub const MAX_BURST: u32 = 1_000_000_000;
-    /// The longest time that earning a burst may take: half of the time for which a record can be
-    /// kept.
+    /// The maximum time to refill a burst: half of a record's maximum retention.
     pub const MAX_REFILL: Duration = Duration::from_secs(Record::MAX_KEEP.as_secs() / 2);
 
-    /// A rate with its burst.
+    /// Creates a quota from a rate and a burst.
     ///
     /// # Errors
     ///
-    /// When the burst is not 1 to [`Quota::MAX_BURST`], or takes longer than
-    /// [`Quota::MAX_REFILL`] to earn.
+    /// Fails if `burst` is not between 1 and [`Quota::MAX_BURST`], or takes longer than
+    /// [`Quota::MAX_REFILL`] to refill.
     pub fn new(rate: Rate, burst: u32) -> Result<Self, RateError> {
         if !(1..=Self::MAX_BURST).contains(&burst) {
             return Err(RateError::Burst { burst });
@@ -168,31 +165,31 @@ impl Quota {
         Ok(quota)
     }
 
-    /// The rate.
+    /// Returns the rate.
     #[must_use]
     pub const fn rate(self) -> Rate {
         self.rate
     }
 
-    /// How many permits can be taken at once after an idle time.
+    /// Returns how many permits can be taken at once after an idle period.
     #[must_use]
     pub const fn burst(self) -> u32 {
         self.burst
     }
 
-    /// How many permits a fleet can spend, in any time `span`, beyond `rate × span + burst`. It can
-    /// exceed this because permits are taken before they are spent. The answer is `rate × lag` for
-    /// all processes together.
+    /// Returns how many permits a fleet can spend beyond `rate × span + burst` in any interval
+    /// `span`.
     ///
-    /// `lag` is the longer of [`WINDOW`] and twice the slowest answer, because a permit is spent
-    /// within this time after it was taken. If the store has no clock, add the largest difference
-    /// between the clocks of the processes.
+    /// The excess arises because permits are taken before they are spent, and is `rate × lag` for
+    /// all processes combined. `lag` is the longer of [`WINDOW`] and twice the slowest response,
+    /// since a permit is spent within that time of being taken. If the store has no clock, add the
+    /// largest skew between the processes' clocks.
     #[must_use]
     pub fn overshoot(self, slowest_answer: Duration, clocks_apart: Duration) -> u64 {
         self.rate.gives(window(slowest_answer) + clocks_apart).saturating_add(1)
     }
 
-    /// The debt of a whole burst, in the units of [`Meter`](super::Meter).
+    /// The debt for a full burst, in [`Meter`](super::Meter) units.
     pub(super) fn full(self) -> u128 {
         self.cost(self.burst)
     }
@@ -201,19 +198,18 @@ impl Quota {
         u128::from(permits) * u128::from(self.rate.period)
     }
 
-    /// A debt in whole microseconds, and the rest in parts of a microsecond.
+    /// Splits a debt into whole microseconds and the remaining parts.
     pub(super) fn parted(self, debt: u128) -> (u64, u64) {
         let per_us = u128::from(self.rate.per_us());
         (whole_nanos(debt / per_us), whole_nanos(debt % per_us))
     }
 
-    /// How long a debt takes to be paid off, rounded up.
     pub(super) fn time_of(self, debt: u128) -> Duration {
         Duration::from_nanos(whole_nanos(debt.div_ceil(u128::from(self.rate.permits))))
     }
 }
 
-/// The number in 64 bits. A greater one becomes the maximum, which is over 500 years.
+/// Saturates at `u64::MAX`, which is over 500 years in nanoseconds.
 pub(super) fn whole_nanos(number: u128) -> u64 {
     u64::try_from(number).unwrap_or(u64::MAX)
 }

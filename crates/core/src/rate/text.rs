@@ -1,10 +1,10 @@
-//! A meter as the bytes of a record.
+//! Serializes a meter as a record.
 //!
-//! The numbers stand at the end, and each is below 2^53. Lua in Redis has only doubles, and can
-//! read and write these numbers exactly.
+//! The numbers come last and are below 2^53, so Redis's Lua, which has only doubles, can read and
+//! write them exactly.
 //!
-//! A record of the release 2145e984 has the same kind, but ends with `at_ns` and `debt`. It is read
-//! here, and the next write replaces it.
+//! Records from release 2145e984 have the same kind but end with `at_ns` and `debt`. They are still
+//! readable, and the next write replaces them.
 
 use std::str::FromStr;
 use std::time::Duration;
@@ -15,14 +15,14 @@ use super::quota::{MICRO, Rate};
 /// The kind of record that a limiter writes.
 pub const KIND: &str = "limiter/1";
 
-/// The beginning of each record for this rate.
+/// The prefix of every record for this rate.
 pub(super) fn head(rate: Rate) -> String {
     let Rate { permits, period } = rate;
     format!(r#"{{"leasehold":"{KIND}","permits":{permits},"period_ns":{period},"#)
 }
 
 impl Meter {
-    /// The bytes of the record.
+    /// Serializes the meter as a record's contents.
     #[must_use]
     pub fn text(&self) -> String {
         let Parts { burst, at, owed, rest, .. } = self.parts();
@@ -30,7 +30,7 @@ impl Meter {
         format!(r#"{head}"burst":{burst},"at_us":{at},"owed_us":{owed},"rest":{rest}}}"#)
     }
 
-    /// The meter in the bytes of a record; `None` if no limiter wrote them.
+    /// Parses a record's contents. Returns `None` if a limiter did not write them.
     #[must_use]
     pub fn parse(written: &[u8]) -> Option<Self> {
         let text = std::str::from_utf8(written).ok()?.strip_prefix(r#"{"leasehold":""#)?;
@@ -43,7 +43,7 @@ impl Meter {
             let per_us =
                 u128::from(Rate::new(permits, Duration::from_nanos(period)).ok()?.per_us());
             let [owed, rest] = [debt / per_us, debt % per_us].map(|part| part.try_into().ok());
-            // With a later time, less of the debt is paid off. So nobody gains permits.
+            // Rounding the time up pays off less debt, so it creates no extra permits.
             (at.div_ceil(MICRO), owed?, rest?, r#""}"#)
         } else {
             let at = number(text, r#","at_us":"#)?;
@@ -54,7 +54,7 @@ impl Meter {
     }
 }
 
-/// Takes `name` and the digits behind it from the beginning of `text`.
+/// Consumes `name` and the digits after it from the start of `text`.
 fn number<T: FromStr>(text: &mut &str, name: &str) -> Option<T> {
     let digits = text.strip_prefix(name)?;
     let end = digits.find(|c: char| !c.is_ascii_digit())?;

@@ -1,13 +1,15 @@
-//! How a waiter gets its turn against other processes.
+//! Reservations, which keep other processes from starving a waiter.
 //!
-//! Cheap calls take each permit as soon as it is earned, so many permits never come together. A
-//! waiter that is overtaken therefore *reserves* its permits: it adds them to the debt, beyond the
-//! burst. Every client then finds no permits, without knowing about reservations. The waiter spends
-//! its permits at the moment at which the meter would have given them, so the rate is kept.
+//! Small calls take each permit as soon as it accrues, so a large call might never find enough at
+//! once. An overtaken waiter therefore *reserves* its permits by adding them to the debt, beyond
+//! the burst. Other clients then simply find no permits, without needing to know about
+//! reservations. The waiter spends its permits when the meter would have issued them, so the rate
+//! is preserved.
 //!
-//! The permits of a dead waiter are lost, and everyone else waits until they are earned. To bound
-//! this cost, **a waiter reserves no further ahead than it has already waited.** It also reserves only
-//! if it was overtaken, will still be waiting when its permits are earned, and joins a short backlog.
+//! If the waiter crashes, its permits are lost and everyone else waits until they have accrued. To
+//! bound this cost, **a waiter reserves no further ahead than it has already waited.** It also
+//! reserves only if it was overtaken, will still be waiting when its permits accrue, and joins a
+//! short backlog.
 
 use std::time::Duration;
 
@@ -17,25 +19,25 @@ use super::order::{Drawn, Order};
 use super::quota::{ANSWER, Quota, WINDOW};
 use crate::{Moment, Record};
 
-/// How long a call waits at the head of its queue before it reserves.
+/// How long a call waits at the front of its queue before it reserves.
 const PATIENCE: Duration = Duration::from_millis(250);
-/// The longest backlog of other reservations behind which a waiter reserves.
+/// The longest backlog of other reservations that a waiter may join.
 const HORIZON: Duration = Duration::from_secs(10);
-/// A wait behind other reservations earns this many times less. It must earn something, or a stream
-/// of small reservations would starve a large one.
+/// Time spent behind other reservations earns credit this many times more slowly. It must earn
+/// some, or a stream of small reservations would starve a large one.
 const BLOCKED_DISCOUNT: u32 = 8;
-/// The longest wait for a reservation that is made without a compare-and-set.
+/// The longest wait for which a reservation may be made without a compare-and-set.
 const UNCHECKED: Duration = Duration::from_mins(1);
 
-/// The wait of the first call in the queue of one process.
+/// The waiting state of the first call in one process's queue.
 #[derive(Debug, Clone, Default)]
 pub struct Turn {
-    /// The meter in the last answer, and the arrival of this answer.
+    /// The meter in the last response, and when that response arrived.
     seen: Option<(Meter, Moment)>,
     since: Option<Moment>,
-    /// How long the meter had no backlog during this wait, up to the last response. Mainly this time
-    /// earns a reservation. Otherwise processes in a crash loop would each reserve just as the
-    /// reservation of another runs out, and nobody else would get a permit.
+    /// How long the meter had no backlog during this wait, up to the last response. This is the
+    /// main source of credit. Otherwise crash-looping processes would each reserve just as
+    /// another's reservation ran out, and starve everyone else.
     open: Duration,
     is_overtaken: bool,
     reservation: Option<Reservation>,
@@ -48,44 +50,42 @@ pub struct Booking {
     permits: u32,
     /// The longest backlog that the waiter may join.
     horizon: Duration,
-    /// The rest of the caller's wait.
     left: Duration,
     /// How far ahead the reservation may reach.
     credit: Duration,
 }
 
-/// Permits that are in the debt of the meter, and are not earned yet.
+/// Permits that have been added to the meter's debt but have not accrued yet.
 #[derive(Debug, Clone, Copy)]
 pub struct Reservation {
     permits: u32,
-    /// The meter that the reservation wrote.
     meter: Meter,
 }
 
 impl Turn {
-    /// Notes that the first call waits.
+    /// Records that the first call is waiting.
     pub fn waits(&mut self, now: Moment) {
         if self.since.is_none() {
             self.since = Some(now);
-            // Permits that others took before the wait have overtaken nobody.
+            // Permits that others took before the wait did not overtake this call.
             self.seen = self.seen.filter(|(_, at)| now.since(*at) < PATIENCE);
         }
     }
 
-    /// Ends the wait, and returns its reservation.
+    /// Finishes the wait and returns its reservation, if any.
     pub const fn end(&mut self) -> Option<Reservation> {
         (self.since, self.open, self.is_overtaken) = (None, Duration::ZERO, false);
         self.reservation.take()
     }
 
-    /// The number of reserved permits.
+    /// Returns the number of reserved permits.
     #[must_use]
     pub fn reserved(&self) -> u32 {
         self.reservation.map_or(0, |reservation| reservation.permits)
     }
 
-    /// Whether the turn is of use to a queue whose first call waits for `permits`. Its original
-    /// caller may have given up.
+    /// Returns whether this turn can serve a queue whose first call needs `permits`. The call that
+    /// started the turn may have been cancelled.
     #[must_use]
     pub fn suits(&self, permits: u32) -> bool {
         self.reservation.is_none_or(|reservation| {
@@ -93,8 +93,8 @@ impl Turn {
         })
     }
 
-    /// The reservation to ask for now. `queue` has the permits of the calls that wait, and the first
-    /// call gives up at `until`.
+    /// Returns the reservation to request now, if any. `queue` lists the permits that each waiting
+    /// call needs, and the first call times out at `until`.
     #[must_use]
     pub fn booking(
         &self,
@@ -119,7 +119,7 @@ impl Turn {
         booking.fits(&meter.drained_by(now.since(at))).then_some(booking)
     }
 
-    /// The part of the wait since the last response that the backlog in that response did not cover.
+    /// The time waited since the last response, excluding that response's backlog.
     fn open_since_seen(&self, now: Moment) -> Duration {
         let seen = self.seen.zip(self.since);
         seen.map_or(Duration::ZERO, |((meter, at), since)| {
@@ -127,7 +127,7 @@ impl Turn {
         })
     }
 
-    /// When a call for `permits` has to ask the store, even though it cannot take them yet.
+    /// Returns when a call for `permits` must check the store, even though it cannot take them yet.
     #[must_use]
     pub fn next_look(&self, now: Moment, permits: u32) -> Option<Moment> {
         let since = self.since?;
@@ -145,8 +145,8 @@ impl Turn {
         Some(if allowed > now { allowed.min(regular) } else { regular })
     }
 
-    /// Notes an answer of the store, and returns the permits that may be spent now. Two readings of
-    /// the store's clock may be `uncertainty` apart.
+    /// Records a response from the store, and returns the permits that may be spent now. Two
+    /// readings of the store's clock may differ by `uncertainty`.
     pub fn answered(&mut self, now: Moment, drawn: Drawn, uncertainty: Duration) -> u32 {
         let Drawn { meter, taken, .. } = drawn;
         if meter.backlog().is_zero() {
@@ -163,10 +163,10 @@ impl Turn {
             self.is_overtaken |= self.since.is_some() && (has_grown || !meter.backlog().is_zero());
             return 0;
         };
-        // The store's clock decides, because the clock of this process may be faster.
+        // Use the store's clock, because the local clock may run faster.
         let (passed, due) = (meter.since(&written), written.backlog());
         let is_forgotten = meter.backlog() < due.saturating_sub(passed);
-        // After a pause of this process, others may have taken a whole burst just now.
+        // If this process was paused, others may have just taken a full burst.
         let is_missed = passed > due + ANSWER + uncertainty;
         if is_missed {
             // The permits are lost, so the next reservation needs a new wait.
@@ -181,7 +181,7 @@ impl Turn {
     }
 }
 
-/// The most permits that several cheap calls reserve together.
+/// The most permits that several small calls reserve together.
 fn group(quota: Quota) -> u32 {
     u32::try_from(quota.rate().gives(PATIENCE)).unwrap_or(u32::MAX).min(quota.burst())
 }
@@ -197,18 +197,19 @@ impl Booking {
         meter.backlog() <= self.horizon
             && wait <= self.credit
             && wait + WINDOW <= self.left
-            // A record with a debt above `Meter::MOST_OWED_US` counts as damaged.
+            // A record with a debt above `Meter::MOST_OWED_US` is treated as corrupt.
             && wait + self.quota.time_of(self.quota.full()) <= Quota::MAX_REFILL / 2
     }
 
-    /// The order for the meter that was just read. It takes nothing if the backlog is too long.
+    /// Returns the order for a meter that was just read. It takes nothing if the backlog is too
+    /// long.
     #[must_use]
     pub fn order(&self, meter: &Meter) -> Order {
         Order::reserving(self.quota, if self.fits(meter) { self.permits } else { 0 })
     }
 
-    /// Whether a waiter that lost a compare-and-set may leave the order to the store's own step.
-    /// This step always wins against cheap calls, but it does not check the backlog again.
+    /// Returns whether a waiter that lost a compare-and-set may have the store execute the order
+    /// atomically. That always wins against small calls, but does not recheck the backlog.
     #[must_use]
     pub fn may_insist(&self, meter: &Meter) -> bool {
         meter.backlog().is_zero() && meter.wait_for(self.permits) <= UNCHECKED
@@ -216,8 +217,8 @@ impl Booking {
 }
 
 impl Reservation {
-    /// The record that gives the permits back. `None` if another client has written the meter
-    /// since, because the time of a later reservation depends on this debt.
+    /// Returns the record that refunds the permits. Returns `None` if another client has since
+    /// written the meter, because a later reservation's timing depends on this debt.
     #[must_use]
     pub fn refund(&self, written: Meter) -> Option<Record> {
         (written == self.meter).then(|| written.refunded(self.permits).record())?

@@ -1,14 +1,15 @@
-//! The work for an id is done once, and later callers get its result.
+//! Idempotency keys: the work for an id runs once, and later callers get its result.
 //!
-//! A caller reads the record of the id. Without a record it tries the lock of the id, does the work,
-//! and writes the record on the condition that it still holds. A failure or a death writes nothing.
+//! A caller reads the id's record. If it is missing, the caller tries the id's lock, does the work,
+//! and writes the record on condition that it still holds the lock. A failure or crash writes
+//! nothing.
 //!
-//! **Another caller may finish between the read and the grant.** So the caller reads again after
-//! the grant. Neither read is needed if the store refuses the claim of a key that has a record, and
-//! answers with this record.
+//! **Another caller may finish between the read and the grant,** so the caller reads again after
+//! the grant. Neither read is needed if the store rejects a claim on a key that has a record, and
+//! returns that record.
 
-/// The fingerprints of the payloads that a caller has found for an id. An empty fingerprint means
-/// that its caller gave no payload.
+/// The payload fingerprint that a caller found for an id. It is empty if the original caller
+/// supplied no payload.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Found<'a> {
     /// The id has a record.
@@ -17,18 +18,19 @@ pub enum Found<'a> {
     Held(&'a str),
 }
 
-/// The answer to a caller that does not do the work.
+/// The result for a caller that does not run the work.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Answer {
-    /// The work is done, and the record has its result.
+    /// The work is done, and the record contains its result.
     Done,
-    /// The work is not done yet, and may still fail.
+    /// The work is still running and may yet fail.
     InProgress,
-    /// The id stands for other work.
+    /// The id was used with a different payload.
     Mismatch,
 }
 
-/// The answer to a caller with this `fingerprint`. Payloads are compared only if both are known.
+/// Returns the result for a caller with this `fingerprint`. Payloads are compared only if both are
+/// known.
 #[must_use]
 pub fn answer(found: Found<'_>, fingerprint: &str) -> Answer {
     let (Found::Recorded(other) | Found::Held(other)) = found;

@@ -1,4 +1,4 @@
-//! The rules of what is built from locks and records. `tests/recipes.rs` has their models.
+//! Rules for the primitives built from locks and records. `tests/recipes.rs` models them.
 
 pub mod idempotency;
 pub mod newest;

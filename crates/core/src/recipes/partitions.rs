@@ -1,18 +1,17 @@
-//! Partitions are spread evenly over the workers of a group, and nobody coordinates them.
+//! Spreads partitions evenly over a group of workers, without a coordinator.
 //!
-//! Each partition is a mutex, so it has one owner whatever the workers believe. The workers have
-//! ranks, by the time at which they joined. Each worker gives up what it has above its [`quota`], and
-//! takes free partitions while it has less.
+//! Each partition is a mutex, so it has one owner regardless of what the workers believe. Workers
+//! are ranked by join order. Each releases the partitions above its [`quota`], and takes free ones
+//! while it is below it. A join never raises another worker's quota and a departure never lowers
+//! one, so only the joining or departing worker's partitions move.
 //!
-//! A join raises no other worker's quota, and a departure lowers none. So only the partitions of
-//! the worker that came or went are moved.
+//! A crashed worker stays in the group for its TTL, so a worker that restarts often is listed many
+//! times. Each join therefore starts a new *generation*, which live workers confirm in their notes.
+//! Partitions are handed over only for workers in the newest generation.
 //!
-//! A dead worker stays in the group for its TTL, so a worker that restarts often is there many
-//! times. Each join therefore begins a new *generation*, which the living workers confirm in their
-//! notes. Partitions are handed over only for the workers of the newest generation.
-//!
-//! A worker may be unable to take a free partition, and then asks for help in its note. The others
-//! *adopt* what stays free, beyond their quotas. They also do so while they cannot read the group.
+//! A worker that cannot take a free partition requests help in its note. The others then *adopt*
+//! partitions that stay free, beyond their quotas. They also do this while they cannot read the
+//! group.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
@@ -20,32 +19,32 @@ use std::time::Duration;
 
 use crate::{Line, Party};
 
-/// A hand-over that takes so long is reported.
+/// A handover that takes this long is reported.
 pub const STUCK: Duration = Duration::from_secs(10);
-/// The least time between two warnings of one kind.
+/// The minimum interval between two warnings of the same kind.
 const QUIET: Duration = Duration::from_mins(1);
-/// A partition that is free for so many pauses will not be taken by the worker that lacks it.
+/// After this many pauses, a free partition is not expected to be taken by the worker that lacks
+/// it.
 const ORPHANED: u32 = 4;
 
-/// How many of `partitions` belong to the worker with this `rank` among `workers`. The quotas differ
-/// by one at most, and their sum is `partitions`.
+/// Returns how many of `partitions` belong to the worker with this `rank` among `workers`. Quotas
+/// differ by at most one and add up to `partitions`.
 #[must_use]
 pub const fn quota(partitions: usize, workers: usize, rank: usize) -> usize {
     if rank < workers { partitions.saturating_sub(rank).div_ceil(workers) } else { 0 }
 }
 
-/// The indexes of `free` partitions in the order in which a worker tries them. Each worker begins at
-/// another place, so that few ask for the same partition.
+/// Returns the order in which a worker tries the `free` partitions, as indexes. Each worker starts
+/// at a different offset to reduce contention.
 pub fn order(free: usize, workers: usize, rank: usize) -> impl Iterator<Item = usize> {
     let first = free * rank / workers.max(1);
     (0..free).map(move |step| (first + step) % free)
 }
 
-/// A worker, as its note shows it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 struct Member<'a> {
     id: &'a str,
-    /// The generation that its join began. It is 0 for a note with only an id.
+    /// The generation that its join started, or 0 if the note has only an id.
     joined: u64,
     generation: u64,
     needs_help: bool,
@@ -69,21 +68,21 @@ impl<'a> Member<'a> {
     }
 }
 
-/// A group, as one worker sees it in the line of the group's key.
+/// One worker's view of its group, read from the queue of the group's key.
 #[derive(Debug)]
 pub struct Group<'a> {
-    /// A freeze or a writer, which keeps workers from joining.
+    /// A freeze or writer that prevents workers from joining.
     pub obstacle: Option<&'a Party>,
-    /// The worker as it should be listed.
+    /// This worker's entry as it should be listed.
     own: Member<'a>,
-    /// The members by their ranks.
+    /// The members in rank order.
     listed: Vec<Member<'a>>,
-    /// Those of them that have confirmed the newest generation, and the worker itself.
+    /// The members that have confirmed the newest generation, plus this worker.
     living: Vec<Member<'a>>,
 }
 
 impl<'a> Group<'a> {
-    /// The group of the worker `id`.
+    /// Builds the view for the worker `id`.
     #[must_use]
     pub fn new(line: &'a Line, id: &'a str) -> Self {
         let is_whole = |party: &&Party| party.units == party.limit;
@@ -91,10 +90,11 @@ impl<'a> Group<'a> {
         readers.sort_by_key(|party| (party.fence, party.note.as_str()));
         let mut listed: Vec<_> = readers.iter().map(|it| Member::of(it.note.as_str())).collect();
         let newest = listed.iter().map(|member| member.generation).max().unwrap_or_default();
-        // A worker without generations counts all claims by their fences, and all must agree.
+        // A worker that predates generations ranks all claims by fencing token, and all workers
+        // must agree.
         let is_mixed = listed.iter().any(|member| member.joined == 0);
         if !is_mixed {
-            // Of several claims of one worker, the last counts.
+            // If a worker has several claims, use the last.
             listed.reverse();
             listed.sort_by_key(|member| (member.id, Reverse(member.generation)));
             listed.dedup_by_key(|member| member.id);
@@ -112,12 +112,11 @@ impl<'a> Group<'a> {
         Self { obstacle, own, listed, living }
     }
 
-    /// Whether the worker was the last to join, and an earlier member may be dead.
+    /// Whether this worker joined last and an earlier member may have crashed.
     fn may_have_restarted(&self) -> bool {
         self.own.joined == self.own.generation && self.living.len() < self.listed.len()
     }
 
-    /// The number of these members, and the rank of the worker among them.
     fn place(&self, members: &[Member<'_>]) -> Option<(usize, usize)> {
         Some((members.len(), members.iter().position(|member| member.id == self.own.id)?))
     }
@@ -127,52 +126,52 @@ impl<'a> Group<'a> {
     }
 }
 
-/// The knowledge of a worker at the beginning of a step. Partitions are given by their indexes.
+/// What a worker knows at the start of a step. Partitions are identified by index.
 #[derive(Debug)]
 pub struct Situation<'a> {
-    /// The number of all partitions.
+    /// The total number of partitions.
     pub partitions: usize,
-    /// `None` if the store did not show the group.
+    /// The group, or `None` if it could not be read.
     pub group: Option<Group<'a>>,
-    /// Whether the worker holds the key of the group.
+    /// Whether the worker holds the group's key.
     pub is_joined: bool,
-    /// The partitions whose work goes on. The last ones are handed over first.
+    /// The partitions whose work is running. The last ones are handed over first.
     pub owned: Vec<usize>,
-    /// The partitions whose work has to stop, after a hand-over or a loss, and has not ended.
+    /// The partitions whose work must stop after a handover or loss, but has not finished.
     pub stopping: BTreeSet<usize>,
-    /// The usual pause between two steps.
+    /// The normal pause between steps.
     pub pause: Duration,
 }
 
-/// The state of a partition in the store.
+/// A partition's state in the store.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Seen {
-    /// Nobody holds it.
+    /// It has no holder.
     Free,
     /// It has an owner.
     Held,
     /// A freeze holds it.
     Frozen,
-    /// The store did not answer.
+    /// The store did not respond.
     Unknown,
 }
 
-/// Something that keeps partitions from their workers.
+/// A condition that keeps partitions from reaching their workers.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Warning {
-    /// The store did not show the group or a partition.
+    /// The group or a partition could not be read.
     Unreachable,
     /// The group has an [obstacle](Group::obstacle).
     Closed,
     /// This partition is frozen.
     Frozen(usize),
-    /// The work of this partition has ignored its stop for [`STUCK`].
+    /// This partition's work has ignored its stop signal for [`STUCK`].
     Stuck(usize),
-    /// The worker has lacked its share for [`STUCK`] longer than a join takes.
+    /// The worker has been below its quota for [`STUCK`] longer than a join takes.
     Starved,
 }
 
-/// The decisions of one step.
+/// The actions for one step.
 #[derive(Debug, Default)]
 pub struct Plan {
     /// The partitions to hand over.
@@ -181,7 +180,7 @@ pub struct Plan {
     pub acquire: Vec<usize>,
     /// How many partitions to take.
     pub wanted: usize,
-    /// The note of a new claim on the group's key, which replaces the worker's claim.
+    /// The note for a new claim on the group's key, which replaces the worker's current claim.
     pub join: Option<String>,
     /// The warnings to log.
     pub warnings: Vec<Warning>,
@@ -189,31 +188,33 @@ pub struct Plan {
     pub again: Duration,
 }
 
-/// The state that a worker keeps between its steps. No safety depends on it.
+/// The state that a worker keeps between steps. Safety does not depend on it.
 #[derive(Debug, Clone, Default)]
 pub struct Worker {
-    /// The sum of its steps and pauses. Each step may run on another machine, so no clock is used.
+    /// The total duration of its steps and pauses. No clock is used, because each step may run on a
+    /// different machine.
     pub age: Duration,
-    /// Its quota when it last saw the group. `None` if it was no member.
+    /// Its quota when it last read the group, or `None` if it was not a member.
     pub share: Option<usize>,
-    /// The partitions that do not count for its quota.
+    /// The partitions that do not count toward its quota.
     pub adopted: BTreeSet<usize>,
-    /// Since when the work of each partition is stopping, in seconds of `age`.
+    /// When each partition's work was told to stop, in seconds of `age`.
     pub stopping: BTreeMap<usize, u64>,
-    /// A partition that it could not take because of its old work.
+    /// A partition that it could not take because its own earlier work was still running.
     pub blocked: Option<usize>,
-    /// A partition that stays free, and since when.
+    /// A partition that has remained free, and since when.
     pub orphan: Option<(usize, Duration)>,
-    /// When it last had its share.
+    /// When it last met its quota.
     pub content: Duration,
-    /// For how many steps in a row it has lacked its share, or has helped.
+    /// The number of consecutive steps in which it was below its quota or helping.
     pub searches: usize,
-    /// Until when each kind of warning is not repeated.
+    /// Until when each kind of warning is suppressed.
     pub quiet: [Duration; 5],
 }
 
 impl Worker {
-    /// Begins a step. Returns whether [`Worker::plan`] needs a look at the partitions of others.
+    /// Starts a step. Returns whether [`Worker::plan`] needs the state of the partitions that this
+    /// worker does not own.
     pub fn observe(&mut self, now: &Situation<'_>) -> bool {
         if let Some(group) = &now.group {
             self.share = group.quota(now.partitions, &group.living);
@@ -227,15 +228,15 @@ impl Worker {
         self.share.is_some_and(|share| helps || now.owned.len() < self.limit(now, share))
     }
 
-    /// How many partitions the worker wants. Members have some steps to confirm a generation.
-    /// Otherwise each join would make each worker read all partitions.
+    /// How many partitions the worker wants. Members get a few steps to confirm a generation, or
+    /// every join would make every worker read all partitions.
     fn limit(&self, now: &Situation<'_>, share: usize) -> usize {
         let is_early = self.searches < ORPHANED as usize;
         let group = now.group.as_ref().filter(|group| is_early && !group.may_have_restarted());
         group.and_then(|group| group.quota(now.partitions, &group.listed)).unwrap_or(share)
     }
 
-    /// Ends a step that has lasted for `took`. `seen` may lack partitions.
+    /// Finishes a step that lasted `took`, and returns its actions. `seen` may be incomplete.
     pub fn plan(
         &mut self,
         now: &Situation<'_>,
@@ -258,7 +259,7 @@ impl Worker {
             let own = Member { needs_help, ..group.own };
             plan.join = (!now.is_joined || !group.listed.contains(&own)).then(|| own.note());
         }
-        // The other warnings name the cause of a lack.
+        // In these cases, another warning explains the shortfall.
         if !lacks || is_blind || frozen.is_some() || open.is_none() || self.blocked.is_some() {
             self.content = self.age;
         }
@@ -269,7 +270,7 @@ impl Worker {
             (open.is_none() && now.group.is_some()).then_some(Warning::Closed),
             frozen.map(Warning::Frozen),
             stuck.map(|(at, _)| Warning::Stuck(*at)),
-            // A healthy join takes three pauses, which are long at a slow store.
+            // A healthy join takes three pauses, which are long on a slow store.
             is_long(self.content.saturating_add(now.pause * 3)).then_some(Warning::Starved),
         ];
         for (warning, quiet) in warnings.into_iter().zip(&mut self.quiet) {
@@ -281,7 +282,7 @@ impl Worker {
         plan.again = if is_first && plan.join.is_some() {
             Duration::from_millis(1)
         } else if !lacks && now.needs_help() {
-            // Each helper reads all partitions, so it does so less often.
+            // A helper reads all partitions, so it polls less often.
             now.pause * ORPHANED
         } else {
             now.pause
@@ -290,7 +291,6 @@ impl Worker {
         plan
     }
 
-    /// Decides what the worker hands over, and which of the `free` partitions it takes.
     fn share_out(
         &mut self,
         now: &Situation<'_>,
@@ -308,11 +308,11 @@ impl Worker {
         let release = counted.skip(share).collect();
         let (workers, rank) = group.and_then(|it| it.place(&it.living)).unwrap_or_default();
         let mut acquire: Vec<_> = order(free.len(), workers, rank).map(|at| free[at]).collect();
-        // A try that fails ends the step, so the same partition must not always be first.
+        // A failed attempt aborts the step, so the same partition must not always come first.
         acquire.rotate_left(self.searches % free.len().max(1));
         let mut wanted = self.limit(now, share).saturating_sub(now.owned.len());
         if group.is_some_and(Group::may_have_restarted) && free_for < Some(now.pause * 2) {
-            // It may die again, so an older worker that lacks partitions goes first.
+            // This worker may crash again, so older workers below their quota go first.
             wanted = 0;
         }
         if wanted == 0 {
@@ -325,7 +325,7 @@ impl Worker {
 }
 
 impl Situation<'_> {
-    /// Whether free partitions may be left over although each other worker takes what it can.
+    /// Whether partitions may stay free even though every other worker takes what it can.
     fn needs_help(&self) -> bool {
         self.group.as_ref().is_none_or(|group| {
             group.listed.iter().any(|member| member.needs_help && member.id != group.own.id)
