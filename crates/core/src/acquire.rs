@@ -1,5 +1,6 @@
-//! How a claim comes to its grant: the steps, and the decisions between them. The claims of tasks
-//! and detached claims take the same steps. The caller does the IO of each step.
+//! The state machine that takes a claim from its first request to a grant.
+//!
+//! Claims made by tasks and detached claims follow the same steps. The caller performs the I/O.
 //!
 //! ```text
 //!           ┌── waiting ──▶ Wait ── a hint, or no message in time ──▶ Ask
@@ -9,8 +10,8 @@
 //!           └── held, refused or apart ─────────────────────────────▶ End
 //! ```
 //!
-//! [`Course`] decides about one claim, or about several that are tried in one step. A claim that
-//! failed is never used again, so [`Rounds`] decides whether a task begins with a new claim.
+//! [`Course`] drives one claim, or several that are tried atomically. A failed claim is never
+//! reused, so [`Rounds`] decides whether the task starts over with a new one.
 
 pub mod many;
 
@@ -18,50 +19,52 @@ use std::ops::ControlFlow::{self, Break, Continue};
 
 use crate::{Ahead, Enter, Fence, Place, Together, Waiting};
 
-/// How often a try is sent if its outcome stays unknown, and how often it gets a new session.
+/// How many times a try-lock is sent while its outcome stays unknown, and how many times it gets a
+/// new session.
 const TRIES: u32 = 4;
 
-/// The next thing to do for a claim.
+/// The next action for a claim.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum ClaimStep {
-    /// Send the [question](Course::question) to the store.
+    /// Send the [request](Course::question) to the store.
     Ask,
-    /// Wait until the place in line may have changed.
+    /// Wait until the claim's queue position may have changed.
     Wait(Waiting),
-    /// Wait for the next pause of the backoff.
+    /// Sleep for the next backoff delay.
     Pause,
 }
 
 /// The result of a step that did not fail.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Event {
-    /// The store answered that the claim waits.
+    /// The store responded that the claim is waiting.
     Waiting(Waiting),
-    /// The store gave a final answer.
+    /// The store sent a final response.
     Answered(End),
-    /// A message of the store tells of the grant.
+    /// The store sent a notification that the claim was granted.
     Granted {
-        /// The fence in the message.
+        /// The fencing token in the notification.
         fence: Fence,
-        /// Whether the message may be about an earlier grant that has lapsed.
+        /// Whether the notification may refer to an earlier grant that has expired.
         may_be_old: bool,
     },
-    /// A wait or a pause is over, without news.
+    /// A wait or backoff delay elapsed without a notification.
     Woken,
-    /// The store cannot send messages at the moment.
+    /// The store cannot currently send notifications.
     Unheard,
 }
 
-/// The end of the steps.
+/// The final result of an acquisition.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum End {
-    /// The store granted the claims, with these fences. The caller still has to check the deadline.
+    /// The store granted the claims with these fencing tokens. The caller must still check the
+    /// deadline.
     Held(Vec<Fence>),
-    /// The store refused the claims, and keeps nothing of them.
+    /// The store rejected the claims and kept no state for them.
     Refused(Ahead),
-    /// The patience of the caller ended while the claim was in line.
+    /// The caller's wait timed out while the claim was queued.
     InLine(Ahead),
-    /// The store cannot try these claims in one step.
+    /// The store cannot try these claims atomically.
     Apart,
 }
 
@@ -88,38 +91,38 @@ impl From<Together> for Event {
 /// Why a step failed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Setback {
-    /// The store does not know the session or the claim any more.
+    /// The store no longer knows the session or the claim.
     Lapsed,
-    /// The store is in trouble, and the request had no effect.
+    /// A transient store error. The request had no effect.
     Trouble,
-    /// The store is in trouble, and the request may have had an effect.
+    /// A transient store error. The request may have taken effect.
     Unknown,
-    /// A claim ahead has another limit.
+    /// A claim ahead in the queue has a different limit.
     Disagrees,
-    /// Asking again cannot help.
+    /// A permanent error, which a retry cannot fix.
     Final,
 }
 
-/// The owner of a claim.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Owner {
-    /// A task. The session of its client renews the claim.
+    /// A task, whose client's session renews the claim.
     Task,
     /// A detached claim that only this caller knows.
     Caller,
-    /// A detached claim whose token others have. They may release it at any time.
+    /// A detached claim whose token is known to others, who may release it at any time.
     Token,
 }
 
-/// How the store is asked for a claim.
+/// The options for a claim's request to the store.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Question {
-    /// Whether the claim may join the line.
+    /// Whether the claim may join the queue.
     pub enter: Enter,
-    /// Whether the store has said that it keeps the claim. Before that, a renewal would call the
-    /// claim lost.
+    /// Whether the store has confirmed that it has the claim. Until then, a renewal would report
+    /// the claim as lost.
     pub is_kept: bool,
-    /// Whether to give the request up early. If it hung, the place would lapse before the next one.
+    /// Whether to use a short timeout, so that a hung request cannot let the queue position expire
+    /// before the next request.
     pub is_brief: bool,
 }
 
@@ -128,7 +131,6 @@ pub struct Question {
 pub struct Course {
     owner: Owner,
     question: Question,
-    /// Whether the store has answered in this course that the claim waits.
     is_in_line: bool,
     tries: u32,
 }
@@ -139,41 +141,43 @@ impl Course {
         Self { owner, question, is_in_line: false, tries: 1 }
     }
 
-    /// The claims of a task, in the session of its client.
+    /// Starts acquiring a task's claims in its client's session.
     #[must_use]
     pub const fn of_task(enter: Enter) -> Self {
         Self::new(Owner::Task, enter)
     }
 
-    /// A new detached claim.
+    /// Starts acquiring a new detached claim.
     #[must_use]
     pub const fn detached(enter: Enter) -> Self {
         Self::new(Owner::Caller, enter)
     }
 
-    /// A detached claim that goes on from its token. It never joins the line, because nobody would
-    /// release it again. So its requests may arrive late, and can be given up early if the caller
-    /// `is_patient` enough for another request.
+    /// Resumes a detached claim from its token.
+    ///
+    /// The claim never rejoins the queue, because nothing would release it again. A request that
+    /// arrives late is therefore harmless, and can use a short timeout if the caller has time for
+    /// another request (`is_patient`).
     #[must_use]
     pub const fn of_token(is_patient: bool) -> Self {
         let question = Question { enter: Enter::Stay, is_kept: true, is_brief: is_patient };
         Self { question, ..Self::new(Owner::Token, Enter::Stay) }
     }
 
-    /// The request of the next [`ClaimStep::Ask`].
+    /// Returns the request for the next [`ClaimStep::Ask`].
     #[must_use]
     pub const fn question(&self) -> Question {
         self.question
     }
 
-    /// Whether the end of the caller's patience interrupts `step`. A claim that is in line stops at
-    /// once. Before that, the store gets the time for its answer.
+    /// Returns whether the caller's timeout interrupts `step`. A queued claim stops immediately,
+    /// but until it is queued, the store is allowed time to respond.
     #[must_use]
     pub const fn may_stop(&self, step: &ClaimStep) -> bool {
         self.is_in_line || matches!(step, ClaimStep::Pause)
     }
 
-    /// The step after `event`, or the end.
+    /// Returns the step that follows `event`, or the final result.
     pub fn after(&mut self, event: Event) -> ControlFlow<End, ClaimStep> {
         match event {
             Event::Answered(end) => Break(end),
@@ -183,7 +187,8 @@ impl Course {
                 self.question.is_brief = self.owner == Owner::Token;
                 Continue(ClaimStep::Wait(waiting))
             }
-            // A detached claim always asks. No session watches its lease or hears of its end.
+            // A detached claim always confirms with the store, because no session monitors its
+            // lease or is notified when it ends.
             Event::Granted { fence, may_be_old: false } if self.owner == Owner::Task => {
                 Break(End::Held(vec![fence]))
             }
@@ -192,42 +197,42 @@ impl Course {
         }
     }
 
-    /// The step after a failure. `None` if this claim has failed.
+    /// Returns the step that follows a failure, or `None` if the claim has failed for good.
     pub fn after_failure(&mut self, setback: Setback) -> Option<ClaimStep> {
         let is_try = self.question.enter == Enter::Try;
         let asks_again = match setback {
-            // A try is repeated only to learn the outcome of the first request.
+            // A try-lock is retried only to learn the outcome of the first request.
             Setback::Unknown => !is_try || self.tries < TRIES,
             Setback::Trouble => !is_try,
             Setback::Lapsed | Setback::Disagrees | Setback::Final => false,
         };
         self.tries = self.tries.saturating_add(1);
-        // A slow store needs the whole time.
+        // The store may just be slow, so allow the full timeout.
         self.question.is_brief = false;
         asks_again.then_some(ClaimStep::Pause)
     }
 
-    /// Whether the store has said that the claim waits.
+    /// Returns whether the store has reported the claim as waiting.
     #[must_use]
     pub const fn is_in_line(&self) -> bool {
         self.is_in_line
     }
 }
 
-/// The next thing to do for a task whose claim failed.
+/// The next action for a task whose claim failed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Round {
-    /// Begin with a new claim after a pause. The caller need not know that an idle session lapsed.
+    /// Back off and retry with a new claim. The caller need not know that an idle session expired.
     Quietly,
-    /// Tell the caller of the trouble, and begin with a new claim after a pause.
+    /// Report the error to the caller, then back off and retry with a new claim.
     AfterTrouble,
-    /// The task gets the error. Other tasks may have another limit, so they go on.
+    /// Fail only this task. Other tasks continue, because they may use a different limit.
     FailAlone,
-    /// All tasks that wait for the key get the error.
+    /// Fail every task that is waiting for the key.
     FailAll,
 }
 
-/// The state of a task from its first claim to its last.
+/// A task's retry state, from its first claim to its last.
 #[derive(Debug, Clone)]
 pub struct Rounds {
     waits: bool,
@@ -236,27 +241,27 @@ pub struct Rounds {
 }
 
 impl Rounds {
-    /// `has_given_up` says whether the store may still have claims on these keys that the client
-    /// gave up.
+    /// Creates the retry state. `has_given_up` is whether the store may still have claims on these
+    /// keys that this client abandoned.
     #[must_use]
     pub fn new(enter: Enter, has_given_up: bool) -> Self {
         Self { waits: enter == Enter::Wait, may_be_own: has_given_up, failures: 0 }
     }
 
-    /// Whether a refusal, or another limit, may be due to those claims. The task then waits for
-    /// their release, and begins with a new claim.
+    /// Returns whether the client's own abandoned claims may have caused a rejection or a limit
+    /// mismatch. If so, the task waits for their release and retries with a new claim.
     #[must_use]
     pub const fn may_be_own(&self) -> bool {
         self.may_be_own
     }
 
-    /// Ends the wait for these releases. After a failed release, the next attempt may be hours
-    /// away. A try does not wait for it.
+    /// Records the result of waiting for the abandoned claims to be released. A try-lock does not
+    /// wait again, because a failed release may not be retried for hours.
     pub const fn released(&mut self, are_gone: bool) {
         self.may_be_own = self.waits && !are_gone;
     }
 
-    /// The round after a claim has failed.
+    /// Returns what to do after a claim has failed.
     pub const fn after_failure(&mut self, setback: Setback) -> Round {
         let round = match setback {
             Setback::Lapsed if self.failures < TRIES => Round::Quietly,

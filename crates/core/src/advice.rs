@@ -1,24 +1,24 @@
-//! Advice on the TTL of a lock, from what its holders saw.
+//! Recommends a TTL for a lock, based on the renewal delays that its holders observed.
 //!
-//! A short TTL loses the lock of a holder whose renewal is late: the process stood still, or the
-//! store answered slowly. A long TTL makes everybody wait when a holder crashes. Which delays occur
-//! depends on the machines, the network and the store, so nobody can know the best TTL in advance.
-//! [`Experience`] counts the delays of the renewals. It then says for each TTL how often a lock
-//! would be lost by mistake, and [`Experience::advice`] names the shortest TTL that seems safe.
+//! With a short TTL, a holder loses the lock when a process pause or a slow store delays a renewal.
+//! With a long TTL, everyone waits longer after a holder crashes. The delays depend on the
+//! machines, the network and the store, so the best TTL has to be measured. [`Experience`] collects
+//! renewal delays and estimates how often each TTL would lose a lock spuriously.
+//! [`Experience::advice`] returns the shortest TTL that appears safe.
 //!
-//! The estimate assumes that the future resembles the past. `tests/advice.rs` simulates holders
-//! whose pauses are known, and compares their losses with the estimate.
+//! The estimate assumes that the future resembles the past. `tests/advice.rs` compares it with the
+//! losses of simulated holders whose pauses are known.
 
 use std::time::Duration;
 
 use crate::Timing;
 
-/// The TTLs to choose from, in seconds.
+/// The candidate TTLs, in seconds.
 const TTLS: [u64; 14] = [1, 2, 3, 5, 10, 15, 20, 30, 60, 120, 300, 600, 1800, 3600];
 
-/// How often something took how long: the delay of a renewal, or a hold.
+/// A histogram of renewal delays or hold times.
 ///
-/// There are two groups for each doubling of the time, from a millisecond to more than a day.
+/// It has two buckets per doubling, from one millisecond to more than a day.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Durations([u64; Durations::GROUPS]);
 
@@ -29,10 +29,10 @@ impl Default for Durations {
 }
 
 impl Durations {
-    /// The number of groups.
+    /// The number of buckets.
     pub const GROUPS: usize = 56;
 
-    /// The same counts as [`Durations::counts`] gave. Missing counts are zero.
+    /// Rebuilds a histogram from [`Durations::counts`]. Missing counts are zero.
     #[must_use]
     pub fn of(counts: &[u64]) -> Self {
         let mut durations = Self::default();
@@ -42,112 +42,111 @@ impl Durations {
         durations
     }
 
-    /// The number of durations in each group, the shortest first.
+    /// Returns the count in each bucket, shortest first.
     #[must_use]
     pub const fn counts(&self) -> &[u64] {
         &self.0
     }
 
-    /// The end of each group that is not empty, and the number of its durations. The shortest come
-    /// first. All durations of more than two days are in the last group.
+    /// Returns the upper bound and count of each non-empty bucket, shortest first. All durations
+    /// over two days are in the last bucket.
     pub fn groups(&self) -> impl Iterator<Item = (Duration, u64)> {
         let groups = self.0.iter().enumerate().filter(|(_, count)| **count > 0);
         groups.map(|(group, count)| (end_of(group), *count))
     }
 
-    /// Adds a duration.
+    /// Records a duration.
     pub fn add(&mut self, duration: Duration) {
         let group = (0..Self::GROUPS - 1).find(|group| duration < end_of(*group));
         self.0[group.unwrap_or(Self::GROUPS - 1)] += 1;
     }
 
-    /// Adds the durations that another holder saw.
+    /// Adds the counts from another histogram.
     pub fn merge(&mut self, other: &Self) {
         for (known, count) in self.0.iter_mut().zip(other.0) {
             *known = known.saturating_add(count);
         }
     }
 
-    /// The number of durations.
+    /// Returns the number of recorded durations.
     #[must_use]
     pub fn count(&self) -> u64 {
         self.0.iter().fold(0, |sum, count| sum.saturating_add(*count))
     }
 
-    /// No duration up to a day was longer than this.
+    /// Returns an upper bound on the recorded durations. It is valid for durations of up to a day.
     #[must_use]
     pub fn greatest(&self) -> Duration {
         self.0.iter().rposition(|count| *count > 0).map_or(Duration::ZERO, end_of)
     }
 
-    /// The number of durations that may have been longer than `limit`.
     fn above(&self, limit: Duration) -> u64 {
         let longer = self.0.iter().enumerate().filter(|(group, _)| end_of(*group) > limit);
         longer.fold(0, |sum, (_, count)| sum.saturating_add(*count))
     }
 }
 
-/// The end of a group: 1 ms, 1.5 ms, 2 ms, 3 ms, 4 ms, 6 ms…
+/// A bucket's upper bound: 1 ms, 1.5 ms, 2 ms, 3 ms, 4 ms, 6 ms…
 fn end_of(group: usize) -> Duration {
     let half_millis = (2 + group as u64 % 2) << (group / 2);
     Duration::from_micros(half_millis * 500)
 }
 
-/// The delays that all holders of a lock saw together.
+/// Combined statistics from all holders of a lock.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub struct Experience {
-    /// How often the lock was held.
+    /// The number of holds.
     pub holds: u64,
-    /// How long it was held, all holds together.
+    /// The total time that the lock was held.
     pub held: Duration,
-    /// How long each hold lasted.
+    /// The duration of each hold.
     pub lengths: Durations,
-    /// How long after it was due each renewal was acknowledged.
+    /// For each renewal, the time from when it was due until it was acknowledged.
     pub delays: Durations,
-    /// How often the lock was lost because no renewal came in time.
+    /// How often the lock was lost because no renewal succeeded in time.
     pub losses: u64,
-    /// How often a renewal succeeded in time after others had failed.
+    /// How often a renewal succeeded in time after failed attempts.
     pub recoveries: u64,
-    /// The TTL of the latest hold, if it is known.
+    /// The TTL of the latest hold, if known.
     pub ttl: Option<Duration>,
 }
 
-/// How often a lock is lost although its holder lives: for every 1,000 holds, or for every 1,000
-/// hours if a hold lasts for more than an hour.
+/// How often a running holder loses its lock, per 1,000 holds, or per 1,000 hours if a hold lasts
+/// more than an hour.
 #[derive(Debug, Clone, Copy, PartialEq)]
 #[non_exhaustive]
 pub struct Risk {
-    /// The estimate.
+    /// The expected number of losses.
     pub expected: f64,
-    /// The upper limit, with a certainty of about 95 %.
+    /// The upper bound, with about 95% confidence.
     pub at_most: f64,
 }
 
-/// A TTL, and its consequences.
+/// A candidate TTL and its consequences.
 #[derive(Debug, Clone, Copy, PartialEq)]
 #[non_exhaustive]
 pub struct Choice {
     /// The TTL.
     pub ttl: Duration,
-    /// How often the holder renews the lock.
+    /// The renewal interval.
     pub renew_every: Duration,
-    /// How often a lock with this TTL would be lost by mistake, with the longer of the default
-    /// graces of the library and of [a command](Timing::grace_of_a_command).
+    /// How often this TTL would lose the lock spuriously. It assumes the longer of two default
+    /// grace periods: the library's and [a command's](Timing::grace_of_a_command).
     pub risk: Risk,
-    /// How long the others wait after a crash of the holder, on average.
+    /// How long other clients wait, on average, after the holder crashes.
     pub others_wait: Duration,
-    /// The longest [grace](Timing::grace) with which the lock still outlasts twice the greatest
-    /// delay. A longer grace leaves less time for a late renewal.
+    /// The longest [grace period](Timing::grace) with which the lock still survives twice the
+    /// longest delay. A longer grace period leaves less time for a late renewal.
     pub longest_grace: Duration,
 }
 
 impl Experience {
-    /// A shorter TTL is advised only if it is almost certain that it loses fewer of 1,000 holds.
+    /// A shorter TTL is recommended only if it almost certainly loses fewer holds per 1,000.
     const FEW: f64 = 10.0;
-    /// A limit for the holds is advised only after so many holds.
+    /// The number of holds needed to recommend a `max_hold`.
     const ENOUGH_HOLDS: u64 = 20;
 
-    /// Adds what another holder saw.
+    /// Adds another holder's statistics.
     pub fn merge(&mut self, other: &Self) {
         self.holds = self.holds.saturating_add(other.holds);
         self.held = self.held.saturating_add(other.held);
@@ -158,7 +157,8 @@ impl Experience {
         self.ttl = other.ttl.or(self.ttl);
     }
 
-    /// How often a lock with this timing would be lost by mistake. `None` without any renewal.
+    /// Estimates how often this timing would lose the lock spuriously. Returns `None` if no renewal
+    /// was recorded.
     #[must_use]
     #[expect(clippy::cast_precision_loss, reason = "an estimate")]
     pub fn risk(&self, timing: Timing) -> Option<Risk> {
@@ -171,19 +171,19 @@ impl Experience {
         let renewals_of_a_hold = hold / timing.renew_every().as_secs_f64();
         let of_1000 =
             |late: f64| (late / renewals as f64 * renewals_of_a_hold * 1000.0).min(1000.0);
-        // Close to the exact upper limit of a Poisson distribution: 3.0 for none, 4.8 for one.
+        // Approximates the Poisson upper bound, which is 3.0 for no events and 4.8 for one.
         let at_most = late + 1.0 + 2.0 * (late + 1.0).sqrt();
         Some(Risk { expected: of_1000(late), at_most: of_1000(at_most) })
     }
 
-    /// The TTL that suits the lock, in place of `present`. The store allows no TTL under `least`.
+    /// Recommends a TTL, given the current TTL `present` and the store's minimum `least`.
     ///
-    /// - A lease must outlast twice the greatest delay. If the present TTL is too short for that, a
-    ///   longer one is advised at once.
-    /// - A shorter TTL is advised only after so many renewals that it is almost certain to lose
-    ///   fewer than 1 of 100 holds.
+    /// - A lease must survive twice the longest delay. If the current TTL is too short for that, a
+    ///   longer one is recommended immediately.
+    /// - A shorter TTL is recommended only once enough renewals show that it almost certainly loses
+    ///   fewer than 1 in 100 holds.
     ///
-    /// `None` if the renewals are too few to advise anything, or if no TTL up to an hour is enough.
+    /// Returns `None` if there are too few renewals, or if no TTL up to an hour is long enough.
     #[must_use]
     pub fn advice(&self, least: Duration, present: Duration) -> Option<Duration> {
         let needed = self.delays.greatest() * 2;
@@ -199,10 +199,10 @@ impl Experience {
         shorter.chain([present]).find(|ttl| suits(*ttl) && is_proven(*ttl))
     }
 
-    /// The consequences of `present` and of the TTLs that a person may choose from, the shortest
-    /// first. Empty without any renewal.
+    /// Evaluates `present` and each candidate TTL, shortest first. The result is empty if no
+    /// renewal was recorded.
     ///
-    /// The store allows no TTL under `least`. It frees the lock of a dead holder up to
+    /// `least` is the store's minimum TTL. The store frees a crashed holder's lock up to
     /// `lapse_delay` after its TTL.
     #[must_use]
     pub fn choices(
@@ -217,7 +217,7 @@ impl Experience {
         let choice = |ttl: Duration| {
             let timing = Timing::new(ttl).ok()?;
             let renew_every = timing.renew_every();
-            // A holder crashes at any time between two renewals.
+            // On average, a holder crashes halfway between two renewals.
             let others_wait = ttl.saturating_sub(renew_every / 2) + lapse_delay;
             let spare = timing.slack() + timing.grace();
             let longest_grace = spare.saturating_sub(self.delays.greatest() * 2);
@@ -228,21 +228,20 @@ impl Experience {
         all.into_iter().filter_map(choice).collect()
     }
 
-    /// The limit for a hold that suits the lock: twice the time in which 99 of 100 holds ended. It
-    /// ends work that hangs, and hardly ever work that goes on.
+    /// Recommends a `max_hold` of twice the 99th percentile of the hold times. This stops hung
+    /// work, but hardly ever work that is making progress.
     ///
-    /// `None` after fewer than 20 holds, and if more than 1 of 100 holds lasted for days.
+    /// Returns `None` for fewer than 20 holds, or if more than 1 in 100 holds lasted for days.
     #[must_use]
     pub fn max_hold(&self) -> Option<Duration> {
         let holds = self.lengths.count();
-        // The last group has no end.
+        // The last bucket is unbounded.
         let mut ends = (0..Durations::GROUPS - 1).map(end_of);
         let usual = ends.find(|end| self.lengths.above(*end) <= holds / 100)?;
         (holds >= Self::ENOUGH_HOLDS).then_some(usual * 2)
     }
 }
 
-/// The TTLs that a person may choose from, the shortest first.
 fn ttls(least: Duration) -> impl Iterator<Item = Duration> {
     TTLS.into_iter().map(Duration::from_secs).filter(move |ttl| *ttl >= least)
 }
@@ -278,7 +277,7 @@ mod tests {
         let few = after(Experience::default(), 19, minute);
         assert_eq!(few.max_hold(), None);
         let enough = after(few, 81, minute);
-        // The group of a minute ends after 65.536 s.
+        // One minute falls in the bucket that ends at 65.536 s.
         let twice = Some(Duration::from_millis(131_072));
         assert_eq!(enough.max_hold(), twice);
         assert_eq!(after(enough, 1, week).max_hold(), twice, "one hold hung");
@@ -298,7 +297,7 @@ mod tests {
         }
     }
 
-    /// The risk was 0 for a command that had lost its lock in each hold.
+    /// The risk must not be 0 for a command that loses its lock in every hold.
     #[test]
     fn the_risk_counts_the_delay_at_which_a_command_loses() {
         let ttl = Duration::from_secs(30);

@@ -1,11 +1,11 @@
-//! How long to wait before asking again: exponential, with jitter, from a seed.
+//! Exponential backoff with seeded jitter.
 
 use std::time::Duration;
 
-/// Waits that double from `base` up to `cap`. Each wait is drawn evenly from the upper half of its
-/// step, so that competitors that failed together do not come back together.
+/// Retry delays that double from `base` up to `cap`.
 ///
-/// The same seed gives the same waits.
+/// Each delay is drawn uniformly from the upper half of its step, so that clients that failed
+/// together do not retry together. The same seed produces the same delays.
 #[derive(Debug, Clone)]
 pub struct Backoff {
     base: Duration,
@@ -15,13 +15,13 @@ pub struct Backoff {
 }
 
 impl Backoff {
-    /// Waits from `base` to `cap`.
+    /// Creates a backoff that grows from `base` to `cap`.
     #[must_use]
     pub const fn new(base: Duration, cap: Duration, seed: u64) -> Self {
         Self { base, cap, attempt: 0, random: Random::new(seed) }
     }
 
-    /// The next wait: between half of `base` and `cap`.
+    /// Returns the next delay, which is between `base / 2` and `cap`.
     #[must_use]
     pub fn next_wait(&mut self) -> Duration {
         let doubled = self.base.saturating_mul(1_u32.checked_shl(self.attempt).unwrap_or(u32::MAX));
@@ -29,24 +29,24 @@ impl Backoff {
         doubled.min(self.cap).mul_f64(0.5 + 0.5 * self.random.fraction())
     }
 
-    /// Starts over at `base`, after something went well.
+    /// Restarts at `base`. Call this after a success.
     pub const fn reset(&mut self) {
         self.attempt = 0;
     }
 }
 
-/// `SplitMix64` (Steele, Lea, Flood 2014): enough to spread competitors, not for secrets.
+/// The `SplitMix64` generator (Steele, Lea, Flood 2014). Suitable for jitter, but not for secrets.
 #[derive(Debug, Clone)]
 pub struct Random(u64);
 
 impl Random {
-    /// A sequence of its own for each seed.
+    /// Creates a generator. Each seed produces a different sequence.
     #[must_use]
     pub const fn new(seed: u64) -> Self {
         Self(seed)
     }
 
-    /// The next 64 bits.
+    /// Returns the next 64 bits.
     #[must_use]
     pub const fn bits(&mut self) -> u64 {
         self.0 = self.0.wrapping_add(0x9e37_79b9_7f4a_7c15);
@@ -56,7 +56,7 @@ impl Random {
         mixed ^ (mixed >> 31)
     }
 
-    /// The next number from 0.0 up to, but not including, 1.0.
+    /// Returns the next number in `0.0..1.0`.
     #[must_use]
     #[expect(clippy::cast_precision_loss, reason = "53 bits are what an f64 holds")]
     pub fn fraction(&mut self) -> f64 {

@@ -1,26 +1,27 @@
-//! The events of a key, from two looks at its line.
+//! Derives a key's events by comparing two snapshots of its queue.
 
 use std::collections::HashSet;
 
 use crate::{ClaimId, Line, Party};
 
-/// A change between two looks at a line.
+/// A change between two snapshots of a queue.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Change<'a> {
-    /// This party does not hold any more.
+    /// This party no longer holds the key.
     Ended(&'a Party),
-    /// This party waits no longer, and does not hold.
+    /// This party stopped waiting and does not hold the key.
     GaveUp(&'a Party),
-    /// This party holds now.
+    /// This party now holds the key.
     Held(&'a Party),
-    /// This party waits now.
+    /// This party is now waiting.
     Waiting(&'a Party),
-    /// Nobody holds.
+    /// The key has no holder.
     Free,
 }
 
-/// Returns the changes between two looks. Ends come before beginnings, so that a hand-over reads in
-/// order. Without an earlier look, everything is new.
+/// Returns the changes between two snapshots. Without `before`, everything is new.
+///
+/// Departures come before arrivals, so that a handoff reads in order.
 #[must_use]
 pub fn changes<'a>(before: Option<&'a Line>, now: &'a Line) -> Vec<Change<'a>> {
     let (was_holding, was_waiting) =
@@ -46,8 +47,7 @@ pub fn changes<'a>(before: Option<&'a Line>, now: &'a Line) -> Vec<Change<'a>> {
         .collect()
 }
 
-/// The name that distinguishes a party. A client of another library has no claim id, so only its
-/// owner name counts.
+/// Identifies a party. Another library's client has no claim id, so only its owner name is used.
 fn name(party: &Party) -> (Option<ClaimId>, &str) {
     (party.claim, party.owner.as_str())
 }

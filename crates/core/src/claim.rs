@@ -1,4 +1,4 @@
-//! The requests of a client: a claim is one request for units of a key, and belongs to a session.
+//! Claims and sessions. A claim is one request for units of a key, and belongs to a session.
 
 use std::fmt;
 use std::num::NonZeroU32;
@@ -7,28 +7,30 @@ use std::time::Duration;
 
 use crate::Key;
 
-/// The name of a claim: 128 random bits. The client chooses it before the first request, so that
-/// each operation can be sent again without a second effect.
+/// A claim's identifier: 128 random bits.
 ///
-/// The store compares this id on release. A client that knows the id can therefore release the
-/// hold, so `Debug` does not show it. An id is never used again after a lapse.
+/// The client chooses the id before its first request, which makes every operation idempotent. An
+/// id is never reused after its claim expires.
+///
+/// The store compares this id on release, so anyone who knows it can release the hold. `Debug`
+/// therefore hides it.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, PartialOrd, Ord)]
 pub struct ClaimId([u8; 16]);
 
 impl ClaimId {
-    /// Makes an id of 16 bytes. They must come from the operating system's random source.
+    /// Creates an id from 16 bytes, which must come from the operating system's random source.
     #[must_use]
     pub const fn from_random(bytes: [u8; 16]) -> Self {
         Self(bytes)
     }
 
-    /// The 16 bytes.
+    /// Returns the raw bytes.
     #[must_use]
     pub const fn as_bytes(&self) -> &[u8; 16] {
         &self.0
     }
 
-    /// The id as 32 lower-case hexadecimal digits, for stores that keep text.
+    /// Returns the id as 32 lowercase hexadecimal digits, for stores that keep strings.
     #[must_use]
     pub fn to_hex(&self) -> String {
         let mut text = String::with_capacity(32);
@@ -36,9 +38,9 @@ impl ClaimId {
         text
     }
 
-    /// Appends [`ClaimId::to_hex`].
+    /// Appends the output of [`ClaimId::to_hex`] to a string.
     pub fn write_hex(&self, to: &mut String) {
-        // Each request contains the id. `write!` would need thousands of instructions.
+        // Every request contains the id, and `write!` would take thousands of instructions.
         let mut text = [0_u8; 32];
         for (digits, byte) in text.as_chunks_mut::<2>().0.iter_mut().zip(self.0) {
             *digits = [byte >> 4, byte & 0xf].map(|digit| b"0123456789abcdef"[usize::from(digit)]);
@@ -46,7 +48,7 @@ impl ClaimId {
         to.push_str(std::str::from_utf8(&text).unwrap_or_default());
     }
 
-    /// Reads what [`ClaimId::to_hex`] wrote; `None` for anything else.
+    /// Parses the output of [`ClaimId::to_hex`]. Returns `None` for anything else.
     #[must_use]
     pub fn from_hex(text: &str) -> Option<Self> {
         let digits = text.as_bytes();
@@ -75,19 +77,19 @@ impl fmt::Debug for ClaimId {
     }
 }
 
-/// The name of a session, as its store chose it. A client that knows the name can end the session,
-/// so `Debug` does not show it.
+/// A session's identifier, chosen by the store. Anyone who knows it can close the session, so
+/// `Debug` hides it.
 #[derive(Clone, PartialEq, Eq, Hash, PartialOrd, Ord)]
 pub struct SessionId(Arc<str>);
 
 impl SessionId {
-    /// Wraps the name that a store gave.
+    /// Wraps an identifier issued by a store.
     #[must_use]
     pub fn new(name: &str) -> Self {
         Self(name.into())
     }
 
-    /// The name.
+    /// Returns the identifier as a string.
     #[must_use]
     pub fn as_str(&self) -> &str {
         &self.0
@@ -100,21 +102,23 @@ impl fmt::Debug for SessionId {
     }
 }
 
-/// A short text that a holder attaches to its claim for others to read, such as a reason or an
-/// address: at most 1024 bytes of UTF-8 without NUL. The note is not secret: `inspect` shows it to
-/// everyone who can reach the store.
+/// A short string that a holder attaches to its claim for others to read, such as a reason or an
+/// address.
+///
+/// A note is at most 1024 bytes of UTF-8 without NUL. It is not secret: `inspect` shows it to
+/// anyone who can reach the store.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Note(Arc<str>);
 
 impl Note {
-    /// The length of the longest note, in bytes.
+    /// The maximum length, in bytes.
     pub const MAX_BYTES: usize = 1024;
 
-    /// Checks `text` and makes it a note.
+    /// Validates `text` and creates a note.
     ///
     /// # Errors
     ///
-    /// When `text` is longer than [`Note::MAX_BYTES`] or contains NUL.
+    /// Fails if `text` is longer than [`Note::MAX_BYTES`] or contains NUL.
     pub fn new(text: &str) -> Result<Self, ClaimError> {
         if text.len() > Self::MAX_BYTES {
             return Err(ClaimError::NoteTooLong { len: text.len() });
@@ -125,32 +129,32 @@ impl Note {
         Ok(Self(text.into()))
     }
 
-    /// The note as text; empty when there is none.
+    /// Returns the note as a string, which is empty if no note was set.
     #[must_use]
     pub fn as_str(&self) -> &str {
         &self.0
     }
 }
 
-/// Why a claim cannot be made.
+/// An error from creating a claim or a note.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum ClaimError {
     /// The note is longer than [`Note::MAX_BYTES`].
     #[error("a note can be at most {max} bytes, but this one is {len}", max = Note::MAX_BYTES)]
     NoteTooLong {
-        /// Length of the text, in bytes.
+        /// The note's length, in bytes.
         len: usize,
     },
     /// The note contains NUL.
     #[error("a note cannot contain a NUL character")]
     NoteNul,
-    /// The claim asks for more units than the limit and could never be granted.
+    /// The claim requests more units than its limit, so it could never be granted.
     #[error("a request for {units} units can never fit within a limit of {limit}")]
     NeverFits {
-        /// Units asked for.
+        /// The requested units.
         units: u32,
-        /// Limit of the key, as the claim states it.
+        /// The limit stated in the claim.
         limit: u32,
     },
 }
@@ -158,33 +162,32 @@ pub enum ClaimError {
 /// One request for `units` out of `limit` of a key. A mutex is 1 of 1.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Claim {
-    /// The id of the claim, which is also the token that releases it.
+    /// The claim's id, which is also the token that releases it.
     pub id: ClaimId,
-    /// The key that is claimed.
+    /// The claimed key.
     pub key: Key,
-    /// How many units, at least 1 and at most `limit`.
+    /// From 1 to `limit`.
     units: NonZeroU32,
-    /// How many units the key has in all, as this claim sees it.
     limit: NonZeroU32,
-    /// A text for others to read.
+    /// A note for other clients to read.
     pub note: Note,
     owner: Option<Note>,
     unless_recorded: bool,
 }
 
 impl Claim {
-    /// A claim of 1 unit out of 1, as a mutex makes it.
+    /// Creates a mutex claim, for 1 unit out of 1.
     #[must_use]
     pub const fn exclusive(id: ClaimId, key: Key, note: Note) -> Self {
         let (units, limit) = (NonZeroU32::MIN, NonZeroU32::MIN);
         Self { id, key, units, limit, note, owner: None, unless_recorded: false }
     }
 
-    /// A claim of `units` out of `limit`.
+    /// Creates a claim for `units` out of `limit`.
     ///
     /// # Errors
     ///
-    /// When `units` exceeds `limit`: the claim would wait for ever.
+    /// Fails if `units` exceeds `limit`, because the claim would wait forever.
     pub fn counting(
         id: ClaimId,
         key: Key,
@@ -198,79 +201,81 @@ impl Claim {
         Ok(Self { id, key, units, limit, note, owner: None, unless_recorded: false })
     }
 
-    /// The same claim with the name of its holder, in place of the name in its session. Clients do
-    /// this only at a store whose sessions each need a connection, so that one serves all names.
+    /// Sets an owner name that overrides the session's.
+    ///
+    /// Clients use this only on stores that need a connection per session, so that one session can
+    /// serve every owner name.
     #[must_use]
     pub fn with_owner(self, owner: Option<Note>) -> Self {
         Self { owner, ..self }
     }
 
-    /// The same claim, which is of no use if its key has a record. A store that seals then refuses
-    /// its try.
+    /// Marks the claim as unnecessary if its key has a record. A store that supports sealing then
+    /// rejects a try-lock on such a key.
     #[must_use]
     pub fn unless_recorded(self, unless_recorded: bool) -> Self {
         Self { unless_recorded, ..self }
     }
 
-    /// Whether [`Claim::unless_recorded`] applies.
+    /// Returns whether [`Claim::unless_recorded`] is set.
     #[must_use]
     pub const fn is_unless_recorded(&self) -> bool {
         self.unless_recorded
     }
 
-    /// The name of the holder, if it is not that of the session.
+    /// Returns the owner name, if it overrides the session's.
     #[must_use]
     pub const fn owner(&self) -> Option<&Note> {
         self.owner.as_ref()
     }
 
-    /// How many units it asks for: from 1 to [`Claim::limit`].
+    /// Returns the requested units, from 1 to [`Claim::limit`].
     #[must_use]
     pub const fn units(&self) -> u32 {
         self.units.get()
     }
 
-    /// How many units the key has in all, as this claim sees it: at least 1.
+    /// Returns the key's total units according to this claim. This is at least 1.
     #[must_use]
     pub const fn limit(&self) -> u32 {
         self.limit.get()
     }
 
-    /// The same claim with another note, and with fewer units, as `Store::amend` needs it. A
-    /// greater number of units is ignored, because the others in the line have made no room.
+    /// Returns a copy with a new note and fewer units, for `Store::amend`. An increase in units is
+    /// ignored, because the other claims in the queue have not made room for it.
     #[must_use]
     pub fn amended(&self, note: Note, units: NonZeroU32) -> Self {
         Self { note, units: self.units.min(units), ..self.clone() }
     }
 
-    /// Whether no other claim can hold at the same time.
+    /// Returns whether this claim excludes all other holders.
     #[must_use]
     pub fn is_exclusive(&self) -> bool {
         self.units == self.limit
     }
 }
 
-/// Whether a claim that is not granted at once joins the line.
+/// Whether a claim joins the queue if it cannot be granted immediately.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Enter {
-    /// No. The claim is granted at once or refused, and a refusal leaves nothing in the store.
+    /// Grant the claim immediately or reject it. A rejection leaves nothing in the store.
     Try,
-    /// Yes. The claim is granted at once or waits in line.
+    /// Grant the claim immediately or add it to the queue.
     Wait,
-    /// No. The claim has entered before, and keeps its place. Another process may have ended it.
-    /// The store then refuses the claim, because nobody would release it if it joined again.
+    /// Keep the position of a claim that entered earlier. If another process has removed the claim,
+    /// the store rejects it, because nothing would release it if it rejoined.
     Stay,
 }
 
-/// The properties of a new session.
+/// The parameters of a new session.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Terms {
     /// Time to live: how long the session and its claims last after each renewal.
     pub ttl: Duration,
-    /// The name of the client, for others to read.
+    /// The client's name, which other clients can read.
     pub owner: Note,
-    /// Whether the session outlives the process that opened it, until its TTL. Some stores notice
-    /// the death of a process, and free the claims of its other sessions at once.
+    /// Whether the session outlives the process that opened it, until its TTL expires. For other
+    /// sessions, some stores detect that the process has died and free its claims immediately.
     pub detached: bool,
 }
 

@@ -1,4 +1,4 @@
-//! Names that released programs use, and new programs should not (docs/upgrading.md).
+//! Deprecated names, kept so that existing programs still compile (docs/upgrading.md).
 
 use std::time::Duration;
 

@@ -1,11 +1,10 @@
-//! Durations as people write them: `500ms`, `30s`, `5min`, `1h30m`, `1 hr, 30 mins`, `7d`, `1.5s`,
+//! Parses human-readable durations: `500ms`, `30s`, `5min`, `1h30m`, `1 hr, 30 mins`, `7d`, `1.5s`,
 //! `00:00:30`, and ISO 8601's `PT30S`.
 
 use std::time::Duration;
 
-/// The units, greatest first, with their names. The periods of a rate have the same names, and a
-/// rate is written with the first name of a length. Months and years are missing, because their
-/// lengths differ.
+/// The units and their names, largest first. Rates use the same names for their periods, and are
+/// displayed with a unit's first name. Months and years are omitted because their lengths vary.
 pub(crate) const UNITS: &[(&[&str], Duration)] = &[
     (&["w", "week"], Duration::from_hours(7 * 24)),
     (&["d", "day"], Duration::from_hours(24)),
@@ -17,18 +16,18 @@ pub(crate) const UNITS: &[(&[&str], Duration)] = &[
     (&["ns", "nsec", "nano", "nanosecond"], Duration::from_nanos(1)),
 ];
 
-/// Why a text is not a duration. The text itself is not repeated.
+/// An error from parsing a duration. The message does not include the input.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum DurationError {
-    /// A number without a unit. Tools disagree on the unit that is meant.
+    /// The number has no unit. There is no default, because tools disagree on one.
     #[error("it has no unit. Write it like 30s or 500ms")]
     NoUnit,
-    /// Something else, or a duration that is too long to count.
+    /// The input is malformed, or the duration is too long to represent.
     #[error("expected a duration such as 500ms or 1h30m. Valid units are ms, s, min, h, d and w")]
     Unknown,
 }
 
-/// Reads a duration. A number without a unit is refused, except 0.
+/// Parses a duration. Every number except 0 needs a unit.
 ///
 /// ```
 /// # use std::time::Duration;
@@ -39,7 +38,7 @@ pub enum DurationError {
 ///
 /// # Errors
 ///
-/// [`DurationError`] says what is wrong.
+/// Returns a [`DurationError`] if the unit is missing or the input is invalid.
 pub fn parse(text: &str) -> Result<Duration, DurationError> {
     let text = text.trim();
     if text == "0" {
@@ -50,7 +49,7 @@ pub fn parse(text: &str) -> Result<Duration, DurationError> {
         let (seconds, rest) = (nanos / 1_000_000_000, nanos % 1_000_000_000);
         Some(Duration::new(seconds.try_into().ok()?, rest.try_into().ok()?))
     };
-    // No time is the same in both directions.
+    // The only valid negative duration is zero.
     let duration = match text.strip_prefix('-').or_else(|| text.strip_suffix("ago")) {
         Some(back) => nanos(back.trim()).filter(|nanos| *nanos == 0),
         None => nanos(text.strip_prefix('+').unwrap_or(text)),
@@ -59,7 +58,7 @@ pub fn parse(text: &str) -> Result<Duration, DurationError> {
     duration.and_then(whole).ok_or(why)
 }
 
-/// Writes a duration for the text of an error. `Debug` writes ten days as `864000s`, and no time as
+/// Formats a duration for an error message. `Debug` would print ten days as `864000s` and zero as
 /// `0ns`.
 #[doc(hidden)]
 #[must_use]
@@ -76,7 +75,7 @@ pub fn exact(duration: Duration) -> String {
     }
 }
 
-/// The nanoseconds of the unit with this name. A word may have an `s` at its end: `5 minutes`.
+/// Returns the length of the named unit in nanoseconds. Words may be plural, as in `5 minutes`.
 pub(crate) fn unit(name: &str) -> Option<u128> {
     let singular = name.strip_suffix('s').filter(|word| word.len() > 2);
     let is_named = |known: &&str| *known == name || Some(*known) == singular;
@@ -84,7 +83,7 @@ pub(crate) fn unit(name: &str) -> Option<u128> {
     Some(length.as_nanos())
 }
 
-/// The nanoseconds of a duration without a sign.
+/// Parses an unsigned duration into nanoseconds.
 pub(crate) fn nanos(text: &str) -> Option<u128> {
     if let Some(iso) = text.to_ascii_lowercase().strip_prefix("pt") {
         return sum(iso, |name| unit(name).filter(|_| ["h", "m", "s"].contains(&name)));
@@ -92,19 +91,19 @@ pub(crate) fn nanos(text: &str) -> Option<u128> {
     match text.splitn(4, ':').collect::<Vec<_>>()[..] {
         [_] => sum(text, unit),
         [hours, minutes, seconds] => sum(&format!("{hours}h{minutes}m{seconds}s"), unit),
-        // `1:30` has minutes at either end.
+        // `1:30` is ambiguous: either number could be the minutes.
         _ => None,
     }
 }
 
-/// Adds up numbers that have a unit each. Each unit is smaller than the one before.
+/// Sums number-unit pairs, whose units must be strictly decreasing.
 fn sum(mut rest: &str, unit: impl Fn(&str) -> Option<u128>) -> Option<u128> {
     let (mut total, mut last) = (0, u128::MAX);
     loop {
         let (number, tail) = rest.split_at(rest.find(|c: char| !"0123456789.,".contains(c))?);
         let (name, tail) =
             tail.split_at(tail.find(|c: char| c.is_ascii_digit()).unwrap_or(tail.len()));
-        // A comma between two parts has a blank after it. So `1h,5m` is not taken for a fraction.
+        // A separating comma needs a space after it, so `1h,5m` is not mistaken for a fraction.
         let listed = name.trim_end().strip_suffix(',').filter(|_| !name.ends_with(','));
         let name = listed.filter(|_| !tail.is_empty()).unwrap_or(name);
         let length = unit(name.trim()).filter(|length| *length < last)?;
@@ -116,7 +115,7 @@ fn sum(mut rest: &str, unit: impl Fn(&str) -> Option<u128>) -> Option<u128> {
     }
 }
 
-/// A decimal number times `length`, rounded down.
+/// Multiplies a decimal number by `length`, rounding down.
 fn times(number: &str, length: u128) -> Option<u128> {
     let (whole, fraction) = number.split_once(['.', ',']).unwrap_or((number, ""));
     let whole =

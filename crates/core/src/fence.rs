@@ -1,41 +1,41 @@
-//! The fencing token, which tells a later grant from an earlier one.
+//! Fencing tokens, which distinguish a later grant from an earlier one.
 
 use std::fmt;
 use std::num::NonZeroU32;
 use std::str::FromStr;
 
-/// A fencing token: for one key, strictly greater for each later grant.
+/// A fencing token: a number that strictly increases with each grant of a key.
 ///
-/// Send the fence to the resource that the lock protects, and let the resource refuse a number that
-/// is smaller than the greatest it has seen. A holder that was paused past its lease, and did not
-/// notice, then does no harm.
+/// Send the token to the resource that the lock protects, and have the resource reject any token
+/// smaller than the greatest it has seen. A holder that was paused past its lease without noticing
+/// then does no harm.
 ///
-/// Fences of different keys, and of different stores, are not comparable.
+/// Tokens from different keys or different stores are not comparable.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, PartialOrd, Ord)]
 pub struct Fence(u64);
 
 impl Fence {
-    /// Wraps a number that a store counted.
+    /// Wraps a number issued by a store.
     #[must_use]
     pub const fn new(number: u64) -> Self {
         Self(number)
     }
 
-    /// The number.
+    /// Returns the token as an integer.
     #[must_use]
     pub const fn get(self) -> u64 {
         self.0
     }
 
-    /// Whether a resource that has seen `greatest` accepts a write under this fence. It refuses a
-    /// smaller fence. An equal fence is the same holder, which writes again. After an accepted
-    /// write, this fence is the greatest.
+    /// Checks whether a resource that has seen `greatest` should accept a write with this token.
     ///
-    /// The check, the update of the greatest fence and the write must be one atomic step.
+    /// An equal token is accepted, because it comes from the same holder writing again. After an
+    /// accepted write, this token becomes the greatest. The check, that update and the write must
+    /// be one atomic step.
     ///
     /// # Errors
     ///
-    /// [`StaleFence`] when it is smaller.
+    /// Returns [`StaleFence`] if this token is smaller than `greatest`.
     pub fn check(self, resource: &str, greatest: Option<Self>) -> Result<(), StaleFence> {
         match greatest {
             Some(greatest) if self < greatest => {
@@ -46,39 +46,40 @@ impl Fence {
     }
 }
 
-/// Consecutive fencing tokens that a store reserved.
+/// A range of consecutive fencing tokens reserved by a store.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, PartialOrd, Ord)]
 pub struct Fences {
-    /// The smallest.
+    /// The smallest token.
     pub first: Fence,
-    /// How many there are.
+    /// The number of tokens.
     pub count: NonZeroU32,
 }
 
 impl Fences {
-    /// The greatest.
+    /// Returns the greatest token.
     #[must_use]
     pub fn last(self) -> Fence {
         Fence(self.first.0.saturating_add(u64::from(self.count.get()) - 1))
     }
 }
 
-/// A write that came too late. The resource has seen a greater fence, so the writer lost its hold
-/// and another holder has written since.
+/// The error for a write with a stale fencing token. The resource has seen a greater token, so the
+/// writer lost its lock and another holder has written since.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct StaleFence {
-    /// The name that the resource keeps its fences under.
+    /// The name under which the resource tracks its fencing tokens.
     pub resource: String,
-    /// The fence that was refused.
+    /// The rejected token.
     pub fence: Fence,
-    /// The greatest that the resource has seen.
+    /// The greatest token that the resource has seen.
     pub greatest: Fence,
 }
 
 impl StaleFence {
-    /// Reads the refusal of a resource that can only return text. The text contains
-    /// `fence N, greatest M`; for other texts the answer is `None`. A function or a script that a
-    /// user has installed may also say `token N, greatest M`.
+    /// Parses a rejection from a resource that can only return a message.
+    ///
+    /// The message must contain `fence N, greatest M`, or `token N, greatest M`, which a
+    /// user-installed function or script may return. Returns `None` for any other message.
     #[must_use]
     pub fn parse(resource: &str, text: &str) -> Option<Self> {
         let (refused, rest) = text.split_once(", greatest ")?;
@@ -93,7 +94,7 @@ impl StaleFence {
 impl fmt::Display for StaleFence {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Self { resource, fence, greatest } = self;
-        // `{:?}` escapes control characters: a hostile name must not write to a terminal.
+        // `{:?}` escapes control characters, so a malicious name cannot control a terminal.
         write!(
             f,
             "{resource:?} rejected fencing token {fence}, because it has already seen {greatest}"
@@ -103,7 +104,7 @@ impl fmt::Display for StaleFence {
 
 impl std::error::Error for StaleFence {}
 
-/// A text that is not a fence.
+/// An error from parsing a fencing token.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct FenceError;
 
@@ -120,8 +121,8 @@ impl fmt::Display for FenceError {
 
 impl std::error::Error for FenceError {}
 
-/// Reads the text that `Display` writes, and no other. Each number has exactly one text, so a
-/// resource that can only compare texts may do so.
+/// Accepts only what `Display` writes. Each number has exactly one representation, so a resource
+/// that can only compare strings may do so.
 impl FromStr for Fence {
     type Err = FenceError;
 

@@ -1,13 +1,14 @@
-//! The name of the thing that is locked.
+//! Lock names and their validation.
 
 use std::fmt;
 use std::str::FromStr;
 use std::sync::Arc;
 
-/// The name of the thing that is locked: 1 to 512 bytes of UTF-8, with any character except NUL.
+/// A lock's name: 1 to 512 bytes of UTF-8, with any character except NUL.
 ///
-/// In each store, different keys have different names, so they never share a lock. A store may
-/// refuse the few keys that it uses itself. Redis refuses keys that begin with `leasehold:{`.
+/// Every store maps distinct keys to distinct names, so they never share a lock. A store may reject
+/// the few keys that it uses internally. For example, Redis rejects keys that start with
+/// `leasehold:{`.
 ///
 /// Cloning is cheap.
 ///
@@ -21,36 +22,36 @@ use std::sync::Arc;
 #[derive(Clone, PartialEq, Eq, Hash, PartialOrd, Ord)]
 pub struct Key(Arc<str>);
 
-/// Why a text is not a [`Key`].
+/// An error from creating a [`Key`].
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum KeyError {
-    /// The text is empty.
+    /// The key is empty.
     #[error("a key cannot be empty")]
     Empty,
-    /// The text is longer than [`Key::MAX_BYTES`].
+    /// The key is longer than [`Key::MAX_BYTES`].
     #[error("a key can be at most {max} bytes, but this one is {len}", max = Key::MAX_BYTES)]
     TooLong {
-        /// Length of the text, in bytes.
+        /// The key's length, in bytes.
         len: usize,
     },
-    /// The text contains a NUL character.
+    /// The key contains a NUL character.
     #[error("a key cannot contain a NUL character, but this one has one at byte {at}")]
     Nul {
-        /// Position of the first NUL, in bytes.
+        /// The byte offset of the first NUL.
         at: usize,
     },
 }
 
 impl Key {
-    /// The length of the longest key, in bytes.
+    /// The maximum length, in bytes.
     pub const MAX_BYTES: usize = 512;
 
-    /// Checks `text` and makes it a key.
+    /// Validates `text` and creates a key.
     ///
     /// # Errors
     ///
-    /// When `text` is empty, longer than [`Key::MAX_BYTES`], or contains NUL.
+    /// Fails if `text` is empty, is longer than [`Key::MAX_BYTES`], or contains NUL.
     pub fn new(text: &str) -> Result<Self, KeyError> {
         if text.is_empty() {
             return Err(KeyError::Empty);
@@ -64,7 +65,7 @@ impl Key {
         Ok(Self(text.into()))
     }
 
-    /// The key as text.
+    /// Returns the key as a string.
     #[must_use]
     pub fn as_str(&self) -> &str {
         &self.0
@@ -115,8 +116,8 @@ impl AsRef<str> for Key {
     }
 }
 
-/// Writes the key unchanged. A key may contain control characters, so a program that prints to a
-/// terminal should use `{:?}`, which escapes them.
+/// Writes the key verbatim. A key may contain control characters, so use `{:?}` to escape them when
+/// printing to a terminal.
 impl fmt::Display for Key {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(&self.0)

@@ -1,8 +1,8 @@
-//! The lease clock: when to renew, when to warn, when a hold is lost.
+//! Lease timing: when to renew, when to signal a loss, and when a hold expires.
 //!
-//! All times count from the moment at which an acknowledged request was *sent*. The store counts
-//! from the moment at which it *handled* the request, which is later, so the holder always gives up
-//! first. The drift margin covers clocks that run at different rates.
+//! The holder measures all times from when it *sent* an acknowledged request. The store measures
+//! from when it *handled* the request, which is later, so the holder always gives up first. The
+//! drift margin covers clocks that run at different rates.
 //!
 //! ```text
 //!  sent            renew          lost      deadline   lapse
@@ -17,7 +17,7 @@ use std::time::Duration;
 use crate::Moment;
 use crate::duration::exact;
 
-/// The durations that govern a lease, checked against each other.
+/// A lease's TTL, renewal interval, drift margin and grace period, validated against each other.
 ///
 /// ```
 /// use std::time::Duration;
@@ -36,62 +36,62 @@ pub struct Timing {
     grace: Duration,
 }
 
-/// Why durations do not make a [`Timing`].
+/// An error from creating a [`Timing`].
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum TimingError {
     /// The TTL is zero or too short to be renewed in time.
     #[error("a TTL of {} is too short: it must be at least {}", exact(*.ttl), exact(*.min))]
     TtlTooShort {
-        /// The TTL asked for.
+        /// The requested TTL.
         ttl: Duration,
-        /// The shortest one.
+        /// The minimum TTL.
         min: Duration,
     },
-    /// The TTL is so long that a crashed holder would block the others for days.
+    /// The TTL is so long that a crashed holder would block other clients for days.
     #[error(
         "a TTL of {} is too long: it must be at most {}. Locks are renewed while their holder is \
          running, so the TTL only needs to outlast a failed renewal",
         exact(*.ttl), exact(*.max)
     )]
     TtlTooLong {
-        /// The TTL asked for.
+        /// The requested TTL.
         ttl: Duration,
-        /// The longest one.
+        /// The maximum TTL.
         max: Duration,
     },
-    /// The renewals are so far apart that there is no time for a second try.
+    /// The renewal interval is zero, or too long to leave time for a second attempt.
     #[error(
         "a renewal interval of {} is invalid: it must be greater than zero and less than half the \
          TTL of {}",
         exact(*.renew_every), exact(*.ttl)
     )]
     RenewEvery {
-        /// The interval asked for.
+        /// The requested interval.
         renew_every: Duration,
         /// The TTL.
         ttl: Duration,
     },
-    /// The grace is too short to signal a loss before the deadline.
+    /// The grace period is too short to signal a loss before the deadline.
     #[error(
         "a grace of {} is too short: it must be at least {}, so that a loss can be signaled \
          before the deadline",
         exact(*.grace), exact(*.min)
     )]
     GraceTooShort {
-        /// The grace asked for.
+        /// The requested grace period.
         grace: Duration,
-        /// The shortest one.
+        /// The minimum grace period.
         min: Duration,
     },
-    /// The grace and the drift margin leave no time between a renewal and the loss signal.
+    /// The grace period and drift margin leave no time between a renewal and the loss signal.
     #[error(
         "a grace of {} and a drift margin of {} are too long: together with the renewal interval \
          of {}, they must be shorter than the TTL of {}",
         exact(*.grace), exact(*.drift), exact(*.renew_every), exact(*.ttl)
     )]
     NoTimeLeft {
-        /// The grace asked for.
+        /// The requested grace period.
         grace: Duration,
         /// The drift margin.
         drift: Duration,
@@ -103,42 +103,46 @@ pub enum TimingError {
 }
 
 impl Timing {
-    /// The shortest TTL that any store supports. Most stores need a longer one, see their
-    /// guarantees.
+    /// The shortest TTL that any store supports. Most stores have a higher minimum, which their
+    /// guarantees state.
     pub const MIN_TTL: Duration = Duration::from_millis(20);
-    /// The longest TTL.
+    /// The maximum TTL.
     pub const MAX_TTL: Duration = Duration::from_hours(24);
-    /// The length of the longest freeze. A freeze is a session with this TTL that nobody renews.
+    /// The maximum length of a freeze, which is a session with a long TTL that is never renewed.
     pub const MAX_FREEZE: Duration = Duration::from_hours(24 * 366);
 
-    /// The shortest grace. Timers are no finer than a millisecond, so with a shorter grace the loss
-    /// could be signalled after the deadline.
+    /// The minimum grace period. Timers have millisecond resolution, so with a shorter one the loss
+    /// could be signaled after the deadline.
     pub const MIN_GRACE: Duration = Duration::from_millis(1);
 
-    /// The default timing for a TTL.
+    /// Returns the default timing for a TTL.
     ///
     /// - The renewal interval is a third of the TTL.
-    /// - The drift margin is a tenth. It covers one clock that a time daemon corrects as fast as it
-    ///   can (chrony: 8.3 %): that of the holder or that of the store. If both are corrected so
-    ///   fast in opposite directions, a sixth is necessary.
-    /// - The grace between the loss signal and the deadline is a twentieth.
+    /// - The drift margin is a tenth of the TTL. This covers either the holder's or the store's
+    ///   clock being slewed at a time daemon's maximum rate (8.3% for chrony). If both slew that
+    ///   fast in opposite directions, you need a sixth.
+    /// - The grace period between the loss signal and the deadline is a twentieth of the TTL.
     ///
     /// # Errors
     ///
-    /// When `ttl` is outside [`Timing::MIN_TTL`] to [`Timing::MAX_TTL`].
+    /// Fails if `ttl` is not between [`Timing::MIN_TTL`] and [`Timing::MAX_TTL`].
     pub fn new(ttl: Duration) -> Result<Self, TimingError> {
         Self { ttl, renew_every: ttl / 3, drift: ttl / 10, grace: ttl / 20 }.checked()
     }
 
-    /// The timing for a TTL, with the given values in place of the defaults of [`Timing::new`]. All
-    /// values are checked together. For example, a long renewal interval is possible only if the
-    /// grace and the drift margin are short.
+    /// Returns the timing for a TTL, overriding the defaults of [`Timing::new`].
+    ///
+    /// The values are validated together. For example, a long renewal interval requires a short
+    /// grace period and drift margin.
     ///
     /// # Errors
     ///
-    /// When `ttl` is out of bounds, when the renewal interval is zero or not under half of the TTL,
-    /// when the grace is under [`Timing::MIN_GRACE`], and when interval, drift margin and grace
-    /// together leave nothing of the TTL.
+    /// Fails if any of these is true:
+    ///
+    /// - `ttl` is out of range.
+    /// - The renewal interval is zero, or at least half the TTL.
+    /// - The grace period is shorter than [`Timing::MIN_GRACE`].
+    /// - The interval, drift margin and grace period add up to the TTL or more.
     pub fn custom(
         ttl: Duration,
         renew_every: Option<Duration>,
@@ -155,9 +159,9 @@ impl Timing {
         .checked()
     }
 
-    /// How long a store's handle trusts a lease, from the moment at which it sent the request.
-    /// After that, another client may hold the lock. The rest of the TTL is the drift margin of
-    /// [`Timing::new`].
+    /// Returns how long a store handle trusts a lease, measured from when it sent the request.
+    /// After that, another client may hold the lock. The rest of the TTL is the default drift
+    /// margin of [`Timing::new`].
     #[must_use]
     pub fn trusted(ttl: Duration) -> Duration {
         ttl * 9 / 10
@@ -183,60 +187,63 @@ impl Timing {
         Ok(self)
     }
 
-    /// Time to live: how long a hold lasts in the store after a renewal.
+    /// Returns the time to live: how long the store keeps a hold after a renewal.
     #[must_use]
     pub const fn ttl(&self) -> Duration {
         self.ttl
     }
 
-    /// How often a hold is renewed.
+    /// Returns the renewal interval.
     #[must_use]
     pub const fn renew_every(&self) -> Duration {
         self.renew_every
     }
 
-    /// The time from a renewal that is due to the loss signal. If the store stops answering, the
-    /// holder is told of the loss no sooner than this.
+    /// Returns the time from when a renewal is due until the loss signal. If the store stops
+    /// responding, the loss is signaled no sooner than this.
     #[must_use]
     pub fn slack(&self) -> Duration {
         self.ttl.saturating_sub(self.drift + self.grace + self.renew_every)
     }
 
-    /// How long a request may take that keeps a hold: short enough for another attempt before the
-    /// loss signal.
+    /// Returns the timeout for a request that keeps a hold alive. It leaves time for another
+    /// attempt before the loss signal.
     #[must_use]
     pub fn patience(&self) -> Duration {
         (self.renew_every / 2).max(self.slack() / 3)
     }
 
-    /// The longest outage of the store that costs no hold, if the store answers at once after it.
-    /// This is less than the [slack](Timing::slack), because the last request of the outage may
-    /// hang for the whole [patience](Timing::patience).
+    /// Returns the longest store outage that every hold survives, provided that the store responds
+    /// immediately afterwards.
+    ///
+    /// This is less than the [slack](Timing::slack), because the last request during the outage may
+    /// hang for the full [timeout](Timing::patience).
     #[must_use]
     pub fn outage(&self) -> Duration {
         self.slack().saturating_sub(self.patience())
     }
 
-    /// The default grace of a command under a lock: a quarter of the TTL, and at most five seconds.
+    /// Returns the default grace period for a command that runs under a lock: a quarter of the TTL,
+    /// up to five seconds.
     #[must_use]
     pub fn grace_of_a_command(ttl: Duration) -> Duration {
         (ttl / 4).min(Duration::from_secs(5))
     }
 
-    /// How far the clocks of the holder and the store may run apart within one TTL.
+    /// Returns how far the holder's and the store's clocks may drift apart within one TTL.
     #[must_use]
     pub const fn drift(&self) -> Duration {
         self.drift
     }
 
-    /// The time between the loss signal and the deadline.
+    /// Returns the time between the loss signal and the deadline.
     #[must_use]
     pub const fn grace(&self) -> Duration {
         self.grace
     }
 }
 
-/// A lease as its holder sees it: how long the last acknowledged request allows it to act.
+/// The holder's view of a lease: how long the last acknowledged request allows it to act.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Lease {
     sent: Moment,
@@ -244,32 +251,32 @@ pub struct Lease {
 }
 
 impl Lease {
-    /// A lease that began with a request sent at `sent`.
+    /// Creates a lease from a request that was sent at `sent`.
     #[must_use]
     pub const fn new(sent: Moment, timing: Timing) -> Self {
         Self { sent, timing }
     }
 
-    /// When the request that the lease counts from was sent.
+    /// Returns the send time from which the lease is measured.
     #[must_use]
     pub const fn sent(&self) -> Moment {
         self.sent
     }
 
-    /// The moment until which the holder may act: sent + TTL − drift margin.
+    /// Returns the time until which the holder may act: sent + TTL − drift margin.
     #[must_use]
     pub fn deadline(&self) -> Moment {
         self.sent + self.timing.ttl.saturating_sub(self.timing.drift)
     }
 
-    /// The moment of the loss signal: the deadline minus the grace.
+    /// Returns when the loss is signaled: one grace period before the deadline.
     #[must_use]
     pub fn lost_at(&self) -> Moment {
         self.deadline() - self.timing.grace
     }
 
-    /// When the next renewal is due. `jitter` in 0.0 to 1.0 spreads the renewals of a fleet over
-    /// the last fifth of the interval.
+    /// Returns when the next renewal is due. `jitter`, from 0.0 to 1.0, spreads a fleet's renewals
+    /// over the last fifth of the interval.
     #[must_use]
     pub fn renew_at(&self, jitter: f64) -> Moment {
         let early = 0.2 * jitter.clamp(0.0, 1.0);
@@ -317,7 +324,7 @@ mod tests {
         }
     }
 
-    /// Once, the error said `8640000000s`.
+    /// The message must not say `8640000000s`.
     #[test]
     fn an_error_has_its_times_as_people_write_them() {
         let too_long = Timing::new(100_000 * Timing::MAX_TTL).unwrap_err().to_string();
@@ -382,14 +389,14 @@ mod tests {
         }
     }
 
-    /// A holder that renews more often is not more easily lost to a slow store.
+    /// Renewing more often must not make a slow store more likely to cost the lock.
     #[test]
     fn a_short_interval_leaves_as_much_time_for_an_answer() {
         let usual = Timing::new(30 * SECOND).unwrap();
         assert_eq!(usual.patience().as_millis(), 5_166);
         let often = Timing::custom(30 * SECOND, Some(SECOND / 10), None, None).unwrap();
         assert!(often.patience() >= usual.patience(), "{:?}", often.patience());
-        // After an answer that did not come, another request still has time.
+        // After a timeout, there is still time for another request.
         for timing in [usual, often] {
             let lost_at = Lease::new(at(0), timing).lost_at();
             assert!(at(0) + timing.renew_every() + timing.patience() < lost_at, "{timing:?}");

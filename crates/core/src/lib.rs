@@ -1,13 +1,14 @@
-//! The rules of leasehold, as pure logic: no IO, no async code, no reading of clocks, no random
-//! numbers of its own. Time and random bytes are arguments, so a simulation can run years of
-//! virtual time and millions of seeds in seconds.
+//! The rules of leasehold as pure logic, without I/O, async code, clocks or a source of randomness.
 //!
-//! One rule is at the centre ([`mod@line`]): *you hold when the units ahead of you in line plus
-//! your own fit within the limit.* Every primitive is a thin layer over this rule, and every store
-//! implements it. [`Table`] is the rule as a plain data structure. It is the in-memory store, and
-//! the tests compare the other stores with it.
+//! Callers pass in the time and random bytes, so a simulation can run years of virtual time and
+//! millions of seeds in seconds.
+//!
+//! The central rule is in [`mod@line`]: *a claim holds when the units ahead of it in the queue,
+//! plus its own, fit within the limit.* Every primitive is a thin layer over this rule, and every
+//! store implements it. [`Table`] implements it as a plain data structure, which backs the
+//! in-memory store and is the reference that tests compare other stores against.
 
-// The root has all names of the hidden modules. They are public because released programs use them.
+// The root re-exports everything in the hidden modules, which stay public for compatibility.
 pub mod acquire;
 pub mod advice;
 pub mod backoff;
@@ -54,7 +55,7 @@ pub use rate::{Decision, Order, Quota, Rate, RateError, Taken};
 pub use record::{Provided, Reading, Record, RecordError, Version, Written};
 pub use table::Table;
 
-/// Tests the example of the crate's README.
+/// Runs the README's example as a doctest.
 #[cfg(doctest)]
 #[doc = include_str!("../README.md")]
 struct Readme;

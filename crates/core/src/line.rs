@@ -1,21 +1,20 @@
-//! The one rule: *you hold when the units ahead of you in line plus your own fit within the limit.*
+//! The queue rule: *a claim holds when the units ahead of it, plus its own, fit within the limit.*
 //!
-//! A line is the claims on one key in the order of their arrival. A new claim that disagrees on the
-//! limit with the claims ahead of it is refused ([`disagreement`]). Some stores cannot look and
-//! enter in one step, so such a claim can get into the line. The smallest limit from the head of
-//! the line up to and including a claim then decides about this claim. For example, a semaphore's
-//! claim cannot hold beside a mutex's claim that is ahead of it.
+//! A *line* is the queue of claims on one key, in arrival order. A new claim is rejected if its
+//! limit conflicts with a claim ahead of it ([`disagreement`]). Some stores cannot read and join
+//! the queue atomically, so a mismatched claim can still get in. The smallest limit from the front
+//! of the queue up to and including that claim then applies. For example, a semaphore claim cannot
+//! hold together with a mutex claim that is ahead of it.
 //!
-//! Along the line, the sum of the units only grows and the smallest limit only shrinks. So every
-//! holder stands ahead of every waiter: the holders are always a prefix of the line. This makes the
-//! line fair: small claims cannot overtake a large one for ever.
+//! Along the queue, the sum of units only grows and the smallest limit only shrinks, so the holders
+//! are always a prefix of the queue. This makes it fair: small claims cannot starve a large one.
 
 /// The size of one claim: `units` out of `limit`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub struct Share {
-    /// Units asked for.
+    /// The requested units.
     pub units: u32,
-    /// Limit of the key, as this claim states it.
+    /// The key's limit, according to this claim.
     pub limit: u32,
 }
 
@@ -34,7 +33,7 @@ impl From<&crate::Claim> for Share {
     }
 }
 
-/// How many claims at the head of `line` hold.
+/// Returns how many claims at the front of `line` hold the key.
 ///
 /// ```
 /// use leasehold_core::line::{holders, Share};
@@ -55,10 +54,10 @@ pub fn holders(line: impl IntoIterator<Item = Share>) -> usize {
         .count()
 }
 
-/// The first limit in `line` that a claim of `limit` disagrees with.
+/// Returns the first limit in `line` that conflicts with `limit`.
 ///
-/// Equal limits agree. A mutex (1 of 1) also agrees with readers and writers (of [`u32::MAX`]). The
-/// rule lets it hold alone, like a writer.
+/// Equal limits are compatible. A mutex (1 of 1) is also compatible with readers and writers, whose
+/// limit is [`u32::MAX`], and holds alone like a writer.
 ///
 /// ```
 /// use leasehold_core::line::{disagreement, Share};
@@ -134,7 +133,7 @@ mod tests {
             for share in held {
                 prop_assert!(units <= share.limit);
             }
-            // The head of the line always holds.
+            // The first claim always holds.
             prop_assert_eq!(held.is_empty(), line.is_empty());
         }
 

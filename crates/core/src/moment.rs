@@ -1,34 +1,34 @@
-//! Points in time, as numbers that the caller passes.
+//! Timestamps that the caller passes in, since this crate reads no clock.
 
 use std::fmt;
 use std::ops::{Add, Sub};
 use std::time::Duration;
 
-/// A point in time, as nanoseconds since an origin that only the clock knows (the boot of the
-/// machine, the start of a simulation). The clock counts the time that the machine sleeps.
+/// A point in time, in nanoseconds since a clock-specific origin such as system boot or the start
+/// of a simulation.
 ///
-/// Arithmetic saturates. A moment is never before the origin and never overflows. The last moment
-/// is 584 years after the origin.
+/// The clock keeps running while the machine is suspended. Arithmetic saturates at the origin and
+/// at the last representable moment, 584 years later.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, PartialOrd, Ord, Default)]
 pub struct Moment(u64);
 
 impl Moment {
-    /// The origin of the clock.
+    /// The clock's origin.
     pub const ORIGIN: Self = Self(0);
 
-    /// The moment `nanos` nanoseconds after the origin.
+    /// Returns the moment `nanos` nanoseconds after the origin.
     #[must_use]
     pub const fn from_nanos(nanos: u64) -> Self {
         Self(nanos)
     }
 
-    /// Nanoseconds since the origin.
+    /// Returns the nanoseconds since the origin.
     #[must_use]
     pub const fn as_nanos(self) -> u64 {
         self.0
     }
 
-    /// The time from `earlier` to this moment; zero if `earlier` is later.
+    /// Returns the time elapsed since `earlier`, or zero if `earlier` is later.
     #[must_use]
     pub fn since(self, earlier: Self) -> Duration {
         Duration::from_nanos(self.0.saturating_sub(earlier.0))

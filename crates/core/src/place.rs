@@ -1,4 +1,4 @@
-//! The answers of a store: the place of a claim, how it ended, and the line as others see it.
+//! Store responses: a claim's status, the results of releases and renewals, and queue snapshots.
 
 use std::time::Duration;
 
@@ -7,160 +7,160 @@ use std::time::Duration;
 pub use crate::claim::{Enter, Terms};
 use crate::{ClaimId, Fence, Note, Written};
 
-/// Where a claim stands.
+/// A claim's status in the store.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Place {
-    /// The claim holds, with this fence. The same request again gives the same fence.
+    /// The claim holds with this fencing token. Repeating the request returns the same token.
     Held(Fence),
-    /// The claim waits in line. If the store keeps no line, the claim has to ask again.
+    /// The claim is waiting. If the store has no queue, the client must retry.
     Waiting(Waiting),
-    /// Other claims are ahead of a claim that came with [`Enter::Try`](crate::Enter::Try). The
-    /// store keeps nothing of it.
+    /// The claim used [`Enter::Try`](crate::Enter::Try) and other claims are ahead of it. The store
+    /// keeps no state for it.
     Refused(Ahead),
 }
 
-/// A claim that waits in line.
+/// The status of a waiting claim.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Waiting {
     /// The claims ahead of it.
     pub ahead: Ahead,
-    /// How long to wait for a message from the store before asking again. A lease ahead of the
-    /// claim may end then, or the store may be unable to send messages.
+    /// How long to wait for a notification before checking again. A lease ahead of the claim may
+    /// expire by then, or the store may be unable to send notifications.
     pub recheck: Duration,
 }
 
-/// The answer to claims on several keys that were entered in one step.
+/// The response to an atomic attempt to claim several keys.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Together {
-    /// All claims hold. The fences are in the order of the claims.
+    /// All claims hold. The fencing tokens are in the same order as the claims.
     Held(Vec<Fence>),
-    /// Others are ahead of one of the claims. The store keeps nothing new of any of them.
+    /// One claim has others ahead of it. The store keeps no new state for any of the claims.
     Refused {
-        /// The index of this claim.
+        /// The index of the blocked claim.
         at: usize,
         /// The claims ahead of it.
         ahead: Ahead,
     },
-    /// The store cannot enter these keys in one step. It did nothing.
+    /// The store cannot claim these keys atomically, and did nothing.
     Apart,
 }
 
-/// The claims between a claim and its grant.
+/// What prevents a claim from being granted.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 #[non_exhaustive]
 pub struct Ahead {
-    /// The number of waiters ahead in line, without the holders; `None` if the store keeps no line,
-    /// or the claim waits outside it. A store may stop counting at 1,000.
+    /// The number of waiters ahead, excluding holders. `None` if the store has no queue or the
+    /// claim waits outside it. A store may stop counting at 1,000.
     pub rank: Option<u32>,
-    /// The present holder, as far as the store knows.
+    /// The current holder, if the store knows it.
     pub holder: Option<Party>,
-    /// Whether a client that is not leasehold holds the key. The store cannot say when such a hold
-    /// ends, so the only way to learn of it is to ask again.
+    /// Whether a client other than leasehold holds the key. The store cannot report when that hold
+    /// ends, so the waiter must poll.
     pub foreign: bool,
-    /// The record of the key, if the claim was refused [because of it](crate::Claim::unless_recorded).
-    /// `None` does not mean that the key has no record.
+    /// The key's record, if it [caused the rejection](crate::Claim::unless_recorded). `None` does
+    /// not mean that the key has no record.
     pub record: Option<Box<Written>>,
 }
 
 impl Ahead {
-    /// For a store that answers a claim.
+    /// Creates the value for a store's response to a claim.
     #[must_use]
     pub const fn new(rank: Option<u32>, holder: Option<Party>, foreign: bool) -> Self {
         Self { rank, holder, foreign, record: None }
     }
 
-    /// For a store that refuses a claim because its key has this record.
+    /// Creates the value for a claim that is rejected because its key has this record.
     #[must_use]
     pub fn recorded(record: Written) -> Self {
         Self { record: Some(Box::new(record)), ..Self::default() }
     }
 
-    /// How long the store still grants nothing new, if its quarantine keeps the claim out and no
-    /// holder does. `holder` is then [`Party::forgotten`], which is not a client.
+    /// Returns the remaining quarantine time, if the store's quarantine blocks the claim and no
+    /// holder does. In that case `holder` is [`Party::forgotten`] and not a real client.
     #[must_use]
     pub fn quarantine(&self) -> Option<Duration> {
         self.holder.as_ref().filter(|holder| holder.is_forgotten)?.left
     }
 }
 
-/// The answer to `leave`.
+/// The response to `leave`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Left {
-    /// The claim held, and is released.
+    /// The claim was holding and has been released.
     Released,
-    /// The claim waited in line, and is removed.
+    /// The claim was waiting and has been removed from the queue.
     Withdrawn,
-    /// The store did not know the claim: it lapsed, was revoked, or never arrived.
+    /// The store did not know the claim: it expired, was revoked, or never arrived.
     Gone,
 }
 
-/// The answer to `renew`.
+/// The response to `renew`.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Renewed {
-    /// The session goes on, without the lost claims.
+    /// The session was extended, except for the lost claims.
     Extended {
-        /// The claims of the roll that the store does not know any more.
+        /// The claims listed in the request that the store no longer knows.
         lost: Vec<ClaimId>,
     },
-    /// The session lapsed, was never known or does not count any more. All its claims are lost.
+    /// The session has expired, never existed or is no longer valid. All its claims are lost.
     Ended,
 }
 
-/// A holder or a waiter, as others see it.
+/// A holder or waiter, as other clients see it.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 #[non_exhaustive]
 pub struct Party {
-    /// The id of the claim; `None` for a client that is not leasehold.
+    /// The claim's id, or `None` for a client other than leasehold.
     pub claim: Option<ClaimId>,
-    /// The name that the client gave itself; empty if unknown.
+    /// The client's self-reported name. Empty if unknown.
     pub owner: Note,
-    /// The note of the claim; empty if it has none.
+    /// The claim's note, which may be empty.
     pub note: Note,
-    /// The fence of a holder, if the store keeps it.
+    /// A holder's fencing token, if the store keeps it.
     pub fence: Option<Fence>,
-    /// The holder may have this fence in place of `fence`. The releases 2145e984 and 22aa289d count
-    /// the fences of etcd and ZooKeeper differently, and their holds look the same in the store.
+    /// A token that the holder may have instead of `fence`. Releases 2145e984 and 22aa289d compute
+    /// tokens differently on etcd and ZooKeeper, and their holds look identical in the store.
     pub other_fence: Option<Fence>,
-    /// How long the claim has held or waited. It is for people: a store may compare the clocks of
-    /// two machines for it.
+    /// How long the claim has been holding or waiting. For display only, because a store may
+    /// compute it from two machines' clocks.
     pub age: Option<Duration>,
-    /// How long until the claim lapses without a renewal, counted by the store. It is never more
-    /// than the store can promise. `None` if the store does not know it, and for a foreign hold
-    /// without a TTL.
+    /// The time until the claim expires unless it is renewed, as measured by the store. It never
+    /// exceeds what the store can guarantee. `None` if unknown, or for a foreign hold without a
+    /// TTL.
     pub left: Option<Duration>,
-    /// The units that the claim asks for; 1 for a mutex.
+    /// The requested units, or 1 for a mutex.
     pub units: u32,
-    /// The limit that the claim states; 1 for a mutex.
+    /// The limit stated in the claim, or 1 for a mutex.
     pub limit: u32,
     pub(crate) is_forgotten: bool,
 }
 
 impl Party {
-    /// For a store that describes a claim. The store then sets the other fields that it knows.
+    /// Creates a party. The store then fills in the other fields that it knows.
     #[must_use]
     pub fn new(units: u32, limit: u32) -> Self {
         Self { units, limit, ..Self::default() }
     }
 
-    /// The beginning of the owner of a freeze.
+    /// The prefix of a freeze's owner name.
     pub const FREEZE_OWNER: &str = "a freeze by ";
-    /// The beginning of the note of a freeze. Its reason follows.
+    /// The prefix of a freeze's note, which is followed by the reason.
     pub const FREEZE_NOTE: &str = "frozen: ";
 
-    /// Whether an operator has made this claim to keep new holders from the key.
+    /// Returns whether this is a freeze: a claim that an operator made to block new holders.
     #[must_use]
     pub fn is_freeze(&self) -> bool {
         self.owner.as_str().starts_with(Self::FREEZE_OWNER)
             && self.note.as_str().starts_with(Self::FREEZE_NOTE)
     }
 
-    /// The fences that the holder may have: `fence`, and `other_fence`.
+    /// Returns the holder's possible fencing tokens: `fence` and `other_fence`.
     pub fn fences(&self) -> impl Iterator<Item = Fence> + use<> {
         self.fence.into_iter().chain(self.other_fence)
     }
 
-    /// Stands for the holders that a store may have forgotten in a crash. `left` is the rest of its
-    /// quarantine, in which it grants nothing new.
+    /// Returns a placeholder for holders that a store may have forgotten in a crash. `left` is the
+    /// remaining quarantine, during which the store makes no new grants.
     #[must_use]
     pub fn forgotten(left: Duration) -> Self {
         let why = format!(
@@ -172,27 +172,28 @@ impl Party {
     }
 }
 
-/// The holders of a key and its waiters, in the order of their arrival.
+/// A key's holders and waiters, in arrival order.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 #[non_exhaustive]
 pub struct Line {
     /// The holders.
     pub holders: Vec<Party>,
-    /// The waiters, the next one first.
+    /// The waiters, starting with the next to be served.
     pub waiters: Vec<Party>,
-    /// The rest of a quarantine during which the store may have forgotten holders of the key. They
-    /// may still act, and may come back. So a claim that this line lacks has not certainly ended.
+    /// The remaining quarantine, if the store may have forgotten holders of the key. Those holders
+    /// may still be acting and may reappear, so a claim that is missing here has not necessarily
+    /// ended.
     pub quarantine: Option<Duration>,
 }
 
 impl Line {
-    /// For a store that shows a key.
+    /// Creates a snapshot of a key's queue.
     #[must_use]
     pub const fn new(holders: Vec<Party>, waiters: Vec<Party>) -> Self {
         Self { holders, waiters, quarantine: None }
     }
 
-    /// The first `most` holders and the first `most` waiters.
+    /// Truncates the holders and the waiters to `most` entries each.
     #[must_use]
     pub fn head(mut self, most: usize) -> LineHead {
         let cut = |side: &mut Vec<Party>| {
@@ -205,14 +206,14 @@ impl Line {
     }
 }
 
-/// The beginning of a line that may be long. The numbers may include claims that have lapsed.
+/// The front of a possibly long queue. The counts may include expired claims.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct LineHead {
     /// The first holders and the first waiters.
     pub line: Line,
-    /// How many other holders there are.
+    /// The number of omitted holders.
     pub more_holders: usize,
-    /// How many others wait.
+    /// The number of omitted waiters.
     pub more_waiters: usize,
 }
 
@@ -237,7 +238,7 @@ mod tests {
         assert_eq!(server.owner.as_str(), "the server");
         assert!(server.note.as_str().ends_with("no new locks are granted for 3s"), "{server:?}");
         assert_eq!(server.left, Some(left));
-        // A client may give itself any name.
+        // A client can choose any name.
         let namesake = Party { is_forgotten: false, ..server.clone() };
         assert_eq!(Ahead::new(None, Some(namesake), false).quarantine(), None);
         assert_eq!(Ahead::new(None, Some(server), false).quarantine(), Some(left));

@@ -1,23 +1,23 @@
-//! The queue of one client's tasks that want the same key, and which of them asks the store next.
+//! A client's local queue of tasks that want the same key.
 //!
-//! Ten thousand tasks of one process may want one key. If each of them stood in the store's line,
-//! each would cost the store requests and memory. They wait in this queue instead, and the store
-//! sees one or two of them.
+//! Ten thousand tasks in one process may want one key. If they all joined the store's queue, each
+//! would cost the store requests and memory. They wait here instead, and the store sees only one or
+//! two of them.
 //!
-//! - **A task asks the store** if its share fits beside two kinds of shares: those that this client
-//!   is asking for, and the holds whose quantum is not over. Also, no other task of this client may
-//!   stand in the store's line. This is the rule of [`mod@line`], applied within one process: a
-//!   task that does not fit beside its neighbours cannot be granted before one of them ends.
-//! - **A hold is passed on** to the next task of the queue, without a message to the store, for up
-//!   to a *quantum* after the store granted it. After the quantum the next task asks the store and
-//!   stands in its line. The hold then goes back to the store, which serves other processes in the
-//!   order in which they came. So the queue of one process delays others for a quantum at most.
-//! - **A new quantum begins** when the store answers that no other client waits. The question is
-//!   sent before the old quantum ends, so no task waits for the answer. The new quantum counts from
-//!   the moment at which the question was sent. So a client that comes right after the question
-//!   waits for a quantum at most, too.
-//! - **A hold may linger** if no task waits for it: it stays without a task for a while
-//!   ([`Queue::linger`]), and the next task takes it ([`Queue::take_idle`]).
+//! - **A task sends a request** if its share fits alongside this client's pending requests and the
+//!   holds whose quantum is still running, and no other local task is in the store's queue. This
+//!   applies the [`mod@line`] rule within one process: a task that does not fit cannot be granted
+//!   until one of the others finishes.
+//! - **A hold is handed off** to the next local task without contacting the store, for up to one
+//!   *quantum* (a time slice) after the grant. After that, the next task joins the store's queue
+//!   and the hold is released to the store, which serves processes in arrival order. The local
+//!   queue therefore delays other processes by at most one quantum.
+//! - **A new quantum starts** when the store reports that no other client is waiting. This check is
+//!   sent before the old quantum ends, so no task waits for it. The new quantum is measured from
+//!   when the check was sent, so a client that arrives just after it also waits at most one
+//!   quantum.
+//! - **A hold may linger** if no task is waiting: it stays cached for a while ([`Queue::linger`])
+//!   so that the next task can take it ([`Queue::take_idle`]).
 //!
 //! ```
 //! use std::time::Duration;
@@ -31,8 +31,8 @@
 //! assert_eq!(queue.pass(first, now, |_| true), Some((second, "the second task")));
 //! ```
 //!
-//! A task that gives up while it asks or stands in line passes its place on in the same way. The
-//! place would otherwise be lost, and tasks with a time limit could starve.
+//! A task that is cancelled while its request is pending or queued hands off its position in the
+//! same way. Otherwise the position would be lost, and tasks with a timeout could starve.
 
 mod linger;
 
@@ -44,33 +44,33 @@ pub use self::linger::{IdleStep, LINGER_PATIENCE};
 use crate::Moment;
 use crate::line::{self, Share};
 
-/// The most tasks of one queue that ask the store at the same time. Only readers and semaphores can
-/// reach this number, because two requests for a mutex never fit beside each other.
+/// The maximum number of concurrent requests per queue. Only readers and semaphores can reach it,
+/// because two mutex requests never fit together.
 const MOST_ASKING: usize = 64;
 
-/// The number of a task in its queue. Numbers grow in the order in which the tasks came.
+/// Identifies a task in its queue. Tickets increase in arrival order.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Ticket(u64);
 
-/// The tasks of one client that want the same key: those that wait, ask or hold. `W` is what the
-/// caller keeps for a task that waits.
+/// One client's tasks that are waiting for, requesting or holding the same key. `W` is the caller's
+/// data for a waiting task.
 #[derive(Debug, Clone, Hash)]
 pub struct Queue<W> {
     quantum: Duration,
     last: u64,
-    /// The tasks that the store does not know yet.
+    /// Tasks that the store does not know about yet.
     waiting: BTreeMap<Ticket, (Share, W)>,
-    /// The claims that the store knows, or is being asked for, by ticket.
+    /// Claims that have been sent to the store, sorted by ticket.
     claims: Vec<(Ticket, QueuedClaim)>,
-    /// The holds that may still be passed on, by the end of their quantum.
+    /// Holds that can still be handed off, sorted by the end of their quantum.
     fresh: Vec<(Moment, Ticket)>,
     asking: usize,
     in_line: usize,
-    /// The weight of the claims that ask and of the fresh holds.
+    /// The total weight of the pending requests and the `fresh` holds.
     taken: u64,
-    /// When the caller was last told to ask whether other clients wait.
+    /// When the caller was last told to check for other waiting clients.
     looked: Moment,
-    /// On the heap, because most clients have no linger.
+    /// Boxed, because most clients do not use linger.
     linger: Option<Box<Linger>>,
 }
 
@@ -82,24 +82,22 @@ struct QueuedClaim {
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 enum Stage {
-    /// The store has not answered yet.
     Asking,
-    /// The store said that others are ahead.
     InLine,
-    /// The store granted the hold. It may be passed on until this moment.
+    /// Granted, and can be handed off until this time.
     Holding(Moment),
 }
 
 impl<W> Queue<W> {
-    /// An empty queue that passes a hold on for up to `quantum` after its grant. With a quantum of
-    /// zero every hold goes back to the store.
+    /// Creates an empty queue that hands off a hold for up to `quantum` after its grant. With a
+    /// zero quantum, every hold is released to the store.
     #[must_use]
     pub const fn new(quantum: Duration) -> Self {
         Self::after(0, quantum)
     }
 
-    /// Like [`Queue::new`], for a queue that replaces another one. Its tickets follow the
-    /// [last ticket](Queue::last_ticket) of the old queue, so an old ticket names none of its tasks.
+    /// Like [`Queue::new`], but replaces an earlier queue. Tickets continue from that queue's [last
+    /// ticket](Queue::last_ticket), so an old ticket never matches a new task.
     #[must_use]
     pub const fn after(last_ticket: u64, quantum: Duration) -> Self {
         Self {
@@ -116,7 +114,8 @@ impl<W> Queue<W> {
         }
     }
 
-    /// Adds a task that asks the store at once. `None`, without a change, if it has to wait.
+    /// Adds a task that sends its request immediately. Returns `None` and changes nothing if the
+    /// task would have to wait.
     pub fn start(&mut self, share: Share, now: Moment) -> Option<Ticket> {
         self.let_age(now);
         if !self.waiting.is_empty() || !self.may_ask(share) {
@@ -127,24 +126,24 @@ impl<W> Queue<W> {
         Some(ticket)
     }
 
-    /// Adds a task that waits until [`Queue::next`] or [`Queue::pass`] names it.
+    /// Adds a task that waits until [`Queue::next`] or [`Queue::pass`] returns it.
     pub fn join(&mut self, share: Share, waiter: W) -> Ticket {
         let ticket = self.number();
         self.waiting.insert(ticket, (share, waiter));
         ticket
     }
 
-    /// Adds a hold that the store granted to a task that did not wait in the queue.
+    /// Adds a hold that the store granted to a task that bypassed the queue.
     pub fn join_holding(&mut self, share: Share, now: Moment) -> Ticket {
         let ticket = self.number();
-        // Otherwise repeated tries could stop the waiting tasks from asking the store.
+        // Otherwise repeated try-locks could keep waiting tasks from ever sending a request.
         let end = if self.waiting.is_empty() { now + self.quantum } else { now };
         self.insert(ticket, QueuedClaim { share, stage: Stage::Holding(end) });
         ticket
     }
 
-    /// The next task that has to ask the store now. Call it again until it returns `None`, after
-    /// every change and at the moment that [`Queue::look_at`] names.
+    /// Returns the next task that must send its request now. Call this until it returns `None`,
+    /// after every change and at the time returned by [`Queue::look_at`].
     pub fn next(&mut self, now: Moment) -> Option<(Ticket, W)> {
         self.let_age(now);
         let (share, _) = self.waiting.first_key_value()?.1;
@@ -158,7 +157,7 @@ impl<W> Queue<W> {
 
     fn may_ask(&self, share: Share) -> bool {
         let ours = self.claims.iter().map(|(_, claimed)| claimed.share).take(1);
-        // The store refuses such a claim, and the task should learn this at once.
+        // The store rejects a mismatched limit, and the task should learn that immediately.
         if line::disagreement(ours, share.limit).is_some() {
             return true;
         }
@@ -166,39 +165,39 @@ impl<W> Queue<W> {
         fits && self.in_line == 0 && self.asking < MOST_ASKING
     }
 
-    /// The store answered that the task has to wait in its line.
+    /// Records that the task is waiting in the store's queue.
     pub fn stands_in_line(&mut self, ticket: Ticket) {
         self.set_stage(ticket, Stage::InLine);
     }
 
-    /// The task lost its place in the store's line and asks again.
+    /// Records that the task lost its position in the store's queue and is retrying.
     pub fn asks_again(&mut self, ticket: Ticket) {
         self.set_stage(ticket, Stage::Asking);
     }
 
-    /// The store granted the hold.
+    /// Records that the store granted the hold.
     pub fn granted(&mut self, ticket: Ticket, now: Moment) {
         self.set_stage(ticket, Stage::Holding(now + self.quantum));
         self.begins_anew();
     }
 
-    /// Keeps a hold with its task. The next task may then ask the store at once, before the quantum
-    /// ends.
+    /// Pins a hold to its task, so that it is not handed off. The next task can then send its
+    /// request without waiting for the quantum to end.
     pub fn keep(&mut self, ticket: Ticket) {
         if let Some(QueuedClaim { stage: Stage::Holding(_), .. }) = self.claimed(ticket) {
             self.set_stage(ticket, Stage::Holding(Moment::ORIGIN));
         }
     }
 
-    /// Passes a hold, or a place in the store's line, on to the first task that waits here, and
-    /// returns that task. Returns `None`, without a change, in these cases:
+    /// Hands off a hold, or a position in the store's queue, to the first local waiter, and returns
+    /// that waiter.
     ///
-    /// - No task waits here.
-    /// - The first task wants another share, or `suits` refuses it.
-    /// - The quantum of the hold is over.
-    /// - It is a hold, and a task of this client stands in the store's line.
+    /// Returns `None` and changes nothing in these cases, and the hold must then be released:
     ///
-    /// After `None`, the hold goes back to the store.
+    /// - No task is waiting locally.
+    /// - The first waiter wants a different share, or `suits` rejects it.
+    /// - The hold's quantum is over.
+    /// - `from` is a hold, and one of this client's tasks is in the store's queue.
     pub fn pass(
         &mut self,
         from: Ticket,
@@ -220,10 +219,10 @@ impl<W> Queue<W> {
         Some((to, waiter))
     }
 
-    /// Whether the caller should now ask the store if other clients wait for the key. Call this
-    /// after each hold that was passed on. A long hold is not passed on, so it causes no questions.
+    /// Returns whether the caller should now check the store for other waiting clients.
     ///
-    /// This is `true` once in half a quantum, and only if a quantum ends within that time.
+    /// Call this after each handoff. A long hold is not handed off, so it causes no checks. The
+    /// result is `true` at most once per half quantum, and only if a quantum ends within that time.
     pub fn is_time_to_look(&mut self, now: Moment) -> bool {
         self.let_age(now);
         let half = self.quantum / 2;
@@ -235,57 +234,57 @@ impl<W> Queue<W> {
         is_time
     }
 
-    /// Records that no other client waited for the key when the store was asked at `asked`. A new
-    /// quantum begins at that moment for each hold whose quantum is not over yet.
+    /// Records that a check sent at `asked` found no other waiting client. Each hold whose quantum
+    /// is still running starts a new one from `asked`.
     pub fn nobody_waited(&mut self, asked: Moment, now: Moment) {
         self.let_age(now);
         if let Some(linger) = &mut self.linger {
             linger.nobody_waited(asked);
         }
         let end = asked + self.quantum;
-        // Each change moves the first hold behind those that end earlier than `end`.
+        // Each update moves the first hold behind those that end before `end`.
         for _ in 0..self.fresh.partition_point(|(before, _)| *before < end) {
             let (_, ticket) = self.fresh[0];
             self.set_stage(ticket, Stage::Holding(end));
         }
     }
 
-    /// Removes a task that asks, stands in the store's line or holds.
+    /// Removes a task that is requesting, holding or waiting in the store's queue.
     pub fn end(&mut self, ticket: Ticket) {
         self.remove(ticket);
     }
 
-    /// Removes a task if it waits here, and returns what was kept for it.
+    /// Removes a task if it is waiting locally, and returns its data.
     pub fn end_waiting(&mut self, ticket: Ticket) -> Option<W> {
         self.waiting.remove(&ticket).map(|(_, waiter)| waiter)
     }
 
-    /// Removes all tasks that wait here.
+    /// Removes all locally waiting tasks.
     pub fn clear(&mut self) -> impl Iterator<Item = W> + use<W> {
         std::mem::take(&mut self.waiting).into_values().map(|(_, waiter)| waiter)
     }
 
-    /// When [`Queue::next`] may name a task although nothing else has changed: at the end of a
-    /// quantum.
+    /// Returns the end of a quantum, when [`Queue::next`] may return a task even if nothing else
+    /// has changed.
     #[must_use]
     pub fn look_at(&self) -> Option<Moment> {
         let (end, _) = self.fresh.first()?;
         (!self.waiting.is_empty() && self.in_line == 0).then_some(*end)
     }
 
-    /// How many tasks wait here.
+    /// Returns the number of locally waiting tasks.
     #[must_use]
     pub fn waiting(&self) -> usize {
         self.waiting.len()
     }
 
-    /// Whether no task waits, asks or holds, and no hold is idle.
+    /// Returns whether the queue has no tasks and no idle hold.
     #[must_use]
     pub fn is_empty(&self) -> bool {
         self.waiting.is_empty() && self.claims.is_empty()
     }
 
-    /// The number of the newest ticket, for [`Queue::after`].
+    /// Returns the newest ticket number, for [`Queue::after`].
     #[must_use]
     pub const fn last_ticket(&self) -> u64 {
         self.last
@@ -296,7 +295,7 @@ impl<W> Queue<W> {
         Ticket(self.last)
     }
 
-    /// After its quantum, a hold no longer stops other tasks from asking the store.
+    /// Once its quantum is over, a hold no longer keeps other tasks from sending requests.
     fn let_age(&mut self, now: Moment) {
         let aged = self.fresh.partition_point(|(end, _)| *end <= now);
         for (_, ticket) in self.fresh.drain(..aged).collect::<Vec<_>>() {
@@ -317,8 +316,8 @@ impl<W> Queue<W> {
 
     fn insert(&mut self, ticket: Ticket, claimed: QueuedClaim) {
         if self.claims.capacity() == 0 {
-            // A client may hold 100,000 keys, and most of these queues never have a second claim.
-            // By itself, a vector begins with room for four.
+            // A client may hold 100,000 keys, and most queues never get a second claim. By default,
+            // a `Vec` would allocate room for four.
             self.claims.reserve_exact(1);
             self.fresh.reserve_exact(1);
         }
@@ -364,8 +363,8 @@ impl<W> Queue<W> {
     }
 }
 
-/// The units of a share. A claim of all units excludes every other claim, whatever limit the other
-/// claim has. So its weight is above every limit.
+/// A claim for all units excludes every other claim regardless of that claim's limit, so its weight
+/// exceeds every limit.
 fn weight(share: Share) -> u64 {
     if share.units == share.limit { 1 << 40 } else { u64::from(share.units) }
 }

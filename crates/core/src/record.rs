@@ -1,4 +1,4 @@
-//! A record: a few bytes that a store keeps for a key, beside its line. Jobs, elections and
+//! Records: a few bytes that a store keeps per key, alongside its queue. Jobs, elections and rate
 //! limiters keep their state in records.
 
 use std::fmt;
@@ -8,45 +8,45 @@ use std::time::Duration;
 use crate::duration::exact;
 use crate::{Claim, SessionId};
 
-/// Bytes to keep for a key, and how long to keep them.
+/// The bytes to store for a key, and how long to keep them.
 #[derive(Clone, PartialEq, Eq)]
 pub struct Record {
     value: Arc<[u8]>,
     keep: Duration,
 }
 
-/// Why bytes and a time do not make a [`Record`].
+/// An error from creating a [`Record`].
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum RecordError {
-    /// There are more than [`Record::MAX_BYTES`].
+    /// The value is longer than [`Record::MAX_BYTES`].
     #[error("a record can be at most {max} bytes, but this one is {len}", max = Record::MAX_BYTES)]
     TooLong {
-        /// The number of bytes.
+        /// The value's length, in bytes.
         len: usize,
     },
-    /// The time is outside [`Record::MIN_KEEP`] to [`Record::MAX_KEEP`].
+    /// The retention time is not between [`Record::MIN_KEEP`] and [`Record::MAX_KEEP`].
     #[error("a record must be kept for between {} and {}, not {}",
         exact(Record::MIN_KEEP), exact(Record::MAX_KEEP), exact(*.keep))]
     Keep {
-        /// The time.
+        /// The requested retention time.
         keep: Duration,
     },
 }
 
 impl Record {
-    /// The size of the largest record.
+    /// The maximum size, in bytes.
     pub const MAX_BYTES: usize = 16 * 1024;
-    /// The shortest time for which a record is kept.
+    /// The minimum retention time.
     pub const MIN_KEEP: Duration = Duration::from_millis(100);
-    /// The longest time for which a record is kept: about ten years.
+    /// The maximum retention time: about ten years.
     pub const MAX_KEEP: Duration = Duration::from_hours(24 * 3653);
 
-    /// Checks the size and the time.
+    /// Validates the size and retention time, and creates a record.
     ///
     /// # Errors
     ///
-    /// When there are more than [`Record::MAX_BYTES`] bytes, and when `keep` is out of bounds.
+    /// Fails if `value` is longer than [`Record::MAX_BYTES`], or if `keep` is out of range.
     pub fn new(value: &[u8], keep: Duration) -> Result<Self, RecordError> {
         if value.len() > Self::MAX_BYTES {
             return Err(RecordError::TooLong { len: value.len() });
@@ -57,19 +57,20 @@ impl Record {
         Ok(Self { value: value.into(), keep })
     }
 
-    /// A record without bytes, for the shortest time. It replaces another record to delete it.
+    /// Returns an empty record with the minimum retention time. Write it over a record to delete
+    /// that record.
     #[must_use]
     pub fn empty() -> Self {
         Self { value: Arc::default(), keep: Self::MIN_KEEP }
     }
 
-    /// The bytes.
+    /// Returns the contents.
     #[must_use]
     pub fn value(&self) -> &[u8] {
         &self.value
     }
 
-    /// How long the store keeps the record, at least, after it was written.
+    /// Returns the minimum time that the store keeps the record after writing it.
     #[must_use]
     pub const fn keep(&self) -> Duration {
         self.keep
@@ -83,40 +84,40 @@ impl fmt::Debug for Record {
     }
 }
 
-/// The name of one write to the record of a key. A later write has a greater version. A version is
-/// never used twice for a key, even after the record expired.
+/// Identifies one write to a key's record. Later writes have greater versions, and a key never
+/// reuses a version, even after its record expires.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, PartialOrd, Ord)]
 pub struct Version(u64);
 
 impl Version {
-    /// Wraps a number that a store counted.
+    /// Wraps a number issued by a store.
     #[must_use]
     pub const fn new(number: u64) -> Self {
         Self(number)
     }
 
-    /// The number.
+    /// Returns the version as an integer.
     #[must_use]
     pub const fn get(self) -> u64 {
         self.0
     }
 }
 
-/// The answer to a reader.
+/// The result of reading a record.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct Reading {
-    /// The record; `None` if there is no record, or no longer.
+    /// The record, or `None` if it does not exist or has expired.
     pub written: Option<Written>,
-    /// The store's time since 1970 when it handled the request; `None` if the store has no clock.
+    /// The store's time since 1970 when it handled the request, or `None` if it has no clock.
     pub at: Option<Duration>,
 }
 
-/// A record, as a store has it.
+/// A stored record.
 #[derive(Clone, PartialEq, Eq)]
 pub struct Written {
-    /// The bytes.
+    /// The contents.
     pub value: Arc<[u8]>,
-    /// The version of this record.
+    /// The record's version.
     pub version: Version,
 }
 
@@ -129,9 +130,9 @@ impl fmt::Debug for Written {
 /// The condition for writing a record.
 #[derive(Debug, Clone, Copy)]
 pub enum Provided<'a> {
-    /// The record still has this version. With `None`: there is no record.
+    /// The record still has this version. `None` requires that there is no record.
     Unchanged(Option<Version>),
-    /// This claim of this session holds the key.
+    /// This session's claim holds the key.
     Held(&'a SessionId, &'a Claim),
 }
 

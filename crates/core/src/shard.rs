@@ -1,19 +1,19 @@
-//! The way of a key to one of several stores: rendezvous hashing (Thaler and Ravishankar, "Using
+//! Maps each key to one of several stores with rendezvous hashing (Thaler and Ravishankar, "Using
 //! name-based mappings to increase hit rates", 1998).
 //!
-//! Each store has a score for each key, and the highest score gets the key. The scores of a store
-//! do not depend on the other stores. So a store that is added takes the keys for which it has the
-//! highest score, and no other key moves. If a store is removed, only its own keys move.
+//! Each store has a score for each key, independent of the other stores, and the highest score
+//! wins. Adding a store therefore moves only the keys that it wins, and removing one moves only its
+//! own keys.
 //!
-//! All clients must find the same store, so these numbers must never change.
+//! All clients must pick the same store, so these hashes must never change.
 
 use crate::Key;
 use crate::backoff::Random;
 
-/// Divides keys among stores. The order of the stores does not matter.
+/// Distributes keys across stores, regardless of the order in which the stores are listed.
 ///
-/// If a key contains a text in braces, only this text counts, as in a Redis Cluster. So
-/// `{account}/1` and `{account}/2` are in one store, and can be locked in one step.
+/// As in Redis Cluster, if a key contains a tag in braces, only the tag is hashed. For example,
+/// `{account}/1` and `{account}/2` are in the same store and can be locked atomically.
 ///
 /// ```
 /// use leasehold_core::{Key, shard::Shards};
@@ -25,28 +25,29 @@ use crate::backoff::Random;
 /// ```
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Shards {
-    /// The hashes of the names.
     seeds: Vec<u64>,
 }
 
 impl Shards {
-    /// Divides the keys among the stores with these names.
+    /// Creates the mapping for the stores with these names.
     pub fn new(names: impl IntoIterator<Item = impl AsRef<str>>) -> Self {
         Self { seeds: names.into_iter().map(|name| hash(name.as_ref())).collect() }
     }
 
-    /// The index of the store that has `key`. 0 if there are no stores.
+    /// Returns the index of the store for `key`, or 0 if there are no stores.
     #[must_use]
     pub fn of(&self, key: &Key) -> usize {
         let key = hash(hashed_part(key.as_str()));
-        // If two scores are equal, the seed decides, because the order of the names must not.
+        // Break ties by seed, so that the order of the names has no effect.
         let score = |seed: u64| (Random::new(key ^ seed).bits(), seed);
         let best = self.seeds.iter().enumerate().max_by_key(|(_, seed)| score(**seed));
         best.map_or(0, |(at, _)| at)
     }
 }
 
-/// The text between the first `{` and the next `}`, or the whole key if there is no such text.
+/// Returns a key's hash tag: the text between the first `{` and the next `}`, or the whole key if
+/// that is missing or empty.
+///
 /// <https://redis.io/docs/latest/operate/oss_and_stack/reference/cluster-spec/#hash-tags>
 #[must_use]
 pub fn hashed_part(key: &str) -> &str {
@@ -54,8 +55,8 @@ pub fn hashed_part(key: &str) -> &str {
     tag.filter(|tag| !tag.is_empty()).unwrap_or(key)
 }
 
-/// A hash that is the same in all processes: FNV-1a, and one step of `SplitMix64`, because FNV
-/// alone leaves similar texts similar.
+/// Returns a hash that is stable across processes. It is FNV-1a followed by one round of
+/// `SplitMix64`, because FNV alone maps similar strings to similar values.
 #[must_use]
 pub fn hash(text: &str) -> u64 {
     let fnv = text.bytes().fold(0xcbf2_9ce4_8422_2325, |hash: u64, byte| {

@@ -1,37 +1,38 @@
-//! The slots among which a Redis Cluster divides its keys, and a short name in each slot.
+//! Redis Cluster hash slots, and a short hash tag for each slot.
 
 use std::sync::LazyLock;
 
 use crate::shard::hashed_part;
 
-/// The number of slots of every cluster.
+/// The number of slots in every cluster.
 pub const SLOTS: u16 = 16384;
 
 const DIGITS: &[u8; 36] = b"0123456789abcdefghijklmnopqrstuvwxyz";
 
-/// The slot of a key in a cluster.
+/// Returns a key's hash slot.
+///
 /// <https://redis.io/docs/latest/operate/oss_and_stack/reference/cluster-spec/#hash-tags>
 #[must_use]
 pub fn slot(key: &str) -> u16 {
     crc16(hashed_part(key).as_bytes()) % SLOTS
 }
 
-/// A text for `{…}` that has the same slot as the key: the smallest number in base 36.
+/// Returns a hash tag for `{…}` that maps to the key's slot: the smallest such base-36 number.
 ///
-/// The key itself inside braces would not work: for `a}b`, `{}x` and `{u}:1` the result is in
-/// another slot than the key.
+/// Wrapping the key itself in braces would not work, because `a}b`, `{}x` and `{u}:1` would end up
+/// in a different slot.
 #[must_use]
 pub fn tag(key: &str) -> &'static str {
     let tag = trimmed(&TAGS[usize::from(slot(key))]);
-    // The tag has only digits and lower-case letters.
+    // The tag is ASCII.
     std::str::from_utf8(tag).unwrap_or_default()
 }
 
-/// The tag of each slot. The names of the store have these tags, so they must never change.
+/// Each slot's tag. Stored key names contain these tags, so they must never change.
 static TAGS: LazyLock<Vec<[u8; 4]>> = LazyLock::new(|| {
     let mut tags = vec![[0; 4]; usize::from(SLOTS)];
     let mut missing = SLOTS;
-    // Each short program pays for this search. So 36 numbers share the checksum of their beginning.
+    // Even short-lived processes pay for this search, so 36 numbers share their prefix's checksum.
     for tens in 0_u32.. {
         let mut tag = base36(tens * 36);
         let beginning = trimmed(&tag);
@@ -60,7 +61,6 @@ fn crc16_step(crc: u16, byte: u8) -> u16 {
     (crc << 8) ^ CRC[usize::from((crc >> 8) as u8 ^ byte)]
 }
 
-/// The remainder of each byte.
 const CRC: [u16; 256] = {
     let mut table = [0; 256];
     let mut byte = 0_u16;
@@ -77,7 +77,7 @@ const CRC: [u16; 256] = {
     table
 };
 
-/// At most four digits, aligned to the right, with zero bytes before them.
+/// At most four digits, right-aligned and padded with zero bytes.
 fn base36(mut number: u32) -> [u8; 4] {
     let mut digits = [0; 4];
     for digit in digits.iter_mut().rev() {

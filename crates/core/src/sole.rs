@@ -1,43 +1,45 @@
-//! Sessions with a sole claim. Such a session may begin with the first request of its claim, and
-//! end with the last. A lock and its release then take two requests, and not four.
+//! Single-claim sessions, which open with the claim's first request and close with its last.
 //!
-//! **Only one request that may arrive begins the session and joins the line.** A second one could
-//! arrive after the hold has ended, and would revive it under the token of its old holder. So the
-//! later requests of the claim only ask for its place.
+//! Acquiring and releasing a lock then takes two requests instead of four. This relies on two
+//! rules, which `tests/sole.rs` models.
 //!
-//! **If that request has no answer, it is decided before any other request of the session.** Either
-//! the store has the session, or it keeps a tombstone in its place, and the caller begins with
-//! another session and claim. Without the tombstone, a request that arrives late would get the key
-//! for a TTL, and nobody would have its token. A store that carries out requests in their order
-//! needs no tombstone. `tests/sole.rs` has the model.
+//! **Only one request that can reach the store opens the session and joins the queue.** A second
+//! one could arrive after the hold has ended, and revive it under the old holder's token. The
+//! claim's later requests therefore only query its position.
+//!
+//! **If that request gets no response, it is resolved before any other request in the session.**
+//! Either the store has the session, or it writes a tombstone for it and the caller starts over
+//! with a new session and claim. Without the tombstone, a delayed request would take the key for a
+//! full TTL under a token that no client has. A store that executes requests in order needs no
+//! tombstone.
 
 use std::collections::HashMap;
 
 use crate::{ClaimId, SessionId, Terms};
 
-/// The sessions of a store handle that have a sole claim, until they are closed.
+/// Tracks a store handle's single-claim sessions until they are closed.
 #[derive(Debug, Clone, Default)]
 pub struct SoleSessions(HashMap<SessionId, (ClaimId, SoleStage)>);
 
 #[derive(Debug, Clone)]
 enum SoleStage {
-    /// No request can have begun the session.
+    /// No request can have opened the session yet.
     Named(Terms),
-    /// The request that begins the session has had no answer, and may still arrive.
+    /// The opening request got no response and may still arrive.
     Sent,
-    /// The store has begun the session.
     Begun,
-    /// The store has said that it ended the session, or that it will never begin it.
+    /// The store confirmed that it closed the session or will never open it.
     Ended,
 }
 
 impl SoleSessions {
-    /// Notes a new session, of which the store knows nothing.
+    /// Registers a new session that the store does not know yet.
     pub fn name(&mut self, session: SessionId, claim: ClaimId, terms: Terms) {
         self.0.insert(session, (claim, SoleStage::Named(terms)));
     }
 
-    /// The terms of the session, if the next request of this claim has to begin it.
+    /// Returns the session's terms if this claim's next request must open it, and marks that
+    /// request as sent.
     pub fn begin(&mut self, session: &SessionId, claim: ClaimId) -> Option<Terms> {
         let (_, stage) = self.0.get_mut(session).filter(|(sole, _)| *sole == claim)?;
         match std::mem::replace(stage, SoleStage::Sent) {
@@ -49,33 +51,34 @@ impl SoleSessions {
         }
     }
 
-    /// Whether the request that begins the session may still arrive.
+    /// Returns whether the opening request may still arrive.
     #[must_use]
     pub fn is_in_doubt(&self, session: &SessionId) -> bool {
         matches!(self.0.get(session), Some((_, SoleStage::Sent)))
     }
 
-    /// Notes that the store has begun the session.
+    /// Records that the store has opened the session.
     pub fn begun(&mut self, session: &SessionId) {
         if let Some((_, stage @ SoleStage::Sent)) = self.0.get_mut(session) {
             *stage = SoleStage::Begun;
         }
     }
 
-    /// Whether the release of this claim may end the session.
+    /// Returns whether releasing this claim may close the session.
     #[must_use]
     pub fn ends_with(&self, session: &SessionId, claim: ClaimId) -> bool {
         self.0.get(session).is_some_and(|(sole, _)| *sole == claim)
     }
 
-    /// Notes that the store has ended the session, or will never begin it.
+    /// Records that the store has closed the session or will never open it.
     pub fn ended(&mut self, session: &SessionId) {
         if let Some((_, stage)) = self.0.get_mut(session) {
             *stage = SoleStage::Ended;
         }
     }
 
-    /// Forgets any session. Returns whether the store may have it.
+    /// Stops tracking a session, and returns whether the store may still have it. This is `true`
+    /// for an untracked session.
     pub fn close(&mut self, session: &SessionId) -> bool {
         matches!(self.0.remove(session), None | Some((_, SoleStage::Sent | SoleStage::Begun)))
     }

@@ -1,7 +1,7 @@
-//! The one rule as a plain data structure: sessions, and a line for each key.
+//! The queue rule as a plain data structure: sessions, and one queue per key.
 //!
-//! It is the in-memory store, and the tests compare the other stores with it. Time is an argument
-//! of every method and must not run backwards.
+//! It backs the in-memory store, and is the reference that tests compare other stores against. The
+//! caller passes in the time, which must never go backwards.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::num::NonZeroU32;
@@ -13,19 +13,19 @@ use crate::rate::{Order, Taken};
 use crate::record::{Provided, Record, Version, Written};
 use crate::{Claim, ClaimId, Enter, Fence, Fences, Key, Moment, SessionId, Terms, waiter};
 
-/// How often a waiting claim asks without a message.
+/// How often a waiting claim polls if it gets no notification.
 const RECHECK: Duration = Duration::from_secs(5);
 
-/// With fewer records than this, those whose time is over stay until they are read.
+/// Below this many records, expired ones stay until they are read.
 const MANY: usize = 64;
 
-/// All sessions and lines of one store.
+/// All sessions, queues and records of one store.
 #[derive(Debug, Default)]
 pub struct Table {
     sessions: HashMap<SessionId, Session>,
     lines: BTreeMap<Key, Vec<Entry>>,
     records: HashMap<Key, KeptRecord>,
-    /// The number of records from which on a write deletes those whose time is over.
+    /// The record count at which a write sweeps out expired records.
     sweep_from: usize,
     last_fence: u64,
     last_version: u64,
@@ -50,7 +50,7 @@ struct Entry {
     claim: Claim,
     session: SessionId,
     entered: Moment,
-    /// Set when the claim is granted, and never changed afterwards.
+    /// Set on grant and never changed.
     grant: Option<Grant>,
 }
 
@@ -60,52 +60,52 @@ struct Grant {
     at: Moment,
 }
 
-/// Why a claim cannot enter.
+/// Why a claim cannot enter the queue.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum NoEntry {
-    /// The session lapsed or was never opened.
+    /// The session expired or was never opened.
     #[error("the session expired or was never opened")]
     NoSession,
-    /// A claim in the line states another limit.
+    /// A claim in the queue has a different limit.
     #[error("a holder or waiter has a limit of {limit}")]
     Disagrees {
-        /// The limit of that claim.
+        /// That claim's limit.
         limit: u32,
     },
-    /// The claim came with [`Enter::Stay`], and is not in the line.
+    /// The claim used [`Enter::Stay`] but is not in the queue.
     #[error("the request has expired, or was released or broken")]
     NoClaim,
 }
 
 impl Table {
-    /// An empty table. Its first fence is greater than `last_fence`.
+    /// Creates an empty table whose first fencing token is greater than `last_fence`.
     #[must_use]
     pub fn new(last_fence: u64) -> Self {
         Self { last_fence, ..Self::default() }
     }
 
-    /// Forgets all sessions and claims, like a server that had them only in its memory and crashed.
-    /// Keeps the records. The next fence is greater than `last_fence`.
+    /// Drops all sessions and claims, like a crashed server that kept them only in memory. Records
+    /// are kept, and the next fencing token is greater than `last_fence`.
     pub fn forget(&mut self, last_fence: u64) {
         let (records, last_version) = (std::mem::take(&mut self.records), self.last_version);
         *self = Self { records, last_version, ..Self::new(last_fence) };
     }
 
-    /// Makes the next fence greater than `floor`, and returns the number that it will exceed.
+    /// Makes the next fencing token greater than `floor`, and returns the number that it will
+    /// exceed.
     #[doc(hidden)]
     pub fn raise_fences(&mut self, floor: u64) -> u64 {
         self.last_fence = self.last_fence.max(floor);
         self.last_fence
     }
 
-    /// Opens a session. Its name must be new.
+    /// Opens a session. The id must be new.
     pub fn open(&mut self, now: Moment, id: SessionId, terms: Terms) {
         let expires = now + terms.ttl;
         self.sessions.insert(id, Session { terms, expires, claims: BTreeMap::new() });
     }
 
-    /// Extends a session that has not lapsed, and returns the claims of `roll` that it no longer
-    /// has.
+    /// Extends an unexpired session, and returns the claims in `roll` that it no longer has.
     pub fn renew(&mut self, now: Moment, id: &SessionId, roll: &[ClaimId]) -> Renewed {
         let Some(session) = self.live(now, id) else {
             return Renewed::Ended;
@@ -116,8 +116,8 @@ impl Table {
         Renewed::Extended { lost }
     }
 
-    /// Lets the session of a waiting claim last for the [short lease](crate::waiter). A session with
-    /// a hold only gains time. Returns whether the session lost time.
+    /// Sets a waiting claim's session to expire after the [short lease](crate::waiter), and returns
+    /// whether that shortened it. A session with a hold can only be extended.
     pub fn shorten(&mut self, now: Moment, id: &SessionId, claim: &Claim) -> bool {
         let Some(session) = self.sessions.get_mut(id).filter(|it| it.expires > now) else {
             return false;
@@ -135,7 +135,7 @@ impl Table {
         session.expires < before
     }
 
-    /// Ends a session and all its claims.
+    /// Closes a session and removes all its claims.
     pub fn close(&mut self, now: Moment, id: &SessionId) {
         let Some(session) = self.sessions.remove(id) else {
             return;
@@ -146,12 +146,12 @@ impl Table {
         }
     }
 
-    /// Puts a claim in line, or finds its place.
+    /// Adds a claim to the queue, or returns its existing position.
     ///
     /// # Errors
     ///
-    /// When the session lapsed or was never opened, when a new claim states another limit than the
-    /// claims ahead of it, and when a claim that should [stay](Enter::Stay) has ended.
+    /// Fails if the session expired or was never opened, if a new claim's limit conflicts with a
+    /// claim ahead of it, or if a claim that should [stay](Enter::Stay) is gone.
     pub fn enter(
         &mut self,
         now: Moment,
@@ -174,14 +174,14 @@ impl Table {
                 Entry { claim: claim.clone(), session: id.clone(), entered: now, grant: None };
             let session = self.live(now, id).ok_or(NoEntry::NoSession)?;
             session.claims.insert(claim.id, claim.key.clone());
-            // Most lines have one claim. By itself, a vector begins with room for four.
+            // Most queues have one claim, and a `Vec` would allocate room for four by default.
             let line = self.lines.entry(claim.key.clone());
             line.or_insert_with(|| Vec::with_capacity(1)).push(entry);
         }
         self.settle(now, &claim.key);
         let line = self.lines.get(&claim.key).map_or(&[][..], Vec::as_slice);
         let Some(at) = line.iter().position(|entry| entry.claim.id == claim.id) else {
-            // The caller broke the contract: it used this claim id before, for another key.
+            // The caller broke the contract by reusing a claim id for another key.
             return Err(NoEntry::NoSession);
         };
         if let Some(grant) = line[at].grant {
@@ -203,11 +203,11 @@ impl Table {
         Ok(Place::Waiting(Waiting { ahead, recheck }))
     }
 
-    /// Grants all claims, which are on different keys, or puts none of them in line.
+    /// Grants all the claims, which must be on different keys, or queues none of them.
     ///
     /// # Errors
     ///
-    /// As for [`Table::enter`], with the index of the claim.
+    /// Fails like [`Table::enter`], and includes the index of the claim.
     pub fn enter_all(
         &mut self,
         now: Moment,
@@ -228,8 +228,7 @@ impl Table {
                 }
                 Err(refusal) => Err((at, refusal)),
             };
-            // No other client came during this step, so the result is as if the claims had not
-            // entered.
+            // No other client ran during this step, so it is as if the claims never entered.
             for claim in fresh {
                 self.leave(now, id, claim);
             }
@@ -238,7 +237,7 @@ impl Table {
         Ok(Together::Held(fences))
     }
 
-    /// Ends a claim that holds or waits.
+    /// Removes a holding or waiting claim.
     pub fn leave(&mut self, now: Moment, id: &SessionId, claim: &Claim) -> Left {
         let Some(session) = self.live(now, id) else {
             return Left::Gone;
@@ -253,8 +252,8 @@ impl Table {
         if held { Left::Released } else { Left::Withdrawn }
     }
 
-    /// Gives a hold another note and fewer units, and grants the claims that then fit. `false` if
-    /// the claim did not hold.
+    /// Changes a hold's note and reduces its units, then grants the claims that now fit. Returns
+    /// `false` if the claim does not hold.
     pub fn amend(&mut self, now: Moment, id: &SessionId, claim: &Claim) -> bool {
         if self.live(now, id).is_none() {
             return false;
@@ -271,7 +270,7 @@ impl Table {
         true
     }
 
-    /// Reserves `count` fences for a hold; `None` if the claim does not hold.
+    /// Reserves `count` fencing tokens for a hold. Returns `None` if the claim does not hold.
     pub fn reserve(
         &mut self,
         now: Moment,
@@ -288,7 +287,7 @@ impl Table {
         Some(Fences { first, count })
     }
 
-    /// The record of a key.
+    /// Returns a key's record, unless it has expired.
     pub fn read(&mut self, now: Moment, key: &Key) -> Option<Written> {
         let kept = self.records.get(key)?;
         if kept.until > now {
@@ -298,7 +297,7 @@ impl Table {
         None
     }
 
-    /// The keys that begin with `prefix` and have a record, each with the time that is left of it.
+    /// Returns the keys under `prefix` that have a record, each with its remaining retention time.
     #[must_use]
     pub fn records(&self, now: Moment, prefix: &str) -> Vec<(Key, Duration)> {
         let all = self.records.iter().filter(|(_, kept)| kept.until > now);
@@ -306,7 +305,7 @@ impl Table {
         own.map(|(key, kept)| (key.clone(), kept.until.since(now))).collect()
     }
 
-    /// Takes permits from the meter in the record of a key. `wall` is the time since 1970.
+    /// Takes permits from the meter in a key's record. `wall` is the time since 1970.
     pub fn take(&mut self, now: Moment, key: &Key, order: &Order, wall: Duration) -> Taken {
         let written = self.read(now, key);
         let value = written.as_ref().map(|written| &*written.value);
@@ -318,7 +317,7 @@ impl Table {
         Taken::Drawn(drawn)
     }
 
-    /// Writes the record of a key if the condition `provided` is true, and returns whether it was.
+    /// Writes a key's record if the `provided` condition is met, and returns whether it was.
     pub fn write(
         &mut self,
         now: Moment,
@@ -340,7 +339,7 @@ impl Table {
             let version = Version::new(self.last_version);
             let written = Written { value: record.value().into(), version };
             self.records.insert(key.clone(), KeptRecord { written, until: now + record.keep() });
-            // A look at all records for each write would cost too much with many records.
+            // Scanning all records on every write would be too slow.
             if self.records.len() >= self.sweep_from {
                 self.records.retain(|_, kept| kept.until > now);
                 self.sweep_from = MANY.max(self.records.len() * 2);
@@ -349,7 +348,7 @@ impl Table {
         stands
     }
 
-    /// Ends another client's claim on `key` by force. Returns its session if the claim was there.
+    /// Forcibly removes another client's claim on `key`. Returns its session if the claim existed.
     pub fn revoke(&mut self, now: Moment, key: &Key, claim: ClaimId) -> Option<SessionId> {
         self.settle(now, key);
         let entry = self.lines.get(key)?.iter().find(|entry| entry.claim.id == claim)?;
@@ -359,14 +358,14 @@ impl Table {
         Some(owner)
     }
 
-    /// Like [`Table::revoke`], but leaves a claim that holds.
+    /// Like [`Table::revoke`], but does nothing if the claim holds.
     pub fn revoke_waiter(&mut self, now: Moment, key: &Key, claim: ClaimId) -> Option<SessionId> {
         self.settle(now, key);
         let entry = self.lines.get(key)?.iter().find(|entry| entry.claim.id == claim)?;
         if entry.grant.is_some() { None } else { self.revoke(now, key, claim) }
     }
 
-    /// The holders and the waiters.
+    /// Returns a key's holders and waiters.
     pub fn inspect(&mut self, now: Moment, key: &Key) -> Line {
         self.settle(now, key);
         let mut seen = Line::default();
@@ -377,15 +376,15 @@ impl Table {
         seen
     }
 
-    /// Whether a claim waits for the key, also if its session lapsed.
+    /// Returns whether any claim is waiting for the key, even one whose session has expired.
     #[must_use]
     pub fn is_awaited(&self, key: &Key) -> bool {
-        // The holders are the first claims of the line, so the last claim decides.
+        // Holders are a prefix of the queue, so checking the last claim is enough.
         let line = self.lines.get(key).map(Vec::as_slice);
         matches!(line, Some([.., Entry { grant: None, .. }]))
     }
 
-    /// The keys that begin with `prefix` and that somebody holds or waits for, in order.
+    /// Returns the keys under `prefix` that have a holder or waiter, in sorted order.
     pub fn keys(&mut self, now: Moment, prefix: &str) -> Vec<Key> {
         let named: Vec<Key> =
             self.lines.keys().filter(|key| key.as_str().starts_with(prefix)).cloned().collect();
@@ -398,13 +397,12 @@ impl Table {
             .collect()
     }
 
-    /// Returns the claims that were granted since the last call without a request of their own.
-    /// Their waiters should be told.
+    /// Returns the claims that were granted since the last call as a side effect of other requests.
+    /// Their waiters should be notified.
     pub fn take_woken(&mut self) -> Vec<ClaimId> {
         std::mem::take(&mut self.woken)
     }
 
-    /// How long until the first claim on `key` lapses if it is not renewed.
     fn lapses_in(&self, now: Moment, key: &Key) -> Option<Duration> {
         let line = self.lines.get(key)?;
         line.iter()
@@ -413,7 +411,7 @@ impl Table {
             .min()
     }
 
-    /// Whether a claim of this session holds; ask after [`Table::settle`].
+    /// Whether this session's claim holds. Call [`Table::settle`] first.
     fn holds(&mut self, now: Moment, id: &SessionId, claim: &Claim) -> bool {
         self.live(now, id).is_some()
             && self.lines.get(&claim.key).into_iter().flatten().any(|entry| {
@@ -429,8 +427,7 @@ impl Table {
         self.sessions.get_mut(id)
     }
 
-    /// Removes the lapsed claims from the line of `key` and grants the claims that now fit. One
-    /// step passes over any number of lapsed claims.
+    /// Removes all expired claims from the key's queue in one step, and grants those that now fit.
     fn settle(&mut self, now: Moment, key: &Key) {
         let Some(line) = self.lines.get_mut(key) else {
             return;

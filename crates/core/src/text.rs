@@ -1,34 +1,34 @@
-//! The text of a user or a server in a message. It must not write to a terminal, forge a line of a
-//! log, or bury the message.
+//! Sanitizes user and server text for messages, so that it cannot control a terminal, forge a log
+//! line or bury the message.
 
 use std::borrow::Cow;
 use std::ffi::OsStr;
 
-/// How many characters of one value a message repeats.
+/// The maximum number of characters shown for one value.
 const VALUE: usize = 200;
-/// How many characters a message has at most.
+/// The maximum number of characters in a message.
 const MESSAGE: usize = 4000;
 
-/// A value or a path for a message: escaped, and without its middle if it is long.
+/// Formats a value or path for a message. It is escaped, and its middle is elided if it is long.
 #[must_use]
 pub fn shown(text: impl AsRef<OsStr>) -> String {
     printable(&cut(&text.as_ref().to_string_lossy(), VALUE))
 }
 
-/// The same in quotes, for a value whose ends matter.
+/// Like [`shown`], but in quotes, for a value whose boundaries matter.
 #[must_use]
 pub fn quoted(text: impl AsRef<OsStr>) -> String {
     format!("{:?}", cut(&text.as_ref().to_string_lossy(), VALUE))
 }
 
-/// A whole message as one line. It may contain text that another library has repeated. The end
-/// stays, because it says what to do.
+/// Formats a whole message, which may include text echoed by another library, as one line. A long
+/// message keeps its end, because that part says what to do.
 #[must_use]
 pub fn message(text: &str) -> String {
     printable(&cut(text, MESSAGE))
 }
 
-/// The whole text. Control characters are escaped, and so are characters that reorder or hide text.
+/// Escapes control characters and characters that reorder or hide text, without truncating.
 #[must_use]
 pub fn printable(text: &str) -> String {
     let mut shown = String::with_capacity(text.len());
@@ -73,7 +73,7 @@ mod tests {
         assert_eq!(shown("鍵".repeat(VALUE)), "鍵".repeat(VALUE));
         let (ends, long) = ("鍵".repeat(65), format!("a{}z", "鍵".repeat(100_000)));
         assert_eq!(shown(&long), format!("a{ends}[… 99870 more characters …]{ends}z"));
-        // A message passes several layers, and only the first one cuts it.
+        // A message passes through several layers, and only the first truncates it.
         assert_eq!(message(&message(&long)), message(&long));
     }
 }

@@ -1,65 +1,65 @@
-//! The short lease of a waiter with a long TTL.
+//! The short lease that a waiter with a long TTL uses while it is queued.
 //!
-//! A store hands a key to the next claim without asking whether its client lives. A dead waiter
-//! would then hold the key for the rest of its TTL. So such a waiter shortens its own lease every
-//! few seconds (`Store::shorten`), and the store ends a dead one like any other claim that lapses.
+//! A store grants a key to the next claim without checking that its client is alive, so a crashed
+//! waiter would hold the key for the rest of its TTL. To prevent this, the waiter shortens its own
+//! lease every few seconds (`Store::shorten`). If it crashes, its claim expires like any other.
 //!
-//! - **The store shortens a lease only while no hold depends on it**, and checks this in the same
-//!   step. So a request that arrives late ends no hold.
-//! - **A client uses a grant only when its lease has the whole TTL again.** If each claim has a
-//!   lease, the client asks for its place, and believes no message. If the session has the lease,
-//!   the client renews the session after each grant, for as long as [`ShortLease`] says.
+//! - **The store shortens a lease only while no hold depends on it**, and checks this atomically. A
+//!   delayed request therefore never cuts a hold short.
+//! - **A client uses a grant only once its lease has the full TTL again.** With per-claim leases,
+//!   the client queries its position and does not trust notifications. With a per-session lease, it
+//!   renews the session after each grant, for as long as [`ShortLease`] requires.
 //!
-//! `tests/waiter.rs` has the model.
+//! `tests/waiter.rs` models these rules.
 
 #![expect(deprecated, reason = "the deprecated names at the end use each other")]
 
 use std::time::Duration;
 
-/// A claim with a longer TTL has a short lease while it waits.
+/// A claim with a longer TTL than this uses a short lease while it waits.
 pub const LONG_TTL: Duration = Duration::from_secs(30);
 
 /// How long the short lease lasts after each heartbeat.
 pub const LEASE: Duration = Duration::from_secs(20);
 
-/// The time between two heartbeats.
+/// The interval between heartbeats.
 pub const HEARTBEAT: Duration = Duration::from_secs(5);
 
-/// The knowledge of a client about whether its waiters have shortened the lease of a session.
+/// Tracks whether a client's waiters may have shortened its session's lease.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Hash)]
 pub struct ShortLease {
-    /// The heartbeats without an answer. They may arrive at any time.
+    /// Heartbeats that got no response, and may arrive at any time.
     unanswered: u64,
-    /// The heartbeats that shortened the lease, and how many of them a renewal has followed.
+    /// Heartbeats that shortened the lease. `lengthened` counts those followed by a renewal.
     shortened: u64,
     lengthened: u64,
 }
 
 impl ShortLease {
-    /// Call this before a heartbeat is sent.
+    /// Records a heartbeat. Call this before sending it.
     pub const fn sending(&mut self) {
         self.unanswered += 1;
     }
 
-    /// Notes the certain outcome of a heartbeat.
+    /// Records a heartbeat's definite outcome.
     pub fn answered(&mut self, has_shortened: bool) {
         self.unanswered -= 1;
         self.shortened += u64::from(has_shortened);
     }
 
-    /// Notes an acknowledged renewal. `before` is a copy of this value from before it was sent.
+    /// Records an acknowledged renewal. `before` is a copy of this value from before it was sent.
     pub fn renewed(&mut self, before: Self) {
         self.lengthened = self.lengthened.max(before.shortened);
     }
 
-    /// Whether a grant that the client knows by now needs a renewal before it is used.
+    /// Returns whether a grant that the client has seen by now needs a renewal before it is used.
     #[must_use]
     pub const fn needs_renewal(self) -> bool {
         self.unanswered > 0 || self.shortened > self.lengthened
     }
 }
 
-// Only released programs use the following names.
+// The remaining items exist only for compatibility.
 
 #[doc(hidden)]
 #[deprecated(note = "use `Store::shorten`, because a record must not end a claim")]

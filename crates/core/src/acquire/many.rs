@@ -1,40 +1,45 @@
-//! Which holds a caller keeps while it waits for another of its keys.
+//! Decides which locks a caller keeps while it waits for another of its keys.
 //!
-//! A hold that its caller cannot use yet keeps others out. But a caller that keeps nothing may never
-//! find all its keys free. So it keeps nothing at first, and more after it was passed over. It
-//! keeps a hold without a limit only while it waits for a greater key. All releases wait in this
-//! order, so they cannot wait for each other in a circle.
+//! A lock that the caller cannot use yet blocks others, but a caller that keeps nothing may never
+//! find all its keys free. It therefore keeps nothing at first, and more after it has been passed
+//! over. It keeps a lock indefinitely only while it waits for a greater key. Every leasehold
+//! version waits in this order, so callers cannot deadlock.
 
 use std::time::Duration;
 
 use crate::Key;
 
-/// For how many waits a caller keeps its holds only for a moment.
+/// Until this many waits, a caller keeps its locks only briefly.
 const YIELDS: u32 = 3;
 
-/// The longest such moment. It is enough for a key that others hold for milliseconds.
+/// The upper bound on "briefly". It is enough for a key that others hold for milliseconds.
 const MOMENT: Duration = Duration::from_secs(1);
 
-/// How long a caller then keeps a mutex while it waits for a semaphore with a smaller key: at first,
-/// and at most. The time doubles with each further wait.
+/// The initial and maximum time that a caller then keeps a mutex while it waits for a semaphore
+/// with a smaller key. The time doubles with each wait.
 const PATIENCE: (Duration, Duration) = (Duration::from_secs(10), Duration::from_mins(10));
 
-/// After so many waits, only the order of the keys counts. A caller that takes its semaphores last
-/// would starve beside callers that keep all slots while they wait for its mutex.
+/// After this many waits, only key order applies. A caller that takes its semaphores last would
+/// starve if other callers keep all the slots while they wait for its mutex.
 const BY_KEYS: u32 = 15;
 
-/// The position of a lock in the order in which a caller takes its locks. Semaphores come last,
-/// because others may need an idle slot for any work, and an idle mutex only for the same work.
+/// A lock's position in the acquisition order.
+///
+/// Semaphores come last, because others may need an idle slot for any work, but an idle mutex only
+/// for the same work.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Rank<'a> {
-    /// Whether the lock takes slots.
+    /// Whether the lock is a semaphore.
     pub is_semaphore: bool,
-    /// The key.
+    /// The lock's key.
     pub key: &'a Key,
 }
 
-/// How long a caller keeps `held` while it waits for `wanted`. `None` means until the end of the
-/// wait. The caller has had `waits` grants after a wait, in the time `spent`.
+/// Returns how long a caller keeps `held` while it waits for `wanted`, or `None` for the whole
+/// wait.
+///
+/// `waits` is the number of grants that the caller has had to wait for, and `spent` is the time
+/// spent so far.
 #[must_use]
 pub fn keep(held: Rank<'_>, wanted: Rank<'_>, waits: u32, spent: Duration) -> Option<Duration> {
     let (is_smaller, is_earlier) = (held.key < wanted.key, held < wanted);
@@ -64,7 +69,7 @@ mod tests {
             assert_eq!(kept(0), Some(Duration::ZERO));
             assert!((1..YIELDS).all(|waits| kept(waits) == Some(MOMENT)));
             assert!((0..20).all(|waits| kept(waits).is_some() || held.key < wanted.key));
-            // Otherwise a caller could be passed over for ever.
+            // Otherwise a caller could starve.
             assert_eq!(kept(u32::MAX).is_none(), held.key < wanted.key);
         }
     }

@@ -8,7 +8,6 @@ fn waiting() -> Waiting {
     Waiting { ahead: Ahead::default(), recheck: Duration::from_secs(1) }
 }
 
-/// A course of each owner that may wait.
 fn all() -> [Course; 3] {
     [Course::of_task(Enter::Wait), Course::detached(Enter::Wait), Course::of_token(true)]
 }

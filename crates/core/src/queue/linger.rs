@@ -1,13 +1,13 @@
-//! A hold without a task: it *lingers* for the next task of its client.
+//! Lock caching: a released hold *lingers* so that the client's next task can reuse it.
 //!
-//! - A hold lingers only if no other task of the client waits or asks, and only one hold of a key
-//!   at a time. It goes back to the store as soon as a task comes that cannot take it.
-//! - The store is asked whether other clients wait, as for a hold that is passed on. If they do,
-//!   the hold goes back at the end of its quantum.
-//! - The hold stays while the answer is on its way, also after its quantum. Otherwise no hold would
-//!   linger whose task works for longer than a quantum, or whose store is further away.
-//! - A hold that stays idle asks less and less often, because no task profits from the answer.
-//! - A task uses the hold only [with a recent answer](Queue::is_confirmed). A freeze relies on this.
+//! - A hold lingers only if no other local task is waiting or requesting, and only one hold per key
+//!   at a time. It is released as soon as a task arrives that cannot take it.
+//! - As with handoffs, the client checks the store for other waiting clients. If there are any, the
+//!   hold is released at the end of its quantum.
+//! - The hold stays while that check is in flight, even past its quantum. Otherwise it could never
+//!   linger if the task or the round trip took longer than a quantum.
+//! - Checks become less frequent while a hold stays idle, because no task benefits from them.
+//! - A task uses the hold only [after a recent check](Queue::is_confirmed). Freezes rely on this.
 
 use std::time::Duration;
 
@@ -15,29 +15,28 @@ use super::{Queue, QueuedClaim, Stage, Ticket};
 use crate::Moment;
 use crate::line::Share;
 
-/// How long a hold lingers without an answer to the question whether other clients wait. An
-/// answer counts for the same time, from its question.
+/// How long a hold lingers while a check for other waiting clients gets no response. A response is
+/// valid for the same time, measured from its request.
 pub const LINGER_PATIENCE: Duration = Duration::from_millis(250);
 
-/// The shortest time between two questions for a hold that stays idle.
+/// The minimum interval between checks for a hold that stays idle.
 const PAUSE: Duration = Duration::from_millis(100);
 
-/// The next step of the caller for an idle hold.
+/// The caller's next action for an idle hold.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum IdleStep {
-    /// Release it. The queue has forgotten it.
+    /// Release the hold. The queue has already removed it.
     GiveBack,
-    /// Ask the store whether other clients wait. The answer goes to [`Queue::nobody_waited`] or to
+    /// Check the store for other waiting clients, then call [`Queue::nobody_waited`] or
     /// [`Queue::others_wait`].
     Ask,
 }
 
-/// The state of a queue in which a hold has lingered.
 #[derive(Debug, Clone, Default, Hash)]
 pub(super) struct Linger {
     idle: Option<Idle>,
     others: Others,
-    /// Until when the last answer counts that no other client waited.
+    /// When the last check that found no other waiters stops being valid.
     confirmed_until: Option<Moment>,
 }
 
@@ -48,18 +47,16 @@ struct Idle {
     until: Moment,
 }
 
-/// The knowledge about other clients.
 #[derive(Debug, Clone, Copy, Default, Hash)]
 enum Others {
     #[default]
     NotSeen,
-    /// The store was asked at this moment, and has not answered.
+    /// A check was sent at this time and is still in flight.
     Asked(Moment),
     Wait,
 }
 
 impl Linger {
-    /// Records that no other client waited at `asked`.
     pub(super) fn nobody_waited(&mut self, asked: Moment) {
         self.confirmed_until = self.confirmed_until.max(Some(asked + LINGER_PATIENCE));
         if !matches!(self.others, Others::Asked(later) if asked < later) {
@@ -69,14 +66,14 @@ impl Linger {
 }
 
 impl<W> Queue<W> {
-    /// Whether [`Queue::linger`] would keep this hold.
+    /// Returns whether [`Queue::linger`] would keep this hold.
     #[must_use]
     pub fn may_linger(&self, hold: Ticket, now: Moment) -> bool {
         self.idle().is_none() && self.may_be_idle(hold, now)
     }
 
-    /// Takes a hold from its task, and keeps it for the next task until `until`. Returns `false`,
-    /// without a change, if the hold has to go back to the store.
+    /// Detaches a hold from its task and keeps it for the next task until `until`. Returns `false`
+    /// and changes nothing if the hold must be released instead.
     pub fn linger(&mut self, hold: Ticket, now: Moment, until: Moment) -> bool {
         if !self.may_linger(hold, now) {
             return false;
@@ -88,7 +85,7 @@ impl<W> Queue<W> {
         true
     }
 
-    /// Gives the idle hold to a new task, if the hold has this share and its time is not over.
+    /// Assigns the idle hold to a new task, if its share matches and it may still linger.
     pub fn take_idle(&mut self, share: Share, now: Moment) -> Option<Ticket> {
         let idle = self.idle().filter(|idle| self.stays(*idle, now))?;
         self.claimed(idle.ticket).filter(|claimed| claimed.share == share)?;
@@ -96,30 +93,31 @@ impl<W> Queue<W> {
         Some(idle.ticket)
     }
 
-    /// Whether a task may use the idle hold that it has taken: the quantum goes on, or no other
-    /// client waited a moment ago. Otherwise the task has to ask the store first.
+    /// Returns whether a task may use the idle hold that it took, because the quantum is still
+    /// running or a recent check found no other waiters. Otherwise the task must check the store
+    /// first.
     #[must_use]
     pub fn is_confirmed(&self, hold: Ticket, now: Moment) -> bool {
         let by_answer = self.linger.as_ref().and_then(|linger| linger.confirmed_until);
         Some(now) < self.quantum_end(hold).max(by_answer)
     }
 
-    /// Ends the time of the idle hold, because it is in the way of a task that does not wait here.
+    /// Stops the idle hold from lingering, because it blocks a task that is not in this queue.
     pub fn recall_idle(&mut self) {
         if let Some(Linger { idle: Some(idle), .. }) = self.linger.as_deref_mut() {
             idle.until = Moment::ORIGIN;
         }
     }
 
-    /// Records that another client waits for the key, or that the store cannot tell.
+    /// Records that another client is waiting for the key, or that the store cannot tell.
     pub fn others_wait(&mut self) {
         if let Some(linger) = &mut self.linger {
             linger.others = Others::Wait;
         }
     }
 
-    /// The next step for the idle hold. Call it before [`Queue::next`], after every change and at
-    /// the moment that [`Queue::idle_step_at`] names.
+    /// Returns the next action for the idle hold. Call this before [`Queue::next`], after every
+    /// change and at the time returned by [`Queue::idle_step_at`].
     pub fn idle_step(&mut self, now: Moment) -> Option<IdleStep> {
         let idle = self.idle()?;
         if !self.stays(idle, now) {
@@ -133,17 +131,17 @@ impl<W> Queue<W> {
         Some(IdleStep::Ask)
     }
 
-    /// When [`Queue::idle_step`] may name a step although nothing else has changed.
+    /// Returns when [`Queue::idle_step`] may return an action even if nothing else has changed.
     #[must_use]
     pub fn idle_step_at(&self) -> Option<Moment> {
         let idle = self.idle()?;
         let limit = self.limit(self.quantum_end(idle.ticket)?);
-        // Near the end of the linger, the answer would hardly free the key sooner.
+        // Near the end of the linger time, a check would hardly free the key any sooner.
         let question = self.question_at(idle).filter(|at| *at + self.quantum < idle.until);
         [idle.until].into_iter().chain(limit).chain(question).min()
     }
 
-    /// Forgets the other clients, if no older hold is left that could keep them waiting.
+    /// Resets what is known about other clients, unless an older hold could still be blocking them.
     pub(super) fn begins_anew(&mut self) {
         if self.claims.len() == 1 {
             self.linger = None;
@@ -164,7 +162,7 @@ impl<W> Queue<W> {
         !is_wanted && !self.quantum.is_zero() && self.quantum_end(hold).is_some_and(is_in_time)
     }
 
-    /// `None` for a claim that does not hold, or that [stays with its task](Queue::keep).
+    /// `None` if the claim does not hold, or is [pinned to its task](Queue::keep).
     fn quantum_end(&self, hold: Ticket) -> Option<Moment> {
         match self.claimed(hold)? {
             QueuedClaim { stage: Stage::Holding(end), .. } if end > Moment::ORIGIN => Some(end),
@@ -172,7 +170,7 @@ impl<W> Queue<W> {
         }
     }
 
-    /// When other clients end the linger of a hold whose quantum ends at `end`.
+    /// When a hold whose quantum ends at `end` must stop lingering because of other clients.
     fn limit(&self, end: Moment) -> Option<Moment> {
         match self.linger.as_ref()?.others {
             Others::NotSeen => None,
@@ -181,7 +179,6 @@ impl<W> Queue<W> {
         }
     }
 
-    /// When the store has to be asked next.
     fn question_at(&self, idle: Idle) -> Option<Moment> {
         let Others::NotSeen = self.linger.as_ref()?.others else { return None };
         let half = self.quantum / 2;

@@ -6,30 +6,27 @@ fn at(millis: u64) -> Moment {
     Moment::ORIGIN + Duration::from_millis(millis)
 }
 
-/// One client's queue for a mutex, and a store with other clients in its line.
+/// One client's queue for a mutex, and a store queue that also contains other clients.
 #[derive(Clone)]
 struct World {
     now: Moment,
-    /// How far the clock moves at once.
     tick: Duration,
     queue: Queue<()>,
-    /// The store's line; the first one holds. `None` is another client.
+    /// The store's queue, with the holder first. `None` is another client.
     line: Vec<Option<Ticket>>,
     asking: Vec<Ticket>,
-    /// The task that holds, as the client sees it.
+    /// The holding task, as the client sees it.
     holder: Option<Ticket>,
-    /// Since when the present hold of this client keeps another client waiting.
+    /// Since when this client's current hold has kept another client waiting.
     keeps_waiting: Option<Moment>,
-    /// When the store was asked whether others wait, and its answer, which is on its way.
+    /// A check for other waiters that is in flight: its send time and result.
     answer: Option<(Moment, bool)>,
     joined: u8,
-    /// The last task that was served.
     served: Option<Ticket>,
-    /// How long a released hold stays.
     linger: Duration,
     /// When the idle hold was released.
     idle_since: Option<Moment>,
-    /// Whether the client has heard that another client waits for the present hold.
+    /// Whether the client knows that another client is waiting for the current hold.
     knows_of_others: bool,
 }
 
@@ -38,14 +35,13 @@ enum Event {
     Join,
     StoreAnswers,
     Release,
-    /// The task is dropped: the first one that waits here, asks, or stands in line.
+    /// These three drop the first task that is waiting locally, requesting, or queued in the store.
     CancelWaiting,
     CancelAsking,
     CancelInLine,
     OtherEnters,
     OtherLeaves,
     TimePasses,
-    /// The client learns whether others waited.
     AnswerArrives,
 }
 
@@ -126,7 +122,7 @@ impl World {
         }
     }
 
-    /// Whether the event could happen.
+    /// Returns whether the event was possible.
     fn apply(&mut self, event: Event) -> bool {
         match event {
             Event::Join if self.joined < 4 => self.join(),
@@ -189,7 +185,6 @@ impl World {
         true
     }
 
-    /// The store tells the first one in its line that it holds.
     fn hand_over(&mut self) {
         if let (Some(Some(ticket)), None, None) =
             (self.line.first().copied(), self.holder, self.idle_since)
@@ -284,7 +279,7 @@ fn a_new_quantum_begins_if_no_other_client_waits() {
     assert_eq!(queue.next(at(15)), Some((tickets[2], ())));
 }
 
-/// The question was about the first hold. The second hold has a whole quantum by itself.
+/// The check was for the first hold. The second hold gets its own full quantum.
 #[test]
 fn a_late_answer_takes_no_time_from_the_next_hold() {
     let mut queue = Queue::new(QUANTUM);
@@ -434,7 +429,7 @@ fn a_hold_that_stays_with_its_task_delays_nobody() {
     assert_eq!(queue.pass(held, at(1), |()| true), None);
 }
 
-/// A client may hold 100,000 keys. Once, each of their queues had room for four claims.
+/// A client may hold 100,000 keys, so each queue must not allocate room for four claims.
 #[test]
 fn the_queue_of_a_lone_hold_has_room_for_one_claim() {
     let mut queue: Queue<()> = Queue::new(QUANTUM);

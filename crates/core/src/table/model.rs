@@ -1,5 +1,5 @@
-//! Compares the table with a model that is too simple to be wrong, and checks the rule after each
-//! step of random runs, with time passing.
+//! Compares the table with a trivially simple model, checking the queue rule after each step of
+//! random runs in which time passes.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::num::NonZeroU32;
@@ -13,7 +13,7 @@ const KEYS: [&str; 2] = ["a", "b"];
 const SESSIONS: usize = 4;
 const TTL: Duration = Duration::from_secs(10);
 
-/// One step of a run. A number that is too great is taken modulo the number of things.
+/// One step of a run. Out-of-range indexes wrap around.
 #[derive(Debug, Clone)]
 enum Step {
     Enter { session: usize, key: usize, units: u32, limit: u32, enter: Enter },
@@ -54,15 +54,13 @@ fn step() -> impl Strategy<Value = Step> {
     ]
 }
 
-/// A claim that holds or waits, in the model.
 #[derive(Debug, Clone)]
 struct Standing {
     claim: Claim,
     session: SessionId,
 }
 
-/// The model: one list of all claims in the order of their arrival. It searches the list from the
-/// beginning for every question.
+/// The model: one list of all claims in arrival order, scanned from the start for every query.
 #[derive(Debug, Default)]
 struct Model {
     line: Vec<Standing>,
@@ -80,7 +78,7 @@ impl Model {
         self.line.iter().map(|standing| &standing.claim).filter(move |claim| claim.key == *key)
     }
 
-    /// The claims that hold. Each claim is judged alone, by the definition.
+    /// Evaluates each claim independently against the definition of holding.
     fn holders(&self, key: &Key) -> Vec<ClaimId> {
         let line: Vec<&Claim> = self.on(key).collect();
         let holds = |at: &usize| {
@@ -91,7 +89,6 @@ impl Model {
         (0..line.len()).filter(holds).map(|at| line[at].id).collect()
     }
 
-    /// The first limit in the line that a new claim disagrees with.
     fn disagrees(&self, claim: &Claim) -> Option<u32> {
         let other = self.on(&claim.key).find(|other| {
             let pair = (other.limit().min(claim.limit()), other.limit().max(claim.limit()));
@@ -105,7 +102,6 @@ impl Model {
     }
 }
 
-/// Table and model in the same run.
 struct Run {
     table: Table,
     model: Model,
@@ -115,7 +111,7 @@ struct Run {
     claims: Vec<(SessionId, Claim)>,
     fences: BTreeMap<ClaimId, Fence>,
     seen: BTreeSet<Fence>,
-    /// The fence of the last grant of each key.
+    /// The fencing token of each key's last grant.
     last: BTreeMap<Key, Fence>,
 }
 
@@ -194,7 +190,6 @@ impl Run {
         (!self.claims.is_empty()).then(|| self.claims[at % self.claims.len()].clone())
     }
 
-    /// A claim with a new id.
     fn claim(&mut self, session: &SessionId, key: usize, units: u32, limit: u32) -> Claim {
         let mut id = [0; 16];
         id[..8].copy_from_slice(&self.claims.len().to_le_bytes());
@@ -287,8 +282,8 @@ impl Run {
         let stood = self.model.stands(claim.id).is_some_and(|it| it.session == session);
         match left {
             Left::Released => assert!(stood && held),
-            // A claim may hold only because a claim ahead of it lapsed, without having been told.
-            // Both answers are right then.
+            // A claim may hold without having been notified, because a claim ahead of it expired.
+            // Both responses are then correct.
             Left::Withdrawn => {
                 assert!(stood && !self.fences.contains_key(&claim.id), "a hold was denied");
             }
@@ -337,8 +332,8 @@ impl Run {
         self.model.line.retain(|standing| owner.is_none() || standing.claim.id != claim.id);
     }
 
-    /// Checks the rule, and that the table and the model have the same lines. `before` are the
-    /// claims that were granted before this step.
+    /// Checks the rule, and that the table and the model have the same queues. `before` lists the
+    /// claims granted before this step.
     fn check(&mut self, before: &BTreeSet<ClaimId>) {
         self.model.lapse(self.now);
         for key in KEYS.map(|key| Key::new(key).unwrap()) {
@@ -373,7 +368,7 @@ impl Run {
         assert_eq!(self.table.keys(self.now, ""), in_use, "a key is known while it is claimed");
     }
 
-    /// A grant keeps its fence, and another grant has another one.
+    /// A grant keeps its fencing token, and no two grants share one.
     fn check_fence(&mut self, id: ClaimId, fence: Fence) {
         if let Some(known) = self.fences.insert(id, fence) {
             assert_eq!(known, fence, "the fence of a grant changed");

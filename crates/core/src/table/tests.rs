@@ -1,4 +1,4 @@
-//! Single rules of the table. `model.rs` has the random runs.
+//! Tests for the table's individual rules. The random runs are in `model.rs`.
 
 use std::num::NonZeroU32;
 
@@ -174,8 +174,7 @@ fn a_record_is_written_only_if_its_condition_is_true() {
     assert!(table.read(now + TTL * 2, key).unwrap().version > second.version);
 }
 
-/// Once, each read and each write looked at the records of all keys. A limiter does both for each
-/// caller.
+/// Reads and writes must not scan every key's record, because a limiter does both for each caller.
 #[test]
 fn a_read_looks_at_one_record_and_old_ones_do_not_pile_up() {
     let (mut table, record) = (Table::default(), Record::new(b"x", TTL).unwrap());
@@ -205,7 +204,7 @@ fn a_write_seldom_looks_at_the_records_of_all_keys() {
     assert_eq!(table.sweep_from, 4 * MANY, "the next look comes after as many new records");
 }
 
-/// Once, each of 100,000 holds had a line with room for four claims.
+/// With 100,000 holds, each queue must not allocate room for four claims.
 #[test]
 fn the_line_of_a_lone_hold_has_room_for_one_claim() {
     let mut table = Table::default();
