@@ -1,7 +1,7 @@
 //! Credentials that may change while the process runs.
 //!
-//! An application gives a [`CredentialsProvider`], or its URL names a file. A store makes each login
-//! through its [`Authenticator`].
+//! The application supplies a [`CredentialsProvider`], or the URL names a file. A store performs
+//! every login through its [`Authenticator`].
 
 mod answer;
 mod authenticator;

@@ -1,9 +1,10 @@
-//! The one reader of small files (passwords, certificates, settings, tokens) and of the values of
-//! settings. The program and the gateway use it too. It is no part of the library's API.
+//! Reads setting values and small files, such as passwords, certificates and tokens.
 //!
-//! Editors and shells save the same text in several forms. The reader drops a byte order mark,
-//! decodes UTF-16 (the `>` of Windows PowerShell writes it), and ends each line with `\n`. An error
-//! names the cause and never repeats the contents. The caller names the file.
+//! The CLI and gateway also use this module. It is not part of the library's API.
+//!
+//! Editors and shells save text in different forms, so the reader strips byte order marks, decodes
+//! UTF-16 (which `>` writes in Windows PowerShell) and normalizes line endings to `\n`. Errors
+//! describe the problem without including the contents, and the caller adds the file name.
 
 use std::fs::File;
 use std::io::{self, Read};
@@ -11,24 +12,24 @@ use std::path::Path;
 
 pub use leasehold_core::text::{message, printable, quoted, shown};
 
-/// The size of the largest file. A bundle of all public authorities has a twentieth of this.
+/// The maximum file size. A bundle of all public CAs is about a twentieth of this.
 pub(crate) const MAX_MIB: usize = 4;
 
-/// The text of a file.
+/// Reads a text file.
 ///
 /// # Errors
 ///
-/// The error of the system, or [`io::ErrorKind::InvalidData`] for a file that is too large or is
-/// not text.
+/// Returns the system's error, or [`io::ErrorKind::InvalidData`] if the file is too large or is not
+/// text.
 pub fn read_file(path: &Path) -> io::Result<String> {
     read_text(File::open(path)?)
 }
 
-/// The text of a stream, such as stdin.
+/// Reads text from a stream, such as stdin.
 ///
 /// # Errors
 ///
-/// As for [`read_file`].
+/// Fails like [`read_file`].
 pub fn read_text(from: impl Read) -> io::Result<String> {
     String::from_utf8(read_bytes(from)?).map_err(|error| {
         let before = &error.as_bytes()[..error.utf8_error().valid_up_to()];
@@ -37,14 +38,15 @@ pub fn read_text(from: impl Read) -> io::Result<String> {
     })
 }
 
-/// The same for a format that allows any encoding in its comments.
+/// Like [`read_text`], but without UTF-8 validation, for formats that allow any encoding in
+/// comments.
 pub fn read_bytes(from: impl Read) -> io::Result<Vec<u8>> {
     let (mut bytes, most) = (Vec::new(), MAX_MIB << 20);
     from.take(most as u64 + 1).read_to_end(&mut bytes)?;
     if bytes.len() > most {
         return Err(invalid(format!("it exceeds the limit of {MAX_MIB} MiB")));
     }
-    // Without a mark, the zeros beside the first two letters give UTF-16 away.
+    // Without a byte order mark, detect UTF-16 by the zero bytes in the first two characters.
     let bytes = match bytes[..] {
         [0xff, 0xfe, 0, 0, ..] | [0, 0, 0xfe, 0xff, ..] => {
             return Err(invalid("it is encoded as UTF-32. Save it as UTF-8".into()));
@@ -78,18 +80,21 @@ fn invalid(why: String) -> io::Error {
     io::Error::new(io::ErrorKind::InvalidData, why)
 }
 
-/// A text without the blanks around it, also those that nobody can see.
+/// Trims surrounding whitespace, including zero-width characters.
 #[must_use]
 pub fn trimmed(text: &str) -> &str {
     text.trim_matches(|c: char| c.is_whitespace() || matches!(c, '\u{200b}' | '\u{feff}'))
 }
 
-/// The value of a setting that names something, without the blanks around it. systemd's
-/// `EnvironmentFile`, Docker's `--env-file` and crontabs keep the rest of the line in the value.
+/// Trims and validates a setting that names something.
+///
+/// systemd's `EnvironmentFile`, Docker's `--env-file` and crontabs keep the rest of the line as
+/// part of the value.
 ///
 /// # Errors
 ///
-/// A clause about the comment or the second line in the text. It repeats none of the text.
+/// Fails if the value has a trailing comment or a second line. The message does not include the
+/// input.
 pub fn value(text: &str) -> Result<&str, &'static str> {
     let text = trimmed(text);
     let is_marked = |rest: &str| ["#", ";", "//"].iter().any(|mark| rest.starts_with(mark));
@@ -108,8 +113,8 @@ pub fn value(text: &str) -> Result<&str, &'static str> {
     Ok(text)
 }
 
-/// The known name that a wrong name probably means: it has other capitals or dashes, a slip of the
-/// pen, or another end.
+/// Suggests the known name that `name` was probably meant to be. It tolerates differences in case
+/// and dashes, typos, and a different ending.
 pub fn nearest<'a>(name: &str, known: impl IntoIterator<Item = &'a str>) -> Option<&'a str> {
     let letters = |name: &str| name.to_lowercase().replace(['_', '-'], "");
     let (words, name) = (name.to_lowercase(), letters(name));

@@ -1,16 +1,18 @@
-//! URLs as texts, for every store.
+//! String-level URL checks that all stores share.
 
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC};
 
 use crate::error::{Error, ErrorKind, Result};
 use crate::input;
 
-/// The characters that a URL shows as they are. Any other could end a part of the URL, or write to
-/// a terminal.
+/// The encoding set for URLs. It escapes all but a few safe characters, because any other could
+/// terminate a URL component or control a terminal.
 pub const PLAIN: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'_').remove(b'.').remove(b'/');
 
-/// The URL without the blanks around it. Many URLs end with a name: a path, a prefix, a database.
-/// Any text after it would name another store, whose locks exclude nobody.
+/// Trims a URL and rejects stray text such as a trailing comment.
+///
+/// Many URLs end with a path, prefix or database name. Extra text after it would select a different
+/// store, whose locks would not exclude the intended clients.
 pub fn line(text: &str) -> Result<&str> {
     let text = input::value(text).map_err(|why| {
         invalid(format!(
@@ -30,8 +32,8 @@ pub fn line(text: &str) -> Result<&str> {
     Ok(text)
 }
 
-/// Whether the options of a URL are really the rest of a password with a `?` in it. An `@` then
-/// follows, and it is not in the value of an option.
+/// Returns whether a URL's query is really the rest of a password that contains `?`. In that case
+/// it has an `@` that is not inside an option's value.
 #[must_use]
 pub fn is_rest_of_password(query: &str) -> bool {
     let is_name = |name: &str| {
@@ -43,12 +45,13 @@ pub fn is_rest_of_password(query: &str) -> bool {
     query.contains('@') && !query.split('&').filter(|pair| !pair.is_empty()).all(is_option)
 }
 
-/// The refusal of a URL. `detail` must not contain text of the URL, which may be a password.
+/// Creates the error for an invalid URL. `detail` must not quote the URL, which may contain a
+/// password.
 pub fn invalid(detail: impl Into<String>) -> Error {
     Error::new(ErrorKind::Invalid, "parse the store URL", detail)
 }
 
-/// RFC 3986, section 3.1.
+/// Returns whether `text` is a valid scheme according to RFC 3986, section 3.1.
 #[must_use]
 pub fn is_scheme(text: &str) -> bool {
     text.starts_with(|first: char| first.is_ascii_alphabetic())

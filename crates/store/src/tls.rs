@@ -1,4 +1,4 @@
-//! The certificates of TLS connections: which to trust, and which to show.
+//! TLS configuration: which server certificates to trust, and which client certificate to present.
 
 use std::fs::File;
 use std::path::Path;
@@ -26,15 +26,16 @@ pub use trust::{any_certificate, any_name, any_server};
 pub use super::failure::Failure;
 pub use super::url::{Identity, Tls, unreadable};
 
-/// The provider is named here, so that the process need not install a default one.
+/// Returns the crypto provider, so that the process need not install a default one.
 #[must_use]
 pub fn provider() -> Arc<CryptoProvider> {
     Arc::new(aws_lc_rs::default_provider())
 }
 
-/// The verifier of a server's certificate: its chain, its name and its dates. The chain must end at
-/// a certificate in the file `ca`, or else at a certificate of the system. `option` is the URL's
-/// name for this file.
+/// Returns a verifier that checks a server certificate's chain, name and validity dates.
+///
+/// The chain must lead to a certificate in the `ca` file, or to a system root if `ca` is `None`.
+/// `option` is the name of the URL option for that file.
 pub fn verifier(
     ca: Option<&Path>,
     option: &str,
@@ -56,8 +57,8 @@ pub fn verifier(
     Ok(Trust::Authorities { chain, named }.verifier(provider))
 }
 
-/// The configuration of a client that checks the server by `verifier`, and shows its own
-/// certificate to servers that ask for it.
+/// Builds a client configuration that checks the server with `verifier`, and presents `identity` to
+/// servers that request a certificate.
 pub fn client(
     provider: Arc<CryptoProvider>,
     verifier: Arc<dyn ServerCertVerifier>,
@@ -69,7 +70,7 @@ pub fn client(
     let config = ClientConfig::builder_with_provider(provider)
         .with_safe_default_protocol_versions()
         .map_err(unusable)?
-        // To rustls, each verifier of a caller is dangerous. These check what the URL demands.
+        // rustls labels every custom verifier as dangerous. Ours check what the URL requires.
         .dangerous()
         .with_custom_certificate_verifier(verifier);
     let Some((certificate, key)) = identity else {
@@ -98,7 +99,7 @@ fn trusting(path: &Path, named: &[CertificateDer<'static>]) -> Result<RootCertSt
     Ok(roots)
 }
 
-/// The system's certificates. Reading them takes milliseconds, so this happens once per process.
+/// The system's root certificates. Loading takes milliseconds, so it happens once per process.
 fn system_authorities(option: &str) -> Result<RootCertStore, Failure> {
     static ROOTS: OnceLock<RootCertStore> = OnceLock::new();
     let roots = ROOTS.get_or_init(|| {
@@ -114,7 +115,7 @@ fn system_authorities(option: &str) -> Result<RootCertStore, Failure> {
     Ok(roots.clone())
 }
 
-/// The contents of a PEM file. The text between its blocks may have any encoding.
+/// Reads a PEM file. Text between its blocks may use any encoding.
 pub fn pem(path: &Path) -> Result<Vec<u8>, Failure> {
     let bytes = File::open(path).and_then(input::read_bytes);
     let bytes = bytes.map_err(|error| unreadable(path, error))?;

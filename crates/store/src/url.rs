@@ -1,8 +1,8 @@
-//! The one reader of the stores' URLs:
+//! The shared parser for store URLs:
 //! `SCHEME://[USER:PASSWORD@]HOST[:PORT][,HOST[:PORT]…][/PATH][?OPTION=VALUE&…]`.
 //!
-//! A password that is not percent-encoded ends early, and its rest looks like another part of the
-//! URL. Therefore no error shows any text of a URL: errors name known options and positions only.
+//! A password that is not percent-encoded is cut short, and the rest looks like another part of the
+//! URL. Errors therefore never quote the URL, and mention only known option names and positions.
 
 mod deprecated;
 mod hint;
@@ -26,31 +26,31 @@ use crate::error::Result;
 const ENCODE: &str = "Make sure to percent-encode the password: `/` is %2F and `?` is %3F (and \
                       `@` in a path is %40)";
 
-/// The parts of a URL. The options are read when the store says which ones it has.
+/// A parsed store URL. Options are parsed later, once the store lists those that it supports.
 #[expect(missing_debug_implementations, reason = "its text may have a password")]
 pub struct StoreUrl<'a> {
     /// The text before the first colon.
     pub scheme: &'a str,
-    /// Never empty.
+    /// The user, which is never empty.
     pub user: Option<String>,
-    /// Never empty.
+    /// The password, which is never empty.
     pub password: Option<SecretString>,
-    /// Whether the user has a colon after it, even if no password follows.
+    /// Whether a colon follows the user, even without a password.
     pub has_colon: bool,
-    /// Not decoded yet, because a decoded comma would divide a name.
+    /// The host list. It is still encoded, because a decoded comma would split a name.
     pub hosts: &'a str,
-    /// Decoded, with its first slash.
+    /// The decoded path, including its leading slash.
     pub path: String,
-    /// The store's scheme for TLS, if its schemes choose TLS by a last `s`, as `rediss` does.
+    /// The store's TLS scheme, if it selects TLS with a trailing `s`, as in `rediss`.
     pub secure: Option<&'static str>,
     query: &'a str,
 }
 
 impl<'a> StoreUrl<'a> {
-    /// Divides a URL into its parts.
+    /// Splits a URL into its components.
     pub fn parse(text: &'a str) -> Result<Self> {
         let text = line(text)?;
-        // The URL of a socket has no host, and needs no slashes for it.
+        // A socket URL has no host, so the double slash is optional.
         let socket = text
             .strip_prefix("redis+unix:")
             .filter(|path| path.starts_with('/') && !path.starts_with("//"));
@@ -60,7 +60,7 @@ impl<'a> StoreUrl<'a> {
             .ok_or_else(|| invalid("expected a store URL of the form SCHEME://HOST"))?;
         let (rest, query) = rest.split_once('?').unwrap_or((rest, ""));
         let (authority, path) = rest.split_at(rest.find('/').unwrap_or(rest.len()));
-        // No password has begun before the first colon.
+        // A password can only start after a colon.
         if (path.contains('@') && authority.contains(':')) || is_rest_of_password(query) {
             return Err(invalid(format!("there is an `@` after the first `/` or `?`. {ENCODE}")));
         }
@@ -82,16 +82,16 @@ impl<'a> StoreUrl<'a> {
         })
     }
 
-    /// The same URL, of a store whose [scheme for TLS](Self::secure) is `secure`.
+    /// Sets the store's [TLS scheme](Self::secure).
     #[must_use]
     pub const fn secure_as(mut self, secure: &'static str) -> Self {
         self.secure = Some(secure);
         self
     }
 
-    /// The servers, at least one.
+    /// Parses the server list, which has at least one entry.
     pub fn members(&self, default_port: u16) -> Result<Vec<Member>> {
-        // Released URLs of Redis and Redlock may have an empty port.
+        // For compatibility, Redis and Redlock URLs may have an empty port.
         let may_be_empty = self.scheme.starts_with("red");
         let texts = self.hosts.split(',');
         let texts =
@@ -99,12 +99,13 @@ impl<'a> StoreUrl<'a> {
         texts.map(|text| Member::parse(text, default_port)).collect()
     }
 
-    /// The options. `known` are those that the store has.
+    /// Parses the options. `known` lists those that the store supports.
     pub fn options(&self, known: &[&'static str]) -> Result<Options> {
         self.options_or_former(known, &[])
     }
 
-    /// The same for a store that also takes `former` names of its options. No error lists these.
+    /// Like [`options`](Self::options), but also accepts `former` option names, which errors do not
+    /// list.
     pub fn options_or_former(
         &self,
         known: &[&'static str],
@@ -113,8 +114,9 @@ impl<'a> StoreUrl<'a> {
         self.options_by(known, former, |ours, given| ours == given)
     }
 
-    /// The same for a store whose URLs are written for many clients, so that `ssl-mode`, `ssl_mode`
-    /// and `sslMode` are one option. No error lists the names in `unlisted`.
+    /// Like [`options`](Self::options), but treats `ssl-mode`, `ssl_mode` and `sslMode` as one
+    /// option, for URLs that are shared with other clients. Errors do not list the names in
+    /// `unlisted`.
     pub fn options_in_any_spelling(
         &self,
         known: &[&'static str],
@@ -153,7 +155,8 @@ impl<'a> StoreUrl<'a> {
     }
 }
 
-/// Whether the URL has a password in it. A URL that cannot be read may have one before an `@`.
+/// Returns whether the URL contains a password. An unparsable URL is assumed to have one if it
+/// contains `@` or `password=`.
 #[must_use]
 pub fn has_password(text: &str) -> bool {
     let is_secret = |name: &str| {
@@ -170,7 +173,7 @@ pub fn has_password(text: &str) -> bool {
     }
 }
 
-/// The URL of a store up to its servers, without the password: `etcd://me@a:1,b:2`.
+/// Formats a store URL up to its servers, without the password: `etcd://me@a:1,b:2`.
 pub fn show(
     scheme: &str,
     user: Option<&str>,

@@ -1,11 +1,11 @@
-//! The answer of a source, and the forms in which tools print it.
+//! The credentials that a source returns, and the output formats of common tools.
 
 use std::time::Duration;
 
 use secrecy::SecretString;
 use serde_json::Value;
 
-/// A password or a token, perhaps with a user and an expiry. `Debug` hides the password.
+/// A password or token, with an optional user and expiry. `Debug` hides the password.
 #[derive(Debug, Clone)]
 #[must_use]
 pub struct Credentials {
@@ -15,30 +15,30 @@ pub struct Credentials {
 }
 
 impl Credentials {
-    /// A password for the user of the URL. It is used until a server refuses it.
+    /// Creates credentials for the URL's user. They are used until a server rejects them.
     pub fn new(password: impl Into<String>) -> Self {
         Self { password: SecretString::from(password.into()), user: None, lifetime: None }
     }
 
-    /// The user, in place of the user of the URL.
+    /// Sets the user, overriding the one in the URL.
     pub fn user(mut self, user: impl Into<String>) -> Self {
         self.user = Some(user.into()).filter(|user| !user.is_empty());
         self
     }
 
-    /// How long the password is valid from now. After two thirds of this time, the provider is
-    /// asked again in the background.
+    /// Sets how long the password is valid from now. It is refreshed in the background after two
+    /// thirds of this time.
     pub fn expires_in(mut self, lifetime: Duration) -> Self {
         self.lifetime = Some(lifetime);
         self
     }
 }
 
-/// Reads a line with a password, or JSON. `wall` is the time since 1970. An error repeats nothing of
-/// the text.
+/// Parses a single-line password or JSON. `wall` is the time since 1970. Errors never include the
+/// input.
 pub(super) fn parse(text: &str, wall: Duration) -> Result<Credentials, &'static str> {
     let text = text.trim();
-    // A generated password may begin with a brace too.
+    // A generated password may also start with a brace.
     let is_object = text.strip_prefix('{').is_some_and(|rest| rest.trim_start().starts_with('"'));
     match serde_json::from_str(text) {
         Ok(Value::String(inner)) => parse(&inner, wall),
@@ -46,7 +46,7 @@ pub(super) fn parse(text: &str, wall: Duration) -> Result<Credentials, &'static 
         _ if is_object => Err("its JSON is incomplete or invalid"),
         _ if text.contains('\n') => Err("it has several lines, but is not a JSON object"),
         _ => {
-            // A token of RDS or ElastiCache is a presigned URL.
+            // An RDS or ElastiCache token is a presigned URL.
             let seconds = text.split('&').find_map(|it| it.strip_prefix("X-Amz-Expires="));
             let lifetime = seconds.and_then(|it| it.parse().ok()).map(Duration::from_secs);
             Ok(Credentials { lifetime, ..Credentials::new(text) })

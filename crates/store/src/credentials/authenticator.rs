@@ -1,4 +1,4 @@
-//! The logins of one store handle, and the meaning of a refusal.
+//! Performs a store handle's logins, and decides whether a rejection is transient.
 
 use std::path::Path;
 use std::sync::Arc;
@@ -21,20 +21,20 @@ use crate::text::invalid;
 use crate::url::{Options, StoreUrl, doubt_of};
 use crate::{clock, input};
 
-/// How long a question may delay logins that could try the last answer.
+/// How long a fetch may delay a login that could use the cached credentials.
 const PATIENCE: Duration = Duration::from_millis(250);
 
-/// The user and the password for one login.
+/// The user and password for one login.
 #[derive(Debug, Clone, Default)]
 pub struct Account {
-    /// The user that the source names, or else the user of the URL.
+    /// The user from the credentials source, falling back to the URL's user.
     pub user: Option<String>,
-    /// `None` if there is neither a password nor a source.
+    /// The password, or `None` if there is neither a password nor a source.
     pub password: Option<SecretString>,
 }
 
 impl Account {
-    /// The password as text. It is empty if there is none.
+    /// Returns the password, or an empty string if there is none.
     #[must_use]
     pub fn expose_password(&self) -> &str {
         self.password.as_ref().map_or("", ExposeSecret::expose_secret)
@@ -47,9 +47,9 @@ impl PartialEq for Account {
     }
 }
 
-/// Gives a store handle its credentials. Clones share their state.
+/// Supplies a store handle's credentials. Clones share their state.
 ///
-/// A store awaits [`ready`](Self::ready) before the timeout of each request begins, and makes each
+/// A store awaits [`ready`](Self::ready) before it starts each request's timeout, and opens every
 /// connection inside [`log_in`](Self::log_in).
 #[derive(Debug, Clone, Default)]
 pub struct Authenticator {
@@ -65,13 +65,13 @@ pub struct Authenticator {
 struct Logins {
     has_succeeded: AtomicBool,
     refresher: Mutex<Option<AbortOnDropHandle<()>>>,
-    /// It paces only the warnings about refusals.
+    /// Used only to rate-limit warnings about rejected logins.
     warnings: Mutex<Schedule>,
 }
 
 impl Authenticator {
-    /// Chooses between the password of a URL, the values of its two options, and a provider. Fails if
-    /// more than one is given.
+    /// Selects the URL's password, one of its two file options, or a provider. Fails if more than
+    /// one is set.
     pub fn choose(
         user: Option<String>,
         password: Option<SecretString>,
@@ -87,7 +87,7 @@ impl Authenticator {
         }
     }
 
-    /// [Chooses](Self::choose) with the options `password_file` and `credentials_file`.
+    /// Calls [`choose`](Self::choose) with the `password_file` and `credentials_file` options.
     pub fn of_url(
         user: Option<String>,
         password: Option<SecretString>,
@@ -98,7 +98,8 @@ impl Authenticator {
         Self::choose(user, password, files.0, files.1, provider)
     }
 
-    /// The same for a store that wants a user and a password, or neither.
+    /// Like [`of_url`](Self::of_url), for a store that needs both a user and a password, or
+    /// neither.
     pub fn of_user(
         url: &StoreUrl<'_>,
         options: &mut Options,
@@ -119,16 +120,17 @@ impl Authenticator {
         }
     }
 
-    /// A login that never changes.
+    /// Creates an authenticator whose credentials never change.
     #[must_use]
     pub fn fixed(user: Option<String>, password: Option<SecretString>) -> Self {
         Self { given: Account { user, password }, ..Self::default() }
     }
 
-    /// Takes the password from the file that an option names. Only `credentials_file` may be JSON.
+    /// Reads the password from the file that an option names. Only `credentials_file` may contain
+    /// JSON.
     pub fn or_file(self, option: &str, path: Option<String>) -> Result<Self> {
         let Some(path) = path else { return Ok(self) };
-        // A relative path may be the password itself, so no error repeats it.
+        // A relative path may really be the password, so the error omits it.
         if !self.has_password() && !Path::new(&path).is_absolute() {
             return Err(invalid(format!("`{option}` must be an absolute path")));
         }
@@ -146,44 +148,45 @@ impl Authenticator {
         Ok(Self { provider: Some(provider), made: Some(clock::now()), ..self.changing() })
     }
 
-    /// Says that the store has a source of its own that may change, such as `.pgpass`.
+    /// Declares that the store has its own source that may change, such as `.pgpass`.
     #[must_use]
     pub fn changing(self) -> Self {
         Self { can_change: true, ..self }
     }
 
-    /// The user of the URL. The name of a store has this user, so that no rotation changes the name.
+    /// Returns the URL's user. A store's name contains this user, so rotating credentials never
+    /// changes the name.
     #[must_use]
     pub fn user(&self) -> Option<&str> {
         self.given.user.as_deref()
     }
 
-    /// Whether there is a password, or a source of it.
+    /// Returns whether there is a password or a source for one.
     #[must_use]
     pub fn has_password(&self) -> bool {
         self.given.password.is_some() || self.provider.is_some()
     }
 
-    /// Whether a later login may have other credentials.
+    /// Returns whether a later login may use different credentials.
     #[must_use]
     pub fn can_change(&self) -> bool {
         self.can_change
     }
 
-    /// Whether [`ready`](Self::ready) may have to wait.
+    /// Returns whether [`ready`](Self::ready) may have to wait.
     #[must_use]
     pub fn is_starting(&self) -> bool {
         self.provider.is_some() && !self.has_logged_in()
     }
 
-    /// Whether the source has given other credentials since.
+    /// Returns whether the source has supplied different credentials since `used`.
     #[must_use]
     pub fn is_outdated(&self, used: &Account) -> bool {
         self.last().is_ok_and(|last| last != *used)
     }
 
-    /// Waits for the source, but only until the first login has succeeded. So a source may be slower
-    /// than the timeout of a store, and it delays no renewal.
+    /// Waits for the source, but only until the first login has succeeded. A source can therefore
+    /// be slower than the store's timeout, without delaying renewals.
     pub async fn ready(&self) -> Result<(), Failure> {
         let Some(provider) = self.provider.as_ref().filter(|_| self.is_starting()) else {
             return Ok(());
@@ -192,7 +195,8 @@ impl Authenticator {
         self.last().map(drop)
     }
 
-    /// The credentials for a login now. If the source is slow or fails, they are its last answer.
+    /// Returns the credentials to log in with now. If the source is slow or fails, these are the
+    /// cached ones.
     pub async fn account(&self) -> Result<Account, Failure> {
         let Some(provider) = &self.provider else { return self.last() };
         let is_stale = provider.0.cache.lock().schedule.is_stale(clock::now());
@@ -208,7 +212,8 @@ impl Authenticator {
         self.last()
     }
 
-    /// Reads the file of the URL on this thread, for a driver that is built without a runtime.
+    /// Reads the URL's file on the current thread, for a driver that is constructed without a
+    /// runtime.
     pub fn blocking_account(&self) -> Result<Account, Failure> {
         match self.provider.as_ref().filter(|provider| provider.0.source.is_file()) {
             Some(provider) => self.account_of(provider.0.source.read(&Mutex::default())?),
@@ -216,11 +221,13 @@ impl Authenticator {
         }
     }
 
-    /// Makes a login. If it is [denied](ErrorKind::Denied) and the source has other credentials, it
-    /// is repeated once. If this handle has logged in before and its credentials can change, a
-    /// refusal becomes [transient](ErrorKind::Unavailable), because a rotation may be half done.
+    /// Logs in, and retries once if the login is [denied](ErrorKind::Denied) and the source has
+    /// different credentials.
     ///
-    /// Cancel safe: a question to the source goes on, and its answer is kept.
+    /// If this handle has logged in before and its credentials can change, a rejection is reported
+    /// as [transient](ErrorKind::Unavailable), because a rotation may be in progress.
+    ///
+    /// This is cancel safe: a fetch from the source continues, and its result is cached.
     pub async fn log_in<T, S, F>(&self, attempt: impl Fn(Account) -> F) -> Result<T, Failure<S>>
     where
         S: Default,
@@ -257,9 +264,11 @@ impl Authenticator {
         }
     }
 
-    /// Judges the failure of a request after a login as `used`. A rotation may leave a user its login
-    /// and take its rights. So a denial is transient if the source names another user, or has not
-    /// answered yet. The store then logs in again if `used` [is outdated](Self::is_outdated).
+    /// Classifies the failure of a request that was made while logged in as `used`.
+    ///
+    /// A rotation may revoke a user's permissions without disabling its login. A denial is
+    /// therefore transient if the source now names a different user or has not responded yet. The
+    /// store then logs in again if `used` [is outdated](Self::is_outdated).
     pub async fn after_denial<S>(&self, used: &Account, mut failure: Failure<S>) -> Failure<S> {
         let Some(provider) = &self.provider else { return failure };
         let source = &*provider.0.source;
@@ -278,7 +287,8 @@ impl Authenticator {
         failure
     }
 
-    /// The failure of a request that had no connection within `limit`. The source may be to blame.
+    /// Returns the failure for a request that got no connection within `limit`. It names the source
+    /// if that is still pending.
     #[must_use]
     pub fn unanswered<S: Default>(&self, limit: Duration) -> Failure<S> {
         let slow = self.provider.as_ref().filter(|it| it.0.cache.lock().is_awaited());
@@ -289,7 +299,7 @@ impl Authenticator {
         Failure::new(ErrorKind::Unavailable, detail)
     }
 
-    /// The [doubt](doubt_of) about a password from `password_file`.
+    /// Returns a [hint](doubt_of) if the password from `password_file` looks malformed.
     #[must_use]
     pub fn doubt(&self, account: &Account) -> Option<String> {
         let Source::PasswordFile(path) = &*self.provider.as_ref()?.0.source else { return None };
@@ -306,7 +316,7 @@ impl Authenticator {
         self.logins.has_succeeded.load(Ordering::Relaxed)
     }
 
-    /// Whether the source has just answered for the first login. It would answer the same again.
+    /// Whether the source has just responded for the first login, so that a refetch is pointless.
     fn is_first_try(&self) -> bool {
         let Some((provider, made)) = self.provider.as_ref().zip(self.made) else { return false };
         !self.has_logged_in() && provider.0.cache.lock().schedule.is_fresh(clock::now(), made)

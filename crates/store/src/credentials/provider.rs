@@ -1,4 +1,4 @@
-//! A source with its cache. It is asked one question at a time.
+//! A credentials source with its cache. Only one fetch runs at a time.
 
 use std::ffi::OsString;
 use std::fmt;
@@ -19,18 +19,19 @@ use crate::clock;
 use crate::failure::Failure;
 use crate::flight::{self, Flight};
 
-/// A question that takes longer may hang.
+/// A fetch that takes longer than this may be hung.
 pub(super) const SLOW: Duration = Duration::from_secs(2);
 
-/// The source of a store's password: a callback, a command or a file. Clones share one cache.
+/// The source of a store's password: a callback, command or file. Clones share one cache.
 ///
-/// It is asked for the first login, before its answer [expires](Credentials::expires_in), and after
-/// a refused login. It has 30 seconds for an answer. While it fails, its last answer is used.
+/// Credentials are fetched for the first login, before they [expire](Credentials::expires_in), and
+/// after a rejected login. A fetch times out after 30 seconds. While fetches fail, the last
+/// credentials stay in use.
 #[derive(Clone)]
 pub struct CredentialsProvider(pub(super) Arc<Provider>);
 
-// A panic of the callback is caught, and no lock is held during it. Types of released programs
-// that contain a provider keep these traits.
+// Panics in the callback are caught, and no lock is held while it runs. These impls keep existing
+// user types that contain a provider unwind safe.
 impl std::panic::UnwindSafe for CredentialsProvider {}
 impl std::panic::RefUnwindSafe for CredentialsProvider {}
 
@@ -43,11 +44,10 @@ pub(super) struct Provider {
 #[derive(Default)]
 pub(super) struct Cache {
     pub(super) credentials: Option<Credentials>,
-    /// The failure of the last question.
     pub(super) failure: Option<Failure>,
     pub(super) schedule: Schedule,
     fetching: Option<(Moment, Flight<()>)>,
-    /// Cancelled if trouble begins during the open question.
+    /// Cancelled if rejections start while a fetch is in flight.
     overtaken: CancellationToken,
 }
 
@@ -58,7 +58,7 @@ impl Cache {
         }
     }
 
-    /// Notes a denied request. Returns whether it is worth a question.
+    /// Records a denied request, and returns whether it justifies a fetch.
     pub(super) fn denied(&mut self) -> bool {
         if self.schedule.denied(clock::now()) {
             self.overtaken.cancel();
@@ -66,15 +66,17 @@ impl Cache {
         self.schedule.doubts_denial()
     }
 
-    /// Whether a login needs the answer to the open question.
+    /// Whether logins depend on the fetch in flight.
     pub(super) fn is_awaited(&self) -> bool {
         self.fetching.is_some() && self.schedule.is_stale(clock::now())
     }
 }
 
 impl CredentialsProvider {
-    /// Calls a function of the application. It runs as a task beside the renewals, so it must not
-    /// block its thread. Its future is dropped at the time limit, and its error is logged.
+    /// Gets credentials from an async callback.
+    ///
+    /// The callback runs as a task alongside lease renewals, so it must not block its thread. Its
+    /// future is dropped on timeout, and its errors are logged.
     pub fn callback<F>(callback: impl Fn() -> F + Send + Sync + 'static) -> Self
     where
         F: Future<Output = Result<Credentials, Box<dyn std::error::Error + Send + Sync>>>
@@ -84,25 +86,28 @@ impl CredentialsProvider {
         Self::of(Source::Callback(Box::new(move || callback().boxed())))
     }
 
-    /// Runs a program with its arguments, without a shell and without input. It prints a password,
-    /// or JSON with `password`, and perhaps `username` and `expires_in` (in seconds). The JSON of AWS
-    /// Secrets Manager, Vault and `az` works too.
+    /// Gets credentials by running a program with arguments, without a shell or stdin.
+    ///
+    /// The program prints a password, or JSON with `password` and optionally `username` and
+    /// `expires_in` (in seconds). JSON from AWS Secrets Manager, Vault and `az` also works.
     pub fn command(words: impl IntoIterator<Item = impl Into<OsString>>) -> Self {
         Self::of(Source::Command(words.into_iter().map(Into::into).collect()))
     }
 
-    /// Runs a [command](Self::command) in `sh`, or on Windows in `cmd.exe`.
+    /// Runs a [command](Self::command) in `sh`, or in `cmd.exe` on Windows.
     pub fn shell(script: impl Into<String>) -> Self {
         Self::of(Source::Shell(script.into()))
     }
 
-    /// Reads a file for each login. It contains what a [command](Self::command) would print.
+    /// Reads a file on each login. It has the same format as a [command](Self::command)'s output.
     pub fn file(path: impl Into<PathBuf>) -> Self {
         Self::of(Source::File(path.into()))
     }
 
-    /// Asks the source now, unless the cache has a good answer. A first request with a short timeout
-    /// then need not wait for a slow source. That request also reports a failure.
+    /// Fetches credentials now, unless valid ones are cached.
+    ///
+    /// This keeps a slow source from delaying a first request that has a short timeout. If the
+    /// fetch fails, that request reports the error.
     pub async fn prefetch(&self) {
         let is_stale = self.0.cache.lock().schedule.is_stale(clock::now());
         if is_stale {
@@ -115,7 +120,7 @@ impl CredentialsProvider {
         Self(Arc::new(Provider { source, cache, fetched: Notify::new() }))
     }
 
-    /// The last answer, however old it is.
+    /// The cached credentials, regardless of their age.
     pub(super) fn last(&self) -> Result<Credentials, Failure> {
         let cache = self.0.cache.lock();
         let ended = || self.0.source.unavailable("its runtime has shut down");
@@ -128,10 +133,10 @@ impl CredentialsProvider {
         }
     }
 
-    /// Joins the open question or begins one, and says when it began. `None` during a pause.
+    /// Joins the current fetch or starts one, and returns its start time. `None` during backoff.
     pub(super) fn begin(&self) -> Option<(Moment, Flight<()>)> {
         let (mut cache, now) = (self.0.cache.lock(), clock::now());
-        // A question may have ended with the runtime of another client.
+        // A fetch may have been dropped along with another client's runtime.
         cache.fetching.take_if(|(_, fetching)| fetching.clone().now_or_never().is_some());
         let may_ask = self.0.source.is_file() || now >= cache.schedule.not_before();
         if cache.fetching.is_none() && may_ask {
@@ -139,7 +144,7 @@ impl CredentialsProvider {
             cache.overtaken = CancellationToken::new();
             let overtaken = cache.overtaken.clone().cancelled_owned();
             let asking = async move {
-                // A hold cannot wait for the limit of a refresh that hangs. So that starts anew, once.
+                // A hold cannot wait for a hung refresh to time out, so restart the fetch once.
                 let answer = tokio::select! {
                     biased;
                     answer = source.ask() => answer,
@@ -154,7 +159,7 @@ impl CredentialsProvider {
         cache.fetching.clone()
     }
 
-    /// Replaces each answer before it expires, so that a new connection need not wait.
+    /// Refreshes the credentials before they expire, so that new connections need not wait.
     pub(super) async fn refresh(self) {
         loop {
             let fetched = self.0.fetched.notified();
@@ -164,7 +169,7 @@ impl CredentialsProvider {
                 () = fetched => {}
                 () = clock::sleep_until(due.unwrap_or(Moment::ORIGIN)), if due.is_some() => {
                     self.fetch().await;
-                    // A runtime that shuts down ends each question at once.
+                    // While a runtime is shutting down, every fetch finishes immediately.
                     tokio::task::yield_now().await;
                 }
             }

@@ -1,4 +1,4 @@
-//! One question to a file, a command or a callback. Nothing here blocks the runtime.
+//! Fetches credentials from a file, command or callback, without blocking the runtime.
 
 use std::ffi::OsString;
 use std::fmt;
@@ -21,17 +21,16 @@ use crate::failure::Failure;
 use crate::input::{self, shown};
 use crate::{clock, url};
 
-/// How long one question may take.
 const LIMIT: Duration = Duration::from_secs(30);
-/// Nothing can end a thread whose read hangs. So their number is limited.
+/// A thread that is stuck in a read cannot be killed, so the number of threads is limited.
 const MOST_THREADS: usize = 16;
-/// Follows the output of a command that has exited. A helper in the background may keep the pipe open.
+/// Written after a command exits, because a background helper may keep the pipe open.
 const END: &[u8] = b"\0the command has exited\n";
 
 pub(super) type Outcome = Result<Credentials, Box<dyn std::error::Error + Send + Sync>>;
 
 pub(super) enum Source {
-    /// All of this file is the password, even if it looks like JSON.
+    /// The whole file is the password, even if it looks like JSON.
     PasswordFile(PathBuf),
     File(PathBuf),
     Command(Vec<OsString>),
@@ -61,7 +60,7 @@ impl Source {
         Ok(answer)
     }
 
-    /// The end of a runtime would wait for a task of `spawn_blocking` that hangs.
+    /// Avoids `spawn_blocking`, because runtime shutdown would wait for a hung task.
     async fn ask_on_thread(self: &Arc<Self>) -> Result<Credentials, Failure> {
         if Arc::strong_count(self) > MOST_THREADS {
             return Err(self.unavailable("earlier reads of it are still blocked"));
@@ -78,7 +77,7 @@ impl Source {
         told.await.map_err(|_| self.failed("its thread panicked"))?
     }
 
-    /// Blocks until a file or a command has answered.
+    /// Blocks until the file has been read or the command has finished.
     pub(super) fn read(&self, process: &Mutex<Process>) -> Result<Credentials, Failure> {
         let text = match self {
             Self::PasswordFile(path) => return url::read_password(path).map(Credentials::new),
@@ -104,7 +103,7 @@ impl Source {
     }
 }
 
-/// The words of a command are left out, because they may have a secret.
+/// Omits a command's arguments, because they may contain a secret.
 impl fmt::Display for Source {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
@@ -115,7 +114,7 @@ impl fmt::Display for Source {
     }
 }
 
-/// The process of a command. It is here only until it is reaped, because its id is free after that.
+/// A command's process. It is kept only until it is reaped, because its id can then be reused.
 #[derive(Default)]
 pub(super) struct Process {
     child: Option<Child>,
@@ -123,7 +122,7 @@ pub(super) struct Process {
 }
 
 impl Process {
-    /// Kills the process with its group, and returns it to be reaped.
+    /// Kills the process and its group, and returns it for reaping.
     fn kill(&mut self) -> Option<Child> {
         self.is_given_up = true;
         self.child.take().inspect(|child| drop(Victim::group(child.id()).kill()))
@@ -140,7 +139,7 @@ impl Drop for KillOnDrop {
     }
 }
 
-/// The output of a command. Its stderr is dropped, because a trace or an error may show a secret.
+/// Returns a command's stdout. Stderr is discarded, because a trace or error may contain a secret.
 fn run(command: &mut Command, process: &Mutex<Process>) -> Result<String, String> {
     let unstarted = |error: io::Error| format!("it could not be started: {error}");
     let (output, mut pipe) = io::pipe().map_err(unstarted)?;
@@ -151,7 +150,7 @@ fn run(command: &mut Command, process: &Mutex<Process>) -> Result<String, String
     if process.lock().is_given_up {
         return Err("it was cancelled".to_owned());
     }
-    // The pipe stays open for reading, so that `END` raises no SIGPIPE.
+    // Keep the read end open, so that writing `END` cannot raise SIGPIPE.
     let copy = output.try_clone().map_err(unstarted)?;
     let thread = std::thread::Builder::new().name("leasehold-login".to_owned());
     let reading = thread.spawn(|| read_output(copy)).map_err(unstarted)?;
@@ -171,7 +170,7 @@ fn run(command: &mut Command, process: &Mutex<Process>) -> Result<String, String
                     "it failed ({status}). Run it manually to see its error output"
                 ));
             }
-            // The application may reap all children. The server then judges the output.
+            // The application may reap all children itself. The server then validates the output.
             _ => break,
         }
     }

@@ -1,12 +1,12 @@
-//! Recognises the forms of certificates and keys that rustls cannot use, and says how to convert
-//! them. No advice repeats the contents of a file.
+//! Detects certificate and key formats that rustls cannot use, and explains how to convert them.
+//! The advice never includes a file's contents.
 
-/// The advice for a file in a container or an encoding that no driver reads; `None` for others.
+/// Returns conversion advice if the file uses a container or encoding that no driver can read.
 #[must_use]
 pub fn conversion(bytes: &[u8]) -> Option<&'static str> {
     let has = |text: &str| contains(bytes, text.as_bytes());
     let is_base64 = |byte: &u8| byte.is_ascii_alphanumeric() || b"+/= \t\n".contains(byte);
-    // A sequence of ASN.1 begins with its length, and then has a version or an OID.
+    // An ASN.1 sequence starts with its length, followed by a version or an OID.
     let first = match bytes {
         [0x30, length @ 0x80..=0x84, rest @ ..] => rest.get(usize::from(length - 0x80)..),
         _ => None,
@@ -29,7 +29,7 @@ pub fn conversion(bytes: &[u8]) -> Option<&'static str> {
              -deststoretype pkcs12`, and then to PEM with `openssl pkcs12 -nodes`"
         }
         _ if bytes.len() < 60 || !bytes.iter().all(is_base64) => return None,
-        // This is `-----BEGIN`, as a secret of Kubernetes shows it.
+        // This is `-----BEGIN` in base64, as a Kubernetes secret shows it.
         _ if bytes.trim_ascii_start().starts_with(b"LS0tLS1CRUdJT") => {
             "it is base64-encoded PEM. Decode it with `base64 -d FILE`"
         }
@@ -41,9 +41,9 @@ pub fn conversion(bytes: &[u8]) -> Option<&'static str> {
     })
 }
 
-/// The advice if one of these certificates or keys spells out its elliptic curve.
+/// Returns advice if any of these certificates or keys uses explicit elliptic curve parameters.
 pub fn explicit_curve<'a>(items: impl IntoIterator<Item = &'a [u8]>) -> Option<&'static str> {
-    /// The OID `prime-field` of RFC 3279.
+    /// The `prime-field` OID from RFC 3279.
     const PRIME_FIELD: [u8; 9] = [0x06, 0x07, 0x2a, 0x86, 0x48, 0xce, 0x3d, 0x01, 0x01];
     items.into_iter().any(|der| contains(der, &PRIME_FIELD)).then_some(
         "the elliptic curve uses explicit parameters instead of a name. Convert the key with \

@@ -1,12 +1,12 @@
-//! Explains why a certificate was refused, and what to do.
+//! Explains why a certificate was rejected, and what to do about it.
 
 use std::error::Error as StdError;
 use std::io;
 
 use rustls::{AlertDescription, CertificateError, Error};
 
-/// The reason why a certificate was refused; `None` for other errors. `option` is the URL's name
-/// for the file of authorities.
+/// Explains why a certificate was rejected, or returns `None` for other errors. `option` is the
+/// name of the URL option for the CA file.
 pub fn refused_certificate(error: &(dyn StdError + 'static), option: &str) -> Option<String> {
     match of_rustls(error)? {
         Error::InvalidCertificate(reason) => Some(servers(reason, option)),
@@ -15,13 +15,12 @@ pub fn refused_certificate(error: &(dyn StdError + 'static), option: &str) -> Op
     }
 }
 
-/// The error of rustls, at any depth.
 fn of_rustls<'a>(mut error: &'a (dyn StdError + 'static)) -> Option<&'a Error> {
     loop {
         if let Some(found) = error.downcast_ref::<Error>() {
             return Some(found);
         }
-        // The error inside an I/O error is not one of its sources. The sources begin after it.
+        // An I/O error's `source` skips the error that it wraps.
         error = match error.downcast_ref::<io::Error>().and_then(io::Error::get_ref) {
             Some(wrapped) => wrapped,
             None => error.source()?,
@@ -81,7 +80,7 @@ fn servers(reason: &CertificateError, option: &str) -> String {
     }
 }
 
-/// The reason why the server refused the client's certificate.
+/// Explains why the server rejected the client certificate.
 fn ours(alert: AlertDescription) -> Option<String> {
     let detail = match alert {
         AlertDescription::CertificateRequired => {
@@ -103,7 +102,7 @@ fn ours(alert: AlertDescription) -> Option<String> {
     Some(detail.to_owned())
 }
 
-/// Reads a name in the form of a certificate: `DnsName("h")`, `IpAddress(::1)`.
+/// Extracts the name from `DnsName("h")` or `IpAddress(::1)`.
 fn plain(name: &str) -> &str {
     let within = name.split_once('(').and_then(|(_, rest)| rest.strip_suffix(')')).unwrap_or(name);
     within.trim_matches('"')

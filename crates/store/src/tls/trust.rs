@@ -1,4 +1,4 @@
-//! The verifier of a server's certificate, and how much it checks.
+//! Server certificate verifiers, from full verification to none.
 
 use std::sync::Arc;
 
@@ -9,22 +9,26 @@ use rustls::pki_types::{CertificateDer, ServerName, UnixTime};
 use rustls::server::ParsedCertificate;
 use rustls::{CertificateError, DigitallySignedStruct, Error, SignatureScheme};
 
-/// A verifier that takes a certificate of `authorities` for any name.
+/// Returns a verifier that accepts any certificate that `authorities` trusts, regardless of its
+/// host name.
 #[must_use]
 pub fn any_name(authorities: Arc<dyn ServerCertVerifier>) -> Arc<dyn ServerCertVerifier> {
     Trust::AnyName(authorities).verifier(&aws_lc_rs::default_provider())
 }
 
-/// A verifier that takes any certificate whose key the server has. This protects only against
-/// listeners, unless the login is bound to the certificate (RFC 5929).
+/// Returns a verifier that accepts any certificate whose private key the server has.
+///
+/// This protects only against passive eavesdropping, unless the login is bound to the certificate
+/// (RFC 5929).
 #[must_use]
 pub fn any_certificate() -> Arc<dyn ServerCertVerifier> {
     Trust::AnyCertificate.verifier(&aws_lc_rs::default_provider())
 }
 
-/// A verifier that checks nothing, so it also takes a certificate of X.509 version 1. This protects
-/// only against listeners. Never use it with channel binding, because an impostor could show the
-/// certificate of the real server.
+/// Returns a verifier that checks nothing, and so also accepts X.509 version 1 certificates.
+///
+/// This protects only against passive eavesdropping. Never use it with channel binding, because an
+/// impostor could present the real server's certificate.
 #[must_use]
 pub fn any_server() -> Arc<dyn ServerCertVerifier> {
     Trust::AnyServer.verifier(&aws_lc_rs::default_provider())
@@ -32,9 +36,9 @@ pub fn any_server() -> Arc<dyn ServerCertVerifier> {
 
 #[derive(Debug)]
 pub(super) enum Trust {
-    /// Checks the chain, the name and the dates. Also accepts a certificate that is itself among
-    /// the `named` authorities. `openssl req -x509` makes such a certificate, and `chain` refuses
-    /// it, because a chain must not begin with an authority.
+    /// Checks the chain, name and dates. Also accepts a certificate that is itself one of the
+    /// `named` CAs. `openssl req -x509` creates such certificates, and `chain` rejects them because
+    /// a chain must not start with a CA.
     Authorities {
         chain: Arc<WebPkiServerVerifier>,
         named: Vec<CertificateDer<'static>>,
@@ -70,7 +74,7 @@ impl ServerCertVerifier for Verifier {
         };
         match &self.trust {
             Trust::Authorities { chain, named } => match ask(&**chain) {
-                // The dates were checked before, and have errors of their own.
+                // The dates were already checked, and have their own errors.
                 Err(Error::InvalidCertificate(CertificateError::Other(_)))
                     if named.iter().any(|named| named.as_ref() == certificate.as_ref()) =>
                 {
@@ -128,7 +132,7 @@ mod tests {
 
     #[test]
     fn only_any_server_takes_a_handshake_that_proves_no_key() {
-        // The scheme is ECDSA with P-256, and the signature has one byte.
+        // ECDSA with P-256, and a one-byte signature.
         let signature = DigitallySignedStruct::read_bytes(&[4, 3, 0, 1, 0]).unwrap();
         let certificate = CertificateDer::from(vec![0]);
         for (verifier, takes) in

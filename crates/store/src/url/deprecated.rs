@@ -1,4 +1,4 @@
-//! The logins of stores that were written for earlier releases.
+//! Deprecated login types, for stores that were written against earlier releases.
 #![allow(deprecated, reason = "these items use each other")]
 
 use std::path::PathBuf;
@@ -12,7 +12,7 @@ use crate::failure::Failure;
 use crate::text::invalid;
 
 impl StoreUrl<'_> {
-    /// The user and the password, for a store that wants both or neither.
+    /// Returns the user and password, for a store that needs both or neither.
     #[deprecated(note = "use `credentials::Authenticator`")]
     pub fn login(&self, options: &mut Options) -> Result<Option<Login>> {
         match (&self.user, options.password(self.password.clone(), "password_file")?) {
@@ -33,7 +33,7 @@ impl StoreUrl<'_> {
 }
 
 impl Options {
-    /// The password that the URL has in another place, or the file that the option `file` names.
+    /// Returns the password from elsewhere in the URL, or the file that the `file` option names.
     #[deprecated(note = "use `credentials::Authenticator`")]
     pub fn password(
         &mut self,
@@ -45,7 +45,7 @@ impl Options {
                 "the URL has both a password and `{file}`. Use only one of them"
             ))),
             (Some(password), None) => Ok(Some(Password::Given(password))),
-            // A relative path may be the password itself, so no error repeats it.
+            // A relative path may really be the password, so the error omits it.
             (None, Some(path)) if !std::path::Path::new(&path).is_absolute() => {
                 Err(invalid(format!("`{file}` must be an absolute path")))
             }
@@ -54,13 +54,13 @@ impl Options {
     }
 }
 
-/// The user that the store is asked as.
+/// The account used to log in to a store.
 #[deprecated(note = "use `credentials::Authenticator`")]
 #[derive(Debug, Clone)]
 pub struct Login {
-    /// The name of the user.
+    /// The user name.
     pub user: String,
-    /// The password of the user.
+    /// The user's password.
     pub password: Password,
 }
 
@@ -68,14 +68,14 @@ pub struct Login {
 #[deprecated(note = "use `credentials::Authenticator`")]
 #[derive(Debug, Clone)]
 pub enum Password {
-    /// The password is in the URL.
+    /// A password from the URL.
     Given(SecretString),
-    /// The password is in this file.
+    /// The path of a password file.
     File(PathBuf),
 }
 
 impl Password {
-    /// The password. A file is read each time, so that the password can be changed while the
+    /// Returns the password. A file is reread each time, so the password can change while the
     /// process runs.
     pub fn read(&self) -> Result<SecretString, Failure> {
         let path = match self {
@@ -85,14 +85,14 @@ impl Password {
         read_password(path).map(SecretString::from)
     }
 
-    /// The [doubt](doubt_of) about the password in a file.
+    /// Returns a [hint](doubt_of) if the password in the file looks malformed.
     #[must_use]
     pub fn doubt(&self) -> Option<String> {
         let Self::File(path) = self else { return None };
         doubt_of(self.read().ok()?.expose_secret(), path)
     }
 
-    /// Adds the [doubt](Self::doubt) to the refusal of a login.
+    /// Appends that [hint](Self::doubt) to a rejected login's message.
     pub fn explain<S>(&self, mut failure: Failure<S>) -> Failure<S> {
         if failure.kind == ErrorKind::Denied
             && let Some(doubt) = self.doubt()

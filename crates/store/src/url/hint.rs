@@ -1,10 +1,10 @@
-//! The options of other clients, and how a URL says the same here.
+//! Suggests leasehold's equivalent for another client's URL option.
 
 use super::options::tls_of;
 use crate::input::nearest;
 
-/// Our names of an option (a store has one of them at most), and the names that other clients have
-/// for it, without capitals, `_`, `-` and `.`.
+/// Our names for an option (a store has at most one of them), and other clients' names for it, in
+/// lowercase without `_`, `-` or `.`.
 const OTHERS: &[(&[&str], &str)] = &[
     (&["sslmode"], "tls usessl usetls secure tlsmode requiressl"),
     (&["ca", "sslrootcert"], "ca cacert cacerts cafile sslca sslcacerts sslrootcert tlscafile"),
@@ -15,7 +15,7 @@ const OTHERS: &[(&[&str], &str)] = &[
     (&["prefix"], "namespace keyprefix"),
 ];
 
-/// Advice for the unknown option `name`. It does not repeat the name, which may be a part of a
+/// Returns advice for the unknown option `name`, without quoting it, since it may be part of a
 /// password.
 pub(super) fn instead_of(
     name: &str,

@@ -1,4 +1,4 @@
-//! The servers of a URL.
+//! Parses and formats the hosts in a URL.
 
 use std::fmt;
 use std::net::Ipv6Addr;
@@ -9,10 +9,10 @@ use super::percent::{decode, encode};
 use crate::error::Result;
 use crate::text::invalid;
 
-/// A server that a URL or another server names.
+/// A server address from a URL, or one reported by another server.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub struct Member {
-    /// A name or an address, without brackets, with its zone.
+    /// A host name or IP address, without brackets but including any IPv6 zone.
     pub host: String,
     /// The TCP port.
     pub port: u16,
@@ -29,15 +29,15 @@ impl Member {
     }
 }
 
-/// As a URL has it.
+/// Writes the address in URL form.
 impl fmt::Display for Member {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(&place(&self.host, self.port))
     }
 }
 
-/// Reads `HOST`, `HOST:PORT`, `[IPV6]` or `[IPV6]:PORT`. The host may be empty, or the path of a
-/// socket, for a store that knows what these mean.
+/// Parses `HOST`, `HOST:PORT`, `[IPV6]` or `[IPV6]:PORT`. The host may be empty or a socket path,
+/// for stores that support those.
 pub fn host_and_port(text: &str) -> Result<(String, Option<u16>)> {
     let (host, port) = if let Some(rest) = text.strip_prefix('[') {
         let address = rest.split_once(']').and_then(|(host, port)| Some((ipv6(host)?, port)));
@@ -66,7 +66,8 @@ pub fn host_and_port(text: &str) -> Result<(String, Option<u16>)> {
     }
 }
 
-/// `fe80::1%25eth0` is `fe80::1%eth0` (RFC 6874), which the resolver reads.
+/// Validates an IPv6 address and decodes its zone for the resolver, so that `fe80::1%25eth0`
+/// becomes `fe80::1%eth0` (RFC 6874).
 #[must_use]
 pub fn ipv6(text: &str) -> Option<String> {
     let text = percent_decode_str(text).decode_utf8().ok()?;
@@ -78,8 +79,7 @@ pub fn ipv6(text: &str) -> Option<String> {
     named.then(|| text.into_owned())
 }
 
-/// The host without the zone of its address, because certificates and HTTP requests do not name a
-/// zone.
+/// Strips the zone from an IPv6 address, because certificates and HTTP requests do not include it.
 #[must_use]
 pub fn without_zone(host: &str) -> &str {
     match host.split_once('%') {
@@ -88,7 +88,7 @@ pub fn without_zone(host: &str) -> &str {
     }
 }
 
-/// A server as a URL names it: `h:1`, `[fe80::1%25eth0]:1`.
+/// Formats a server address for a URL, as in `h:1` or `[fe80::1%25eth0]:1`.
 #[must_use]
 pub fn place(host: &str, port: u16) -> String {
     if host.contains(':') {

@@ -1,4 +1,4 @@
-//! The options of a URL, and what several stores understand by them.
+//! URL options, including those that several stores share.
 
 use std::ops::RangeInclusive;
 use std::path::{Path, PathBuf};
@@ -11,8 +11,10 @@ use crate::failure::Failure;
 use crate::input::{self, shown};
 use crate::text::invalid;
 
-/// Whether `scheme` means TLS, and the scheme that differs only in this. `secure` is the store's
-/// [scheme for TLS](super::StoreUrl::secure). `None` if a scheme says nothing about TLS.
+/// Returns whether `scheme` uses TLS, and its counterpart with TLS toggled.
+///
+/// `secure` is the store's [TLS scheme](super::StoreUrl::secure). Returns `None` if the scheme does
+/// not determine TLS.
 pub(crate) fn tls_of(scheme: &str, secure: Option<&str>) -> Option<(bool, String)> {
     let (secure, plain) = (secure?, secure?.strip_suffix('s')?);
     match scheme.strip_prefix(secure) {
@@ -21,29 +23,28 @@ pub(crate) fn tls_of(scheme: &str, secure: Option<&str>) -> Option<(bool, String
     }
 }
 
-/// A certificate chain and its private key, each in a PEM file.
+/// The paths of a certificate chain and its private key, both in PEM format.
 pub type Identity = (PathBuf, PathBuf);
 
-/// The certificates of a TLS connection. Their files are read for each connection, so that they can
-/// be replaced while the process runs.
+/// The certificate files for a TLS connection. They are read for each connection, so they can be
+/// replaced while the process runs.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Tls {
-    /// Certificates to trust instead of the system's: the option `ca=`.
+    /// The certificates to trust instead of the system's, from `ca=`.
     pub ca: Option<PathBuf>,
-    /// Our own certificate, for servers that ask for it: the options `cert=` and `key=`.
+    /// The client certificate for servers that request one, from `cert=` and `key=`.
     pub identity: Option<Identity>,
 }
 
-/// The failure of a file that a URL names.
+/// Creates the failure for an unusable file that a URL names.
 pub fn unreadable(path: &Path, error: impl std::error::Error + Send + Sync + 'static) -> Failure {
     Failure::new(ErrorKind::Invalid, format!("{} cannot be used", shown(path))).because(error)
 }
 
-/// The options of a URL, which follow the `?`. Each method removes the option that it reads.
+/// A URL's query options. Reading an option removes it.
 #[expect(missing_debug_implementations, reason = "an option may be a password")]
 pub struct Options {
     given: Vec<(&'static str, String)>,
-    /// Whether the scheme means TLS, and the scheme that differs only in this.
     tls: Option<(bool, String)>,
 }
 
@@ -52,7 +53,7 @@ impl Options {
         Self { given: Vec::new(), tls: tls_of(scheme, secure) }
     }
 
-    /// Adds an option that the URL has in another place. An option may be given only once.
+    /// Adds an option from another part of the URL. Fails if it is already set.
     pub fn add(&mut self, name: &'static str, value: String) -> Result<()> {
         if self.has(name) {
             return Err(invalid(format!("`{name}` is set twice")));
@@ -61,20 +62,20 @@ impl Options {
         Ok(())
     }
 
-    /// Whether the option is given, and was not read yet.
+    /// Returns whether the option is set and has not been read yet.
     #[must_use]
     pub fn has(&self, name: &str) -> bool {
         self.given.iter().any(|(given, _)| *given == name)
     }
 
-    /// An option whose empty value means that there is none.
+    /// Takes an option, treating an empty value as absent.
     pub fn optional(&mut self, name: &str) -> Option<String> {
         let at = self.given.iter().position(|(given, _)| *given == name)?;
         Some(self.given.swap_remove(at).1).filter(|text| !text.is_empty())
     }
 
-    /// An option that has a value. An empty value is refused, because a variable was probably not
-    /// set, and a URL without the option may mean less security.
+    /// Takes an option, rejecting an empty value. That usually means an unset variable, and
+    /// ignoring the option could reduce security.
     pub fn text(&mut self, name: &str) -> Result<Option<String>> {
         let given = self.has(name);
         let value = self.optional(name);
@@ -84,7 +85,7 @@ impl Options {
         Ok(value)
     }
 
-    /// An option that `read` understands. `expected` says which values there are.
+    /// Takes an option and parses it with `read`. `expected` describes the valid values.
     pub fn read<T>(
         &mut self,
         name: &str,
@@ -96,13 +97,13 @@ impl Options {
         Ok(Some(value))
     }
 
-    /// An option that is a number within `bounds`.
+    /// Takes a numeric option within `bounds`.
     pub fn number(&mut self, name: &str, bounds: RangeInclusive<u32>) -> Result<Option<u32>> {
         let expected = format!("a number from {} to {}", bounds.start(), bounds.end());
         self.read(name, &expected, |text| text.parse().ok().filter(|n| bounds.contains(n)))
     }
 
-    /// An option that is a time within `bounds`.
+    /// Takes a duration option within `bounds`.
     pub fn duration(
         &mut self,
         name: &str,
@@ -115,7 +116,7 @@ impl Options {
         })
     }
 
-    /// A certificate and its key, each in a file.
+    /// Takes the options for a certificate file and its key file, which must be set together.
     pub fn identity(&mut self, certificate: &str, key: &str) -> Result<Option<Identity>> {
         match (self.text(certificate)?, self.text(key)?) {
             (Some(certificate), Some(key)) => Ok(Some((certificate.into(), key.into()))),
@@ -124,7 +125,9 @@ impl Options {
         }
     }
 
-    /// The files of `ca`, `cert` and `key`, if the scheme means TLS.
+    /// Takes the `ca`, `cert` and `key` options. Fails if they are set with a plaintext scheme.
+    ///
+    /// The result is always `Some` for a TLS scheme, and otherwise only if one of them is set.
     pub fn tls(&mut self) -> Result<Option<Tls>> {
         let tls = Tls {
             ca: self.text("ca")?.map(PathBuf::from),
@@ -135,16 +138,16 @@ impl Options {
                 Err(invalid(format!("`ca`, `cert` and `key` require the TLS scheme {secure}:")))
             }
             Some((true, _)) => Ok(Some(tls)),
-            // The store has another way to choose TLS.
+            // This store selects TLS in another way.
             _ => Ok(Some(tls).filter(|tls| *tls != Tls::default())),
         }
     }
 }
 
-/// The password in a file that contains nothing else.
+/// Reads a file that contains only a password.
 pub(crate) fn read_password(path: &Path) -> Result<String, Failure> {
     let text = input::read_file(path).map_err(|error| unreadable(path, error))?;
-    // Empty lines may follow the password, and may have blanks.
+    // Ignore blank lines after the password.
     let last = text.trim_end().len();
     match &text[..text[last..].find('\n').map_or(text.len(), |end| last + end)] {
         "" => {
@@ -155,8 +158,8 @@ pub(crate) fn read_password(path: &Path) -> Result<String, Failure> {
     }
 }
 
-/// Names text in a file that its author probably did not mean as a part of the password. The text
-/// is sent all the same, because a password may really have it.
+/// Returns a hint if a password file has text that was probably not meant to be part of the
+/// password. The text is still sent, because it may really be part of it.
 #[must_use]
 pub fn doubt_of(password: &str, file: &Path) -> Option<String> {
     let is_in = |quote| password.starts_with(quote) && password.ends_with(quote);

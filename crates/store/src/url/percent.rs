@@ -7,13 +7,13 @@ use crate::text::{PLAIN, invalid};
 
 const PLAIN_NAME: &AsciiSet = &PLAIN.add(b'/');
 
-/// Percent-encodes a name for a URL, also its slashes.
+/// Percent-encodes a name for a URL, including slashes.
 #[must_use]
 pub fn encode(text: &str) -> String {
     utf8_percent_encode(text, PLAIN_NAME).to_string()
 }
 
-/// Percent-encodes a path for a URL, and keeps its slashes.
+/// Percent-encodes a path for a URL, keeping slashes.
 #[must_use]
 pub fn encode_path(text: &str) -> String {
     utf8_percent_encode(text, PLAIN).to_string()
@@ -23,7 +23,7 @@ pub(super) fn decode(what: &str, text: &str) -> Result<String> {
     let decoded = percent_decode_str(text).decode_utf8();
     let decoded = decoded
         .map_err(|_| invalid(format!("{what} is not valid UTF-8 after percent-decoding")))?;
-    // Protocols and paths end their texts with NUL.
+    // NUL terminates strings in protocols and paths.
     if decoded.contains('\0') {
         return Err(invalid(format!("{what} contains a NUL character")));
     }
