@@ -1,19 +1,19 @@
-//! Sends the requests of one moment as one request.
+//! Combines concurrent requests into one.
 //!
-//! A server needs more time to begin a script or a statement than to take a free key. So a busy
-//! handle sends its claims in *batches*, and its releases too. A batch serves only the requests
-//! that need no line. Each other request then goes alone, as it does if the handle is not busy.
+//! Starting a script or statement costs a server more than taking a free key, so a busy handle
+//! sends its claims and releases in *batches*. A batch serves only requests that need no queue. Any
+//! other request is then sent individually, as it is when the handle is not busy.
 //!
-//! A batch waits for no timer. It is sent when the other ready tasks have run. It is a separate
-//! task, so that a caller that is not polled holds up no other caller.
+//! A batch uses no timer, and is sent once the other ready tasks have run. It runs as a separate
+//! task, so a caller that is not being polled cannot block the others.
 //!
-//! The answers of several batches often arrive together. If all their callers ran next, the server
-//! would be idle until the last of them had made its next request. So the batches wake their callers
-//! one after the other, and the server works on the next requests of one batch meanwhile.
+//! Responses to several batches often arrive together. If all their callers ran at once, the server
+//! would sit idle until the last had made its next request. Batches therefore wake their callers
+//! one batch at a time, so that the server can already work on the first batch's next requests.
 //!
-//! A flush of the disk takes much longer than a request. So batches that wait for one take turns
-//! (*group commit*): a batch gathers requests until the batch before it has its answers. The backlog
-//! then waits in the client, where a renewal overtakes it.
+//! A disk flush takes much longer than a request, so batches that wait for one use *group commit*:
+//! each collects requests until the previous batch has its response. The backlog then waits in the
+//! client, where a renewal can overtake it.
 
 use std::fmt;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
@@ -29,15 +29,15 @@ use tokio_util::task::AbortOnDropHandle;
 use super::failure::Failure;
 use crate::error::ErrorKind;
 
-/// A handle is busy if so many requests are under way, or if its last batch was worth sending. The
-/// next request then joins a batch.
+/// A handle is busy, and batches its next request, if this many requests are in flight or its last
+/// batch was worth sending.
 const BUSY: usize = 2;
-/// Fewer requests than this cost the server less if each of them goes alone.
+/// Below this size, individual requests cost the server less than a batch.
 const FEWEST: usize = 4;
-/// With so many requests under way, the server has work while a batch waits for its turn.
+/// With this many requests in flight, the server stays busy while a batch waits its turn.
 const BACKLOG: usize = 16;
 
-/// When a batch waits for the batch before it.
+/// When a batch waits for the previous batch.
 #[derive(Clone, Copy)]
 enum Turns {
     Never,
@@ -45,46 +45,46 @@ enum Turns {
     Always,
 }
 
-/// The answers to the requests of a batch, in their order. A request without an answer was not
-/// served, and had no effect. A failure is the failure of all requests.
+/// The responses to a batch's requests, in order.
+///
+/// `None` means that the request was not served and had no effect. A failure applies to all
+/// requests.
 pub type BatchAnswers<A, S> = Result<Vec<Option<A>>, Failure<S>>;
 
-/// The batches of one kind of request `Q`, whose answer is an `A`. `S` is the sign of a failure.
+/// Batches requests of type `Q`, whose responses are of type `A`. `S` is the failure's sign.
 pub struct Batches<Q, A, S> {
-    /// The most requests in a batch.
     most: usize,
     turns: Turns,
     under_way: AtomicUsize,
-    /// Each batch that has its answers keeps a weak reference to this, until its callers have run.
+    /// Each completed batch keeps a weak reference to this until its callers have run.
     answered: Arc<()>,
-    /// Whether the last batch that ended was worth sending. Many callers often get their answers
-    /// together, and the first of them would then find no other request under way.
+    /// Whether the last finished batch was worth sending. Many callers often get their responses
+    /// together, and the first of them would then see no other request in flight.
     was_worth_it: AtomicBool,
-    /// The oldest first. The batches that ended are removed when the next batch begins.
+    /// Oldest first. Finished batches are removed when the next one starts.
     begun: Mutex<Vec<Batch<Q, A, S>>>,
 }
 
 struct Batch<Q, A, S> {
-    /// The runtime of its task. The runtime of another caller may stand still.
+    /// The runtime of the batch's task. Another caller's runtime may be stalled.
     runtime: Id,
     claims: Vec<ClaimId>,
-    /// Cancelled when the task has ended, or all callers have given up.
+    /// Cancelled when the task finishes or all callers have given up.
     ended: CancellationToken,
     turn: Option<BatchTurn>,
     task: Weak<BatchTask<Q, A, S>>,
 }
 
-/// The place of a batch among batches that take turns.
 #[derive(Clone)]
 struct BatchTurn {
-    /// The end of the batch before it.
+    /// Cancelled when the previous batch finishes.
     after: Option<CancellationToken>,
-    /// Cancelled when a batch ahead has failed. All batches are then sent at once, because each of
-    /// them would otherwise add its timeout to the wait of the next.
+    /// Cancelled when an earlier batch fails. All batches are then sent at once, because each would
+    /// otherwise add its timeout to the next one's wait.
     failed: CancellationToken,
 }
 
-/// The task of a batch. Its callers share it, and it ends when the last caller gives up.
+/// A batch's task, which its callers share. It is aborted when the last caller gives up.
 struct BatchTask<Q, A, S> {
     content: Arc<BatchContent<Q, A, S>>,
     ended: CancellationToken,
@@ -97,7 +97,7 @@ struct BatchContent<Q, A, S> {
     answers: OnceLock<BatchAnswers<A, S>>,
 }
 
-/// A request that is under way, in a batch or alone, until this is dropped.
+/// Counts a batched or individual request as in flight until this is dropped.
 #[derive(Debug)]
 pub struct UnderWay<'a> {
     count: &'a AtomicUsize,
@@ -118,39 +118,42 @@ where
     S: Clone + Default + Send + Sync + 'static,
 {
     #[must_use]
-    /// Batches of at most `most` requests.
+    /// Creates batches of at most `most` requests.
     pub fn of_at_most(most: usize) -> Self {
         let (under_way, was_worth_it) = (AtomicUsize::new(0), AtomicBool::new(false));
         let (answered, begun) = (Arc::default(), Mutex::default());
         Self { most, turns: Turns::Never, under_way, answered, was_worth_it, begun }
     }
 
-    /// Batches for a group commit. Each is sent when the batch before it has its answers, however
-    /// few requests it has. So a batch must not wait for a key.
+    /// Creates batches for group commit. Each is sent when the previous one has its response,
+    /// however small it is, so a batch must never wait for a key.
     #[must_use]
     pub fn in_turns(most: usize) -> Self {
         Self { turns: Turns::Always, ..Self::of_at_most(most) }
     }
 
-    /// Batches for a server that answers a backlog one by one. The next requests then come one by
-    /// one too, and would never form a batch. So these batches take turns while many requests are
-    /// under way, except after a full batch. A batch must not wait for a key.
+    /// Creates batches for a server that responds to a backlog one request at a time.
+    ///
+    /// The follow-up requests would then also arrive one at a time and never form a batch. These
+    /// batches therefore take turns while many requests are in flight, except after a full batch. A
+    /// batch must never wait for a key.
     #[must_use]
     pub fn in_turns_behind_backlog(most: usize) -> Self {
         Self { turns: Turns::BehindBacklog, ..Self::of_at_most(most) }
     }
 
-    /// Counts a request. Call this for each request of this kind.
+    /// Counts a request as in flight. Call this for every request of this type.
     pub fn begin(&self) -> UnderWay<'_> {
         let others = self.under_way.fetch_add(1, Ordering::Relaxed);
         let is_among_many = others >= BUSY || self.was_worth_it.load(Ordering::Relaxed);
         UnderWay { count: &self.under_way, is_among_many }
     }
 
-    /// Adds the request for a claim to a batch, and waits for its answer. With `None`, the request
-    /// has to go alone. If the request begins a batch, `send` sends this batch.
+    /// Adds a claim's request to a batch and waits for its response. Returns `None` if the request
+    /// must be sent individually.
     ///
-    /// If the caller gives up, the batch goes on for its other callers: see [`Batches::outwait`].
+    /// If the request starts a new batch, `send` is used to send it. If the caller is cancelled,
+    /// the batch continues for its other callers: see [`Batches::outwait`].
     pub async fn ask<F>(
         &self,
         claim: ClaimId,
@@ -175,10 +178,10 @@ where
         }
     }
 
-    /// Waits until each batch with a request for the claim has ended.
+    /// Waits until every batch that contains a request for the claim has finished.
     ///
-    /// The caller of a claim may give up before the batch is sent. The release must not overtake
-    /// the batch, because the claim would then hold until its lease ends.
+    /// A caller may be cancelled before its batch is sent. Its release must not overtake the batch,
+    /// or the claim would hold until its lease expires.
     pub async fn outwait(&self, claim: ClaimId) {
         let ends: Vec<_> = {
             let begun = self.begun.lock();
@@ -190,7 +193,7 @@ where
         }
     }
 
-    /// The task of the batch that now has the request, and the index of the request.
+    /// Adds the request to a batch, and returns the batch's task and the request's index.
     fn join<F>(
         &self,
         claim: ClaimId,
@@ -217,7 +220,7 @@ where
         let takes_turn = match self.turns {
             Turns::Never => false,
             Turns::BehindBacklog => {
-                // One batch for each round trip would leave a distant server idle.
+                // One batch per round trip would leave a distant server idle.
                 before = before.filter(|batch| batch.claims.len() < self.most);
                 self.under_way.load(Ordering::Relaxed) >= BACKLOG
             }
@@ -264,23 +267,23 @@ impl<Q: Send + 'static, A: Send + Sync + 'static, S: Send + Sync + 'static> Batc
             let answers = if requests.len() < FEWEST && turn.is_none() {
                 Ok(Vec::new())
             } else {
-                // Tokio copies the future of a new task several times.
+                // Boxed, because Tokio copies a new task's future several times.
                 Box::pin(send(requests)).await
             };
             if let (Err(_), Some(turn)) = (&answers, &turn) {
                 turn.failed.cancel();
             }
-            // A queue of the batches would let a runtime that stands still hold up the others.
+            // Yield instead of queueing, so that a stalled runtime cannot block the others.
             let (ahead, _counted) = (Arc::weak_count(&answered), Arc::downgrade(&answered));
             for _ in 0..ahead {
                 yield_now().await;
             }
             own.answers.get_or_init(|| answers);
             drop(ends);
-            // The batch counts until its callers have run.
+            // Stay counted until this batch's callers have run.
             yield_now().await;
         });
-        // A runtime that stands still does not drop an aborted task. So there is a second guard.
+        // A stalled runtime does not drop an aborted task, so a second guard is needed.
         Self { content, _ends: (AbortOnDropHandle::new(task), ended.clone().drop_guard()), ended }
     }
 }
@@ -309,7 +312,7 @@ mod tests {
         ClaimId::from_random([number; 16])
     }
 
-    /// Answers each even number with itself and the size of its batch.
+    /// Responds to each even number with that number and the batch size.
     fn serve(numbers: &[u8]) -> Vec<Option<(u8, usize)>> {
         let answer = |number: &u8| number.is_multiple_of(2).then_some((*number, numbers.len()));
         numbers.iter().map(answer).collect()
@@ -467,7 +470,7 @@ mod tests {
             yield_now().await;
         }
         answer.add_permits(1);
-        // Nobody polls the first caller meanwhile.
+        // The first caller is not polled during this wait.
         outwaiting.await;
         assert_eq!(first.await.unwrap(), Some((0, 8)));
     }

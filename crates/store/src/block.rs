@@ -1,23 +1,24 @@
-//! The fences of a commit, for the stores that count their commits: etcd and ZooKeeper.
+//! Derives fencing tokens from commit numbers, for etcd and ZooKeeper.
 //!
-//! A hold passes from task to task of its process, and each task needs a fence. A commit for each
-//! of them would be slow. So each commit has 256 fences. The first is for the grant that the commit
-//! proves, and the others are for the tasks that get the hold afterwards. All of them are smaller
-//! than the fences of the next commit.
+//! When a hold is handed from task to task within a process, each task needs its own token, and one
+//! commit per task would be slow. Each commit therefore owns 256 tokens: the first for the grant
+//! that the commit proves, and the rest for later tasks. All are smaller than the next commit's
+//! tokens.
 //!
-//! Clients in JavaScript and Lua have only doubles, so fences stay below 2^53. From the commit 2^44
-//! on, a commit has a single fence. Each hold then goes back to the store.
+//! JavaScript and Lua clients have only doubles, so tokens stay below 2^53. From commit 2^44
+//! onward, each commit owns a single token, and every hold is released to the store instead of
+//! being handed off.
 
 use std::num::NonZeroU32;
 
 use leasehold_core::{Fence, Fences};
 
-/// The number of fences of a commit.
+/// The number of fencing tokens per commit.
 pub const EACH: u32 = 256;
-/// The first commit with a single fence.
+/// The first commit that owns only one token.
 const SINGLE: u64 = 1 << 44;
 
-/// The fence of the grant that this commit proves.
+/// Returns the fencing token for the grant that this commit proves.
 #[must_use]
 pub fn first(commit: i64) -> Fence {
     let number = commit.unsigned_abs();
@@ -25,13 +26,13 @@ pub fn first(commit: i64) -> Fence {
     Fence::new((number - after) * u64::from(EACH) + after)
 }
 
-/// The fence that the release 2145e984 gave to the same grant: the number of the commit.
+/// Returns the token that release 2145e984 used for the same grant: the commit number itself.
 #[must_use]
 pub fn plain(commit: i64) -> Fence {
     Fence::new(commit.unsigned_abs())
 }
 
-/// The fences of the same commit after `fence`, for the tasks that get the hold afterwards.
+/// Returns the same commit's tokens after `fence`, for tasks that receive the hold later.
 pub fn spare(fence: Fence) -> Option<Fences> {
     let next = fence.get().saturating_add(1);
     let end = first(commit(fence).saturating_add(1)).get();
@@ -39,7 +40,7 @@ pub fn spare(fence: Fence) -> Option<Fences> {
     Some(Fences { first: Fence::new(next), count })
 }
 
-/// The commit that has this fence.
+/// Returns the commit that owns this token.
 #[must_use]
 pub fn commit(fence: Fence) -> i64 {
     let after = fence.get().saturating_sub(SINGLE * u64::from(EACH));
@@ -75,7 +76,7 @@ mod tests {
         assert_eq!(spare(first(ONCE)), None);
     }
 
-    /// The page about ZooKeeper states these numbers. The epoch is the upper half of a `zxid`.
+    /// The ZooKeeper page states these numbers. The epoch is the upper half of a `zxid`.
     #[test]
     fn fences_count_singly_from_the_epoch_4096_on() {
         let fence = |epoch: i64| first(epoch << 32 | 5).get();

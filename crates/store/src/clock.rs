@@ -1,13 +1,14 @@
-//! The only file that reads a clock.
+//! Monotonic and wall-clock time. This is the only file in the library that reads a clock.
 
 use std::time::Duration;
 
 use leasehold_core::Moment;
 
-/// The present moment, on a clock that counts the time that the machine sleeps: `CLOCK_BOOTTIME` on
-/// Linux, `CLOCK_MONOTONIC_RAW` on macOS, and the performance counter on Windows.
+/// Returns the current time on a monotonic clock that keeps running while the machine is suspended.
 ///
-/// `std::time::Instant` stops while a Linux machine or a Mac is suspended, but a lease does not.
+/// This is `CLOCK_BOOTTIME` on Linux, `CLOCK_MONOTONIC_RAW` on macOS, and the performance counter
+/// on Windows. `std::time::Instant` stops while a Linux machine or a Mac is suspended, but a lease
+/// does not.
 #[must_use]
 pub fn now() -> Moment {
     #[cfg(feature = "simulation")]
@@ -17,7 +18,8 @@ pub fn now() -> Moment {
     leasehold_system::clock::now()
 }
 
-/// Whether this thread reads the clock of a simulation. No other thread may work for it then.
+/// Returns whether this thread uses a simulated clock. If so, it must not hand work to other
+/// threads.
 #[doc(hidden)]
 #[must_use]
 pub fn is_simulated() -> bool {
@@ -28,8 +30,10 @@ pub fn is_simulated() -> bool {
     false
 }
 
-/// The wall clock, in microseconds since 1970. Fences follow it if a counter was lost, and it is
-/// compared with the clocks of the servers. It can be set, so nothing measures a duration with it.
+/// Returns the wall clock in microseconds since 1970.
+///
+/// It is the basis for fencing tokens after a counter is lost, and is compared with server clocks.
+/// It can be changed, so it is never used to measure durations.
 #[must_use]
 pub fn wall_micros() -> u64 {
     #[cfg(feature = "simulation")]
@@ -39,16 +43,16 @@ pub fn wall_micros() -> u64 {
     leasehold_system::clock::wall_micros()
 }
 
-/// The wall clock: the time since 1970.
+/// Returns the wall clock as the time since 1970.
 #[must_use]
 pub fn wall() -> Duration {
     Duration::from_micros(wall_micros())
 }
 
-/// Sleeps until `moment`, and up to a second longer if the machine was suspended meanwhile. Tokio's
-/// timers do not count the time that the machine sleeps, so this reads the clock every second.
+/// Sleeps until `moment`, or up to a second longer if the machine is suspended in between.
 ///
-/// Cancel safe.
+/// Tokio's timers do not count suspended time, so this checks the clock every second. It is cancel
+/// safe.
 pub async fn sleep_until(moment: Moment) {
     const LOOK: Duration = Duration::from_secs(1);
     loop {
@@ -65,7 +69,6 @@ pub(crate) use simulated::random_bits;
 #[cfg(feature = "simulation")]
 pub use simulated::{simulate, simulate_from};
 
-/// The clock of a simulation, and its random numbers.
 #[cfg(feature = "simulation")]
 mod simulated {
     use std::cell::{Cell, RefCell};
@@ -75,8 +78,7 @@ mod simulated {
     use leasehold_core::backoff::Random;
     use tokio::time::Instant;
 
-    /// The beginning of a simulation is a day in 2020, because fences and jobs follow the wall
-    /// clock.
+    /// Simulations start around 2020, because fencing tokens and jobs follow the wall clock.
     const BEGINS: Duration = Duration::from_hours(24 * 365 * 50);
 
     thread_local! {
@@ -84,25 +86,25 @@ mod simulated {
         static RANDOM: RefCell<Option<Random>> = const { RefCell::new(None) };
     }
 
-    /// Lets this thread read the clock of its present tokio runtime, from now on. A test can pause
-    /// and advance that clock, and can give each simulated process a runtime of its own.
+    /// Makes this thread use its current Tokio runtime's clock from now on. A test can pause and
+    /// advance that clock, and can run each simulated process on its own runtime.
     pub fn simulate() {
         SINCE.set(Some(Instant::now()));
         RANDOM.set(None);
     }
 
-    /// The same for a simulation that can be repeated. The clock showed `began` at first, and all
-    /// random numbers that the library draws on this thread follow from `seed`. Call this each time
-    /// before a simulated process runs, with a new seed.
+    /// Like [`simulate`], but reproducible. The clock starts at `began`, and all of the library's
+    /// random numbers on this thread derive from `seed`.
     ///
-    /// The order of the tasks is then the same each time. For this, sessions and limiters use
-    /// `tokio::select!` with `biased`, and do nothing in the order of a `HashMap`.
+    /// Call this with a new seed each time before a simulated process runs. Tasks then run in the
+    /// same order every time, because sessions and limiters use `tokio::select!` with `biased` and
+    /// never depend on `HashMap` order.
     pub fn simulate_from(began: Instant, seed: u64) {
         SINCE.set(Some(began));
         RANDOM.set(Some(Random::new(seed)));
     }
 
-    /// Random numbers from the seed of this thread; `None` if it has no seed.
+    /// Returns `None` if this thread has no seed.
     pub(crate) fn random_bits() -> Option<u64> {
         RANDOM.with_borrow_mut(|random| random.as_mut().map(Random::bits))
     }
@@ -115,7 +117,7 @@ mod simulated {
 
 #[cfg(test)]
 mod tests {
-    /// Nobody may guess a claim id. So only the thread of a simulation draws ids from a seed.
+    /// Claim ids must be unguessable, so only a simulation's thread derives them from a seed.
     #[cfg(feature = "simulation")]
     #[test]
     fn a_seed_counts_on_one_thread_until_a_simulation_without_one() {

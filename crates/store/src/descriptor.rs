@@ -1,4 +1,4 @@
-//! Everything that a program knows of a kind of store before it has a URL.
+//! Static information about a type of store, available before there is a URL.
 
 use std::sync::Arc;
 
@@ -7,43 +7,43 @@ use crate::error::Result;
 use crate::property::Properties;
 use crate::store::Store;
 
-/// Makes the store of a URL. It only parses and checks, and does no IO. The option `prefix` is not
-/// in the URL any more.
+/// Creates a store from a URL. It only parses and validates, without I/O. The `prefix` option has
+/// already been removed from the URL.
 pub type Opener = fn(&str) -> Result<Arc<dyn Store>>;
 
-/// An [`Opener`] for a store that logs in with the credentials of a provider.
+/// An [`Opener`] for a store that logs in with credentials from a provider.
 pub type CredentialsOpener = fn(&str, &CredentialsProvider) -> Result<Arc<dyn Store>>;
 
-/// A kind of store. `Client::open`, the help of the program, `leasehold torture` and the tests all
-/// read it.
+/// Describes a type of store for `Client::open`, the CLI's help, `leasehold torture` and the tests.
 #[derive(Debug, Clone, Copy)]
 #[non_exhaustive]
 pub struct Descriptor {
-    /// The name for people, such as `PostgreSQL`.
+    /// The display name, such as `PostgreSQL`.
     pub name: &'static str,
-    /// The schemes of its URLs, in lower case and without the colon.
+    /// The URL schemes, in lowercase and without the colon.
     pub schemes: &'static [&'static str],
-    /// Other spellings of the schemes. Lists for people leave them out.
+    /// Alternative spellings of the schemes, which are omitted from user-facing lists.
     pub aliases: &'static [&'static str],
-    /// Makes a store from a URL with one of the schemes or aliases.
+    /// Creates a store from a URL with one of the schemes or aliases.
     pub open: Opener,
-    /// The same with a provider of credentials. `None` for a store without a password.
+    /// Like `open`, with a credentials provider. `None` if the store has no password.
     pub open_with_credentials: Option<CredentialsOpener>,
-    /// The promises of the store without options. A refused demand names the stores that meet it.
+    /// The store's properties with default options. The error for an unmet demand uses them to list
+    /// the stores that would meet it.
     pub properties: Properties,
-    /// The forms of its URLs for the help, each with a few words.
+    /// The URL forms for the help text, each with a short description.
     pub help: &'static [(&'static str, &'static str)],
-    /// The options that most of its URLs have.
+    /// The options that most of its URLs accept.
     pub options: &'static [&'static str],
-    /// A valid URL for each scheme, without a login and without options. Nothing connects to them.
+    /// A valid URL for each scheme, without credentials or options. They are never connected to.
     pub examples: &'static [&'static str],
-    /// The schemes whose servers work behind a TCP proxy, each with its default port. Servers that
-    /// a client finds by itself, or whose names it checks, do not.
+    /// The schemes whose servers work behind a TCP proxy, each with its default port. This excludes
+    /// servers that the client discovers itself or whose names it verifies.
     pub proxied: &'static [(&'static str, u16)],
 }
 
 impl Descriptor {
-    /// A kind of store that promises nothing. Change the fields to say more.
+    /// Creates a descriptor with no properties. Set the other fields as needed.
     #[must_use]
     pub const fn new(name: &'static str, schemes: &'static [&'static str], open: Opener) -> Self {
         Self {
@@ -60,7 +60,7 @@ impl Descriptor {
         }
     }
 
-    /// Whether URLs with this scheme name a store of this kind.
+    /// Returns whether `scheme` is one of this store's schemes or aliases.
     #[must_use]
     pub fn has_scheme(&self, scheme: &str) -> bool {
         self.schemes.contains(&scheme) || self.aliases.contains(&scheme)

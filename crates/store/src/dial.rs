@@ -1,4 +1,4 @@
-//! A byte stream to a server, over TCP or over TLS.
+//! Opens a TCP or TLS connection to a server.
 
 use std::io;
 use std::net::SocketAddr;
@@ -14,20 +14,20 @@ use super::tls::{self, Failure, Tls};
 use super::{reach, url};
 use crate::error::ErrorKind;
 
-/// Bytes to and from a server.
+/// A bidirectional byte stream to a server.
 pub trait Stream: AsyncRead + AsyncWrite + Unpin + Send {}
 
 impl<T: AsyncRead + AsyncWrite + Unpin + Send> Stream for T {}
 
-/// The addresses of a TCP connection: this end, and the other end.
+/// The local and peer addresses of a TCP connection.
 pub type Ends = (SocketAddr, SocketAddr);
 
-/// Connects to `host`. The caller limits the time.
+/// Connects to `host`. The caller is responsible for the timeout.
 pub async fn dial(host: &str, port: u16, tls: Option<&Tls>) -> Result<Box<dyn Stream>, Failure> {
     Ok(dial_with_ends(host, port, tls).await?.0)
 }
 
-/// The same, with the addresses of the connection.
+/// Like [`dial`], but also returns the connection's addresses.
 pub async fn dial_with_ends(
     host: &str,
     port: u16,
@@ -54,7 +54,7 @@ async fn secure(stream: TcpStream, host: &str, tls: &Tls) -> Result<Box<dyn Stre
     Ok(Box::new(stream.map_err(insecure)?))
 }
 
-/// No connection was made, or it ended.
+/// Converts an I/O error from a connection that failed or was closed.
 #[must_use]
 pub fn unreachable(error: io::Error) -> Failure {
     explained(error, NO_CONNECTION)
@@ -64,7 +64,6 @@ fn insecure(error: io::Error) -> Failure {
     explained(error, "the TLS handshake failed. Check that this port uses TLS")
 }
 
-/// The reason in the server's certificate, if there is one. Otherwise `otherwise`.
 fn explained(error: io::Error, otherwise: &str) -> Failure {
     let failure = match tls::refused_certificate(&error, "ca") {
         Some(detail) => Failure::new(ErrorKind::Denied, detail),

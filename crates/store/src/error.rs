@@ -1,4 +1,4 @@
-//! The one error of the library.
+//! The library's error type.
 
 use std::fmt;
 use std::sync::Arc;
@@ -7,16 +7,16 @@ use std::time::Duration;
 use leasehold_core::table::NoEntry;
 use leasehold_core::{Claim, Key, StaleFence, text};
 
-/// `Result` with this library's [`Error`].
+/// A `Result` that defaults to this library's [`Error`].
 pub type Result<T, E = Error> = std::result::Result<T, E>;
 
 type Source = Box<dyn std::error::Error + Send + Sync + 'static>;
 
-/// A failure: what failed, at which store, with which key, and what to do.
+/// An error that says what failed, on which store and key, and what to do about it.
 ///
-/// Contention is not an error: see `Lock::try_lock`. `Display` does not
-/// repeat the text of [`source`](std::error::Error::source). Neither of them shows a password or a
-/// token. The text is one line, and control characters in it are escaped.
+/// Contention is not an error: see `Lock::try_lock`. The `Display` output is one line with control
+/// characters escaped, and does not repeat the [`source`](std::error::Error::source). Neither of
+/// them contains a password or token.
 #[derive(Clone)]
 pub struct Error(Box<Inner>);
 
@@ -29,11 +29,11 @@ struct Inner {
     detail: String,
     store: Option<String>,
     key: Option<Key>,
-    /// Shared, so that all callers that wait for one request can have its error.
+    /// Shared, so that all callers waiting for one request can receive its error.
     source: Option<Arc<dyn std::error::Error + Send + Sync + 'static>>,
 }
 
-/// The kind of a failure, which tells a caller how to react.
+/// The category of an error, which tells the caller how to react.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 #[non_exhaustive]
 pub enum ErrorKind {
@@ -85,26 +85,27 @@ pub enum ErrorKind {
 }
 
 impl ErrorKind {
-    /// Whether the same request may succeed later.
+    /// Returns whether the same request may succeed later.
     #[must_use]
     pub const fn is_transient(self) -> bool {
         matches!(self, Self::Unavailable | Self::SessionEnded | Self::Full)
     }
 }
 
-/// Whether the failed request had an effect.
+/// Whether a failed request took effect.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub enum Effect {
     /// It certainly had no effect.
     None,
-    /// It may have been carried out.
+    /// It may have taken effect.
     Unknown,
 }
 
 impl Error {
-    /// A failure of `kind` during `attempt`, which had no effect. The attempt is a verb phrase such
-    /// as "enter the line". `detail` says what is wrong, and then what to do in a second sentence
-    /// without a final period.
+    /// Creates an error for a request that had no effect.
+    ///
+    /// `attempt` is a verb phrase such as "open a session". `detail` says what is wrong, then what
+    /// to do in a second sentence, without a final period.
     #[must_use]
     pub fn new(kind: ErrorKind, attempt: &'static str, detail: impl Into<String>) -> Self {
         Self(Box::new(Inner {
@@ -119,7 +120,7 @@ impl Error {
         }))
     }
 
-    /// The refusal of a claim whose limit differs from the limit of the claims ahead of it.
+    /// Creates the error for a claim whose limit differs from that of the claims ahead of it.
     #[must_use]
     pub fn disagrees(claim: &Claim, limit: u32) -> Self {
         let use_of = |limit: u32| match limit {
@@ -136,7 +137,7 @@ impl Error {
         Self::new(ErrorKind::Disagrees, "request the lock on", detail).about(&claim.key)
     }
 
-    /// The refusal of a claim that a table does not let into a line.
+    /// Creates the error for a claim that a table did not admit to a queue.
     #[must_use]
     pub fn no_entry(claim: &Claim, refusal: NoEntry) -> Self {
         let detail = match refusal {
@@ -149,97 +150,100 @@ impl Error {
             .because(refusal)
     }
 
-    /// The same error, with an unknown outcome.
+    /// Marks the request's outcome as unknown.
     #[must_use]
     pub fn outcome_unknown(mut self) -> Self {
         self.0.effect = Effect::Unknown;
         self
     }
 
-    /// The same error, for work that is [recorded without its result](Error::is_no_result).
+    /// Marks the work as [recorded without its result](Error::is_no_result).
     #[must_use]
     pub fn no_result(mut self) -> Self {
         self.0.is_no_result = true;
         self
     }
 
-    /// The same error, at a store. The name of the store must not contain a password.
+    /// Sets the store where the error occurred. Its name must not contain a password.
     #[must_use]
     pub fn at(mut self, store: &(impl fmt::Display + ?Sized)) -> Self {
         self.0.store = Some(store.to_string());
         self
     }
 
-    /// The same error, about a key.
+    /// Sets the key that the error is about.
     #[must_use]
     pub fn about(mut self, key: &Key) -> Self {
         self.0.key = Some(key.clone());
         self
     }
 
-    /// The same error, caused by another error.
+    /// Sets the underlying cause.
     #[must_use]
     pub fn because(mut self, source: impl Into<Source>) -> Self {
         self.0.source = Some(Arc::from(source.into()));
         self
     }
 
-    /// The kind of the failure.
+    /// Returns the error's category.
     #[must_use]
     pub fn kind(&self) -> ErrorKind {
         self.0.kind
     }
 
-    /// Whether the failed request had an effect.
+    /// Returns whether the failed request took effect.
     #[must_use]
     pub fn effect(&self) -> Effect {
         self.0.effect
     }
 
-    /// Whether the work for an idempotency key is done and recorded, and only its result is missing.
-    /// Acknowledge the message then. The kind of such an error is [`ErrorKind::Invalid`].
+    /// Returns whether an idempotency key's work is done and recorded, and only its result is
+    /// missing.
+    ///
+    /// If so, acknowledge the message. These errors have the kind [`ErrorKind::Invalid`].
     #[must_use]
     pub fn is_no_result(&self) -> bool {
         self.0.is_no_result
     }
 
-    /// The store where the failure happened, without its password.
+    /// Returns the store where the error occurred, without its password.
     #[must_use]
     pub fn store(&self) -> Option<&str> {
         self.0.store.as_deref()
     }
 
-    /// The key of the request.
+    /// Returns the request's key.
     #[must_use]
     pub fn key(&self) -> Option<&Key> {
         self.0.key.as_ref()
     }
 
-    /// The refused fence, for an error of the kind [`ErrorKind::Stale`].
+    /// Returns the rejected fencing token for an [`ErrorKind::Stale`] error.
     #[must_use]
     pub fn stale_fence(&self) -> Option<&StaleFence> {
         self.0.source.as_deref()?.downcast_ref()
     }
 
-    /// How long the store still grants nothing new, if this is why it is
-    /// [unavailable](ErrorKind::Unavailable): PostgreSQL, or Redis with `quarantine`, may have
-    /// forgotten holds. Redlock names the quarantine of each server in its votes instead.
+    /// Returns the remaining quarantine, if that is why the store is
+    /// [unavailable](ErrorKind::Unavailable).
+    ///
+    /// PostgreSQL, and Redis with `quarantine`, grant no new locks for a while when they may have
+    /// forgotten holds. Redlock reports each server's quarantine in its votes instead.
     #[must_use]
     pub fn quarantine(&self) -> Option<Duration> {
         let QuarantineLeft(left) = std::error::Error::source(self)?.downcast_ref()?;
         Some(*left)
     }
 
-    /// Whether the same request may succeed later. A store that is full or read-only usually
-    /// recovers, so a waiter goes on.
+    /// Returns whether the same request may succeed later. This includes a full or read-only store,
+    /// which usually recovers, so a waiter keeps waiting.
     #[must_use]
     pub fn is_transient(&self) -> bool {
         self.0.kind.is_transient()
     }
 }
 
-/// The cause of an error during a quarantine: how long it still lasted at the store's last
-/// answer.
+/// The cause of an error during a quarantine: the time remaining as of the store's last response.
 #[derive(Debug)]
 pub struct QuarantineLeft(pub Duration);
 
@@ -267,9 +271,9 @@ impl fmt::Display for Error {
         let Inner { attempt, detail, store, key, effect, .. } = &*self.0;
         write!(f, "could not {attempt}")?;
         if let Some(key) = key {
-            // The name after "open a session" would be that of the session.
+            // Without "for", the key would read as the session's name.
             let link = if attempt.ends_with(" session") { " for" } else { "" };
-            // `{:?}` escapes control characters, so that a hostile key cannot write to a terminal.
+            // `{:?}` escapes control characters, so a malicious key cannot control a terminal.
             write!(f, "{link} {key:?}")?;
         }
         if let Some(store) = store {
@@ -283,8 +287,8 @@ impl fmt::Display for Error {
     }
 }
 
-/// A sentence with its causes, because a program whose `main` returns the error prints this. The
-/// alternate form (`{:#?}`) shows the fields.
+/// Writes the message with its causes, because this is what gets printed when `main` returns the
+/// error. The alternate form (`{:#?}`) shows the fields.
 impl fmt::Debug for Error {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         if f.alternate() {
@@ -304,24 +308,24 @@ impl fmt::Debug for Error {
     }
 }
 
-/// An error with its causes, as one sentence.
+/// Formats an error and its causes as one message.
 pub fn in_full(error: &(dyn std::error::Error + 'static)) -> String {
     let store = error.downcast_ref::<Error>().and_then(|ours| ours.0.store.as_ref());
     let mut sentence = text::printable(&error.to_string());
-    // The place in the sentence where the last cause begins.
+    // The offset in `sentence` where the last cause starts.
     let mut last = None;
     let mut cause = error.source();
     while let Some(error) = cause {
         let said = match error.downcast_ref::<Error>() {
-            // The sentence has the store already.
+            // The message already names the store.
             Some(ours) if store.is_some() && store == ours.0.store.as_ref() => {
                 ours.0.detail.clone()
             }
             _ => error.to_string(),
         };
         let said = text::message(&said);
-        // Some drivers repeat the text of the cause in their errors. Others repeat their own text
-        // in the cause, behind a code.
+        // Some drivers repeat the cause's text in their error. Others repeat their own text in the
+        // cause, after a code.
         if !sentence.ends_with(&said) {
             match last {
                 Some(at) if said.ends_with(&sentence[at..]) => sentence.truncate(at),
@@ -335,8 +339,8 @@ pub fn in_full(error: &(dyn std::error::Error + 'static)) -> String {
     sentence
 }
 
-/// The text between an error and its cause. A question needs no colon, and after advice in a second
-/// sentence, the cause gets its own sentence.
+/// Returns the separator between an error and its cause. A question needs no colon, and after
+/// advice in a second sentence, the cause starts a new sentence.
 #[must_use]
 pub fn before_cause(error: &str) -> &'static str {
     match error.rsplit_once(". ") {

@@ -1,4 +1,4 @@
-//! Failures between a store and its server, before the purpose of the request is known.
+//! Low-level errors between a store and its server, before the request's context is attached.
 
 use std::error::Error as StdError;
 use std::fmt;
@@ -10,12 +10,14 @@ use leasehold_core::Key;
 
 use crate::error::{self, Effect, Error, ErrorKind};
 
-/// No connection was made, or it ended during the handshake.
+/// The message for a connection that failed or was closed during the handshake.
 pub const NO_CONNECTION: &str = "connection failed. Check the address, that the server is \
                                  running, and that the network allows the connection";
 
-/// Whether the text of a server's error says that the server lacks a feature. Proxies, and servers
-/// that imitate another one, often have no code for this. No wait can end such an error.
+/// Returns whether a server's error message says that a feature is unsupported.
+///
+/// Proxies, and servers that emulate another one, often have no error code for this. Waiting does
+/// not fix such an error.
 #[must_use]
 pub fn names_missing_feature(text: &str) -> bool {
     let signs = ["unsupported", "not support", "unimplemented", "not implemented"];
@@ -23,34 +25,35 @@ pub fn names_missing_feature(text: &str) -> bool {
     signs.into_iter().any(|sign| text.contains(sign))
 }
 
-/// A failure that all callers of one connection can be told.
+/// An error that can be shared with all callers of one connection.
 ///
-/// `S` is a sign, such as a code of the server. It tells the store how to react to the failure.
+/// `S` is a store-specific *sign*, such as a server error code, that tells the store how to react.
 #[derive(Debug, Clone)]
 pub struct Failure<S = ()> {
     /// How a caller should react.
     pub kind: ErrorKind,
-    /// Whether the request had an effect.
+    /// Whether the request took effect.
     pub effect: Effect,
-    /// The problem and how to solve it, in a clause without a full stop.
+    /// The problem and how to solve it, without a final period.
     pub detail: String,
-    /// The error of the driver, if there is one.
+    /// The driver's error, if any.
     pub source: Option<Arc<dyn StdError + Send + Sync>>,
-    /// How the store reacts.
+    /// How the store should react.
     pub sign: S,
 }
 
-/// The sign of a store. Failures without a sign become failures of the store.
+/// Marks a store's sign type, so that a failure without a sign converts to the store's failure
+/// type.
 pub trait Sign: Default {}
 
 impl<S: Default> Failure<S> {
-    /// The failure of a request that certainly had no effect.
+    /// Creates a failure for a request that certainly had no effect.
     pub fn new(kind: ErrorKind, detail: impl Into<String>) -> Self {
         let (detail, sign) = (detail.into(), S::default());
         Self { kind, effect: Effect::None, detail, source: None, sign }
     }
 
-    /// The failure of a server that did not answer within `limit`.
+    /// Creates a failure for a server that did not respond within `limit`.
     #[must_use]
     pub fn unanswered(limit: Duration) -> Self {
         let detail = format!(
@@ -62,37 +65,38 @@ impl<S: Default> Failure<S> {
 }
 
 impl<S> Failure<S> {
-    /// The same failure, with a sign.
+    /// Sets the sign.
     #[must_use]
     pub fn with(self, sign: S) -> Self {
         Self { sign, ..self }
     }
 
-    /// The same failure, of a request that may have been carried out.
+    /// Marks the request as one that may have taken effect.
     #[must_use]
     pub fn outcome_unknown(self) -> Self {
         Self { effect: Effect::Unknown, ..self }
     }
 
-    /// The same failure, caused by another error.
+    /// Sets the underlying cause.
     #[must_use]
     pub fn because(self, source: impl Into<Box<dyn StdError + Send + Sync>>) -> Self {
         Self { source: Some(Arc::from(source.into())), ..self }
     }
 
-    /// Whether the request certainly had no effect.
+    /// Returns whether the request certainly had no effect.
     pub fn had_no_effect(&self) -> bool {
         self.effect == Effect::None
     }
 
-    /// Whether nothing listens at the address. Such an attempt is no load for anybody.
+    /// Returns whether nothing is listening at the address, in which case the attempt put no load
+    /// on any server.
     pub fn is_nobody_there(&self) -> bool {
         let error = self.source.as_ref().and_then(|source| source.downcast_ref::<io::Error>());
         let kinds = [io::ErrorKind::ConnectionRefused, io::ErrorKind::NotFound];
         error.is_some_and(|error| kinds.contains(&error.kind()))
     }
 
-    /// The failure with its causes.
+    /// Formats the failure with its causes.
     pub fn in_full(&self) -> String {
         match &self.source {
             Some(source) => {
@@ -103,7 +107,7 @@ impl<S> Failure<S> {
         }
     }
 
-    /// The error that a caller sees. `attempt` is a verb phrase.
+    /// Converts this to the error that a caller sees. `attempt` is a verb phrase.
     pub fn into_error(self, attempt: &'static str) -> Error {
         let mut error = Error::new(self.kind, attempt, self.detail);
         if self.effect == Effect::Unknown {
@@ -115,7 +119,7 @@ impl<S> Failure<S> {
         }
     }
 
-    /// The same error, with the store and the key.
+    /// Like [`Failure::into_error`], but also sets the store and key.
     pub fn during(
         self,
         attempt: &'static str,

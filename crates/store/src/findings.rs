@@ -1,4 +1,4 @@
-//! The result of an examination: which guarantees hold on these servers, and which do not.
+//! Server checks, which report the guarantees that do and do not hold in a deployment.
 
 use std::fmt;
 use std::time::Duration;
@@ -8,22 +8,21 @@ use async_trait::async_trait;
 use crate::clock;
 use crate::error::Result;
 
-/// The number of exchanges in a measurement. They are enough for a median, and few enough for a
-/// server on another continent.
+/// The round trips per measurement: enough for a median, but few enough for a server on another
+/// continent.
 const EXCHANGES: u32 = 8;
 
-/// The judgement of a store about its own servers.
+/// Lets a store check its own servers.
 #[async_trait]
 pub trait Examine {
-    /// Reads the configuration of the servers and judges it for locks with a TTL of `ttl`. Changes
-    /// nothing there, except that it connects.
+    /// Reads the servers' configuration and evaluates it for locks with a TTL of `ttl`. It changes
+    /// nothing on the servers, apart from connecting.
     ///
-    /// A setting that could not be read is a finding too ([`Severity::Unknown`]). An `Err` means
-    /// that the store cannot be used or did not answer.
-    /// `Client::examine` adds the checks that are the same for every
-    /// store.
+    /// An unreadable setting is reported as a finding ([`Severity::Unknown`]). An `Err` means that
+    /// the store is unusable or did not respond. `Client::examine` adds the checks that are common
+    /// to all stores.
     ///
-    /// By default, the only finding says that the store does not judge its servers.
+    /// The default implementation reports only that the store has no server checks.
     async fn examine(&self, ttl: Duration) -> Result<Examination> {
         let _ = ttl;
         let mut found = Examination::default();
@@ -32,28 +31,28 @@ pub trait Examine {
     }
 }
 
-/// How bad a finding is, from the best to the worst.
+/// How serious a finding is, from best to worst.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 #[non_exhaustive]
 pub enum Severity {
-    /// A guarantee that holds.
+    /// The guarantee holds.
     Fine,
-    /// Good to know. Locks are as safe as the documentation says.
+    /// Informational. Locks are as safe as documented.
     Note,
-    /// This could not be found out. It may be a danger.
+    /// The check was inconclusive, and may be hiding a danger.
     Unknown,
-    /// After an event that will happen some day (a crash, a failover, a full disk), two clients may
-    /// hold a lock, or nobody can.
+    /// After an event that will eventually happen, such as a crash, failover or full disk, a lock
+    /// may have two holders or be impossible to acquire.
     Warning,
-    /// Locks are not safe here, or do not work.
+    /// Locks are unsafe or do not work.
     Danger,
 }
 
 impl Severity {
-    /// All severities, from the best to the worst.
+    /// All severities, from best to worst.
     pub const ALL: [Self; 5] = [Self::Fine, Self::Note, Self::Unknown, Self::Warning, Self::Danger];
 
-    /// The name in lower case: `fine`, `note`, `unknown`, `warning` or `danger`.
+    /// Returns `fine`, `note`, `unknown`, `warning` or `danger`.
     #[must_use]
     pub const fn as_str(self) -> &'static str {
         match self {
@@ -72,64 +71,64 @@ impl fmt::Display for Severity {
     }
 }
 
-/// One result of an examination.
+/// The result of one check.
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Finding {
-    /// How bad it is.
+    /// How serious the finding is.
     pub severity: Severity,
-    /// The subject, as a word that programs can compare: lower case with hyphens, such as
-    /// `eviction`. Good and bad answers to one question have the same topic.
+    /// A machine-readable name for the check, in lowercase with hyphens, such as `eviction`. A
+    /// check has the same topic whether it passes or fails.
     pub topic: &'static str,
-    /// The server, if the store has several: the name of one of [`Examination::servers`].
+    /// For a store with several servers, the name of one of [`Examination::servers`].
     pub server: Option<String>,
-    /// The facts and what they mean for locks, in sentences. May contain text from a server, but
-    /// never a password.
+    /// What was found and what it means for locks, in full sentences. It may contain text from a
+    /// server, but never a password.
     pub says: String,
-    /// The change that solves the problem: lines of configuration, or commands for the server's own
-    /// client. `None` if nothing has to change.
+    /// The fix, as configuration lines or commands for the server's own client. `None` if no change
+    /// is needed.
     pub change: Option<String>,
 }
 
 impl Finding {
-    /// A finding about the store as a whole, without a change.
+    /// Creates a finding about the whole store, with no suggested fix.
     pub fn new(severity: Severity, topic: &'static str, says: impl Into<String>) -> Self {
         Self { severity, topic, server: None, says: says.into(), change: None }
     }
 
-    /// A guarantee that holds.
+    /// Reports a guarantee that holds.
     pub fn fine(topic: &'static str, says: impl Into<String>) -> Self {
         Self::new(Severity::Fine, topic, says)
     }
 
-    /// A fact that is good to know.
+    /// Reports an informational finding.
     pub fn note(topic: &'static str, says: impl Into<String>) -> Self {
         Self::new(Severity::Note, topic, says)
     }
 
-    /// A fact that could not be found out.
+    /// Reports an inconclusive check.
     pub fn unknown(topic: &'static str, says: impl Into<String>) -> Self {
         Self::new(Severity::Unknown, topic, says)
     }
 
-    /// A problem that appears after an event that will happen some day.
+    /// Reports a problem that appears after an event that will eventually happen.
     pub fn warning(topic: &'static str, says: impl Into<String>) -> Self {
         Self::new(Severity::Warning, topic, says)
     }
 
-    /// A problem that makes locks unsafe or impossible.
+    /// Reports a problem that makes locks unsafe or unusable.
     pub fn danger(topic: &'static str, says: impl Into<String>) -> Self {
         Self::new(Severity::Danger, topic, says)
     }
 
-    /// The same finding, with the change that solves the problem.
+    /// Sets the suggested fix.
     #[must_use]
     pub fn change(mut self, change: impl Into<String>) -> Self {
         self.change = Some(change.into());
         self
     }
 
-    /// The same finding, about one server.
+    /// Sets the server that the finding is about.
     #[must_use]
     pub fn at(mut self, server: impl Into<String>) -> Self {
         self.server = Some(server.into());
@@ -137,37 +136,37 @@ impl Finding {
     }
 }
 
-/// The results of an examination.
+/// The results of checking a store.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Examination {
-    /// The servers, also those that did not answer; empty for a store without a server.
+    /// The servers, including those that did not respond. Empty for a store without a server.
     pub servers: Vec<Examined>,
-    /// How long the steps of an uncontended lock took.
+    /// The timings of an uncontended test lock.
     pub probe: Option<Probe>,
-    /// The findings, the worst first.
+    /// The findings, worst first.
     pub findings: Vec<Finding>,
-    /// Whether the session of the test lock has to be detached. Otherwise the store would remember
-    /// its TTL, and would grant nothing for as long after each later crash. The times of a detached
-    /// session may include writes to the disk.
+    /// Whether the test lock needs a detached session. Otherwise the store would remember its TTL,
+    /// and grant nothing for that long after every later crash. A detached session's timings may
+    /// include disk writes.
     #[doc(hidden)]
     pub detaches_probe: bool,
 }
 
 impl Examination {
-    /// The severity of the worst finding.
+    /// Returns the severity of the worst finding.
     #[must_use]
     pub fn worst(&self) -> Severity {
         let severities = self.findings.iter().map(|finding| finding.severity);
         severities.max().unwrap_or(Severity::Fine)
     }
 
-    /// The findings of one severity, in order.
+    /// Returns the findings with this severity, in order.
     pub fn of(&self, severity: Severity) -> impl Iterator<Item = &Finding> {
         self.findings.iter().filter(move |finding| finding.severity == severity)
     }
 
-    /// The findings about one topic, in order.
+    /// Returns the findings with this topic, in order.
     pub fn about(&self, topic: &str) -> impl Iterator<Item = &Finding> {
         self.findings.iter().filter(move |finding| finding.topic == topic)
     }
@@ -177,48 +176,48 @@ impl Examination {
         self.findings.push(finding);
     }
 
-    /// Adds a server and the findings about it.
+    /// Adds a server and its findings.
     pub fn add_server(&mut self, server: Examined, findings: Vec<Finding>) {
         let named = findings.into_iter().map(|finding| finding.at(server.name.clone()));
         self.findings.extend(named);
         self.servers.push(server);
     }
 
-    /// Sorts the worst findings first. Findings of the same severity keep their order.
+    /// Sorts the findings worst first. The sort is stable.
     #[doc(hidden)]
     pub fn sort(&mut self) {
         self.findings.sort_by_key(|finding| std::cmp::Reverse(finding.severity));
     }
 }
 
-/// An examined server, and its measurements.
+/// A checked server and its measurements.
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Examined {
-    /// Its address, as the store's URL names it.
+    /// The server's address, as written in the store's URL.
     pub name: String,
     /// The version that the server reported.
     pub version: Option<String>,
-    /// The role that the server reported: `primary`, `leader` …
+    /// The role that the server reported, such as `primary` or `leader`.
     pub role: Option<String>,
-    /// How long the server takes to answer.
+    /// The server's response time.
     pub round_trip: Option<RoundTrip>,
-    /// How far the server's wall clock is from ours; `None` if it does not tell its time.
+    /// The offset of the server's wall clock from ours, or `None` if it does not report its time.
     pub clock: Option<ClockOffset>,
 }
 
 impl Examined {
-    /// A server of which only the address is known.
+    /// Creates an entry with only an address.
     pub fn new(name: impl Into<String>) -> Self {
         Self { name: name.into(), version: None, role: None, round_trip: None, clock: None }
     }
 
-    /// Measures exchanges with the server over an open connection. An exchange returns the server's
-    /// wall clock in microseconds since 1970, if the server told it.
+    /// Measures round trips to the server over an open connection. `exchange` makes one request,
+    /// and returns the server's wall clock in microseconds since 1970 if available.
     ///
     /// # Errors
     ///
-    /// The error of the first exchange that fails.
+    /// Returns the error from the first exchange that fails.
     pub async fn measure<E, F>(mut self, mut exchange: impl FnMut() -> F) -> Result<Self, E>
     where
         F: Future<Output = Result<Option<u64>, E>>,
@@ -240,49 +239,49 @@ impl Examined {
     }
 }
 
-/// How long a server takes to answer the smallest request.
+/// A server's response time for a minimal request.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct RoundTrip {
-    /// The number of exchanges.
+    /// The number of samples.
     pub exchanges: u32,
-    /// The shortest.
+    /// The shortest round trip.
     pub min: Duration,
-    /// The median.
+    /// The median round trip.
     pub median: Duration,
-    /// The longest.
+    /// The longest round trip.
     pub max: Duration,
 }
 
-/// How far the wall clock of a server is from the clock of this machine.
+/// The offset of a server's wall clock from this machine's.
 ///
-/// The method is that of NTP. The server read its clock at some time between the request and the
-/// answer. So the shortest exchange gives the best result, and half of its duration is the
+/// As in NTP, the server read its clock at some point between the request and the response. The
+/// shortest round trip therefore yields the best estimate, and half its duration is the
 /// uncertainty.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct ClockOffset {
-    /// By how many microseconds the server's clock is ahead; negative if it is behind.
+    /// How many microseconds the server's clock is ahead. Negative if it is behind.
     pub ahead_micros: i64,
-    /// How much the result may be wrong, in either direction.
+    /// The maximum error in either direction.
     pub uncertainty: Duration,
 }
 
 impl ClockOffset {
-    /// The least difference that is certain.
+    /// Returns a lower bound on the absolute offset.
     #[must_use]
     pub fn at_least(&self) -> Duration {
         Duration::from_micros(self.ahead_micros.unsigned_abs()).saturating_sub(self.uncertainty)
     }
 }
 
-/// How long the steps of an uncontended lock took.
+/// How long each step of an uncontended lock took.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Probe {
     /// Opening a session.
     pub open: Duration,
-    /// Entering the line and getting the grant.
+    /// Joining the queue and receiving the grant.
     pub enter: Duration,
     /// Renewing.
     pub renew: Duration,
@@ -290,8 +289,8 @@ pub struct Probe {
     pub leave: Duration,
 }
 
-/// The offset of a clock that said `told`. The exchange began at `wall` on our clock and took
-/// `span`.
+/// The offset of a clock that reported `told` during a round trip that started at `wall` on our
+/// clock and took `span`.
 fn offset(wall: u64, span: Duration, told: u64) -> ClockOffset {
     let half = span / 2;
     let middle = i128::from(wall) + i128::try_from(half.as_micros()).unwrap_or(i128::MAX);
@@ -299,7 +298,7 @@ fn offset(wall: u64, span: Duration, told: u64) -> ClockOffset {
     let limit = if ahead < 0 { i64::MIN + 1 } else { i64::MAX };
     ClockOffset {
         ahead_micros: i64::try_from(ahead).unwrap_or(limit),
-        // The resolution of the clocks is a microsecond.
+        // The clocks have microsecond resolution.
         uncertainty: half + Duration::from_micros(1),
     }
 }
@@ -351,7 +350,7 @@ mod tests {
             asked += 1;
             let last = asked == 8;
             async move {
-                // sleep: the first exchanges are slow on purpose, and tell a wrong time.
+                // sleep: the first exchanges are deliberately slow, and report a wrong time.
                 tokio::time::sleep(Duration::from_millis(if last { 1 } else { 60 })).await;
                 Ok::<_, ()>(Some(if last { clock::wall_micros() + 5_000_000 } else { 0 }))
             }

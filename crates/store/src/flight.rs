@@ -1,6 +1,7 @@
-//! Attempts that several callers need: to connect, to log in, to resume a session. An attempt is a
-//! task, so it goes on when a caller gives up. Callers have short deadlines when their TTL is
-//! short, and an attempt that ended with each caller might never succeed.
+//! Shares one attempt to connect, log in or resume a session among several callers.
+//!
+//! An attempt runs as a task, so it continues when a caller is cancelled. Callers with a short TTL
+//! have short deadlines, and an attempt that was cancelled with each caller might never succeed.
 
 use std::collections::HashMap;
 use std::fmt;
@@ -10,11 +11,11 @@ use futures::future::{BoxFuture, FutureExt, Shared};
 use parking_lot::Mutex;
 use tokio_util::task::AbortOnDropHandle;
 
-/// The result of an attempt, for all callers that wait for it. `None` if the task panicked, or its
-/// runtime was shut down.
+/// An attempt's result, shared by all its callers. `None` if the task panicked or its runtime shut
+/// down.
 pub type Flight<T> = Shared<BoxFuture<'static, Option<T>>>;
 
-/// Begins an attempt. It ends early when nothing refers to its result any more.
+/// Starts an attempt. It is aborted when the last reference to its result is dropped.
 pub fn begin<T>(attempt: impl Future<Output = T> + Send + 'static) -> Flight<T>
 where
     T: Clone + Send + Sync + 'static,
@@ -23,7 +24,7 @@ where
     async move { task.await.ok() }.boxed().shared()
 }
 
-/// The attempts of one kind. There is one at a time for each thing that is attempted.
+/// Deduplicates attempts, so that at most one runs per key `K`.
 pub struct Flights<K, T, E>(Mutex<HashMap<K, Flight<Result<T, E>>>>);
 
 impl<K, T, E> Flights<K, T, E>
@@ -32,15 +33,15 @@ where
     T: Clone + Send + Sync + 'static,
     E: Clone + Send + Sync + 'static,
 {
-    /// Joins the present attempt for `what`, or begins one.
+    /// Joins the current attempt for `what`, or starts one.
     pub async fn join<F>(&self, what: &K, attempt: impl Fn() -> F) -> Result<T, E>
     where
         F: Future<Output = Result<T, E>> + Send + 'static,
     {
         let flight = {
             let mut flights = self.0.lock();
-            // All callers of the last attempt may have given up before its end. Its success is
-            // still of use, but an old error is not.
+            // All callers may have given up before the last attempt finished. Its success is still
+            // useful, but a stale error is not.
             let last = flights.get(what).and_then(|last| last.clone().now_or_never());
             if matches!(last, Some(None | Some(Err(_)))) {
                 flights.remove(what);
@@ -51,18 +52,19 @@ where
         self.ended(what, &flight);
         match outcome {
             Some(outcome) => outcome,
-            // The caller gets the panic, or the error of a runtime that is shut down.
+            // Run inline, so that the caller sees the panic or the runtime's shutdown error.
             None => attempt().await,
         }
     }
 
-    /// Does not keep the result of the last attempt for `what`, if all its callers have given up.
+    /// Discards the last attempt for `what`, so that its result is not kept if all its callers have
+    /// given up.
     pub fn forget(&self, what: &K) {
         let last = self.0.lock().remove(what);
         drop(last);
     }
 
-    /// Whether there is no attempt and no result.
+    /// Returns whether there are no attempts and no stored results.
     pub fn is_empty(&self) -> bool {
         self.0.lock().is_empty()
     }
@@ -96,7 +98,7 @@ mod tests {
 
     use super::*;
 
-    /// A login takes longer than the deadline of each caller.
+    /// A login takes longer than each caller's deadline.
     #[tokio::test]
     async fn an_attempt_goes_on_when_its_callers_give_up() {
         let (flights, answer) = (Flights::<(), usize, ()>::default(), Arc::new(Notify::new()));
@@ -135,7 +137,7 @@ mod tests {
         assert_eq!(flights.join(&(), attempt).await, Err(1));
     }
 
-    /// Another attempt in a task would panic too, and the caller would never know why.
+    /// Retrying in a task would panic again, and the caller would never learn why.
     #[tokio::test]
     #[should_panic(expected = "no timer")]
     async fn a_panic_reaches_the_caller() {

@@ -1,5 +1,5 @@
 #![doc = include_str!("../README.md")]
-// docs.rs marks each item with the feature that it needs.
+// Makes docs.rs show which feature each item needs.
 #![cfg_attr(docsrs, feature(doc_cfg))]
 
 pub mod batch;

@@ -1,5 +1,4 @@
-//! Wake-ups for the claims and sessions of one store handle. A store puts the messages of its
-//! server here until the waiter reads them.
+//! Buffers server notifications for a store handle's claims and sessions until a waiter reads them.
 
 use std::sync::Arc;
 
@@ -8,15 +7,15 @@ use leasehold_core::{ClaimId, Place, SessionId};
 use parking_lot::Mutex;
 use tokio::sync::Notify;
 
-/// The messages for the waiting claims and the sessions of a store handle.
+/// The pending notifications for a store handle's waiting claims and sessions.
 #[derive(Debug, Default)]
 pub struct Mailbox {
     claims: Mutex<HashMap<ClaimId, Arc<Slot>>>,
     sessions: Mutex<HashMap<SessionId, Arc<Notify>>>,
 }
 
-/// A new place stays here until the waiter reads it. So a message that comes between the answer of
-/// `enter` and the call of `changed` is not lost.
+/// Keeps a new status until the waiter reads it, so a notification that arrives between `enter`'s
+/// response and the call to `changed` is not lost.
 #[derive(Debug, Default)]
 struct Slot {
     told: Notify,
@@ -24,7 +23,7 @@ struct Slot {
     place: Mutex<Option<Place>>,
 }
 
-/// A claim that is being left. The mailbox forgets the claim when this is dropped.
+/// A guard that removes a claim from the mailbox when dropped.
 #[derive(Debug)]
 pub struct LeavingClaim<'a>(&'a Mailbox, ClaimId);
 
@@ -35,32 +34,34 @@ impl Drop for LeavingClaim<'_> {
 }
 
 impl Mailbox {
-    /// Begins to keep messages for a claim. Call this before each of its `enter`s is sent. Earlier
-    /// messages are dropped: the answer is newer, and a server that crashed may have forgotten a
-    /// grant that it told.
+    /// Starts buffering notifications for a claim. Call this before sending each `enter`.
+    ///
+    /// Earlier notifications are discarded, because the response will be newer, and a crashed
+    /// server may have forgotten a grant that it announced.
     pub fn expect(&self, claim: ClaimId) {
         if let Some(old) = self.claims.lock().insert(claim, Arc::default()) {
             old.told.notify_waiters();
         }
     }
 
-    /// Stops keeping messages for a claim, because it holds, was refused, or left.
+    /// Stops buffering notifications for a claim that was granted, rejected or removed.
     pub fn forget(&self, claim: ClaimId) {
         if let Some(slot) = self.claims.lock().remove(&claim) {
             slot.told.notify_waiters();
         }
     }
 
-    /// Stops keeping messages for a claim when the result is dropped: after the answer to its
-    /// release, or when the caller gives up because the server is away. Another task may wait for
-    /// the claim. This wakes the task, which asks again. Before the release, that could put the
-    /// claim back in line.
+    /// Returns a guard that stops buffering a claim's notifications when dropped.
+    ///
+    /// Drop it after the response to the release, or when giving up because the server is
+    /// unreachable. Dropping it wakes any other task that is waiting for the claim, and that task
+    /// sends `enter` again. Before the release, this could put the claim back in the queue.
     pub const fn leaving(&self, claim: ClaimId) -> LeavingClaim<'_> {
         LeavingClaim(self, claim)
     }
 
-    /// Tells a claim that its place may have changed. `place` is the new place, if it is known. The
-    /// last message counts.
+    /// Notifies a claim that its status may have changed. `place` is the new status, if known. The
+    /// latest notification wins.
     pub fn tell(&self, claim: ClaimId, place: Option<Place>) {
         if let Some(slot) = self.claims.lock().get(&claim) {
             *slot.place.lock() = place;
@@ -68,8 +69,9 @@ impl Mailbox {
         }
     }
 
-    /// [`Mailbox::tell`] for the answer to a request that is sent now, and that is read by another
-    /// task. If the claim has entered again by then, the place may be old, and is left out.
+    /// Returns a deferred [`Mailbox::tell`] for a request that is sent now and whose response
+    /// another task reads. If the claim has re-entered by then, the status may be stale and is
+    /// omitted.
     pub fn tell_later(self: &Arc<Self>, claim: ClaimId) -> impl FnOnce(Option<Place>) + use<> {
         let (mailbox, asked) = (Arc::clone(self), self.claims.lock().get(&claim).cloned());
         move |place| {
@@ -81,14 +83,15 @@ impl Mailbox {
         }
     }
 
-    /// Tells a claim that it still waits, and that the line moves. Any other message counts more.
+    /// Notifies a claim that it is still waiting but the queue is moving. Any other notification
+    /// takes precedence.
     pub fn nudge(&self, claim: ClaimId) {
         if let Some(slot) = self.claims.lock().get(&claim) {
             slot.nudged.notify_one();
         }
     }
 
-    /// Resolves when the claim is [nudged](Mailbox::nudge); never for an unknown claim.
+    /// Resolves when the claim is [nudged](Mailbox::nudge). Never resolves for an unknown claim.
     pub async fn nudged(&self, claim: ClaimId) {
         let slot = self.claims.lock().get(&claim).cloned();
         match slot {
@@ -97,8 +100,8 @@ impl Mailbox {
         }
     }
 
-    /// Tells all claims to ask again, because the connection was interrupted and messages may be
-    /// lost.
+    /// Tells all claims to check again, because the connection was interrupted and notifications
+    /// may have been lost.
     pub fn tell_all(&self) {
         for slot in self.claims.lock().values() {
             *slot.place.lock() = None;
@@ -107,29 +110,29 @@ impl Mailbox {
         self.disturb_all();
     }
 
-    /// Resolves when the claim gets a message; at once for an unknown claim.
+    /// Resolves when the claim is notified, or immediately for an unknown claim.
     pub async fn told(&self, claim: ClaimId) -> Option<Place> {
         let slot = self.claims.lock().get(&claim).cloned()?;
         slot.told.notified().await;
         slot.place.lock().take()
     }
 
-    /// How many claims expect a message.
+    /// Returns the number of claims that expect a notification.
     pub fn expected(&self) -> usize {
         self.claims.lock().len()
     }
 
-    /// Whether nobody expects a message.
+    /// Returns whether no claim or session expects a notification.
     pub fn is_empty(&self) -> bool {
         self.claims.lock().is_empty() && self.sessions.lock().is_empty()
     }
 
-    /// Begins to keep messages for a session.
+    /// Starts buffering notifications for a session.
     pub fn expect_session(&self, session: &SessionId) {
         self.sessions.lock().entry(session.clone()).or_default();
     }
 
-    /// Stops keeping messages for a session.
+    /// Stops buffering notifications for a session.
     pub fn forget_session(&self, session: &SessionId) {
         self.sessions.lock().remove(session);
     }
@@ -141,14 +144,14 @@ impl Mailbox {
         }
     }
 
-    /// Tells all sessions to renew early, because earlier messages may be lost.
+    /// Tells all sessions to renew early, because notifications may have been lost.
     pub fn disturb_all(&self) {
         for session in self.sessions.lock().values() {
             session.notify_one();
         }
     }
 
-    /// Resolves when the session is told to renew early; never for an unknown session.
+    /// Resolves when the session is told to renew early. Never resolves for an unknown session.
     pub async fn disturbed(&self, session: &SessionId) {
         let notify = self.sessions.lock().get(session).cloned();
         match notify {
@@ -165,7 +168,7 @@ mod tests {
 
     use super::*;
 
-    /// An operator may have ended the grant, and the claim may wait anew.
+    /// An operator may have revoked the grant, and the claim may be waiting again.
     #[test]
     fn a_late_grant_for_an_earlier_request_is_only_a_hint() {
         let (mailbox, claim) = (Arc::<Mailbox>::default(), ClaimId::from_random([1; 16]));

@@ -1,8 +1,8 @@
-//! Findings about the members of a cluster that needs most of them, as etcd and ZooKeeper do.
+//! Findings about the members of a cluster that needs a majority, such as etcd or ZooKeeper.
 
 use crate::findings::Finding;
 
-/// A member does not serve requests.
+/// Reports a member that is not serving requests.
 #[must_use]
 pub fn silent(reason: &str) -> Finding {
     let says = format!(
@@ -12,7 +12,7 @@ pub fn silent(reason: &str) -> Finding {
     Finding::warning("member", says)
 }
 
-/// The URL does not name all members. `addresses` are those of the members.
+/// Reports that the URL omits some members. `addresses` lists the members' addresses.
 #[must_use]
 pub fn unnamed(unnamed: usize, members: usize, addresses: &str) -> Finding {
     let says = format!(
@@ -23,8 +23,8 @@ pub fn unnamed(unnamed: usize, members: usize, addresses: &str) -> Finding {
     Finding::unknown("members", says).change(change)
 }
 
-/// Judges the number of members that vote, if `silent` of them do not serve. `add` says how to add
-/// a member.
+/// Evaluates a cluster of `voters` voting members, of which `silent` are not serving requests.
+/// `add` explains how to add a member.
 #[must_use]
 pub fn judge_size(voters: usize, silent: usize, add: &str) -> Finding {
     if voters <= 1 {
@@ -52,7 +52,8 @@ pub fn judge_size(voters: usize, silent: usize, add: &str) -> Finding {
     Finding::fine("members", says)
 }
 
-/// The promise of a cluster that syncs its log before it answers. `option` turns this off.
+/// Reports the durability of a cluster that syncs its log before responding. `option` is the
+/// setting that disables this.
 #[must_use]
 pub fn durable(option: &str) -> Finding {
     let says = format!(

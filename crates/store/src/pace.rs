@@ -1,8 +1,8 @@
-//! How often a store handle connects to a server that accepts connections and serves nobody: a
-//! proxy without its server, or a server with too many clients.
+//! Throttles a store handle's connection attempts to a server that accepts connections but serves
+//! no requests, such as a proxy without a backend or a server with too many clients.
 //!
-//! Each caller has a backoff of its own. But a handle has many callers, and tasks that connect in
-//! the background. So the handle paces the connections themselves.
+//! Each caller has its own backoff, but a handle has many callers and background tasks, so it also
+//! throttles the connections themselves.
 
 use std::pin::pin;
 use std::sync::Arc;
@@ -15,19 +15,19 @@ use tokio::sync::Notify;
 
 use crate::{clock, random};
 
-/// How many attempts need no pause before them. Most trouble is a single connection that broke.
+/// The number of attempts allowed without delay. Most failures are a single broken connection.
 const FREE: u32 = 3;
 
-/// The pauses between later attempts.
+/// The minimum and maximum backoff between later attempts.
 const PAUSES: (Duration, Duration) = (Duration::from_millis(50), Duration::from_secs(2));
 
-/// The longest pause while a hold depends on the connection.
+/// The maximum delay while a hold depends on the connection.
 const HURRIED: Duration = Duration::from_millis(20);
 
-/// If nobody needed a new connection for this long, the last one was good.
+/// If no new connection was needed for this long, the last one is assumed to have worked.
 const QUIET: Duration = Duration::from_secs(10);
 
-/// The pace of the attempts to connect to one server. Clones share it.
+/// Throttles connection attempts to one server. Clones share their state.
 #[derive(Debug, Clone, Default)]
 pub struct Pace {
     attempts: Arc<Mutex<Option<Attempts>>>,
@@ -46,11 +46,11 @@ struct Attempts {
 #[derive(Debug, Default)]
 struct Urgency {
     requests: AtomicUsize,
-    /// A pause may have become shorter.
+    /// Notified when a delay may have become shorter.
     changed: Notify,
 }
 
-/// A request that a hold depends on. Pauses are short until this is dropped.
+/// A guard for a request that a hold depends on. Delays stay short until it is dropped.
 #[derive(Debug)]
 #[must_use = "the hurry ends when this is dropped"]
 pub struct Hurry<'a>(&'a Urgency);
@@ -62,15 +62,16 @@ impl Drop for Hurry<'_> {
 }
 
 impl Pace {
-    /// The pace for another server of the same handle. Both hurry together.
+    /// Creates the throttle for another server of the same handle. A hurry applies to both.
     #[must_use]
     pub fn beside(&self) -> Self {
         Self { attempts: Arc::default(), urgency: Arc::clone(&self.urgency) }
     }
 
-    /// Waits until the next attempt may begin, and counts it. Returns `false` if `patience` ends
-    /// before that. The caller then reports its last failure again. In a hurry, the result is
-    /// always `true`.
+    /// Waits until the next attempt may start, and counts it.
+    ///
+    /// Returns `false` if `patience` runs out first, in which case the caller reports its last
+    /// failure again. During a hurry, it always returns `true`.
     pub async fn turn(&self, patience: Duration) -> bool {
         let began = clock::now();
         loop {
@@ -87,17 +88,17 @@ impl Pace {
         }
     }
 
-    /// Ends the pauses: the server has served a request. A handshake is not enough, because a
-    /// server may close each connection after it.
+    /// Resets the backoff after the server has served a request. A handshake is not enough, because
+    /// a server may close every connection right after it.
     pub fn reset(&self) {
         if self.attempts.lock().take().is_some() {
             self.urgency.changed.notify_waiters();
         }
     }
 
-    /// Cuts the pauses short for a renewal or a release. The session repeats these requests at a
-    /// rate that suits its TTL. So a holder does not lose its lock to a pause when the server is
-    /// back.
+    /// Shortens the delays for a renewal or release, so that backoff cannot cost a holder its lock
+    /// once the server is back. The session already retries these requests at a rate that suits its
+    /// TTL.
     pub fn hurry(&self) -> Hurry<'_> {
         if self.urgency.requests.fetch_add(1, Ordering::AcqRel) == 0 {
             self.urgency.changed.notify_waiters();
@@ -105,7 +106,7 @@ impl Pace {
         Hurry(&self.urgency)
     }
 
-    /// Whether an attempt would have to wait, and nobody is in a hurry.
+    /// Returns whether an attempt would have to wait and no hurry is active.
     #[must_use]
     pub fn is_pausing(&self) -> bool {
         let pauses = |attempts: &Attempts| clock::now() < attempts.last + attempts.pause;
@@ -116,7 +117,7 @@ impl Pace {
         self.urgency.requests.load(Ordering::Acquire) > 0
     }
 
-    /// Counts an attempt, or returns the rest of the pause before it.
+    /// Counts an attempt, or returns the remaining delay.
     fn take_turn(&self, now: Moment) -> Result<(), Duration> {
         let mut attempts = self.attempts.lock();
         attempts.take_if(|attempts| now.since(attempts.last) >= QUIET);
@@ -143,7 +144,7 @@ impl Pace {
 mod tests {
     use super::*;
 
-    /// The times of the attempts of a caller that asks all the time.
+    /// The attempt times of a caller that retries continuously.
     fn attempts(pace: &Pace, mut now: Moment, count: usize) -> Vec<Moment> {
         let next = |_| {
             while let Err(rest) = pace.take_turn(now) {

@@ -1,4 +1,4 @@
-//! The promises that a caller may demand of a store, in a form that programs can compare.
+//! Machine-readable guarantees that a caller can require of a store.
 
 use std::fmt;
 use std::ops::{BitOr, Sub};
@@ -6,50 +6,51 @@ use std::str::FromStr;
 
 use crate::error::{Error, ErrorKind, Result};
 
-/// A promise or an ability of a store. Each store of leasehold names the test that shows it, in
-/// `tests/properties.txt` of its crate.
+/// A guarantee or capability of a store.
+///
+/// Each built-in store lists the test that demonstrates it in its crate's `tests/properties.txt`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, PartialOrd, Ord)]
 #[non_exhaustive]
 pub enum Property {
-    /// Excludes between the processes of one machine.
+    /// Mutual exclusion between processes on one machine.
     Processes,
-    /// Excludes between machines.
+    /// Mutual exclusion between machines.
     Machines,
-    /// Excludes clients that lock the same key by the recipes of the store's ecosystem, and they
-    /// exclude leasehold.
+    /// Mutual exclusion, in both directions, with clients that lock the same key using the store's
+    /// native lock recipes.
     ForeignClients,
-    /// First come, first served. Without a line, chance decides which waiter is next.
+    /// Waiters are served in FIFO order. Without this, the next holder is chosen by chance.
     Line,
-    /// The next waiter is told of its grant. Without this property, waiters ask again and again.
+    /// The next waiter is notified of its grant. Without this, waiters poll.
     Wakes,
-    /// Limits above 1 (semaphores, readers beside readers), and holds that can be amended.
+    /// Supports limits above 1 (semaphores and concurrent readers), and amending holds.
     Counting,
-    /// Keeps records, in which elections, jobs and limiters store their state.
+    /// Stores records, which elections, jobs and limiters use for their state.
     Records,
-    /// The holds of a killed process are free at once, and not only after their TTL. Detached holds
-    /// never have this property, because they should outlive their process.
+    /// A killed process's holds are freed immediately instead of after their TTL. Detached holds
+    /// never have this property, because they are meant to outlive their process.
     FreesAtOnce,
-    /// A crash of the store's processes forgets no grant. If a client demands this, it gets no job
-    /// and no limiter from a store whose crash may forget their records.
+    /// No grant is lost when the store's processes crash. A client that requires this cannot use
+    /// jobs or limiters on a store whose records may be lost in a crash.
     SurvivesCrash,
-    /// A loss of power forgets no grant, if the disks keep the data that they acknowledged. The
-    /// store syncs a grant before it answers, or the holder puts it back before the store grants
-    /// the lock to another client. Records are treated as for `SurvivesCrash`.
+    /// No grant is lost in a power failure, provided that the disks keep the data that they
+    /// acknowledged. Either the store syncs a grant before responding, or the holder restores it
+    /// before the store grants the lock to another client. Records are treated as for
+    /// `SurvivesCrash`.
     SurvivesPowerLoss,
-    /// The loss of fewer than half of the servers forgets no grant, even if the leader is among
-    /// them.
+    /// No grant is lost when fewer than half of the servers fail, even if they include the leader.
     SurvivesMemberLoss,
-    /// When another server takes over, no acknowledged grant or renewal is forgotten. This includes
-    /// answers of an old server that does not yet know that it was replaced.
+    /// No acknowledged grant or renewal is lost in a failover. This includes those acknowledged by
+    /// an old server that does not yet know that it was replaced.
     SurvivesFailover,
-    /// Fences go on growing through a crash and a loss of power.
+    /// Fencing tokens keep increasing after a crash or power failure.
     FencesSurviveCrash,
-    /// Fences go on growing when all data are deleted or restored from a backup, if the store's
-    /// clock is not set back as well.
+    /// Fencing tokens keep increasing after all data is deleted or restored from a backup, provided
+    /// that the store's clock is not also set back.
     FencesSurviveDataLoss,
-    /// Fences go on growing when another server takes over, whatever it has forgotten. If they come
-    /// from a clock, the new server's clock must not be behind by more than the time of the
-    /// failover.
+    /// Fencing tokens keep increasing after a failover, regardless of what the new server has lost.
+    /// If they come from a clock, the new server's clock must not lag by more than the failover
+    /// took.
     FencesSurviveFailover,
 }
 
@@ -73,13 +74,13 @@ impl Property {
         Self::FencesSurviveFailover,
     ];
 
-    /// The name for programs and settings: lower case with hyphens, such as `survives-failover`.
+    /// Returns the name used in settings, in lowercase with hyphens, such as `survives-failover`.
     #[must_use]
     pub const fn as_str(self) -> &'static str {
         self.name_and_meaning().0
     }
 
-    /// A short description for a table.
+    /// Returns a short description for use in a table.
     #[must_use]
     pub const fn meaning(self) -> &'static str {
         self.name_and_meaning().1
@@ -133,7 +134,7 @@ impl fmt::Display for Property {
 impl FromStr for Property {
     type Err = Error;
 
-    /// Reads a name. The error lists all names.
+    /// Parses a property name. The error lists all valid names.
     fn from_str(text: &str) -> Result<Self> {
         Self::ALL.into_iter().find(|property| property.as_str() == text).ok_or_else(|| {
             let all = Self::ALL.map(Self::as_str).join(", ");
@@ -144,7 +145,7 @@ impl FromStr for Property {
     }
 }
 
-/// A set of properties: those of a store, or those that a caller demands.
+/// A set of properties that a store has or a caller requires.
 ///
 /// ```
 /// # use leasehold_store::property as leasehold;
@@ -158,14 +159,13 @@ impl FromStr for Property {
 pub struct Properties(u32);
 
 impl Properties {
-    /// No property.
+    /// The empty set.
     pub const NONE: Self = Self(0);
 
-    /// The given properties.
+    /// Creates a set from a slice.
     #[must_use]
     pub const fn of(properties: &[Property]) -> Self {
         let (mut set, mut at) = (0, 0);
-        // A constant function cannot use `for`.
         while at < properties.len() {
             set |= properties[at].bit();
             at += 1;
@@ -173,31 +173,31 @@ impl Properties {
         Self(set)
     }
 
-    /// Whether the set is empty.
+    /// Returns whether the set is empty.
     #[must_use]
     pub const fn is_empty(self) -> bool {
         self.0 == 0
     }
 
-    /// Whether the set contains `property`.
+    /// Returns whether the set contains `property`.
     #[must_use]
     pub const fn contains(self, property: Property) -> bool {
         self.0 & property.bit() != 0
     }
 
-    /// The properties that are in both sets.
+    /// Returns the intersection of two sets.
     #[must_use]
     pub const fn common(self, other: Self) -> Self {
         Self(self.0 & other.0)
     }
 
-    /// The properties that a detached hold can have. It should outlive its process.
+    /// Removes the properties that a detached hold cannot have because it outlives its process.
     #[must_use]
     pub const fn of_detached(self) -> Self {
         Self(self.0 & !Property::FreesAtOnce.bit())
     }
 
-    /// The properties in the order of [`Property::ALL`].
+    /// Iterates over the properties in the order of [`Property::ALL`].
     pub fn iter(self) -> impl Iterator<Item = Property> {
         Property::ALL.into_iter().filter(move |property| self.contains(*property))
     }
@@ -237,7 +237,7 @@ impl<P: Into<Properties>> BitOr<P> for Property {
     }
 }
 
-/// The properties of the first set that are not in the second.
+/// Set difference.
 impl Sub for Properties {
     type Output = Self;
 
@@ -246,7 +246,7 @@ impl Sub for Properties {
     }
 }
 
-/// The names, separated by a comma and a space.
+/// Writes the names, separated by a comma and a space.
 impl fmt::Display for Properties {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let names: Vec<_> = self.iter().map(Property::as_str).collect();
@@ -257,7 +257,7 @@ impl fmt::Display for Properties {
 impl FromStr for Properties {
     type Err = Error;
 
-    /// Reads names that are separated by commas, with or without spaces.
+    /// Parses comma-separated names, with or without spaces.
     fn from_str(text: &str) -> Result<Self> {
         let names = text.split(',').map(str::trim).filter(|name| !name.is_empty());
         names.map(str::parse).collect()

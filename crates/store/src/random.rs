@@ -1,5 +1,5 @@
-//! The only file that draws random bytes. They come from the operating system, except on a thread
-//! that simulates processes from a seed.
+//! The library's only source of randomness. Bytes come from the operating system, except on a
+//! thread that runs a seeded simulation.
 
 use std::sync::OnceLock;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -12,14 +12,14 @@ use parking_lot::Mutex;
 use crate::clock;
 use crate::error::{Error, ErrorKind, Result};
 
-/// The claim ids of one client, drawn from the operating system sixteen at a time: a system call
-/// for each would cost more than the rest of making a claim.
+/// Generates one client's claim ids. It fetches sixteen at a time from the operating system,
+/// because a system call per id would cost more than the rest of creating a claim.
 #[derive(Default)]
 #[expect(missing_debug_implementations, reason = "the ids are secrets")]
 pub struct ClaimIds(Mutex<Vec<[u8; 16]>>);
 
 impl ClaimIds {
-    /// A claim id that nobody can guess.
+    /// Returns an unguessable claim id.
     pub fn next(&self) -> Result<ClaimId> {
         let mut left = self.0.lock();
         let mut id = if let Some(id) = left.pop() {
@@ -31,46 +31,46 @@ impl ClaimIds {
             left.pop().unwrap_or_default()
         };
         drop(left);
-        // A process that was forked with the client has the same bytes left. The time of the draw
-        // keeps the ids of both apart, and takes none of their randomness.
+        // A forked process inherits the same buffered bytes. Mixing in the time keeps its ids
+        // distinct without reducing their randomness.
         let now = clock::now().as_nanos().to_le_bytes();
         id.iter_mut().zip(now).for_each(|(byte, time)| *byte ^= time);
         Ok(ClaimId::from_random(id))
     }
 }
 
-/// A claim id that nobody can guess.
+/// Returns an unguessable claim id.
 pub fn claim_id() -> Result<ClaimId> {
     let mut bytes = [0; 16];
     fill(&mut bytes)?;
     Ok(ClaimId::from_random(bytes))
 }
 
-/// A positive number that nobody can guess: 63 random bits.
+/// Returns an unguessable positive number with 63 random bits.
 pub fn positive() -> Result<i64> {
     let mut bytes = [0; 8];
     fill(&mut bytes)?;
     Ok((i64::from_le_bytes(bytes) & i64::MAX).max(1))
 }
 
-/// 128 random bits as 32 hexadecimal digits.
+/// Returns 128 random bits as 32 hexadecimal digits.
 pub fn token() -> Result<String> {
     Ok(claim_id()?.to_hex())
 }
 
-/// Waits from `first` to `longest`, with a jitter of their own.
+/// Returns a backoff from `first` to `longest`, with independent jitter.
 #[must_use]
 pub fn backoff((first, longest): (Duration, Duration)) -> Backoff {
     Backoff::new(first, longest, seed())
 }
 
-/// The waits between requests that are repeated after trouble with the store.
+/// Returns the backoff for retrying requests after a transient store error.
 #[must_use]
 pub fn retries() -> Backoff {
     backoff((Duration::from_millis(20), Duration::from_millis(500)))
 }
 
-/// A seed for jitter, which only has to differ from call to call and from process to process.
+/// Returns a seed for jitter, which only needs to differ between calls and between processes.
 pub fn seed() -> u64 {
     static FIRST: OnceLock<u64> = OnceLock::new();
     static CALLS: AtomicU64 = AtomicU64::new(0);
@@ -83,13 +83,12 @@ pub fn seed() -> u64 {
         let _ = fill(&mut bytes);
         u64::from_le_bytes(bytes)
     });
-    // If the draw failed, processes still differ by the time. So do processes that were forked from
-    // one another.
+    // The time makes seeds differ between forked processes, and if `fill` failed.
     let calls = CALLS.fetch_add(0x9e37_79b9_7f4a_7c15, Ordering::Relaxed);
     first.wrapping_add(calls) ^ clock::now().as_nanos()
 }
 
-/// A random number below `count`. 0 if `count` is 0.
+/// Returns a random number below `count`, or 0 if `count` is 0.
 #[must_use]
 pub fn below(count: usize) -> usize {
     usize::try_from(seed() % count.max(1) as u64).unwrap_or_default()

@@ -1,4 +1,4 @@
-//! Connects to a server with several addresses, some of which may not answer.
+//! Connects to a server that has several addresses, some of which may be unresponsive.
 
 use std::io;
 use std::time::Duration;
@@ -10,11 +10,10 @@ mod port;
 
 pub use port::Port;
 
-/// How long one candidate is tried alone before the next one begins. RFC 8305, section 5,
-/// recommends this delay.
+/// The delay before the next candidate starts, as recommended by RFC 8305, section 5.
 const STAGGER: Duration = Duration::from_millis(250);
 
-/// Connects to an address of `host` that answers. The caller limits the time.
+/// Connects to any responsive address of `host`. The caller is responsible for the timeout.
 pub async fn tcp(host: &str, port: u16) -> io::Result<TcpStream> {
     let addresses: Vec<_> = lookup_host((host, port)).await?.collect();
     let stream = race(addresses, leasehold_system::net::connect).await.map_err(|failures| {
@@ -27,12 +26,13 @@ pub async fn tcp(host: &str, port: u16) -> io::Result<TcpStream> {
     Ok(stream)
 }
 
-/// Tries the candidates in their order. The next one begins when an earlier one failed or has had
-/// no result for 250 ms. The first success counts, and the other attempts are dropped.
+/// Tries the candidates in order and returns the first success, dropping the other attempts.
+///
+/// The next candidate starts when an earlier one fails or has had no result for 250 ms.
 ///
 /// # Errors
 ///
-/// All failures, in the order in which they happened.
+/// If every candidate fails, returns the failures in the order that they occurred.
 pub async fn race<C, T, E, F>(
     candidates: impl IntoIterator<Item = C>,
     attempt: impl Fn(C) -> F,

@@ -1,36 +1,35 @@
-//! The contract between leasehold and a lock service, for authors of a store.
+//! The contract between leasehold and a lock service, for authors of stores.
 //!
-//! A program that uses locks needs this module only to look at a store, with [`Store::inspect`].
+//! An application that uses locks needs this module only to call [`Store::inspect`].
 //!
-//! A store must have nine methods. The others have a default for stores that lack the ability, and
-//! the client then does the same in more steps, or says which ability is missing. The suite in
-//! `leasehold-contract` checks the meaning of the methods on every store.
+//! A store must implement nine methods. The rest have defaults for stores that lack the capability,
+//! in which case the client either uses more requests or reports what is missing. The
+//! `leasehold-contract` suite checks each method's semantics on every store.
 //!
-//! The methods are written as `async fn`, under `#[async_trait]` of the crate `async-trait`.
-//!
-//! A store that wraps another one forwards all methods. `#[deny(clippy::missing_trait_methods)]` on
-//! its `impl` finds a forgotten one.
+//! Write the methods as `async fn` under `#[async_trait]`, from the `async-trait` crate. A store
+//! that wraps another must forward every method, and `#[deny(clippy::missing_trait_methods)]` on
+//! its `impl` catches omissions.
 //!
 //! # What every store promises
 //!
-//! - **An `Err` means that the outcome may be unknown.** [`Error::effect`](crate::Error::effect)
-//!   says whether it is. Contention is an `Ok`. After an unknown outcome the caller may send the
-//!   same request with the same claim id again, and gets the answer to the first request.
-//! - **Nobody ends or extends another client's claim.** The store compares the claim id in the same
-//!   atomic step. Nothing revives a claim that lapsed.
-//! - **A fence is strictly greater** than the fence of every conflicting grant of the same key that
-//!   was made before the `enter` was sent. The same request again gets the same fence.
-//! - **The claims of a key agree on its limit.** A new claim with another limit than a claim ahead
-//!   of it is refused by [`ErrorKind::Disagrees`], even if it fits, and leaves nothing behind. A
-//!   mutex (1 of 1) agrees with readers and writers (of `u32::MAX`), and counts as a writer
-//!   ([`disagreement`](leasehold_core::line::disagreement)).
-//! - **First come, first served**, if the store keeps a line. One step passes over all claims whose
-//!   sessions lapsed, so any number of dead claims costs at most one TTL. A store without a line
-//!   may keep a free key for a claim that waits, but only for a moment.
-//! - **The lease begins before the answer arrives.** A caller that counts from before it sent the
-//!   request therefore gives up before the store does.
+//! - **After an `Err`, the outcome may be unknown.** [`Error::effect`](crate::Error::effect) says
+//!   whether it is. Contention is an `Ok`. After an unknown outcome, the caller may resend the
+//!   request with the same claim id, and gets the response to the first request.
+//! - **No client can release or extend another client's claim.** The store compares the claim id in
+//!   the same atomic step. An expired claim is never revived.
+//! - **A fencing token is strictly greater** than that of every conflicting grant of the same key
+//!   that was made before the `enter` was sent. Repeating the request returns the same token.
+//! - **All claims on a key agree on its limit.** A new claim whose limit differs from that of a
+//!   claim ahead of it fails with [`ErrorKind::Disagrees`], even if it would fit, and leaves
+//!   nothing behind. A mutex (1 of 1) is compatible with readers and writers, whose limit is
+//!   `u32::MAX`, and is treated as a writer ([`disagreement`](leasehold_core::line::disagreement)).
+//! - **Waiters are served in FIFO order**, if the store has a queue. One step skips all claims
+//!   whose sessions have expired, so any number of dead claims costs at most one TTL. A store
+//!   without a queue may reserve a free key for a waiting claim, but only briefly.
+//! - **The lease starts before the response arrives.** A caller that measures from before it sent
+//!   the request therefore gives up before the store does.
 //! - **Cancel safety:** every future may be dropped at any await. The outcome is then unknown, and
-//!   the connections of the store stay usable. After an `enter` the caller must still call
+//!   the store's connections remain usable. After an `enter`, the caller must still call
 //!   [`Store::leave`] for the claim.
 
 use std::fmt;
@@ -53,168 +52,182 @@ use crate::property::{Properties, Property};
 /// A lock service. `Display` and `Debug` show its name without the password.
 #[async_trait]
 pub trait Store: Examine + fmt::Debug + fmt::Display + Send + Sync + 'static {
-    /// The abilities of the store. This does no IO. Some abilities depend on the connection, for
-    /// example on a pooler. They have their best value at first, and the true value once a session
-    /// was opened.
+    /// Returns the store's capabilities, without I/O.
+    ///
+    /// Some depend on the connection, for example on whether it goes through a pooler. These have
+    /// their best-case value at first, and their actual value once a session has been opened.
     fn guarantees(&self) -> Guarantees;
 
-    /// The stores among which this store divides its keys. Empty if it is one store.
+    /// Returns the stores across which this store shards its keys, or an empty list if it is not
+    /// sharded.
     ///
-    /// A client has a session at each of them. So a store that is away costs only its own keys.
+    /// A client has a session on each shard, so an unreachable shard affects only its own keys.
     fn shards(&self) -> Vec<Arc<dyn Store>> {
         Vec::new()
     }
 
-    /// The index of the shard that has `key`.
+    /// Returns the index of the shard for `key`.
     fn shard_of(&self, _key: &Key) -> usize {
         0
     }
 
-    /// Begins a session. The session and its claims last for `terms.ttl` after each renewal.
+    /// Opens a session, connecting first if necessary. The session and its claims last for
+    /// `terms.ttl` after each renewal.
     ///
-    /// Nobody can guess the id of a session, because the id may be enough to renew the session. The
-    /// token of a detached hold contains it.
+    /// The session id must be unguessable, because it may be enough to renew the session. A
+    /// detached hold's token contains it.
     ///
-    /// Connects if there is no connection yet. Refuses a TTL below the store's minimum
-    /// ([`Guarantees::admit`]), and a server that cannot keep the promises above.
+    /// Fails if the TTL is below the store's minimum ([`Guarantees::admit`]), or if the server
+    /// cannot keep the promises listed in this module's documentation.
     async fn open(&self, terms: &Terms) -> Result<SessionId>;
 
-    /// Begins a detached session that lasts only as long as `claim`. The first request in it is an
-    /// [`enter`](Store::enter) of this claim, and no task waits for [`Store::disturbed`].
+    /// Opens a detached session that lasts only as long as `claim`.
     ///
-    /// A store may begin the session in that request, and end it when the claim is refused or left
-    /// ([`leasehold_core::sole`]). If that request was lost, the next `enter` fails with
-    /// [`ErrorKind::SessionEnded`]. The caller still closes the session.
+    /// The session's first request is an [`enter`](Store::enter) for this claim, and no task waits
+    /// on [`Store::disturbed`]. A store may open the session in that request, and close it when the
+    /// claim is rejected or removed ([`leasehold_core::sole`]). If that request was lost, the next
+    /// `enter` fails with [`ErrorKind::SessionEnded`]. The caller still closes the session.
     async fn open_for(&self, terms: &Terms, _claim: &Claim) -> Result<SessionId> {
         self.open(terms).await
     }
 
-    /// Extends the session and the claims of `roll`, and returns the lost ones. The roll has all
-    /// claims of the caller, held or waiting, or as many as [`Guarantees::renew_batch`] allows.
+    /// Extends the session and the claims in `roll`, and returns those that were lost.
     ///
-    /// A claim that was left, lapsed or revoked is lost and is never revived. This call does not
-    /// end a claim that is missing from the roll, but such a claim may lapse.
+    /// `roll` lists all of the caller's holding and waiting claims, or as many as
+    /// [`Guarantees::renew_batch`] allows. A claim that was released, expired or revoked is lost
+    /// and is never revived. This call does not remove a claim that is missing from `roll`, but
+    /// that claim may expire.
     async fn renew(&self, session: &SessionId, roll: &[Claim]) -> Result<Renewed>;
 
-    /// Extends the session and a claim that its owner knows to hold. Returns `false` if it holds no
-    /// more.
+    /// Extends the session and a claim that its owner knows to be holding. Returns `false` if it no
+    /// longer holds.
     ///
-    /// Another handle may have got the hold. This handle may have seen the claim only while it
-    /// waited, so [`Store::renew`] would also extend a claim whose grant the store forgot.
+    /// The grant may have gone to another handle, while this handle saw the claim only as a waiter.
+    /// In that case [`Store::renew`] would extend the claim even if the store had forgotten its
+    /// grant.
     async fn renew_hold(&self, session: &SessionId, claim: &Claim) -> Result<bool> {
         let renewed = self.renew(session, std::slice::from_ref(claim)).await?;
         Ok(renewed == Renewed::Extended { lost: Vec::new() })
     }
 
-    /// Lets the lease of a waiting claim end [a short time](leasehold_core::waiter) from now, until
-    /// it is next extended. Only a store with [`Guarantees::shortens`] has it, and the TTL of the
-    /// session is above [`LONG_TTL`](leasehold_core::waiter::LONG_TTL).
+    /// Sets a waiting claim's lease to expire [shortly](leasehold_core::waiter), until it is next
+    /// extended. Returns `false` if the lease lost no time.
     ///
-    /// **A lease with a hold never loses time.** So this has no effect if the claim holds or is
-    /// gone. With [`LeaseScope::Session`], a session with another hold can only gain time. The check
-    /// and the change are one step, which is not repeated after its answer. `false` means that the
-    /// lease has lost no time.
+    /// Only stores with [`Guarantees::shortens`] implement this, and it is used only if the
+    /// session's TTL is above [`LONG_TTL`](leasehold_core::waiter::LONG_TTL).
+    ///
+    /// **A lease with a hold is never shortened.** The call has no effect if the claim holds or is
+    /// gone, and with [`LeaseScope::Session`], a session that has another hold can only be
+    /// extended. The check and the change are one atomic step, which is not repeated after its
+    /// response.
     async fn shorten(&self, _session: &SessionId, _claim: &Claim) -> Result<bool> {
         Ok(false)
     }
 
-    /// Ends the session and every claim in it, held or waiting. Ending an unknown session is `Ok`.
+    /// Closes the session and removes all its claims, holding or waiting. Closing an unknown
+    /// session succeeds.
     async fn close(&self, session: &SessionId) -> Result<()>;
 
-    /// Joins the line, or finds the claim's place in it.
+    /// Adds the claim to the queue, or returns its existing position.
     ///
-    /// Idempotent by claim id. A refused [`Enter::Try`] leaves nothing behind. With
-    /// [`LeaseScope::Claim`], every answer except a refusal extends the claim's lease like a
+    /// This is idempotent by claim id, and a rejected [`Enter::Try`] leaves nothing behind. With
+    /// [`LeaseScope::Claim`], every response except a rejection extends the claim's lease like a
     /// renewal.
     ///
-    /// [`Enter::Stay`] finds the same place as [`Enter::Wait`], but never joins. If the store keeps
-    /// no line, it finds only holds.
+    /// [`Enter::Stay`] finds the same position as [`Enter::Wait`], but never joins the queue. On a
+    /// store without a queue, it finds only holds.
     ///
-    /// Fails with [`ErrorKind::SessionEnded`], without an effect, if the store does not know the
-    /// session any more, or if a claim that should stay has ended.
+    /// Fails with [`ErrorKind::SessionEnded`], and has no effect, if the store no longer knows the
+    /// session or if a claim that should stay is gone.
     async fn enter(&self, session: &SessionId, claim: &Claim, enter: Enter) -> Result<Place>;
 
-    /// Does [`Store::enter`] with [`Enter::Try`] for several claims on different keys, in one
-    /// atomic step. Either all claims are granted, or nothing new is left behind. Nobody sees only
-    /// some of them held. So if several clients try the same free keys at once, one of them gets
-    /// the keys.
+    /// Atomically performs [`Store::enter`] with [`Enter::Try`] for several claims on different
+    /// keys.
     ///
-    /// Returns [`Together::Apart`], without an effect, if the store cannot do this with these keys.
-    /// The caller then enters the claims one by one.
+    /// Either all claims are granted or nothing new is left behind, and no client sees only some of
+    /// them held. If several clients try the same free keys at once, one of them therefore gets the
+    /// keys.
     ///
-    /// Idempotent by claim id: after an unknown outcome the same claims get the answer to the first
-    /// request. Fails like `enter`, and the error has the key of the claim.
+    /// Returns [`Together::Apart`], and has no effect, if the store cannot do this for these keys.
+    /// The caller then enters the claims one at a time.
+    ///
+    /// This is idempotent by claim id: after an unknown outcome, the same claims get the response
+    /// to the first request. It fails like `enter`, and the error names the claim's key.
     async fn enter_all(&self, _session: &SessionId, _claims: &[Claim]) -> Result<Together> {
         Ok(Together::Apart)
     }
 
-    /// Resolves when the place of a waiting claim may have changed since `enter` last answered. A
-    /// change between that answer and this call counts. Returns the new place if the message
-    /// contained it. With `None`, ask by `enter`.
+    /// Resolves when a waiting claim's status may have changed since `enter` last responded,
+    /// including a change before this call.
     ///
-    /// This is a hint. It may wake early, and it may never come, because a message can be lost. So
-    /// the caller also asks after [`Waiting::recheck`]; [`dyn Store::woken`](#method.woken) does
-    /// both. A grant that arrives in this way does *not* extend the lease: the deadline counts from
+    /// Returns the new status if the notification contained it. On `None`, call `enter` to find
+    /// out.
+    ///
+    /// This is only a hint. It may resolve spuriously, or never if a notification is lost, so the
+    /// caller must also poll after [`Waiting::recheck`]. [`dyn Store::woken`](#method.woken) does
+    /// both. A grant received this way does *not* extend the lease: the deadline is measured from
     /// the last acknowledged renewal.
     async fn changed(&self, _session: &SessionId, _claim: &Claim) -> Result<Option<Place>> {
         std::future::pending().await
     }
 
     /// Resolves when the session should be renewed early, because one of its claims may have been
-    /// revoked or the connection was interrupted. This is a hint, like [`Store::changed`], and may
+    /// revoked or the connection was interrupted. Like [`Store::changed`], this is a hint and may
     /// never resolve.
     async fn disturbed(&self, _session: &SessionId) {
         std::future::pending::<()>().await;
     }
 
-    /// A descriptor for another process that must end before other processes may get the holds of
-    /// this handle. As long as the descriptor is open in any process, the end of this process is
-    /// not noticed, and the holds last until their TTL. `None` before the first session, and for a
-    /// store that does not notice the end of a process.
+    /// Returns a descriptor to pass to another process that must exit before this handle's holds
+    /// can go to other processes.
     ///
-    /// A supervisor gives it to the process that ends the supervised command if the supervisor
+    /// While any process has the descriptor open, the store does not notice that this process has
+    /// exited, and the holds last until their TTL. Returns `None` before the first session, or if
+    /// the store does not detect process exit.
+    ///
+    /// A supervisor passes it to the watchdog that kills the supervised command if the supervisor
     /// dies. Dropping the future closes the descriptor.
     async fn lifeline(&self) -> Result<Option<Lifeline>> {
         Ok(None)
     }
 
-    /// Ends a claim: releases its hold or its place in line. If the store keeps a line, the next
-    /// claim is granted in the same step. Idempotent.
+    /// Releases a claim's hold or removes it from the queue. If the store has a queue, the next
+    /// claim is granted in the same step. This is idempotent.
     ///
-    /// [`Left::Gone`] means that the claim had ended before this call. If an earlier copy of the
-    /// request may have ended it, the outcome is unknown.
+    /// [`Left::Gone`] means that the claim was gone before this call. If an earlier copy of the
+    /// request may have removed it, the outcome is unknown.
     async fn leave(&self, session: &SessionId, claim: &Claim) -> Result<Left>;
 
-    /// Lets this handle forget a claim that [`Store::head`] has shown to be gone, so that
-    /// [`Store::close`] does not end it either.
+    /// Drops this handle's state for a claim that [`Store::head`] showed to be gone, so that
+    /// [`Store::close`] does not release it either.
     ///
-    /// The default leaves the claim. A store must end nothing here if its `head` can miss a living
-    /// hold, because the holder may still act.
+    /// The default implementation calls `leave`. A store whose `head` can miss a live hold must not
+    /// release anything here, because the holder may still be acting.
     async fn forget_claim(&self, session: &SessionId, claim: &Claim) -> Result<()> {
         self.leave(session, claim).await.map(drop)
     }
 
-    /// Gives a hold the note of `claim`, and its units if they are fewer. Claims that then fit are
-    /// granted in the same step. The fence and the lease stay.
+    /// Sets a hold's note to that of `claim`, and its units too if `claim` has fewer. Claims that
+    /// then fit are granted in the same step. The fencing token and lease are unchanged.
     ///
-    /// Returns `false`, without an effect, if the claim does not hold. Idempotent.
+    /// Returns `false`, and has no effect, if the claim does not hold. This is idempotent.
     async fn amend(&self, _session: &SessionId, claim: &Claim) -> Result<bool> {
         let detail = "this store cannot modify a hold. Use a different store";
         lacking(self, "modify the hold on", detail, &claim.key)
     }
 
-    /// Reserves fences for a hold that passes from task to task within its process. They are
-    /// greater than the fences of all earlier conflicting grants, and smaller than those of all
-    /// later ones.
+    /// Reserves fencing tokens for a hold that is handed from task to task within its process.
     ///
-    /// The caller expects to need `count` of them. The store may reserve fewer. If each hold has a
-    /// fixed number of fences, the store reserves all of them at once, also if they are more.
+    /// The tokens are greater than those of all earlier conflicting grants, and smaller than those
+    /// of all later ones. The caller expects to need `count`, but the store may reserve fewer. A
+    /// store with a fixed number of tokens per hold reserves them all at once, even if that exceeds
+    /// `count`.
     ///
-    /// Returns `None`, without an effect, if the claim does not hold or if the store cannot reserve
-    /// fences for it. The hold then goes back to the store before the next task gets it.
+    /// Returns `None`, and has no effect, if the claim does not hold or the store cannot reserve
+    /// tokens for it. The hold is then released to the store before the next task gets it.
     ///
-    /// This method is not idempotent. After an unknown outcome the caller asks again, and the
-    /// fences that nobody got are skipped.
+    /// This is not idempotent. After an unknown outcome the caller retries, and the tokens that it
+    /// never received are skipped.
     async fn reserve(
         &self,
         _session: &SessionId,
@@ -224,100 +237,106 @@ pub trait Store: Examine + fmt::Debug + fmt::Display + Send + Sync + 'static {
         Ok(None)
     }
 
-    /// The record of a key, and the store's time. A record is independent of the line of its key,
+    /// Returns a key's record and the store's time. A record is independent of its key's queue,
     /// except for [`Provided::Held`].
     async fn read(&self, key: &Key) -> Result<Reading> {
         lacking(self, "read the record of", NO_RECORDS, key)
     }
 
-    /// Writes the record of a key if the condition `provided` is true in the same step, and returns
-    /// whether it was.
+    /// Atomically writes a key's record if the `provided` condition is met, and returns whether it
+    /// was.
     ///
-    /// Not idempotent: after an unknown outcome, read the record and compare.
+    /// This is not idempotent. After an unknown outcome, read the record and compare.
     async fn write(&self, key: &Key, _provided: Provided<'_>, _record: &Record) -> Result<bool> {
         lacking(self, "write the record of", NO_RECORDS, key)
     }
 
-    /// Writes the record of a key if the mutex `claim` holds it, and releases the hold in the same
-    /// step. Returns whether the record is written. Only a store with [`Guarantees::seals`] has it.
+    /// Atomically writes the key's record and releases the hold, if the mutex `claim` holds the
+    /// key. Returns whether the record is written.
     ///
-    /// Idempotent, if no other writer has the same bytes. The store may forget the last fence of the
-    /// key, so that only the record takes room.
+    /// Only stores with [`Guarantees::seals`] implement this. It is idempotent as long as no other
+    /// writer uses the same bytes. The store may discard the key's last fencing token, so that only
+    /// the record takes up space.
     async fn seal(&self, _session: &SessionId, claim: &Claim, _record: &Record) -> Result<bool> {
         lacking(self, "seal", "this store cannot do this atomically", &claim.key)
     }
 
-    /// The keys that begin with `prefix` and have a record, in any order. Each comes with the time
-    /// for which its record is still kept, or a longer time. A record that has just ended may be
-    /// among them.
+    /// Returns the keys under `prefix` that have a record, in any order, each with an upper bound
+    /// on its remaining retention time. Records that have just expired may be included.
     async fn records(&self, _prefix: &str) -> Result<Vec<(Key, Duration)>> {
         let detail = "this store cannot list them";
         Err(Error::new(ErrorKind::Unsupported, "list the records", detail).at(self))
     }
 
-    /// Makes the later fences of the keys with `prefix` greater than `above`, as far as the store
-    /// can. No client may use these keys meanwhile. The caller takes a lock to see the effect. A store
-    /// whose fences are its clock needs nothing here, because the caller waits for that clock.
+    /// Makes future fencing tokens for keys under `prefix` greater than `above`, as far as the
+    /// store can.
+    ///
+    /// No client may use these keys during the call. The caller verifies the result by taking a
+    /// lock. A store whose tokens come from its clock needs to do nothing, because the caller waits
+    /// for that clock.
     async fn raise_fences(&self, _prefix: &str, _above: Fence) -> Result<()> {
         Ok(())
     }
 
-    /// Takes permits from the meter in the record of a key. In one atomic step the store does what
-    /// [`Order::fill`] does with the record and the store's time, and writes the new record. Every
-    /// client gets an answer, however many ask at once.
+    /// Takes permits from the meter in a key's record.
     ///
-    /// Returns [`Taken::Apart`], without an effect, if the store has no such step, or if the record
-    /// holds another rate or something else. The caller then reads and writes the record.
+    /// The store atomically applies [`Order::fill`] to the record at the store's time, and writes
+    /// the new record. Every client gets a response, regardless of contention.
     ///
-    /// Not idempotent: after an unknown outcome the permits count as taken.
+    /// Returns [`Taken::Apart`], and has no effect, if the store cannot do this, or if the record
+    /// contains a different rate or other data. The caller then reads and writes the record itself.
+    ///
+    /// This is not idempotent. After an unknown outcome, the permits are treated as taken.
     async fn take(&self, _key: &Key, _order: &Order) -> Result<Taken> {
         Ok(Taken::Apart)
     }
 
-    /// Ends another client's claim by force, for an operator. The owner learns of it by
-    /// [`Store::disturbed`] or by its next renewal. Returns `false` if the claim was already gone.
+    /// Forcibly removes another client's claim, on behalf of an operator. Returns `false` if it was
+    /// already gone. The owner finds out through [`Store::disturbed`] or at its next renewal.
     async fn revoke(&self, key: &Key, claim: &ClaimId) -> Result<bool>;
 
-    /// Like [`Store::revoke`], but only if the claim waits. The check and the end are one step, so
-    /// no hold is ended. Returns `false` if the claim holds or is gone.
+    /// Like [`Store::revoke`], but only if the claim is waiting. The check and the removal are
+    /// atomic, so a hold is never revoked. Returns `false` if the claim holds or is gone.
     async fn revoke_waiter(&self, key: &Key, _claim: &ClaimId) -> Result<bool> {
         lacking(self, "remove a waiter for", "this store cannot do this atomically", key)
     }
 
-    /// The holders of a key and its waiters.
+    /// Returns a key's holders and waiters.
     ///
-    /// Some stores grant a hold only when the client of the next claim asks for it. If such a claim
-    /// has neither a fence nor an age, its client has not done so yet, and may be dead.
+    /// Some stores complete a grant only when the next claim's client requests it. If such a claim
+    /// has neither a fencing token nor an age, its client has not done so yet and may have crashed.
     async fn inspect(&self, key: &Key) -> Result<Line>;
 
-    /// The first `most` holders of a key, its first `most` waiters, and how many others there are.
-    /// `most` is at least 1.
+    /// Returns a key's first `most` holders and first `most` waiters, and counts the rest. `most`
+    /// is at least 1.
     ///
-    /// Thousands may wait, so a store should only count the others. Claims that lapsed may count,
-    /// too.
+    /// There may be thousands of waiters, so a store should count the rest without fetching them.
+    /// The counts may include expired claims.
     async fn head(&self, key: &Key, most: usize) -> Result<LineHead> {
         Ok(self.inspect(key).await?.head(most))
     }
 
-    /// Whether a claim may be waiting for the key. If no other client waits, the tasks of a client
-    /// go on passing their hold to each other. A client with a busy key asks in each quantum, so
-    /// the answer should cost little, and the same for any number of waiting claims.
+    /// Returns whether a claim may be waiting for the key.
     ///
-    /// `false` means that no claim waited at some moment after this call began. `true` is always
-    /// allowed: the hold then goes back to the store. So a claim that lapsed may count, and a store
-    /// may return `true` if it would have to read many claims. A store without a line returns
-    /// `true`, unless it remembers the claims that ask again and again.
+    /// While no other client is waiting, a client's tasks keep handing their hold to each other. A
+    /// client with a busy key calls this once per quantum, so it should be cheap and take constant
+    /// time regardless of the number of waiters.
+    ///
+    /// `false` means that no claim was waiting at some point after this call started. `true` is
+    /// always allowed, and causes the hold to be released to the store. A store may therefore count
+    /// expired claims, or return `true` to avoid reading many claims. A store without a queue
+    /// returns `true`, unless it tracks the claims that are polling.
     async fn is_awaited(&self, key: &Key) -> Result<bool> {
         let knows = self.guarantees().has(Property::Line);
         Ok(!knows || !self.head(key, 1).await?.line.waiters.is_empty())
     }
 
-    /// The keys that begin with `prefix` and that a leasehold client holds or waits for, in the
-    /// order of their bytes.
+    /// Returns the keys under `prefix` that a leasehold client holds or is waiting for, in byte
+    /// order.
     async fn keys(&self, prefix: &str) -> Result<Vec<Key>>;
 
-    /// The keys that begin with `prefix` and that a leasehold client waits for, in any order. There
-    /// may be others among them.
+    /// Returns the keys under `prefix` that a leasehold client is waiting for, in any order. The
+    /// result may include other keys.
     async fn awaited(&self, prefix: &str) -> Result<Vec<Key>> {
         self.keys(prefix).await
     }
@@ -325,7 +344,6 @@ pub trait Store: Examine + fmt::Debug + fmt::Display + Send + Sync + 'static {
 
 const NO_RECORDS: &str = "this store does not keep records. Use a different store";
 
-/// The answer of a store that lacks an ability.
 fn lacking<T>(
     store: &(impl fmt::Display + ?Sized),
     attempt: &'static str,
@@ -336,14 +354,14 @@ fn lacking<T>(
 }
 
 impl dyn Store {
-    /// Waits until a claim that `enter` put in line should ask again: the store sent a message, or
-    /// [`Waiting::recheck`] has passed. Returns the fence if the message was the grant.
+    /// Waits until a queued claim should call `enter` again, because a notification arrived or
+    /// [`Waiting::recheck`] elapsed. Returns the fencing token if the notification was a grant.
     ///
-    /// Cancel safe: it changes nothing.
+    /// This is cancel safe, because it changes nothing.
     ///
     /// # Errors
     ///
-    /// As for [`Store::changed`]. The place in line is not affected.
+    /// Fails like [`Store::changed`]. The queue position is unaffected.
     pub async fn woken(
         &self,
         session: &SessionId,
@@ -362,63 +380,65 @@ impl dyn Store {
     }
 }
 
-/// The abilities of a store, and how a client should use it.
+/// A store's capabilities, and how a client should use it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[non_exhaustive]
 #[expect(clippy::struct_excessive_bools, reason = "a store may have any set of the abilities")]
 pub struct Guarantees {
-    /// The promises of the store, which callers can demand.
+    /// The guarantees that callers can require.
     pub properties: Properties,
-    /// The `properties` that the store has only because processes put their holds back after a
-    /// crash. Detached holds, and the records of jobs and limiters, lack them, because no process
-    /// puts those back.
+    /// The `properties` that hold only because processes restore their holds after a crash. They do
+    /// not apply to detached holds or to job and limiter records, which no process restores.
     pub put_back: Properties,
     /// The shortest TTL that the store supports.
     pub min_ttl: Duration,
-    /// How much later than its TTL a lapsed hold is free at the latest, while the store answers.
+    /// The maximum delay after its TTL until an expired hold is freed, while the store is
+    /// responsive.
     pub lapse_delay: Duration,
-    /// The thing that a lease belongs to.
+    /// Whether leases belong to sessions or to claims.
     pub lease: LeaseScope,
-    /// How many claims one renewal may name. A client sends only a few renewals at the same time.
-    /// With 1, it sends all of them, because the claims may be at different servers.
+    /// The maximum number of claims per renewal. A client sends only a few renewals concurrently,
+    /// unless this is 1. It then sends them all, because the claims may be on different servers.
     pub renew_batch: usize,
-    /// Whether it can [reserve](Store::reserve) fences for a hold that passes from task to task.
+    /// Whether the store can [reserve](Store::reserve) fencing tokens for handoffs between tasks.
     pub reserves: bool,
-    /// Whether each session has a connection of its own. A request without a session then needs a
-    /// new connection, unless the handle has a session that is not detached. Such a store shows
-    /// [`Claim::owner`] as the holder, if a claim has one.
+    /// Whether each session has its own connection. If so, a request without a session needs a new
+    /// connection unless the handle has a non-detached session, and the store reports
+    /// [`Claim::owner`] as the holder when it is set.
     pub connects_sessions: bool,
-    /// Whether it [enters several lines](Store::enter_all) in one step, at least for keys that are
-    /// at one server.
+    /// Whether the store can [claim several keys](Store::enter_all) atomically, at least for keys
+    /// on one server.
     pub enters_together: bool,
-    /// Whether it [takes permits](Store::take) in one step.
+    /// Whether the store can [take permits](Store::take) atomically.
     pub takes_permits: bool,
-    /// Whether it has [`Store::seal`]. Such a store also refuses the try of a claim that is
-    /// [of no use](Claim::unless_recorded), in the step that would grant it. The refusal should
-    /// [have the record](leasehold_core::Ahead::recorded). Otherwise the caller reads it.
+    /// Whether the store implements [`Store::seal`]. If so, it also rejects a try-lock for an
+    /// [unnecessary](Claim::unless_recorded) claim, in the step that would grant it. The rejection
+    /// should [include the record](leasehold_core::Ahead::recorded), or the caller has to read it.
     pub seals: bool,
-    /// Whether it has [`Store::revoke_waiter`], and keeps a claim in line without a living process.
-    /// A freeze needs both.
+    /// Whether the store implements [`Store::revoke_waiter`] and keeps a claim queued without a
+    /// running process. A freeze needs both.
     pub freezes: bool,
-    /// Whether it has [`Store::shorten`]. Otherwise a dead waiter can hold a key for its TTL.
+    /// Whether the store implements [`Store::shorten`]. If not, a crashed waiter can hold a key for
+    /// its full TTL.
     pub shortens: bool,
-    /// Whether [`Store::inspect`] tells how long each hold of leasehold lasts without a renewal. A
-    /// store with a coarse clock tells it only for some holds.
+    /// Whether [`Store::inspect`] reports the remaining lease of every leasehold hold. A store with
+    /// a coarse clock reports it only for some.
     pub tells_time_left: bool,
-    /// The most claims in the line of a key, holders included. A further claim is refused, or waits
-    /// outside without a rank. Nobody sees it there, and it cannot [stay](Enter::Stay).
+    /// The maximum number of claims in a key's queue, including holders. Beyond that, a claim is
+    /// rejected or waits outside the queue, where it has no rank, is invisible, and cannot
+    /// [stay](Enter::Stay).
     pub longest_line: usize,
-    /// How far two readings of the store's time at the same moment may be apart. A limiter can
-    /// exceed its rate by the permits of this time.
+    /// The maximum difference between two simultaneous readings of the store's time. A limiter can
+    /// exceed its rate by the permits that accrue in this time.
     pub clock_uncertainty: Duration,
-    /// Whether a healthy request may take longer than a client waits before it asks again. The
-    /// client then keeps a slow renewal beside its repetition, and takes the first answer.
+    /// Whether a healthy request may outlast the client's retry timeout. If so, the client keeps a
+    /// slow renewal running alongside its retry, and uses the first response.
     pub answers_slowly: bool,
 }
 
 impl Guarantees {
-    /// The abilities of a store that promises nothing else. Change the fields for a store that does
-    /// more.
+    /// Creates guarantees with no optional capabilities. Set the fields for those that the store
+    /// has.
     #[must_use]
     pub const fn new(min_ttl: Duration, lease: LeaseScope) -> Self {
         Self {
@@ -442,25 +462,24 @@ impl Guarantees {
         }
     }
 
-    /// Whether the store has the property.
+    /// Returns whether the store has the property.
     #[must_use]
     pub const fn has(&self, property: Property) -> bool {
         self.properties.contains(property)
     }
 
-    /// The properties that the store has for holds, which may be
-    /// detached. A detached hold lacks the properties that need a
-    /// living process.
+    /// Returns the properties that apply to detached or ordinary holds. A detached hold lacks those
+    /// that need a running process.
     #[must_use]
     pub fn of_holds(&self, detached: bool) -> Properties {
         if detached { (self.properties - self.put_back).of_detached() } else { self.properties }
     }
 
-    /// Checks the TTL of a new session. Every store calls this first in [`Store::open`].
+    /// Validates a new session's TTL. Every store calls this first in [`Store::open`].
     ///
     /// # Errors
     ///
-    /// [`ErrorKind::Invalid`] if the TTL is shorter than the store supports.
+    /// Returns [`ErrorKind::Invalid`] if the TTL is below the store's minimum.
     pub fn admit(&self, ttl: Duration) -> Result<()> {
         if ttl >= self.min_ttl {
             return Ok(());
@@ -470,13 +489,12 @@ impl Guarantees {
     }
 }
 
-/// The thing that a lease belongs to.
+/// What a lease belongs to.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum LeaseScope {
-    /// The session. One renewal extends all its claims, and a new claim lasts as long as the
-    /// session.
+    /// The session. One renewal extends all its claims, and a new claim expires with the session.
     Session,
-    /// Each claim. Its lease begins when the claim enters, and each renewal names the claim.
+    /// Each claim. Its lease starts when it enters, and every renewal must list it.
     Claim,
 }

@@ -1,10 +1,11 @@
-//! Finds out why a connection failed: the port may speak another protocol than the URL says.
+//! Diagnoses a failed connection by checking whether the port speaks the protocol that the URL
+//! expects.
 //!
-//! A server with TLS hangs up on a client without TLS. In the opposite case, some servers wait for
-//! ever. Neither tells a person what to change.
+//! A TLS server disconnects a plaintext client, and some plaintext servers wait forever on a TLS
+//! client. Neither symptom tells the user what to change.
 //!
-//! The result only explains a failure, and ends no wait: a proxy may speak HTTP while the server
-//! behind it restarts.
+//! The result only explains a failure and never makes a waiter give up, because a proxy may speak
+//! HTTP while its backend restarts.
 
 use std::future::pending;
 use std::time::Duration;
@@ -20,40 +21,39 @@ use crate::error::ErrorKind;
 use crate::failure::Failure;
 use crate::url;
 
-/// How long the port may take to show its protocol.
+/// The timeout for probing a port.
 const LIMIT: Duration = Duration::from_secs(2);
 
-/// How long an answer counts. A question takes up to three connections, and a server that closes
-/// each connection would otherwise get it with every attempt.
+/// How long a result is cached. A probe takes up to three connections, and a server that closes
+/// every connection would otherwise be probed on every attempt.
 const REMEMBERED: Duration = Duration::from_secs(30);
 
-/// A protocol, and the beginning of the schemes with this protocol.
+/// A protocol's name, and the prefix of its URL schemes.
 type Spoken = (&'static str, &'static str);
 
-/// A host, a port, and whether the URL wants TLS.
+/// A host, a port, and whether the URL uses TLS.
 type Question = (String, u16, bool);
 
-/// The recent answers of ports to this process.
 static ANSWERED: Mutex<Vec<(Question, Moment, Option<Spoken>)>> = Mutex::new(Vec::new());
 
-/// A command of ZooKeeper, and a line for Redis and for HTTP. Each of them answers it.
+/// Both a ZooKeeper command and a line that Redis and HTTP servers respond to.
 const LINE: &[u8] = b"srvr / HTTP/1.0\r\n\r\n";
 
-/// PostgreSQL's question for TLS.
 const SSL_REQUEST: &[u8] = b"\x00\x00\x00\x08\x04\xd2\x16\x2f";
 
-/// The beginning of a `ClientHello` of TLS. Zeros follow, which are the extension `padding`. A
-/// server answers it at least with an alert. The length of the record begins with a line feed, so a
-/// server that reads lines answers too. Otherwise Redis would wait for the end of the line.
+/// The start of a TLS `ClientHello`, which is followed by zeros as the `padding` extension.
+///
+/// A TLS server responds with at least an alert. The record length starts with a line feed so that
+/// line-based servers respond too. Otherwise Redis would wait for the end of the line.
 const CLIENT_HELLO: &[u8] = b"\x16\x03\x01\x0a\x00\x01\x00\x09\xfc\x03\x03\
     leasehold asks what answers here\x00\x00\x02\x13\x01\x01\x00\x09\xd1\x00\x15\x09\xcd";
 
-/// The length of the `ClientHello` with its zeros.
+/// The length of the padded `ClientHello`.
 const CLIENT_HELLO_BYTES: usize = 5 + 0x0a00;
 
 const TLS: &str = "TLS";
 
-/// The beginning of an answer, the protocol, and the beginning of the schemes with this protocol.
+/// A response prefix, its protocol, and the prefix of that protocol's URL schemes.
 const ANSWERS: &[(&str, &str, &str)] = &[
     ("-", "Redis", "red"),
     ("HTTP/", "HTTP", "etcd"),
@@ -67,29 +67,29 @@ const ANSWERS: &[(&str, &str, &str)] = &[
     ("\x16", TLS, TLS),
 ];
 
-/// A port that a URL names.
+/// A server port from a URL.
 #[derive(Debug, Clone, Copy)]
 pub struct Port<'a> {
-    /// The scheme of the URL.
+    /// The URL's scheme.
     pub scheme: &'a str,
-    /// The store's [scheme for TLS](url::StoreUrl::secure).
+    /// The store's [TLS scheme](url::StoreUrl::secure).
     pub secure: Option<&'static str>,
-    /// The name or the address of the server.
+    /// The server's host name or address.
     pub host: &'a str,
-    /// The number of the port.
+    /// The port number.
     pub number: u16,
 }
 
 impl Port<'_> {
-    /// Makes a connection. If no connection can be made, the port is asked for its protocol. The
-    /// caller gives up after `patience`.
+    /// Runs `connecting`, and probes the port's protocol if it cannot connect. `patience` is the
+    /// caller's timeout.
     pub async fn connect<T, S: Default>(
         self,
         patience: Duration,
         connecting: BoxFuture<'_, Result<T, Failure<S>>>,
     ) -> Result<T, Failure<S>> {
-        // A server that waits for ever is asked while the handshake goes on. The handshake may
-        // still succeed, so it ends only when the caller will soon give up.
+        // Probe a silent server while the handshake continues. The handshake may still succeed, so
+        // it is abandoned only shortly before the caller's timeout.
         let silent = async {
             tokio::time::sleep(patience / 4).await;
             match tokio::join!(self.mismatch(), tokio::time::sleep(patience / 2)) {
@@ -109,8 +109,8 @@ impl Port<'_> {
         Err(self.mismatch().await.unwrap_or(failure))
     }
 
-    /// The difference between the URL and the protocol of the port. `None` if there is no
-    /// difference, or if the port does not show its protocol.
+    /// Returns a failure if the port's protocol does not match the URL. Returns `None` if it
+    /// matches or cannot be detected.
     pub async fn mismatch<S: Default>(self) -> Option<Failure<S>> {
         let Self { scheme, secure, host, number } = self;
         let tls = url::tls_of(scheme, secure);
@@ -132,7 +132,7 @@ impl Port<'_> {
     }
 }
 
-/// The protocol of a port. Asks the port unless it was asked recently.
+/// Returns a port's protocol, probing it unless a recent result is cached.
 async fn recall(host: &str, port: u16, wants_tls: bool) -> Option<Spoken> {
     let question = (host.to_owned(), port, wants_tls);
     {
@@ -147,17 +147,17 @@ async fn recall(host: &str, port: u16, wants_tls: bool) -> Option<Spoken> {
     spoken
 }
 
-/// The protocol of a port. Fails if the port accepts no connection.
+/// Probes a port's protocol. Fails if the port does not accept connections.
 ///
-/// Each text is sent on a connection of its own, until the port answers one of them. A server that
-/// hangs is therefore asked only once.
+/// Each greeting is sent on its own connection until one gets a response, so a server that hangs
+/// receives only one.
 async fn ask(host: &str, port: u16, wants_tls: bool) -> std::io::Result<Option<Spoken>> {
     let mut hello = CLIENT_HELLO.to_vec();
     hello.resize(CLIENT_HELLO_BYTES, 0);
-    // PostgreSQL 17 also answers a `ClientHello`, so its own question comes before.
+    // PostgreSQL 17 also responds to a `ClientHello`, so `SSL_REQUEST` goes first.
     let mut greetings: [&[u8]; 3] = [LINE, SSL_REQUEST, &hello];
     if wants_tls {
-        // The port may speak both, as ZooKeeper's with `client.portUnification`.
+        // The port may speak both, like ZooKeeper with `client.portUnification`.
         greetings.rotate_right(1);
     }
     for greeting in greetings {
@@ -165,7 +165,7 @@ async fn ask(host: &str, port: u16, wants_tls: bool) -> std::io::Result<Option<S
             Err(error) if error.kind() == std::io::ErrorKind::ConnectionReset => continue,
             stream => stream?,
         };
-        // Even if the server hangs up in the middle, it may have said something before.
+        // The server may have sent something even if it disconnects during the write.
         let _ = stream.write_all(greeting).await;
         let mut said = [0; 8];
         let length = stream.read(&mut said).await.unwrap_or(0);
@@ -183,7 +183,7 @@ mod tests {
 
     use super::*;
 
-    /// A port that answers a `ClientHello` with `to_tls`, and everything else as ZooKeeper does.
+    /// A port that responds to a `ClientHello` with `to_tls`, and to anything else like ZooKeeper.
     async fn zookeeper(to_tls: &'static [u8]) -> u16 {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let port = listener.local_addr().unwrap().port();
@@ -226,7 +226,7 @@ mod tests {
             assert_eq!((failure.kind, &*failure.detail), (kind, "refused"));
         }
         let slow = async {
-            // sleep: a handshake that is still under way when the port is asked.
+            // sleep: the handshake is still in progress when the port is probed.
             tokio::time::sleep(patience / 2).await;
             Ok::<_, Failure>(7)
         };
