@@ -1,4 +1,4 @@
-//! The children of this process on Unix, where a child that has ended has to be reaped.
+//! Reaps this process's children on Unix.
 
 use std::io;
 
@@ -6,17 +6,16 @@ use parking_lot::Mutex;
 use rustix::io::Errno;
 use rustix::process::{Pid, WaitOptions, WaitStatus};
 
-/// The result of a look at the children.
 #[derive(Debug, Clone, Copy)]
 pub(crate) enum Child {
-    /// This child was stopped, or it ended and was reaped.
+    /// This child was stopped, or has exited and been reaped.
     Changed(Pid, WaitStatus),
     Unchanged,
-    /// There is no child.
+    /// There are no children.
     Nobody,
 }
 
-/// Reaps a child that ended, or finds a child that was stopped.
+/// Reaps one exited child or reports a stopped one, without blocking.
 pub(crate) fn look() -> io::Result<Child> {
     match rustix::process::wait(WaitOptions::NOHANG | WaitOptions::UNTRACED) {
         Ok(Some((pid, status))) => Ok(Child::Changed(pid, status)),
@@ -26,11 +25,10 @@ pub(crate) fn look() -> io::Result<Child> {
     }
 }
 
-/// Reaps all children that ended. The guardian is a child, and its socket says that it is dead. The
-/// first process of a container has other children too: nobody else reaps the processes that lose
-/// their parent.
+/// Reaps all exited children. The guardian's status is not needed, because its socket shows that it
+/// has died. PID 1 in a container also has to reap orphaned processes.
 pub(crate) fn reap() {
-    // `__WNOTHREAD` of wait(2): another thread waits for the login plugin of a kubeconfig.
+    // `__WNOTHREAD` (wait(2)), because another thread waits for a kubeconfig's login plugin.
     let of_this_thread = if cfg!(linux) { 0x2000_0000 } else { 0 };
     let options = WaitOptions::NOHANG | WaitOptions::from_bits_retain(of_this_thread);
     while let Ok(Some((pid, status))) = rustix::process::wait(options) {
@@ -40,15 +38,15 @@ pub(crate) fn reap() {
     }
 }
 
-/// The children that somebody waits for, with their ends if [`reap`] was faster.
+/// Children that are being awaited, with their exit status if [`reap`] got there first.
 static AWAITED: Mutex<Vec<(Pid, Option<WaitStatus>)>> = Mutex::new(Vec::new());
 
-/// Keeps the end of this child for [`end_of`].
+/// Saves this child's exit status for [`end_of`].
 pub(crate) fn keep_end_of(child: Pid) {
     AWAITED.lock().push((child, None));
 }
 
-/// The end of a child that [`reap`] has reaped.
+/// The exit status of a child that [`reap`] has reaped.
 pub(crate) fn end_of(child: Pid) -> Option<WaitStatus> {
     let mut awaited = AWAITED.lock();
     let at = awaited.iter().position(|(pid, _)| *pid == child)?;

@@ -1,4 +1,4 @@
-//! Stops, continues and kills child processes, to show and to test how a lock bears it.
+//! Pauses, resumes and kills child processes, to test and demonstrate how a lock copes.
 
 use std::fs::File;
 use std::io;
@@ -9,7 +9,7 @@ pub const KILLING: &str = if cfg!(windows) { "TerminateProcess" } else { "SIGKIL
 /// The system's name for [`Victim::stop`].
 pub const STOPPING: &str = if cfg!(windows) { "suspended" } else { "SIGSTOP" };
 
-/// A child of this process. Its id is valid until this process has waited for its end.
+/// A child process. Its id stays valid until this process has reaped it.
 #[derive(Debug, Clone, Copy)]
 pub struct Victim {
     id: u32,
@@ -18,35 +18,37 @@ pub struct Victim {
 }
 
 impl Victim {
-    /// The child with this id.
+    /// Targets the child with this id.
     #[must_use]
     pub const fn process(id: u32) -> Self {
         Self { id, is_group: false }
     }
 
-    /// The child with this id and its group, after [`lead_group`]. On Windows it is the child alone.
+    /// Targets a child that was started with [`lead_group`], and its group. On Windows, only the
+    /// child is affected.
     #[must_use]
     pub const fn group(id: u32) -> Self {
         Self { id, is_group: true }
     }
 }
 
-/// Gives the command a process group of its own.
+/// Makes the command start in its own process group.
 #[cfg_attr(windows, expect(unused_variables))]
 pub fn lead_group(command: &mut Command) {
     #[cfg(unix)]
     std::os::unix::process::CommandExt::process_group(command, 0);
 }
 
-/// Lets this process end with its parent, even while it is stopped and cannot see the end of its
-/// standard input. macOS sends `SIGHUP` to a stopped process whose group is orphaned (POSIX,
-/// `_exit`). On Windows [`Victim::stop`] takes care of it.
+/// Makes this process die with its parent, even while it is stopped and cannot see EOF on stdin.
+///
+/// This is needed only on Linux. macOS sends `SIGHUP` to a stopped process whose group is orphaned
+/// (POSIX, `_exit`), and on Windows [`Victim::stop`] handles it.
 pub fn end_with_parent() {
     #[cfg(linux)]
     let _ = rustix::process::set_parent_process_death_signal(Some(rustix::process::Signal::KILL));
 }
 
-/// Sends Ctrl-C to all processes of this console, as the key does.
+/// Sends Ctrl-C to all processes on this console, as pressing the key would.
 #[cfg(windows)]
 #[expect(unsafe_code, reason = "std knows no console")]
 pub fn press_ctrl_c() -> io::Result<()> {
@@ -55,7 +57,8 @@ pub fn press_ctrl_c() -> io::Result<()> {
     crate::win32::checked(unsafe { GenerateConsoleCtrlEvent(CTRL_C_EVENT, 0) })
 }
 
-/// Lets the children of all users write the file. On Windows the folder's rights apply.
+/// Makes the file writable by children that run as any user. On Windows, the folder's permissions
+/// apply.
 #[cfg_attr(windows, expect(unused_variables))]
 pub fn share(file: &File) -> io::Result<()> {
     #[cfg(unix)]
@@ -63,7 +66,7 @@ pub fn share(file: &File) -> io::Result<()> {
     Ok(())
 }
 
-/// The command that runs `script` in the system's shell.
+/// Builds a command that runs `script` in the system shell.
 #[must_use]
 pub fn shell(script: &str) -> Command {
     let mut command = Command::new(if cfg!(windows) { "cmd.exe" } else { "sh" });
@@ -84,22 +87,22 @@ mod unix {
     };
 
     impl super::Victim {
-        /// Stops all its threads. Call [`Self::resume`] before the next stop.
+        /// Stops all the process's threads. Call [`Self::resume`] before stopping it again.
         pub fn stop(self) -> io::Result<()> {
             self.signal(Signal::STOP)?;
-            // The threads go on for a moment after the signal.
+            // Threads keep running briefly after the signal.
             let options = WaitIdOptions::STOPPED | WaitIdOptions::EXITED | WaitIdOptions::NOWAIT;
             let pid = self.pid()?;
             rustix::io::retry_on_intr(|| waitid(WaitId::Pid(pid), options))?;
             Ok(())
         }
 
-        /// Lets it go on after a stop.
+        /// Resumes a stopped process.
         pub fn resume(self) -> io::Result<()> {
             self.signal(Signal::CONT)
         }
 
-        /// Ends it at once, also while it is stopped.
+        /// Kills the process immediately, even if it is stopped.
         pub fn kill(self) -> io::Result<()> {
             self.signal(Signal::KILL)
         }
@@ -131,39 +134,39 @@ mod windows {
     use crate::job_object::JobObject;
     use crate::win32::{checked, owned};
 
-    // Microsoft does not document these two. Unlike a loop of `SuspendThread`, they miss no new
-    // thread. No lock depends on them.
+    // These are undocumented, but unlike a `SuspendThread` loop they cannot miss a new thread. No
+    // lock depends on them.
     #[link(name = "ntdll")]
     unsafe extern "system" {
         fn NtSuspendProcess(process: HANDLE) -> NTSTATUS;
         fn NtResumeProcess(process: HANDLE) -> NTSTATUS;
     }
 
-    /// The job of all processes that were stopped. The end of this process closes it, and so ends
-    /// them (Microsoft, "Job Objects").
+    /// A job object with every process that was stopped. It closes when this process exits, which
+    /// kills them (Microsoft, "Job Objects").
     static STOPPED: LazyLock<Option<JobObject>> =
         LazyLock::new(|| JobObject::new().and_then(JobObject::kill_on_close).ok());
 
     impl super::Victim {
-        /// Stops all its threads. Call [`Self::resume`] before the next stop.
+        /// Stops all the process's threads. Call [`Self::resume`] before stopping it again.
         pub fn stop(self) -> io::Result<()> {
             let process = self.open()?;
             if let Some(job) = &*STOPPED {
-                // After a failure, the process may only outlive this one.
+                // If this fails, the process may merely outlive this one.
                 let _ = job.add(process.as_raw_handle());
             }
             // SAFETY: The handle is open.
             succeeded(unsafe { NtSuspendProcess(process.as_raw_handle()) })
         }
 
-        /// Lets it go on after a stop.
+        /// Resumes a stopped process.
         pub fn resume(self) -> io::Result<()> {
             let process = self.open()?;
             // SAFETY: The handle is open.
             succeeded(unsafe { NtResumeProcess(process.as_raw_handle()) })
         }
 
-        /// Ends it at once, also while it is stopped.
+        /// Kills the process immediately, even if it is stopped.
         pub fn kill(self) -> io::Result<()> {
             let process = self.open()?;
             // SAFETY: The handle is open.
@@ -181,7 +184,7 @@ mod windows {
         if status >= 0 {
             return Ok(());
         }
-        // SAFETY: The call takes any number.
+        // SAFETY: The call accepts any number.
         Err(io::Error::from_raw_os_error(unsafe { RtlNtStatusToDosError(status) }.cast_signed()))
     }
 }

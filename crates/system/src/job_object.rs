@@ -1,5 +1,5 @@
-//! A job object of Windows: a set of processes. Each process that a member starts is a member,
-//! unless the member is a packaged app.
+//! A Windows job object, which is a set of processes. Any process that a member starts also becomes
+//! a member, unless its parent is a packaged app.
 #![expect(unsafe_code, reason = "std knows no job objects")]
 #![cfg_attr(not(feature = "program"), expect(dead_code, reason = "the tree needs the rest"))]
 
@@ -23,7 +23,7 @@ use windows_sys::Win32::System::Threading::{OpenThread, ResumeThread, THREAD_SUS
 
 use crate::win32::{checked, owned, size};
 
-/// The exit code of a killed member. A shell gives it to a process that KILL has ended.
+/// The exit code of a killed member, matching what a shell reports after KILL.
 pub(crate) const KILLED: i32 = 137;
 
 #[derive(Debug)]
@@ -35,13 +35,13 @@ impl JobObject {
         unsafe { owned(CreateJobObjectW(null(), null())) }.map(Self)
     }
 
-    /// Lets Windows kill all members when the last handle of the job closes.
+    /// Makes Windows kill all members when the job's last handle is closed.
     pub(crate) fn kill_on_close(self) -> io::Result<Self> {
         let mut limits = JOBOBJECT_EXTENDED_LIMIT_INFORMATION::default();
         limits.BasicLimitInformation.LimitFlags = JOB_OBJECT_LIMIT_KILL_ON_JOB_CLOSE;
         let (class, size) =
             (JobObjectExtendedLimitInformation, size::<JOBOBJECT_EXTENDED_LIMIT_INFORMATION>());
-        // SAFETY: The structure and its size are those of the class.
+        // SAFETY: The structure and its size match the class.
         checked(unsafe {
             SetInformationJobObject(self.raw(), class, (&raw const limits).cast(), size)
         })?;
@@ -53,8 +53,8 @@ impl JobObject {
         checked(unsafe { AssignProcessToJobObject(self.raw(), process) })
     }
 
-    /// Adds a child that was started with `CREATE_SUSPENDED`, and lets it run. So it is a member
-    /// before it can start another process.
+    /// Adds a child that was started with `CREATE_SUSPENDED` and then resumes it, so that it is a
+    /// member before it can start other processes.
     pub(crate) fn add_and_resume(&self, child: &Child) -> io::Result<()> {
         self.add(child.as_raw_handle())?;
         // SAFETY: The call returns a new handle.
@@ -63,13 +63,14 @@ impl JobObject {
             (Thread32First as unsafe extern "system" fn(_, _) -> _, false);
         loop {
             let mut entry = THREADENTRY32 { dwSize: size::<THREADENTRY32>(), ..Default::default() };
-            // SAFETY: The snapshot is open, and the entry has its size.
+            // SAFETY: The snapshot is open, and the entry's size is set.
             if let Err(end) = checked(unsafe { next(threads.as_raw_handle(), &raw mut entry) }) {
                 return if resumed { Ok(()) } else { Err(end) };
             }
             next = Thread32Next;
             if entry.th32OwnerProcessID == child.id() {
-                // SAFETY: The first call returns a new handle, and the second takes only this.
+                // SAFETY: The first call returns a new handle, which is the second call's only
+                // argument.
                 resumed |= unsafe {
                     owned(OpenThread(THREAD_SUSPEND_RESUME, FALSE, entry.th32ThreadID))
                         .is_ok_and(|thread| ResumeThread(thread.as_raw_handle()) != u32::MAX)
@@ -78,24 +79,22 @@ impl JobObject {
         }
     }
 
-    /// Kills all members.
     pub(crate) fn kill(&self) -> io::Result<()> {
         // SAFETY: The call takes no pointer.
         checked(unsafe { TerminateJobObject(self.raw(), KILLED.cast_unsigned()) })
     }
 
-    /// Whether all members have ended.
     pub(crate) fn is_empty(&self) -> io::Result<bool> {
         let mut counts = JOBOBJECT_BASIC_ACCOUNTING_INFORMATION::default();
         let (class, size) =
             (JobObjectBasicAccountingInformation, size::<JOBOBJECT_BASIC_ACCOUNTING_INFORMATION>());
         let into = (&raw mut counts).cast();
-        // SAFETY: The structure and its size are those of the class.
+        // SAFETY: The structure and its size match the class.
         checked(unsafe { QueryInformationJobObject(self.raw(), class, into, size, null_mut()) })?;
         Ok(counts.ActiveProcesses == 0)
     }
 
-    /// The ids of the first members.
+    /// The ids of up to 256 members.
     pub(crate) fn members(&self) -> io::Result<Vec<u32>> {
         /// `JOBOBJECT_BASIC_PROCESS_ID_LIST`, with room for its list.
         #[repr(C)]
@@ -106,7 +105,7 @@ impl JobObject {
         }
         let mut list = List { all: 0, listed: 0, ids: [0; 256] };
         let (class, into) = (JobObjectBasicProcessIdList, (&raw mut list).cast());
-        // SAFETY: The structure is that of the class.
+        // SAFETY: The structure matches the class.
         checked(unsafe {
             QueryInformationJobObject(self.raw(), class, into, size::<List>(), null_mut())
         })?;

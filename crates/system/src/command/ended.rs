@@ -1,26 +1,26 @@
-//! How a command ended.
+//! A command's exit status.
 
 use crate::signal::{ENDING, Signal};
 
-/// The exit code of a process that Ctrl-C or Ctrl-Break has ended: `STATUS_CONTROL_C_EXIT`.
+/// `STATUS_CONTROL_C_EXIT`, the exit code after Ctrl-C or Ctrl-Break.
 const BY_THE_CONSOLE: i32 = 0xC000_013A_u32.cast_signed();
 
-/// How a command ended.
+/// How a command terminated.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Ended {
-    /// By itself, with this code. A code has 8 bits on Unix, and 32 on Windows.
+    /// It exited with this code, which has 8 bits on Unix and 32 on Windows.
     Exited(i32),
-    /// By a signal of this number.
+    /// It was killed by the signal with this number.
     Killed(i32),
 }
 
 impl Ended {
-    /// Whether a signal told the command to end.
+    /// Returns whether the command terminated because of a termination signal.
     #[must_use]
     pub fn was_asked(self) -> bool {
         match self {
             Self::Killed(number) => ENDING.iter().any(|signal| signal.number() == number),
-            // The JVM exits with the first code after a TERM.
+            // The JVM exits with `128 + TERM` after a TERM.
             Self::Exited(code) => code == Signal::TERM.exit_code() || code == BY_THE_CONSOLE,
         }
     }

@@ -1,4 +1,4 @@
-//! A command of the user: where its program is, whether it can start, and how it ended.
+//! Locates, validates and starts a user's command, and reports how it terminated.
 
 #[cfg(unix)]
 mod unix;

@@ -1,4 +1,4 @@
-//! Commands on Unix.
+//! Starts commands on Unix.
 
 use std::ffi::{CStr, CString, OsStr, OsString};
 use std::io;
@@ -17,30 +17,31 @@ use rustix::process::{Pid, Resource, getrlimit, kill_process_group};
 
 use crate::{children, control};
 
-/// The words that run a line of the shell.
+/// The prefix that runs a shell command line.
 pub const SHELL: &str = "sh -c";
 
-/// The shell that runs a script without a first line `#!`.
+/// The shell for scripts without a `#!` line.
 const SH: &CStr = c"/bin/sh";
 
-/// Commands that are a part of the shell, and no programs.
+/// Shell builtins, which have no executable.
 const OF_THE_SHELL: [&str; 8] =
     ["cd", "source", "export", "exec", "eval", "set", "ulimit", "umask"];
 
-/// How many bytes one variable may have, with its name. This is `MAX_ARG_STRLEN` of Linux.
+/// The maximum size of one environment variable in bytes, including its name. This is Linux's
+/// `MAX_ARG_STRLEN`.
 pub const LONGEST_VARIABLE: usize = 128 << 10;
 
-/// The arguments and the added variables as bytes, for the process that starts the command.
+/// Serializes arguments and extra environment variables for the process that starts the command.
 #[must_use]
 pub fn pack(texts: &[OsString]) -> Vec<u8> {
     texts.iter().flat_map(|text| text.as_bytes().iter().copied().chain([0])).collect()
 }
 
-/// Starts a command in the group of this process, with these standard streams. `packed` is the
-/// result of [`pack`], and `mask` has the blocked signals. The command inherits everything else.
+/// Starts a command in this process's group. `packed` comes from [`pack`], and `mask` is the signal
+/// mask. Apart from its standard streams, the command inherits everything else.
 ///
-/// Signals that are ignored here stay ignored there, except PIPE, which gets its default action.
-/// The runtime of Rust ignores PIPE in every program, whatever the program was started with.
+/// Ignored signals stay ignored, except that PIPE gets its default action. Rust's runtime ignores
+/// PIPE in every program, regardless of what it inherited.
 pub(crate) fn start(
     packed: &[u8],
     arguments: usize,
@@ -68,14 +69,13 @@ pub(crate) fn start(
         posix_spawnp(program, &actions, &attributes, arguments, &environment)
     };
     let pid = match spawn(program, arguments) {
-        // execvp(3) does the same, and with it `env`, `nice`, `timeout` and `flock`.
+        // Fall back to the shell like execvp(3), which `env`, `nice`, `timeout` and `flock` use.
         Err(Errno::ENOEXEC) => spawn(SH, &for_the_shell(program, arguments))?,
         started => started?,
     };
     Ok(Pid::from_raw(pid.as_raw()).ok_or(io::ErrorKind::InvalidData)?)
 }
 
-/// The arguments with which the shell runs a script.
 fn for_the_shell(program: &CStr, arguments: &[CString]) -> Vec<CString> {
     let file = find(OsStr::from_bytes(program.to_bytes()));
     let script = file.and_then(|file| CString::new(file.into_os_string().into_vec()).ok());
@@ -84,26 +84,26 @@ fn for_the_shell(program: &CStr, arguments: &[CString]) -> Vec<CString> {
     [SH.to_owned(), script].into_iter().chain(others).collect()
 }
 
-/// Says why a program did not start, and what to do.
+/// Explains why a program failed to start, and what to do about it.
 #[must_use]
 pub fn explain(program: &OsStr, error: &io::Error) -> String {
     let (name, is_missing) = (program.to_string_lossy(), error.kind() == io::ErrorKind::NotFound);
     if is_missing && find(program).is_some() {
-        // The kernel has the same error for a missing interpreter.
+        // The kernel returns the same error for a missing interpreter.
         "the file exists, but its interpreter does not. Fix its first line, which must not end in \
          CR LF, or install the interpreter"
             .to_owned()
     } else if (name.contains(' ') || OF_THE_SHELL.contains(&&*name))
         && (is_missing || error.kind() == io::ErrorKind::InvalidFilename)
     {
-        // `flock -c` and `consul lock` take a line of shell.
+        // `flock -c` and `consul lock` take a shell command line, so users may pass one here.
         format!("{error}. If this is a shell command line, put {SHELL} before it")
     } else {
         error.to_string()
     }
 }
 
-/// The files that may be a program. A name without a folder is looked up in PATH.
+/// The paths to try for a program. A name without a slash is looked up in PATH.
 fn candidates(program: &OsStr) -> Option<Vec<PathBuf>> {
     if program.is_empty() || program.as_bytes().contains(&b'/') {
         return Some(vec![program.into()]);
@@ -112,13 +112,12 @@ fn candidates(program: &OsStr) -> Option<Vec<PathBuf>> {
     Some(std::env::split_paths(&folders).map(|folder| folder.join(program)).collect())
 }
 
-/// The file of a program.
 fn find(program: &OsStr) -> Option<PathBuf> {
     let runs = |file: &PathBuf| file.is_file() && access(file, Access::EXEC_OK).is_ok();
     candidates(program)?.into_iter().find(runs)
 }
 
-/// The error that a start of the program would have now, as far as its file shows this.
+/// Predicts the error from starting the program now, as far as its file reveals it.
 #[must_use]
 pub fn obstacle(program: &OsStr) -> Option<io::Error> {
     let files = candidates(program).filter(|_| find(program).is_none())?;
@@ -128,14 +127,14 @@ pub fn obstacle(program: &OsStr) -> Option<io::Error> {
     Some(error.unwrap_or(Errno::ENOENT.into()))
 }
 
-/// Says why a command can never start with `added` more bytes in its environment.
+/// Explains why a command cannot possibly start with `added` more bytes in its environment.
 #[must_use]
 pub fn flaw(command: &[OsString], added: usize) -> Option<String> {
     let (most, advice) = if cfg!(target_os = "macos") {
         // `ARG_MAX` in Apple's sys/syslimits.h.
         (1 << 20, "")
     } else {
-        // execve(2): the texts and the pointers to them share a quarter of the stack.
+        // execve(2): the strings and their pointers share a quarter of the stack.
         let stack = getrlimit(Resource::Stack).current.and_then(|it| usize::try_from(it).ok());
         let most = (stack.unwrap_or(usize::MAX) / 4).clamp(LONGEST_VARIABLE, 6 << 20);
         (most, ", or raise the stack limit (ulimit -s)")
@@ -151,7 +150,7 @@ pub fn flaw(command: &[OsString], added: usize) -> Option<String> {
     })
 }
 
-/// The environment of this process, in which `added` replaces variables of the same names.
+/// This process's environment, with `added` overriding variables of the same name.
 fn environment(added: Vec<CString>) -> Vec<CString> {
     let name = |variable: &CString| {
         variable.as_bytes().split(|&byte| byte == b'=').next().unwrap_or_default().to_vec()
@@ -161,14 +160,14 @@ fn environment(added: Vec<CString>) -> Vec<CString> {
         .filter(|(name, _)| !names.iter().any(|added| added.as_slice() == name.as_encoded_bytes()));
     let own = own.filter_map(|(name, value)| {
         let variable = [name.into_vec(), value.into_vec()].join(&b'=');
-        // The operating system has no variable with a NUL in it.
+        // An inherited variable cannot contain NUL.
         CString::new(variable).ok()
     });
     own.chain(added).collect()
 }
 
-/// Replaces this process by a command, which then has its signals, its terminal and its exit code.
-/// Returns only if the command does not start.
+/// Replaces this process with a command, which takes over its signals, terminal and exit code.
+/// Returns only if the command fails to start.
 #[must_use]
 pub fn replace_this_process(
     program: &OsStr,
@@ -178,8 +177,8 @@ pub fn replace_this_process(
     Command::new(program).args(arguments).envs(added.iter().cloned()).exec()
 }
 
-/// Runs a line of the shell without input. Its output goes to stderr. Returns `None` if the line
-/// and its process group were killed, because `patience` was over.
+/// Runs a shell command line with no stdin, sending its output to stderr. Returns `None` if it
+/// outlasted `patience` and its process group was killed.
 pub async fn run_script(
     script: &str,
     added: &[(&str, String)],
@@ -216,7 +215,7 @@ mod tests {
             made.iter().filter(|it| it.as_bytes().starts_with(start.as_bytes())).count()
         };
         assert_eq!((count("PATH="), count("PATH=/nowhere"), count("ANOTHER=a=b")), (1, 1, 1));
-        // The result includes the variables that cargo gives to a test.
+        // The result includes the variables that cargo sets for tests.
         assert!(made.len() > 2);
     }
 }

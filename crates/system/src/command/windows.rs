@@ -1,4 +1,4 @@
-//! Commands on Windows.
+//! Starts commands on Windows.
 
 use std::ffi::{OsStr, OsString};
 use std::io;
@@ -17,26 +17,26 @@ use windows_sys::Win32::System::Threading::{CREATE_NO_WINDOW, CREATE_SUSPENDED};
 use crate::job_object::JobObject;
 use crate::{console, control};
 
-/// The words that run a line of the shell.
+/// The prefix that runs a shell command line.
 pub const SHELL: &str = "cmd /c";
 
-/// Commands that are a part of cmd.exe, and no programs.
+/// cmd.exe builtins, which have no executable.
 const OF_THE_SHELL: [&str; 16] = [
     "call", "cd", "cls", "copy", "del", "dir", "echo", "exit", "md", "mkdir", "move", "ren",
     "rmdir", "set", "start", "type",
 ];
 
-/// How many characters one variable may have (Microsoft, "Environment Variables").
+/// The maximum length of one variable, in characters (Microsoft, "Environment Variables").
 pub const LONGEST_VARIABLE: usize = 32_767;
 
-/// The arguments and the added variables as bytes, for the process that starts the command.
+/// Serializes arguments and extra environment variables for the process that starts the command.
 #[must_use]
 pub fn pack(texts: &[OsString]) -> Vec<u8> {
     texts.iter().flat_map(|text| text.encode_wide().chain([0])).flat_map(u16::to_le_bytes).collect()
 }
 
-/// Creates the process of a command with these standard streams. `packed` is the result of
-/// [`pack`]. Each error has a number of Windows.
+/// Creates a command's process in a suspended state. `packed` comes from [`pack`]. Every error has
+/// a Windows error code.
 pub(crate) fn start_suspended(
     packed: &[u8],
     arguments: usize,
@@ -58,19 +58,19 @@ pub(crate) fn start_suspended(
     })
 }
 
-/// For a batch file, `Command` starts cmd.exe, and quotes the arguments by the rules of cmd.exe. So
-/// `&` and `%` in an argument stay text.
+/// For a batch file, `Command` starts cmd.exe and applies its quoting rules, so `&` and `%` in
+/// arguments stay literal.
 fn command(program: &OsStr, arguments: &[OsString]) -> io::Result<Command> {
     let mut command = Command::new(find(program)?);
     command.args(arguments);
     Ok(command)
 }
 
-/// The file of a program. `Command` would try only `.exe`, but `npm` is `npm.cmd`. As in
-/// PowerShell, a name without a folder does not mean a file in the current folder.
+/// Finds a program's file. `Command` would try only `.exe`, but `npm` is `npm.cmd`. As in
+/// PowerShell, a bare name is not looked up in the current folder.
 fn find(program: &OsStr) -> io::Result<PathBuf> {
     which::which(program).or_else(|_| {
-        // A task or a service may lack PATH and PATHEXT.
+        // A scheduled task or service may lack PATH and PATHEXT.
         let (path, root) = (Path::new(program), std::env::var_os("SystemRoot"));
         let has_folder = path.components().count() > 1;
         let system = root.map(|root| Path::new(&root).join("System32"));
@@ -101,7 +101,7 @@ fn has_extension(file: &Path, extensions: &[&str]) -> bool {
     file.extension().is_some_and(|its| extensions.iter().any(|it| its.eq_ignore_ascii_case(it)))
 }
 
-/// Says why a program did not start, and what to do.
+/// Explains why a program failed to start, and what to do about it.
 #[must_use]
 pub fn explain(program: &OsStr, error: &io::Error) -> String {
     let (name, is_missing) = (program.to_string_lossy(), error.kind() == io::ErrorKind::NotFound);
@@ -121,13 +121,14 @@ pub fn explain(program: &OsStr, error: &io::Error) -> String {
     }
 }
 
-/// The error that a start of the program would have now, as far as its file shows this.
+/// Predicts the error from starting the program now, as far as its file reveals it.
 #[must_use]
 pub fn obstacle(program: &OsStr) -> Option<io::Error> {
     find(program).err()
 }
 
-/// Says why a command can never start. Windows has no limit for the whole environment.
+/// Explains why a command cannot possibly start. Windows does not limit the environment's total
+/// size.
 #[must_use]
 pub fn flaw(command: &[OsString], _: usize) -> Option<String> {
     let (program, arguments) = command.split_first()?;
@@ -141,15 +142,15 @@ pub fn flaw(command: &[OsString], _: usize) -> Option<String> {
     })
 }
 
-/// Runs a command, and ends this process with its exit code, because Windows cannot replace a
-/// process. Returns only if the command does not start.
+/// Runs a command and exits with its exit code, because Windows cannot replace a process. Returns
+/// only if the command fails to start.
 #[must_use]
 pub fn replace_this_process(
     program: &OsStr,
     arguments: &[OsString],
     added: &[(&str, String)],
 ) -> io::Error {
-    // The command gets Ctrl-C from the console, and decides about it.
+    // The console delivers Ctrl-C to the command, which decides how to react.
     let ended = console::outlive_events()
         .and_then(|()| command(program, arguments)?.envs(added.iter().cloned()).status());
     match ended {
@@ -158,8 +159,8 @@ pub fn replace_this_process(
     }
 }
 
-/// Runs a line of cmd.exe without input. Its output goes to stderr. Returns `None` if the line and
-/// its processes were killed, because `patience` was over.
+/// Runs a cmd.exe command line with no stdin, sending its output to stderr. Returns `None` if it
+/// outlasted `patience` and its processes were killed.
 pub async fn run_script(
     script: &str,
     added: &[(&str, String)],
@@ -172,7 +173,7 @@ pub async fn run_script(
         command.creation_flags(CREATE_NO_WINDOW);
     }
     let (job, mut child) = (JobObject::new()?, command.spawn()?);
-    // This fails for a line that has ended already.
+    // This fails if the script has already exited.
     let _ = child.raw_handle().map(|process| job.add(process));
     match tokio::time::timeout(patience, child.wait()).await {
         Ok(ended) => ended.map(Some),

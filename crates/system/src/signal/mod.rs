@@ -1,5 +1,5 @@
-//! Signals. Windows has the events of its console instead: Ctrl-C is INT, Ctrl-Break is QUIT, and a
-//! console that closes is TERM, like a shutdown.
+//! Signal handling. On Windows, console events are mapped to signals: Ctrl-C is INT, Ctrl-Break is
+//! QUIT, and closing the console or shutting down is TERM.
 
 #[cfg(unix)]
 mod unix;

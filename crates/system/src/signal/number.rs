@@ -1,6 +1,6 @@
-//! The names and numbers of the signals.
+//! Signal names and numbers.
 
-/// A signal. Its number depends on the system, and Windows gets the numbers of Linux.
+/// A signal. Its number depends on the system, and Windows uses Linux's numbers.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Signal(i32);
 
@@ -16,7 +16,7 @@ macro_rules! signals {
                 pub const $name: Self = Self($on_windows);
             )*
 
-            /// The signal with this number, if it has a name here.
+            /// Returns the signal with this number, if it is one of the named constants.
             #[must_use]
             pub fn from_number(number: i32) -> Option<Self> {
                 [$(Self::$name),*].into_iter().find(|signal| signal.0 == number)
@@ -42,17 +42,17 @@ signals!(
     WINCH = 28
 );
 
-/// The signals that ask a process to end.
+/// The signals that request termination.
 pub const ENDING: [Signal; 4] = [Signal::TERM, Signal::INT, Signal::HUP, Signal::QUIT];
 
 impl Signal {
-    /// The number of the signal.
+    /// Returns the signal's number.
     #[must_use]
     pub const fn number(self) -> i32 {
         self.0
     }
 
-    /// The exit code that a shell gives to a process that this signal has ended.
+    /// Returns the exit code that a shell reports for a process killed by this signal.
     #[must_use]
     pub const fn exit_code(self) -> i32 {
         128 + self.0

@@ -1,4 +1,4 @@
-//! The events of the console, as signals.
+//! Maps Windows console events to signals.
 
 use std::io;
 use std::task::{Context, Poll};
@@ -13,23 +13,23 @@ use windows_sys::core::BOOL;
 use super::number::Signal;
 use crate::console;
 
-/// The signals that arrive after [`Listener::new`].
+/// Receives the signals that arrive after [`Listener::new`].
 #[derive(Debug)]
 pub struct Listener(CtrlC, CtrlBreak, CtrlClose, CtrlShutdown);
 
 impl Listener {
-    /// Handles the events of the console from now on. All of them ask a process to end.
+    /// Starts handling console events, all of which request termination.
     pub fn new(_: &[Signal]) -> io::Result<Self> {
         Ok(Self(ctrl_c()?, ctrl_break()?, ctrl_close()?, ctrl_shutdown()?))
     }
 
-    /// Whether the signal arrives here.
+    /// Returns whether this listener receives the signal.
     #[must_use]
     pub fn handles(&self, signal: Signal) -> bool {
         [Signal::INT, Signal::QUIT, Signal::TERM].contains(&signal)
     }
 
-    /// Returns the next signal.
+    /// Polls for the next signal.
     pub fn poll(&mut self, context: &mut Context<'_>) -> Poll<Signal> {
         if self.0.poll_recv(context).is_ready() {
             Poll::Ready(Signal::INT)
@@ -43,28 +43,29 @@ impl Listener {
     }
 }
 
-/// Windows has no signal for a child, and no child has to be reaped.
+/// A no-op, because Windows has no SIGCHLD and children need no reaping.
 #[derive(Debug)]
 pub struct ChildListener(());
 
 impl ChildListener {
-    /// Never fails.
+    /// Creates the listener. This never fails.
     pub fn new() -> io::Result<Self> {
         Ok(Self(()))
     }
 
-    /// Is never ready.
+    /// Never resolves.
     pub fn poll(&mut self, _: &mut Context<'_>) -> Poll<()> {
         Poll::Pending
     }
 }
 
-/// A program needs no handler from its start.
+/// Does nothing, because no handlers are needed at startup.
 pub fn prepare() -> io::Result<()> {
     Ok(())
 }
 
-/// Lets signals end this process again, after [`Listener::new`]. The newest handler is called first.
+/// Lets signals terminate this process again after [`Listener::new`]. This works because the newest
+/// handler runs first.
 pub fn end_at_once() {
     extern "system" fn exit(event: u32) -> BOOL {
         let signal = match event {
@@ -78,8 +79,8 @@ pub fn end_at_once() {
     let _ = console::handle_events(exit);
 }
 
-/// Returns, because only an exit code can tell why a process has ended.
+/// Does nothing, because only an exit code can show why a Windows process terminated.
 pub fn raise(_: Signal) {}
 
-/// Does nothing, because the console has sent each key to all its processes.
+/// Does nothing, because the console already sends each key to all its processes.
 pub fn send_to_own_group(_: Signal) {}

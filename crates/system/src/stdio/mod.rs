@@ -1,4 +1,4 @@
-//! The standard streams: their reader, their terminal, and their use as a channel to the parent.
+//! Inspects the standard streams, and uses them as a channel to the parent process.
 
 #[cfg(unix)]
 mod unix;
@@ -19,7 +19,7 @@ pub use windows::{
     allow_writes_in_background, channel, has_escapes, has_room, is_in_background, reader_is_gone,
 };
 
-/// The standard input as a file without a buffer. Both have the same position.
+/// Returns stdin as an unbuffered file that shares its position.
 pub fn input() -> std::io::Result<std::fs::File> {
     #[cfg(unix)]
     let duplicate = std::io::stdin().as_fd().try_clone_to_owned();
@@ -28,7 +28,7 @@ pub fn input() -> std::io::Result<std::fs::File> {
     duplicate.map(Into::into)
 }
 
-/// The number of columns of a terminal. Some terminals do not know it.
+/// Returns a terminal's width in columns, or 80 if it is unknown.
 #[must_use]
 pub fn columns(terminal: impl Stream) -> usize {
     #[cfg(unix)]

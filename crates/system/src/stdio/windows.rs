@@ -9,39 +9,41 @@ use tokio::runtime::Handle;
 
 use crate::console;
 
-/// How many bytes a thread copies at once, and how many may wait for it.
+/// The size of each copy, and of the buffer that feeds it.
 const BUFFER: usize = 64 << 10;
 
-/// Windows has no job in the background.
+/// Returns `false`, because Windows has no background jobs.
 #[must_use]
 pub fn is_in_background() -> bool {
     false
 }
 
-/// Does nothing, because all processes of a console may write.
+/// Does nothing, because all processes on a console may write to it.
 pub fn allow_writes_in_background() {}
 
-/// Whether a terminal on stderr obeys escape sequences. The first call asks it to.
+/// Returns whether a terminal on stderr supports escape sequences. The first call enables them.
 #[must_use]
 pub fn has_escapes() -> bool {
     static ENABLED: LazyLock<bool> = LazyLock::new(|| console::enable_escapes(&io::stderr()));
     *ENABLED
 }
 
-/// Whether a write to stdout would return. Only a write can tell.
+/// Returns `true`, because only a write can tell whether stdout would block.
 #[must_use]
 pub fn has_room() -> bool {
     true
 }
 
-/// Whether the reader of stdout went away. Only a write can tell.
+/// Returns `false`, because only a write can tell whether stdout's reader is gone.
 #[must_use]
 pub fn reader_is_gone() -> bool {
     false
 }
 
-/// The standard input and output for async code. Threads copy them, because a pipe of the parent
-/// cannot be polled. The thread ends when the writer is dropped and all its bytes are written.
+/// Returns async versions of stdin and stdout.
+///
+/// Threads copy the data, because the parent's pipes cannot be polled. The returned thread exits
+/// once the writer is dropped and all its bytes are written.
 pub fn channel() -> io::Result<(DuplexStream, DuplexStream, Option<JoinHandle<()>>)> {
     let ((input, mut read), (output, mut written)) = (duplex(BUFFER), duplex(BUFFER));
     let (for_input, for_output) = (Handle::current(), Handle::current());

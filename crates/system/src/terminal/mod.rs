@@ -1,8 +1,8 @@
-//! The controlling terminal, and the group that has it at the moment.
+//! Hands the controlling terminal between process groups.
 //!
-//! The command runs in a group of its own. The terminal belongs to one group at a time: its keys
-//! signal this group, and only this group may read. All processes share a console of Windows, so
-//! nothing is handed over there.
+//! The command runs in its own group. A terminal has one foreground group at a time, which receives
+//! its key signals and is the only one allowed to read. On Windows, all processes share the
+//! console, so there is nothing to hand over.
 
 #[cfg(unix)]
 mod unix;

@@ -1,4 +1,4 @@
-//! The terminal on Unix.
+//! Terminal job control on Unix.
 
 use std::fs::{File, OpenOptions};
 use std::os::fd::AsFd as _;
@@ -13,17 +13,16 @@ use rustix::termios::{
 
 use crate::tree::Group;
 
-/// The controlling terminal of this process.
+/// This process's controlling terminal.
 #[derive(Debug)]
 pub struct Terminal {
     device: File,
-    /// The group of this process, which is the job that the shell knows. It is `None` if the group
-    /// has no number here, because its leader is outside of this PID namespace (`unshare -pf`,
-    /// `nsenter`).
+    /// This process's group, which is the job that the shell knows. `None` if its leader is outside
+    /// this PID namespace (`unshare -pf`, `nsenter`), so that it has no id here.
     own: Option<Pid>,
-    /// The settings of the terminal before the command could change them.
+    /// The terminal settings from before the command started.
     before: Option<Termios>,
-    /// The signals that were blocked before.
+    /// The previous signal mask.
     mask: SigSet,
 }
 
@@ -35,42 +34,42 @@ impl Drop for Terminal {
 }
 
 impl Terminal {
-    /// Returns `None` if there is no terminal, for example under cron or in a service.
+    /// Opens the terminal. Returns `None` if there is none, as under cron or in a service.
     #[must_use]
     pub fn open() -> Option<Self> {
         let device = OpenOptions::new().read(true).write(true).open("/dev/tty").ok()?;
-        // This process would otherwise be stopped when it hands the terminal on while another group
-        // has it. The signal is blocked, because a handler does not help: the kernel then repeats
-        // the signal for ever.
+        // Without this, handing over the terminal from the background would stop this process. A
+        // handler would not help, because the kernel would resend the signal forever.
         let blocked = SigSet::from(NixSignal::SIGTTOU);
         let mask = blocked.thread_swap_mask(SigmaskHow::SIG_BLOCK).ok()?;
         let before = tcgetattr(&device).ok();
         Some(Self { device, own: Pid::from_raw(getpgrp().as_raw()), before, mask })
     }
 
-    /// Whether the job of this process has the terminal.
+    /// Returns whether this process's job is in the foreground.
     #[must_use]
     pub fn is_ours(&self) -> bool {
         match tcgetpgrp(&self.device) {
             Ok(owner) => Some(owner) == self.own,
-            // The kernel gives this error for a group outside of this PID namespace.
+            // The kernel returns this error for a group outside this PID namespace.
             Err(error) => self.own.is_none() && error == Errno::OPNOTSUPP,
         }
     }
 
-    /// Whether `group` has the terminal.
+    /// Returns whether `group` is in the foreground.
     #[must_use]
     pub fn is_of(&self, group: Group) -> bool {
-        // macOS forgets the number of the group when its last process leaves.
+        // macOS forgets the group's id when its last process exits.
         tcgetpgrp(&self.device)
             .is_ok_and(|owner| owner == group.0 || (cfg!(portable) && is_empty(owner)))
     }
 
-    /// Whether the command should get the terminal at once. It should if the terminal is ours, and
-    /// the command reads from it and writes to it. Otherwise this process may be a part of a
-    /// pipeline, and another part may want the terminal (`leasehold run … | less`). The command
-    /// then gets the terminal when it asks for it. The same happens if the terminal could not be
-    /// given back later.
+    /// Returns whether the command should get the terminal immediately.
+    ///
+    /// It should if we are in the foreground and both stdin and stdout are terminals. Otherwise
+    /// this process may be in a pipeline where another part needs the terminal
+    /// (`leasehold run … | less`), so the command gets it only on demand. The same applies if the
+    /// terminal could not be taken back later.
     #[must_use]
     pub fn is_for_the_command(&self) -> bool {
         self.own.is_some()
@@ -79,21 +78,21 @@ impl Terminal {
             && self.is_ours()
     }
 
-    /// Gives the terminal to `group`.
+    /// Makes `group` the foreground group.
     pub fn give(&self, group: Group) {
         if let Err(error) = tcsetpgrp(&self.device, group.0) {
             tracing::debug!(%error, "cannot hand the terminal to the command");
         }
     }
 
-    /// Takes the terminal back if `group` has it or nobody has it. If the shell took it, this
-    /// process is in the background and must not take it.
+    /// Takes the terminal back if `group` or no live group has it. If the shell took it, this
+    /// process is in the background and must leave it alone.
     pub fn take_back(&self, group: Group) {
         let Some(own) = self.own else { return };
         let orphaned = match tcgetpgrp(&self.device) {
             Ok(owner) if owner == own => return,
             Ok(owner) => owner == group.0 || is_empty(owner),
-            // The kernel gives an error when the group with the terminal is gone.
+            // The kernel returns an error if the foreground group is gone.
             Err(_) => true,
         };
         if orphaned {
@@ -101,7 +100,7 @@ impl Terminal {
         }
     }
 
-    /// Undoes the settings of a command that was killed, such as no echo.
+    /// Undoes settings left by a killed command, such as disabled echo.
     pub fn restore(&self) {
         if let Some(before) = &self.before
             && self.is_ours()
@@ -111,14 +110,14 @@ impl Terminal {
     }
 }
 
-/// Whether a group has no process in it.
 fn is_empty(group: Pid) -> bool {
     rustix::process::test_kill_process_group(group) == Err(Errno::SRCH)
 }
 
-/// Whether somebody could continue this process after a stop. This is a shell with job control, in
-/// another group of the same session. The kernel has the same rule for orphaned groups, but does
-/// not apply it when a process stops itself.
+/// Returns whether a shell could resume this process after it stops.
+///
+/// That requires a shell with job control in another group of the same session. The kernel applies
+/// the same rule to orphaned groups, but not when a process stops itself.
 #[must_use]
 pub fn can_be_resumed() -> bool {
     let (Ok(session), own) = (getsid(None), getpgrp()) else { return false };
@@ -129,8 +128,8 @@ pub fn can_be_resumed() -> bool {
             return false;
         }
         match getpgid(number) {
-            // Only /proc tells the parent of another process. But a group that is not the first of
-            // its session was usually made by such a shell.
+            // Without /proc, another process's parent is unknown. However, a group that does not
+            // lead its session was usually created by such a shell.
             Ok(group) if group == own && cfg!(portable) => return own != session,
             Ok(group) if group == own => ancestor = parent_of(pid),
             Ok(_) => return true,
@@ -142,7 +141,7 @@ pub fn can_be_resumed() -> bool {
 
 fn parent_of(pid: Pid) -> Option<Pid> {
     let stat = std::fs::read_to_string(format!("/proc/{}/stat", pid.as_raw_pid())).ok()?;
-    // The name of the process comes first, in parentheses, and may contain anything.
+    // The process name comes first, in parentheses, and may contain any character.
     let (_, rest) = stat.rsplit_once(')')?;
     Pid::from_raw(rest.split_whitespace().nth(1)?.parse().ok()?)
 }

@@ -1,4 +1,4 @@
-//! Windows has no controlling terminal.
+//! Stubs for Windows, which has no controlling terminal.
 #![expect(missing_docs, clippy::must_use_candidate, reason = "no value of the type exists")]
 
 use crate::tree::Group;
@@ -36,7 +36,7 @@ impl Terminal {
     }
 }
 
-/// No shell of Windows continues a process.
+/// Returns `false`, because Windows shells do not resume processes.
 pub fn can_be_resumed() -> bool {
     false
 }

@@ -1,8 +1,8 @@
-//! The members of a tree on Linux: all processes below this process, however they were started.
+//! Process tree membership on Linux: all descendants of this process, however they were started.
 //!
-//! A process that loses its parent becomes a child of the nearest reaper above it
-//! (`PR_SET_CHILD_SUBREAPER` in prctl(2)). [`contain`] makes this process the reaper. So everything
-//! that is started below it stays below it, and while it has children, something is still running.
+//! An orphaned process is reparented to the nearest subreaper above it (`PR_SET_CHILD_SUBREAPER` in
+//! prctl(2)), and [`contain`] makes this process a subreaper. Descendants therefore cannot escape,
+//! and something is still running for as long as this process has children.
 
 use std::io;
 use std::os::fd::{AsFd as _, BorrowedFd, OwnedFd};
@@ -23,17 +23,16 @@ use super::wait::{KEYS, poll, timespec};
 use crate::clock;
 use crate::signal::Signal;
 
-/// The pause between two searches for all processes below this process. A search takes some
-/// milliseconds on a machine with many processes.
+/// The interval between full scans for descendants. A scan takes a few milliseconds on a machine
+/// with many processes.
 const SEARCH: Duration = Duration::from_millis(5);
 
-/// Makes this process the reaper of all processes below it.
 pub(super) fn contain() -> io::Result<()> {
     Ok(set_child_subreaper(Some(getpid()))?)
 }
 
-/// The file of this program. During a long wait for the lock, an upgrade may replace or remove the
-/// file. This path works all the same.
+/// This program's executable. The path works even if an upgrade replaces or removes the file during
+/// a long wait for the lock.
 pub(super) fn this_program() -> io::Result<PathBuf> {
     let path = PathBuf::from("/proc/self/exe");
     if !path.exists() {
@@ -45,14 +44,14 @@ pub(super) fn this_program() -> io::Result<PathBuf> {
 #[derive(Debug, Default)]
 pub(super) struct Members {
     signalled: Signalled,
-    /// When to search for all processes. A child that dies slowly, or that belongs to another user,
-    /// keeps its own children.
+    /// When the next full scan is due. It is needed because a child that dies slowly, or belongs to
+    /// another user, keeps its own children.
     search: Option<Moment>,
 }
 
 #[expect(clippy::unused_self, reason = "the portable backend needs it")]
 impl Members {
-    /// How often to look whether the processes that the command left have ended. SIGCHLD tells it.
+    /// No polling is needed for leftover processes, because SIGCHLD reports their exit.
     pub(super) const LOOK: Option<Duration> = None;
 
     pub(super) fn new(_group: Pid) -> Self {
@@ -61,24 +60,24 @@ impl Members {
 
     pub(super) fn add(&mut self, _command: Pid) {}
 
-    /// Notes that the group has got a signal that ends it.
+    /// Records that the group has received a termination signal.
     pub(super) fn note(&mut self, signal: Signal, command: Option<Pid>, is_key: bool) {
         self.signalled.note(signal.raw(), command, is_key);
     }
 
-    /// Sends a signal to all processes. They may start others in the meantime, so the caller repeats
-    /// a KILL after each SIGCHLD, until no process is left.
+    /// Signals all processes. They may start others in the meantime, so the caller repeats KILL
+    /// after each SIGCHLD until none are left.
     ///
-    /// A process can start its successor and end before a search has found it. So KILL goes to the
-    /// children of this process, which takes some microseconds. When a child dies, its own children
-    /// become children of this process, and SIGCHLD comes.
+    /// A process can spawn a successor and exit before a scan finds it, so KILL goes straight to
+    /// this process's children, which takes microseconds. When a child dies, its children are
+    /// reparented to this process and SIGCHLD arrives.
     pub(super) fn send(&mut self, signal: Signal) -> io::Result<()> {
         if signal != Signal::KILL {
             return self.signalled.send_to_others(signal.raw());
         }
         let now = clock::now();
         let search = *self.search.get_or_insert(now + SEARCH);
-        // Some kernels do not list the children of a process (CONFIG_PROC_CHILDREN).
+        // Some kernels do not list a process's children (CONFIG_PROC_CHILDREN).
         if let Ok(children) = procfs::children() {
             for child in children {
                 let _ = kill_process(child, signal.raw());
@@ -92,15 +91,14 @@ impl Members {
         sent
     }
 
-    /// Whether no member is left, given that this process has no child.
+    /// Whether the tree is empty, given that this process has no children.
     pub(super) fn are_gone(&mut self) -> bool {
         true
     }
 }
 
-/// Waits for a moment, for the children, and for the keys of a terminal. The timer uses the clock
-/// that counts the time asleep. If the moment passed during a suspend of the machine, the wait ends
-/// at once after it.
+/// Waits for a deadline, child state changes and terminal keys. The timer counts suspended time, so
+/// if the deadline passes during a suspend, the wait returns immediately on resume.
 #[derive(Debug)]
 pub(super) struct Waker {
     timer: OwnedFd,
@@ -108,7 +106,7 @@ pub(super) struct Waker {
 }
 
 impl Waker {
-    /// The caller has to block all signals first.
+    /// The caller must block all signals first.
     pub(super) fn new() -> io::Result<Self> {
         let flags = TimerfdFlags::CLOEXEC | TimerfdFlags::NONBLOCK;
         let timer = timerfd_create(TimerfdClockId::Boottime, flags)?;
@@ -120,8 +118,8 @@ impl Waker {
         Ok(Self { timer, signals: SignalFd::with_flags(&awaited, flags)? })
     }
 
-    /// Returns the signals that the terminal sent since the last call. Signals of processes are
-    /// left out, because the program passes its own on.
+    /// Returns the signals from the terminal since the last call. Signals sent by processes are
+    /// omitted, because the CLI forwards the ones that it receives.
     pub(super) fn keys(&self) -> Vec<Signal> {
         /// The kernel sent the signal (`SI_KERNEL` in sigaction(2)).
         const KERNEL: i32 = 0x80;
@@ -133,18 +131,17 @@ impl Waker {
         keys
     }
 
-    /// Notes that this process has sent a signal to its own group.
     #[expect(clippy::unused_self, reason = "the kernel tells who has sent a signal")]
     pub(super) fn sent(&self, _: Signal) {}
 
-    /// Waits until the socket can be read, a signal or the moment has come, or `longest` is over.
+    /// Waits until the socket is readable, a signal arrives, or `until` or `longest` is reached.
     pub(super) fn wait(
         &self,
         socket: Option<BorrowedFd<'_>>,
         until: Option<Moment>,
         longest: Option<Duration>,
     ) -> io::Result<()> {
-        // A zero would disarm the timer.
+        // Zero would disarm the timer.
         let at = Duration::from_nanos(until.map_or(0, |at| at.as_nanos().max(1)));
         let spec = Itimerspec { it_interval: timespec(Duration::ZERO), it_value: timespec(at) };
         timerfd_settime(&self.timer, TimerfdTimerFlags::ABSTIME, &spec)?;

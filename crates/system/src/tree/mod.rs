@@ -1,11 +1,11 @@
-//! The tree of processes that a command starts, and the two ends of the channel to its guardian.
+//! A command's process tree, and the channel between the CLI and the guardian that watches it.
 //!
-//! A program starts itself again as a [`Guardian`], and this process has the [`Tree`]. The program
-//! decides when the processes have to end. The backend decides which processes belong to the tree:
+//! The CLI re-executes itself as a [`Guardian`] process, which owns the [`Tree`]. The CLI decides
+//! when the processes must terminate, and the backend decides which ones belong to the tree:
 //!
 //! | backend | members |
 //! |---|---|
-//! | Linux | all processes below the guardian, in any group or session |
+//! | Linux | all descendants of the guardian, in any group or session |
 //! | portable | the guardian's process group, the command, and a group that the command leads |
 //! | Windows | all processes in a job object |
 

@@ -1,34 +1,34 @@
-//! The values that all backends of a tree share.
+//! Types shared by all process tree backends.
 
 use crate::Lifeline;
 use crate::command::Ended;
 
-/// The files that go to the guardian with a message.
+/// The files to send to the guardian with a message.
 #[derive(Debug, Clone, Copy)]
 pub enum Attach<'a> {
-    /// The standard input, output and error of this process.
+    /// This process's stdin, stdout and stderr.
     Streams,
-    /// The same, with this file in place of the standard input.
+    /// The standard streams, with this file as stdin.
     StreamsWithInput(&'a std::fs::File),
-    /// A file that shows others that this process lives.
+    /// A file that shows other processes that this one is alive.
     Lifeline(&'a Lifeline),
 }
 
-/// The files that came with a message. They are open until this is dropped.
+/// The files received with a message. They stay open until this is dropped.
 #[derive(Debug, Default)]
 pub struct Attached(pub(super) Vec<Lifeline>);
 
-/// The result of a look at the tree.
+/// The result of checking the tree.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Change {
     /// The command was stopped by the signal with this number.
     Stopped(i32),
-    /// The command has got a signal that asks it to end, and the program may not have got it.
+    /// The command received a termination signal that the CLI may not have received.
     Asked,
-    /// The command has ended.
+    /// The command has terminated.
     Ended(Ended),
-    /// There is no further news, and a process may be left.
+    /// Nothing else has changed, and processes may still be running.
     Running,
-    /// No process is left.
+    /// No processes are left.
     Empty,
 }

@@ -1,5 +1,7 @@
-//! The members of a tree with POSIX alone: the group that the guardian leads, and a group that the
-//! command makes for itself, as `timeout` does. A process in any other group is out of reach.
+//! Process tree membership using only POSIX.
+//!
+//! The tree is the guardian's group, plus a group that the command creates for itself, as `timeout`
+//! does. Processes in any other group cannot be reached.
 
 use std::io::{self, Read as _};
 use std::os::fd::{AsFd as _, BorrowedFd};
@@ -31,23 +33,23 @@ pub(super) fn this_program() -> io::Result<PathBuf> {
     std::env::current_exe()
 }
 
-/// POSIX has no list of processes.
+/// POSIX cannot list processes.
 pub(super) fn names_below(_: Pid) -> io::Result<Vec<String>> {
     Err(io::ErrorKind::Unsupported.into())
 }
 
 #[derive(Debug)]
 pub(super) struct Members {
-    /// The groups that may have a process. A group is forgotten when it is empty, because its
-    /// number may then come to mean another group.
+    /// The groups that may still have processes. An empty group is dropped, because its id may be
+    /// reused.
     groups: Vec<Pid>,
-    /// The processes were asked to end. Many programs take a second signal for an order to abort.
+    /// Whether termination was already requested. Many programs abort on a second signal.
     asked: bool,
 }
 
 impl Members {
-    /// How often to look whether the processes that the command left have ended. They are children
-    /// of another process, so no signal tells it.
+    /// How often to poll for leftover processes. They are another process's children, so no signal
+    /// reports their exit.
     pub(super) const LOOK: Option<Duration> = Some(Duration::from_millis(5));
 
     pub(super) fn new(group: Pid) -> Self {
@@ -58,12 +60,11 @@ impl Members {
         self.groups.push(command);
     }
 
-    /// Notes that the group has got a signal that ends it.
+    /// Records that the group has received a termination signal.
     pub(super) fn note(&mut self, _: Signal, _: Option<Pid>, _: bool) {
         self.asked = true;
     }
 
-    /// Sends a signal to all processes.
     pub(super) fn send(&mut self, signal: Signal) -> io::Result<()> {
         if signal == Signal::TERM && self.asked {
             return Ok(());
@@ -75,30 +76,29 @@ impl Members {
         left
     }
 
-    /// Whether no member is left, given that this process has no child.
+    /// Whether the tree is empty, given that this process has no children.
     ///
-    /// Only ESRCH proves this. EPERM means a process of another user, or on macOS a process that
-    /// has ended and is not reaped yet.
+    /// Only ESRCH proves this. EPERM means another user's process or, on macOS, an unreaped zombie.
     pub(super) fn are_gone(&mut self) -> bool {
-        // After a failure, this process is still a member.
+        // If this fails, this process is still a member.
         let _ = self.leave();
         self.groups.retain(|group| test_kill_process_group(*group) != Err(Errno::SRCH));
         self.groups.is_empty()
     }
 
-    /// Moves the guardian out of its group. It can then kill the group and see it end. Until then,
-    /// it stays there to hear the keys of the terminal.
+    /// Moves the guardian out of its group, so that it can kill the group and see it disappear.
+    /// Until then, it stays in the group to receive terminal keys.
     ///
-    /// A new group gets the number of the process that makes it, and the guardian's number is in
-    /// use. So a child lends its number.
+    /// A new group takes its creator's process id, and the guardian's is already in use, so a
+    /// temporary child provides one.
     #[expect(unsafe_code, reason = "a new program would take longer, and may be missing")]
     fn leave(&self) -> io::Result<()> {
         if !self.groups.contains(&getpgrp()) {
             return Ok(());
         }
-        // SAFETY: The child calls only functions that are async-signal-safe.
+        // SAFETY: The child calls only async-signal-safe functions.
         let ForkResult::Parent { child } = unsafe { fork() }? else {
-            // SAFETY: The same. The child ends by itself if the guardian is killed meanwhile.
+            // SAFETY: As above. The child exits by itself if the guardian is killed first.
             unsafe {
                 libc::sleep(1);
                 libc::_exit(0)
@@ -112,25 +112,25 @@ impl Members {
     }
 }
 
-/// Waits for a moment, for the children, and for the keys of a terminal.
+/// Waits for a deadline, child state changes and terminal keys.
 #[derive(Debug)]
 pub(super) struct Waker {
     /// Each signal writes a byte to this socket.
     signals: UnixStream,
-    /// Each key, and whether it has come.
+    /// Each key's signal, and whether it has arrived.
     keys: Vec<(Signal, Arc<AtomicBool>)>,
 }
 
 impl Waker {
-    /// The timeout of poll(2) stands still while the machine sleeps. So a wait ends after this time,
-    /// and the caller reads the clock.
+    /// poll(2)'s timeout does not count suspended time, so waits are capped and the caller rechecks
+    /// the clock.
     const LONGEST: Duration = Duration::from_millis(100);
 
-    /// The caller has to block all signals first.
+    /// The caller must block all signals first.
     pub(super) fn new() -> io::Result<Self> {
         let (signals, writer) = UnixStream::pair()?;
         signals.set_nonblocking(true)?;
-        // A handler for an ignored signal would take the ignoring from the command.
+        // Handling an ignored signal would keep the command from inheriting it as ignored.
         let keys: Vec<_> = heeded(&KEYS).map(|key| (key, Arc::default())).collect();
         let mut awaited = SigSet::from(NixSignal::SIGCHLD);
         for (key, has_come) in &keys {
@@ -151,15 +151,15 @@ impl Waker {
         come.map(|(key, _)| *key).collect()
     }
 
-    /// Notes that this process has sent a signal to its own group. The handler has run before
-    /// kill(2) returned, and this was no key.
+    /// Discards a signal that this process sent to its own group, so that it is not mistaken for a
+    /// key. Its handler ran before kill(2) returned.
     pub(super) fn sent(&self, signal: Signal) {
         for (_, has_come) in self.keys.iter().filter(|(key, _)| *key == signal) {
             has_come.store(false, Ordering::SeqCst);
         }
     }
 
-    /// Waits until the socket can be read, a signal or the moment has come, or `longest` is over.
+    /// Waits until the socket is readable, a signal arrives, or `until` or `longest` is reached.
     pub(super) fn wait(
         &self,
         socket: Option<BorrowedFd<'_>>,

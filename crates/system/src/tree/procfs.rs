@@ -1,24 +1,24 @@
-//! The processes below this process, as `/proc` shows them on Linux.
+//! Finds and signals this process's descendants through Linux's `/proc`.
 
 use std::collections::{HashMap, HashSet};
 use std::io;
 
 use rustix::process::{Pid, PidfdFlags, Signal, kill_process, pidfd_open, pidfd_send_signal};
 
-/// This program makes a group of its own, and passes each signal on to it.
+/// A program that creates its own group and forwards every signal to it.
 const RELAY: &str = "timeout";
 
-/// The data of a process in /proc. The numbers are those of /proc, which may have been mounted
-/// in another PID namespace than ours (`unshare -pf` without `--mount-proc`).
+/// A process's entry in /proc. The ids are from /proc's PID namespace, which may differ from ours
+/// (`unshare -pf` without `--mount-proc`).
 #[derive(Debug, Default, PartialEq, Eq)]
 struct Status {
     name: String,
     parent: u32,
     group: u32,
     ended: bool,
-    /// The ignored signals as a mask. Its lowest bit is signal 1.
+    /// The mask of ignored signals. The lowest bit is signal 1.
     ignored: u64,
-    /// The numbers of the process, from the namespace of /proc down to its own.
+    /// The process's ids, from /proc's namespace down to its own.
     numbers: Vec<i32>,
 }
 
@@ -26,8 +26,7 @@ fn parse(status: &str) -> Option<Status> {
     let (mut called, mut parent, mut ended, mut numbers) = ("", None, false, Vec::new());
     let (mut group, mut ignored) = (0, 0);
     for line in status.lines() {
-        // The first line has a name that the process chose. A line break in the name is shown
-        // as \n.
+        // The process chooses the name on the first line, but line breaks in it are escaped.
         let Some((name, value)) = line.split_once(':') else { continue };
         match name {
             "Name" => called = value.trim(),
@@ -48,17 +47,15 @@ fn status_of(number: u32) -> Option<Status> {
     parse(&std::fs::read_to_string(format!("/proc/{number}/status")).ok()?)
 }
 
-/// All processes that /proc shows.
 struct Processes {
     all: HashMap<u32, Status>,
-    /// The number of this process in /proc.
+    /// This process's id in /proc.
     own: u32,
-    /// The place of this process's namespace in the numbers of a process.
+    /// The index of our namespace in `Status::numbers`.
     depth: usize,
 }
 
-/// Returns the number of this process in /proc, and the place of its namespace in the numbers
-/// of a process.
+/// Returns this process's id in /proc, and the index of our namespace in `Status::numbers`.
 fn own() -> io::Result<(u32, usize)> {
     let unusable = || io::Error::other("/proc does not show this process");
     let own: u32 = std::fs::read_link("/proc/self")?
@@ -73,14 +70,14 @@ fn own() -> io::Result<(u32, usize)> {
     Ok((own, depth))
 }
 
-/// Returns the children of this thread. Only this thread reaps them, so their numbers still
-/// mean them. Processes that lose their parent become children of the first thread.
+/// Returns this thread's children. Only this thread reaps them, so their ids cannot have been
+/// reused. Orphans are reparented to the main thread.
 pub(super) fn children() -> io::Result<Vec<Pid>> {
     let (_, depth) = own()?;
     let children = std::fs::read_to_string("/proc/thread-self/children")?;
     let pid = |number: &str| {
         if depth == 0 {
-            // /proc may hide the status of a process, but not its number (hidepid in proc(5)).
+            // /proc may hide a process's status, but not its id (hidepid in proc(5)).
             return Pid::from_raw(number.parse().ok()?);
         }
         let status = status_of(number.parse().ok()?)?;
@@ -99,7 +96,7 @@ fn processes() -> io::Result<Processes> {
     Ok(Processes { all, own, depth })
 }
 
-/// The names and numbers of the processes that run below `child`, a child of this process.
+/// The names and ids of the running descendants of `child`, which is a child of this process.
 pub(super) fn names_below(child: Pid) -> io::Result<Vec<String>> {
     let Processes { all, own, depth } = processes()?;
     let number = |status: &Status| status.numbers.get(depth).copied().unwrap_or_default();
@@ -110,15 +107,14 @@ pub(super) fn names_below(child: Pid) -> io::Result<Vec<String>> {
     Ok(running.map(|status| format!("{} ({})", status.name, number(status))).collect())
 }
 
-/// The processes that were asked to end. Many programs take a second signal for an order to abort,
-/// so these get no further TERM. Neither do their own processes, which they end themselves.
+/// The processes that have been told to terminate. They get no second TERM, because many programs
+/// abort on one. Their descendants are spared too, since these processes shut them down.
 #[derive(Debug, Default)]
 pub(super) struct Signalled(HashSet<u32>);
 
 impl Signalled {
-    /// Notes the processes that have just got `signal` through the group of this process. They
-    /// have also got it through the group of `command` if that `has_got_it`, or if the command
-    /// passes signals on.
+    /// Records the processes that just received `signal` through this process's group. This
+    /// includes `command`'s group if `has_got_it` is set or the command forwards signals.
     pub(super) fn note(&mut self, signal: Signal, command: Option<Pid>, has_got_it: bool) {
         let Ok(Processes { all, own, depth }) = processes() else { return };
         let command = command.map(Pid::as_raw_pid);
@@ -131,8 +127,8 @@ impl Signalled {
         self.0.extend(below.filter(|it| is_reached(all[it].group) && heeds(&all[it])));
     }
 
-    /// Sends a signal to the processes below this process. TERM spares those that have had
-    /// their signal, or that get it from another process.
+    /// Signals all descendants. TERM skips those that were already signaled, or that get it from
+    /// another process.
     pub(super) fn send_to_others(&self, signal: Signal) -> io::Result<()> {
         let Processes { all, own, depth } = processes()?;
         let ours = below(own, &all);
@@ -154,26 +150,26 @@ fn send(signal: Signal, processes: &Processes, below: &HashSet<u32>, spared: &Ha
     for number in below.difference(spared).filter(|number| !all[number].ended) {
         let pid = all[number].numbers.get(depth).copied().and_then(Pid::from_raw);
         let Some(pid) = pid else { continue };
-        // A handle never means another process.
+        // A pidfd always refers to the same process.
         let process = pidfd_open(pid, PidfdFlags::empty());
-        // The number may have come to mean another process before the handle was open. So the
-        // process is looked at again, and must still be below this process.
+        // The id may have been reused before the pidfd was opened, so check that the process is
+        // still a descendant.
         let is_below = status_of(*number).is_some_and(|now| {
             let same = now.numbers.get(depth) == Some(&pid.as_raw_pid());
             same && (now.parent == own || below.contains(&now.parent))
         });
         if is_below {
-            // The process may have ended, or belong to another user (sudo).
+            // The process may have exited, or belong to another user (sudo).
             let _ = match process {
                 Ok(process) => pidfd_send_signal(process, signal),
-                // Linux has handles since 5.3, and the rules of some containers forbid them.
+                // pidfds need Linux 5.3, and some container policies forbid them.
                 Err(_) => kill_process(pid, signal),
             };
         }
     }
 }
 
-/// Returns all processes that descend from `root`.
+/// All descendants of `root`.
 fn below(root: u32, all: &HashMap<u32, Status>) -> HashSet<u32> {
     let mut children: HashMap<u32, Vec<u32>> = HashMap::new();
     for (&number, status) in all {

@@ -1,5 +1,7 @@
-//! The guardian's side of a tree on Unix. The command begins in the process group that the guardian
-//! leads. The group therefore exists before the command does, and can be given the terminal.
+//! The guardian's side of a process tree on Unix.
+//!
+//! The command starts in the guardian's process group. The group therefore exists before the
+//! command does, and can be given the terminal in advance.
 
 use std::io::{self, IoSliceMut, Read as _, Write as _};
 use std::mem::MaybeUninit;
@@ -22,12 +24,12 @@ use crate::children::{self, Child};
 use crate::command::{self, Ended};
 use crate::signal::{ENDING, Signal};
 
-/// The command and the processes that it started, in the guardian.
+/// The guardian's handle on a command and the processes that it started.
 #[derive(Debug)]
 pub struct Tree {
-    /// The group that this process has made.
+    /// The group that this process created.
     group: Pid,
-    /// The signals that were blocked when the program was started.
+    /// The signal mask that the CLI was started with.
     mask: SigSet,
     socket: UnixStream,
     waker: Waker,
@@ -35,15 +37,15 @@ pub struct Tree {
     /// The command, until it is reaped.
     command: Option<Pid>,
     started: bool,
-    /// The command has ended, and other processes may be left.
+    /// Whether the command has exited and other processes may remain.
     is_draining: bool,
 }
 
 impl Tree {
-    /// Makes this process a guardian. Fails if a person has started it, whose own processes must
-    /// not be killed.
+    /// Makes this process a guardian. Fails unless it leads its own process group, so that a user
+    /// who starts it by hand does not get their other processes killed.
     pub fn new() -> io::Result<Self> {
-        // So only KILL and STOP can end or stop the guardian when a signal is sent to its group.
+        // Block everything, so that only KILL and STOP sent to the group affect the guardian.
         let mask = SigSet::all().thread_swap_mask(SigmaskHow::SIG_BLOCK)?;
         let group = getpid();
         if nix::unistd::getpgrp().as_raw() != group.as_raw_pid() {
@@ -51,15 +53,15 @@ impl Tree {
         }
         let socket = UnixStream::from(io::stdin().as_fd().try_clone_to_owned()?);
         socket.set_nonblocking(true)?;
-        // The command is contained from its first instruction on.
+        // Do this first, so that the command is contained from its first instruction.
         contain()?;
         let (waker, members) = (Waker::new()?, Members::new(group));
         let (command, started, is_draining) = (None, false, false);
         Ok(Self { group, mask, socket, waker, members, command, started, is_draining })
     }
 
-    /// Reads a message and its files. Returns `None` if there is no message yet, and an error when
-    /// the program has ended.
+    /// Reads a message and its files. Returns `None` if no message is ready, and an error once the
+    /// CLI has exited.
     pub fn receive<const N: usize>(&mut self) -> io::Result<Option<([u8; N], Attached)>> {
         let mut message = [0; N];
         let mut space = [MaybeUninit::uninit(); rustix::cmsg_space!(ScmRights(3))];
@@ -76,30 +78,30 @@ impl Tree {
             _ => Vec::new(),
         });
         let attached = Attached(attached.collect());
-        // macOS lacks MSG_CMSG_CLOEXEC. No other thread starts a process meanwhile.
+        // macOS lacks MSG_CMSG_CLOEXEC. No other thread spawns a process in between.
         attached.0.iter().try_for_each(|file| fcntl_setfd(file, FdFlags::CLOEXEC))?;
         match read {
             0 => Err(io::ErrorKind::UnexpectedEof.into()),
             _ if read == N => Ok(Some((message, attached))),
-            // A local socket writes and reads such a short message as a whole.
+            // A local socket never splits such a short message.
             _ => Err(io::ErrorKind::InvalidData.into()),
         }
     }
 
-    /// Waits for the bytes that follow a message.
+    /// Blocks until the bytes that follow a message have been read.
     pub fn read_exact(&mut self, bytes: &mut [u8]) -> io::Result<()> {
         self.socket.set_nonblocking(false)?;
         self.socket.read_exact(bytes)?;
         self.socket.set_nonblocking(true)
     }
 
-    /// Writes to the program.
+    /// Writes to the CLI.
     pub fn write_all(&mut self, bytes: &[u8]) -> io::Result<()> {
         self.socket.write_all(bytes)
     }
 
-    /// Starts the command, and returns its id. `packed` is the result of [`command::pack`] for
-    /// `arguments` arguments, and then for the added variables.
+    /// Starts the command and returns its id. `packed` is the output of [`command::pack`] for
+    /// `arguments` arguments followed by the extra variables.
     pub fn start(&mut self, packed: &[u8], arguments: usize, streams: Attached) -> io::Result<u32> {
         let Attached(streams) = streams;
         let command = command::start(packed, arguments, &streams, self.mask)?;
@@ -108,8 +110,7 @@ impl Tree {
         Ok(command.as_raw_pid().cast_unsigned())
     }
 
-    /// Returns the next change. Reaps all processes that became children of this process, and
-    /// passes the keys of the terminal on.
+    /// Returns the next change. Also reaps any children of this process and forwards terminal keys.
     pub fn look(&mut self) -> io::Result<Change> {
         for key in self.waker.keys() {
             self.pass_on_key(key);
@@ -135,14 +136,16 @@ impl Tree {
         }
     }
 
-    /// Sends a signal to the group. If the command left the group (`timeout`, a shell with job
-    /// control), the signal goes to the command as well. The command has to tell its own processes:
-    /// `timeout` passes TERM on, and a second TERM from here could mean something else.
+    /// Signals the group, and also the command if it has left the group, as `timeout` or a shell
+    /// with job control does.
+    ///
+    /// The command must then signal its own processes. `timeout` forwards TERM, and a second TERM
+    /// from here could be interpreted differently.
     pub fn send(&mut self, signal: Signal) {
         let _ = kill_process_group(self.group, signal.raw());
         self.waker.sent(signal);
         if let Some(command) = self.command_elsewhere() {
-            // A shell would continue the whole group of the command.
+            // A shell would resume the command's whole group.
             if signal == Signal::CONT {
                 let _ = kill_process_group(command, signal.raw());
             }
@@ -153,9 +156,9 @@ impl Tree {
         }
     }
 
-    /// Passes a key of the terminal on to a command that left the group. The terminal signals only
-    /// the group that has it. If a shell had started the command, the command would lead this
-    /// group, and `timeout` would not make a group of its own.
+    /// Forwards a terminal key to a command that has left the foreground group. Under a shell this
+    /// is unnecessary, because the command would lead that group and `timeout` would not create a
+    /// new one.
     fn pass_on_key(&mut self, signal: Signal) {
         if let Some(command) = self.command_elsewhere()
             && kill_process_group(command, signal.raw()).is_err()
@@ -167,7 +170,7 @@ impl Tree {
         }
     }
 
-    /// Returns the command if it left the group. Its number still means the command, because only
+    /// Returns the command if it has left the group. Its id cannot have been reused, because only
     /// this process can reap it.
     fn command_elsewhere(&self) -> Option<Pid> {
         let command = self.command?;
@@ -175,7 +178,7 @@ impl Tree {
         group.is_ok_and(|group| group.as_raw() != self.group.as_raw_pid()).then_some(command)
     }
 
-    /// Sends a signal to all processes that are left. TERM spares those that were asked to end.
+    /// Signals all remaining processes. TERM skips those that were already told to terminate.
     pub fn send_all(&mut self, signal: Signal) {
         if !self.started {
             return;
@@ -186,20 +189,20 @@ impl Tree {
             to_command();
         }
         if self.members.send(signal).is_err() {
-            // Only the command and the group can be found. This process is in the group, so a KILL
-            // ends it as well.
+            // Only the command and the group are reachable. This process is in the group, so KILL
+            // kills it too.
             to_command();
             let _ = kill_process_group(self.group, signal.raw());
         }
     }
 
-    /// Waits until a message, a change or the moment may have come, or until `longest` is over.
+    /// Waits until there may be a message or a change, or until `until` or `longest` is reached.
     pub fn wait(&mut self, until: Option<Moment>, longest: Option<Duration>) -> io::Result<()> {
         let longest = longest.or(Members::LOOK.filter(|_| self.is_draining));
         self.waker.wait(Some(self.socket.as_fd()), until, longest)
     }
 
-    /// Waits until a change may have come, or until `longest` is over.
+    /// Waits until there may be a change, for at most `longest`.
     pub fn wait_for_a_change(&mut self, longest: Duration) {
         let _ = self.waker.wait(None, None, Some(longest));
     }

@@ -1,4 +1,4 @@
-//! The program's side of a tree on Unix: a child, and a socket to it.
+//! The CLI's side of a process tree on Unix: the guardian child process and a socket to it.
 
 use std::io::{self, IoSlice};
 use std::mem::MaybeUninit;
@@ -20,42 +20,43 @@ use super::portable::{Members, contain, names_below, this_program};
 use crate::children::{self, Child};
 use crate::signal::Signal;
 
-/// The process group of a command.
+/// A command's process group.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Group(pub(crate) Pid);
 
-/// Whether [`Guardian::start`] has started this process under this name.
+/// Returns whether [`Guardian::start`] started this process with this name.
 #[must_use]
 pub fn is_guardian(name: &str) -> bool {
     std::env::args_os().next().is_some_and(|own| own == name)
 }
 
-/// The guardian as the program sees it. Dropping it closes the channel, and waits for its end.
+/// The CLI's handle on the guardian. Dropping it closes the channel and waits for the guardian to
+/// exit.
 #[derive(Debug)]
 pub struct Guardian {
     process: std::process::Child,
-    /// `None` after it was closed.
+    /// `None` once closed.
     socket: Option<UnixStream>,
     group: Pid,
-    /// The processes that a killed guardian leaves.
+    /// The processes left behind if the guardian is killed.
     orphans: Members,
 }
 
 impl Guardian {
-    /// Starts this program again, as a guardian with this name.
+    /// Re-executes this program as a guardian with this name.
     pub fn start(name: &str) -> io::Result<Self> {
         Self::start_as(Command::new(this_program()?).arg0(name))
     }
 
-    /// Starts a command in the place of a guardian.
+    /// Starts `command` as the guardian.
     pub fn start_as(command: &mut Command) -> io::Result<Self> {
-        // If the guardian is killed, its processes become children of this process.
+        // If the guardian is killed, its descendants are reparented to this process.
         contain()?;
         let (ours, theirs) = StdStream::pair()?;
-        // The guardian must not keep a reader of our output waiting.
+        // The guardian must not keep our output open, or a reader would wait for it.
         command.stdin(OwnedFd::from(theirs)).stdout(Stdio::null()).stderr(Stdio::null());
         let process = command.process_group(0).spawn();
-        // The command would keep the other end open.
+        // `command` would otherwise keep the other end open.
         command.stdin(Stdio::null());
         let process = process?;
         ours.set_nonblocking(true)?;
@@ -63,19 +64,19 @@ impl Guardian {
         Ok(Self { process, socket, group, orphans: Members::new(group) })
     }
 
-    /// The group in which the command begins.
+    /// Returns the group that the command starts in.
     #[must_use]
     pub fn group(&self) -> Group {
         Group(self.group)
     }
 
-    /// Sends a short message, and never waits.
+    /// Sends a short message without blocking.
     pub fn send(&self, message: &[u8]) -> io::Result<()> {
         let socket = self.socket.as_ref().ok_or(io::ErrorKind::NotConnected)?;
         socket.try_write(message).map(drop)
     }
 
-    /// The same with files.
+    /// Sends a short message with attached files.
     pub fn send_with(&self, message: &[u8], files: Attach<'_>) -> io::Result<()> {
         let socket = self.socket.as_ref().ok_or(io::ErrorKind::NotConnected)?;
         let (input, output, errors) = (io::stdin(), io::stdout(), io::stderr());
@@ -89,7 +90,7 @@ impl Guardian {
         if !control.push(SendAncillaryMessage::ScmRights(&files)) {
             return Err(io::ErrorKind::OutOfMemory.into());
         }
-        // The runtime of Rust ignores PIPE.
+        // No flag is needed, because Rust's runtime ignores PIPE.
         let parts = [IoSlice::new(message)];
         let sent = rustix::net::sendmsg(socket, &parts, &mut control, SendFlags::empty())?;
         if sent == message.len() { Ok(()) } else { Err(io::ErrorKind::WriteZero.into()) }
@@ -100,7 +101,8 @@ impl Guardian {
         self.socket.as_mut().ok_or(io::ErrorKind::NotConnected)?.write_all(bytes).await
     }
 
-    /// Adds the next bytes of the guardian. An error means that it is dead. Cancel safe.
+    /// Appends the guardian's next bytes to `into`. An error means that it has died. This is cancel
+    /// safe.
     pub async fn read(&mut self, into: &mut Vec<u8>) -> io::Result<()> {
         match self.socket.as_mut().ok_or(io::ErrorKind::NotConnected)?.read_buf(into).await? {
             0 => Err(io::ErrorKind::UnexpectedEof.into()),
@@ -108,17 +110,17 @@ impl Guardian {
         }
     }
 
-    /// Closes the channel, which tells the guardian to end.
+    /// Closes the channel, which tells the guardian to exit.
     pub fn close(&mut self) {
         self.socket = None;
     }
 
-    /// Kills the guardian alone.
+    /// Kills only the guardian.
     pub fn kill(&mut self) {
         let _ = self.process.kill();
     }
 
-    /// Continues a guardian that was stopped.
+    /// Resumes the guardian if it was stopped.
     pub fn keep_awake(&self) {
         let options = WaitOptions::NOHANG | WaitOptions::UNTRACED;
         if let Ok(Some((_, status))) = waitpid(Some(self.group), options)
@@ -128,24 +130,24 @@ impl Guardian {
         }
     }
 
-    /// Notes the id of the command that the guardian has started.
+    /// Records the id of the command that the guardian started.
     pub fn note_command(&mut self, id: u32) {
         if let Some(command) = Pid::from_raw(id.cast_signed()) {
             self.orphans.add(command);
         }
     }
 
-    /// The names and ids of the processes in the tree, if the system lists them.
+    /// Returns the names and ids of the tree's processes, if the system can list them.
     pub fn names(&self) -> io::Result<Vec<String>> {
         names_below(self.group)
     }
 
-    /// Sends a signal to the processes of a guardian that is dead.
+    /// Signals the processes left by a dead guardian.
     pub fn send_to_orphans(&mut self, signal: Signal) {
         let _ = self.orphans.send(signal);
     }
 
-    /// Whether a guardian that is dead has left a process that still runs.
+    /// Returns whether any process left by a dead guardian is still running.
     pub fn has_orphans(&mut self) -> io::Result<bool> {
         loop {
             match children::look()? {
@@ -160,7 +162,7 @@ impl Guardian {
 impl Drop for Guardian {
     fn drop(&mut self) {
         self.close();
-        // In a container, perhaps nobody else reaps the guardian.
+        // In a container, there may be no other process to reap the guardian.
         let _ = self.process.wait();
     }
 }

@@ -1,4 +1,4 @@
-//! A wait for files on Unix.
+//! Waits on file descriptors on Unix.
 
 use std::io;
 use std::os::fd::BorrowedFd;
@@ -8,7 +8,7 @@ use rustix::event::{PollFd, PollFlags, Timespec};
 
 use crate::signal::Signal;
 
-/// The signals that a terminal sends to the group that has it.
+/// The signals that a terminal sends to its foreground group.
 pub(super) const KEYS: [Signal; 5] =
     [Signal::INT, Signal::QUIT, Signal::TSTP, Signal::WINCH, Signal::HUP];
 
@@ -16,7 +16,7 @@ pub(super) fn timespec(time: Duration) -> Timespec {
     time.try_into().unwrap_or(Timespec { tv_sec: i64::MAX, tv_nsec: 0 })
 }
 
-/// Waits until a file can be read, a signal comes, or `longest` is over.
+/// Waits until a file is readable or a signal arrives, for at most `longest`.
 pub(super) fn poll(on: &[BorrowedFd<'_>], longest: Option<Duration>) -> io::Result<()> {
     let mut on: Vec<_> = on.iter().map(|fd| PollFd::from_borrowed_fd(*fd, PollFlags::IN)).collect();
     match rustix::event::poll(&mut on, longest.map(timespec).as_ref()) {

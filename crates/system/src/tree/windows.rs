@@ -1,5 +1,7 @@
-//! The guardian's side of a tree on Windows. The command is in a job object, and in the process
-//! group that the guardian leads. The job object serves KILL, and the group serves Ctrl-Break.
+//! The guardian's side of a process tree on Windows.
+//!
+//! The command is in a job object, which is used for KILL, and in the guardian's process group,
+//! which is used for Ctrl-Break.
 
 use std::collections::VecDeque;
 use std::io::{self, IsTerminal as _, Write as _};
@@ -16,29 +18,26 @@ use crate::job_object::{JobObject, KILLED};
 use crate::signal::{ENDING, Signal};
 use crate::{clock, console};
 
-/// A timeout stands still while the machine sleeps. So a wait ends after this time, and the caller
-/// reads the clock.
+/// Timeouts do not count suspended time, so waits are capped and the caller rechecks the clock.
 const LONGEST: Duration = Duration::from_millis(100);
-/// How often to look whether the processes that the command left have ended.
+/// How often to poll for leftover processes.
 const LOOK: Duration = Duration::from_millis(5);
-/// How long an event of the console may take to reach this process after it reached another.
+/// How long a console event may take to reach this process after it reached another.
 const LATE: Duration = Duration::from_millis(30);
-/// For this time after an event of the console, the command is not asked to end once more.
+/// For this long after a console event, the command gets no second termination request.
 const ECHO: Duration = Duration::from_secs(1);
 
-/// A wait that took longer shows that this process did not run.
+/// A wait longer than this means that this process was suspended.
 const SUSPENDED: Duration = Duration::from_secs(1);
 
-/// The news of the other threads.
+/// A message from another thread.
 #[derive(Debug)]
 enum Event {
-    /// Bytes of the program. There are none at its end.
+    /// Bytes from the CLI. Empty at EOF.
     Read(Vec<u8>),
-    /// The command has ended with this code.
     Exited(i32),
 }
 
-/// The bytes of the program, and the end of the command.
 #[derive(Debug)]
 struct Inbox {
     events: Receiver<Event>,
@@ -48,7 +47,7 @@ struct Inbox {
 }
 
 impl Inbox {
-    /// Waits for the first event, and takes all others that have come.
+    /// Waits for the first event, then drains the rest.
     fn fill(&mut self, patience: Duration) {
         let first = self.events.recv_timeout(patience);
         for event in first.into_iter().chain(self.events.try_iter()) {
@@ -78,37 +77,37 @@ impl Inbox {
     }
 }
 
-/// The phases of a tree.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Phase {
     Empty,
     Running,
-    /// The command has ended, and other processes may be left.
+    /// The command has exited, and other processes may remain.
     Draining,
 }
 
-/// The command and the processes that it started, in the guardian.
+/// The guardian's handle on a command and the processes that it started.
 #[derive(Debug)]
 pub struct Tree {
     job: JobObject,
     inbox: Inbox,
     events: Sender<Event>,
     phase: Phase,
-    /// The processes were asked to end. Many programs take a second signal for an order to abort.
+    /// Whether termination was already requested. Many programs abort on a second signal.
     asked: bool,
-    /// [`Change::Asked`] was returned.
+    /// Whether [`Change::Asked`] was returned.
     has_told: bool,
     killed: bool,
 }
 
 impl Tree {
-    /// Makes this process a guardian. Fails if a person has started it.
+    /// Makes this process a guardian. Fails if stdin is a terminal, which means that a user started
+    /// it by hand.
     pub fn new() -> io::Result<Self> {
         if io::stdin().is_terminal() {
             return Err(io::ErrorKind::InvalidInput.into());
         }
         console::outlive_events()?;
-        // This fails without a console, and no key can come then.
+        // This fails without a console, in which case no key can arrive.
         let _ = console::heed_ctrl_c();
         keep_from_children(io::stdin().as_raw_handle())?;
         keep_from_children(io::stdout().as_raw_handle())?;
@@ -131,36 +130,36 @@ impl Tree {
         })
     }
 
-    /// Reads a message and its files. Returns `None` if there is no message yet, and an error when
-    /// the program has ended.
+    /// Reads a message and its files. Returns `None` if no message is ready, and an error once the
+    /// CLI has exited.
     pub fn receive<const N: usize>(&mut self) -> io::Result<Option<([u8; N], Attached)>> {
         let bytes = self.inbox.try_read(N + TRAILER)?.unwrap_or_default();
         Ok(bytes.split_first_chunk().map(|(message, trailer)| (*message, Attached(take(trailer)))))
     }
 
-    /// Waits for the bytes that follow a message.
+    /// Blocks until the bytes that follow a message have been read.
     pub fn read_exact(&mut self, bytes: &mut [u8]) -> io::Result<()> {
         bytes.copy_from_slice(&self.inbox.read(bytes.len())?);
         Ok(())
     }
 
-    /// Writes to the program.
+    /// Writes to the CLI.
     pub fn write_all(&mut self, bytes: &[u8]) -> io::Result<()> {
         io::stdout().write_all(bytes).and_then(|()| io::stdout().flush())
     }
 
-    /// Starts the command, and returns its id. `packed` is the result of [`command::pack`] for
-    /// `arguments` arguments, and then for the added variables.
+    /// Starts the command and returns its id. `packed` is the output of [`command::pack`] for
+    /// `arguments` arguments followed by the extra variables.
     pub fn start(&mut self, packed: &[u8], arguments: usize, streams: Attached) -> io::Result<u32> {
-        // The thread comes first, because nothing may fail once the command runs.
+        // Spawn the thread first, because nothing may fail once the command is running.
         let ((started, to_await), events) = (channel::<std::process::Child>(), self.events.clone());
         std::thread::Builder::new().spawn(move || {
             let Ok(mut child) = to_await.recv() else { return };
             let code = child.wait().ok().and_then(|status| status.code());
             // The job object counts a process until its last handle is closed.
             drop(child);
-            // A console that closes tells its newest process first, and waits for its end. The
-            // command may have exited with 0 for this reason, and this process hears it next.
+            // A closing console notifies its newest process first and waits for it to exit. If that
+            // is why the command exited with 0, this process gets the event next.
             std::thread::sleep(LATE);
             let _ = events.send(Event::Exited(code.unwrap_or(1)));
         })?;
@@ -190,14 +189,14 @@ impl Tree {
         Ok(if self.phase == Phase::Empty { Change::Empty } else { Change::Running })
     }
 
-    /// Asks the group to end, by Ctrl-Break. Other signals mean nothing here.
+    /// Sends Ctrl-Break to the group for a termination signal, and ignores other signals.
     ///
-    /// The console sends a key to all its processes, so the command has it already. But another
-    /// program can send an event to the group of the program alone.
+    /// A key press already reaches every process on the console, including the command. This is
+    /// needed because another program can send an event to the CLI's group alone.
     pub fn send(&mut self, signal: Signal) {
         if ENDING.contains(&signal) {
             self.asked = true;
-            // If this fails, KILL comes after the grace.
+            // If this fails, KILL follows after the grace period.
             let _ = std::thread::Builder::new().spawn(|| {
                 std::thread::sleep(LATE);
                 if !console::had_event(ECHO) {
@@ -207,7 +206,7 @@ impl Tree {
         }
     }
 
-    /// Sends a signal to all processes that are left. TERM spares those that were asked to end.
+    /// Signals all remaining processes. TERM skips those that were already told to terminate.
     pub fn send_all(&mut self, signal: Signal) {
         if signal == Signal::KILL {
             self.killed = true;
@@ -217,20 +216,20 @@ impl Tree {
         }
     }
 
-    /// Waits until a message, a change or the moment may have come, or until `longest` is over.
+    /// Waits until there may be a message or a change, or until `until` or `longest` is reached.
     pub fn wait(&mut self, until: Option<Moment>, longest: Option<Duration>) -> io::Result<()> {
         let usual = if self.phase == Phase::Draining { LOOK } else { LONGEST };
         let left = until.map(|at| at.since(clock::now()));
         let begun = clock::now();
         self.inbox.fill(left.into_iter().chain(longest).fold(usual, Duration::min));
         if clock::now().since(begun) > SUSPENDED {
-            // The pipe may have later deadlines, which the other thread has not read yet.
+            // The pipe may contain later deadlines that the reader thread has not seen yet.
             std::thread::sleep(LATE);
         }
         Ok(())
     }
 
-    /// Waits until a change may have come, or until `longest` is over.
+    /// Waits until there may be a change, for at most `longest`.
     pub fn wait_for_a_change(&mut self, longest: Duration) {
         self.inbox.fill(longest);
     }

@@ -1,8 +1,8 @@
-//! The pipes between a program and its guardian on Windows. Threads read them, because such a pipe
-//! cannot be polled.
+//! The pipes between the CLI and its guardian on Windows. They cannot be polled, so threads read
+//! them.
 //!
-//! A pipe carries no files. So the program duplicates its handles into the guardian, and a message
-//! ends with their numbers there.
+//! Pipes cannot carry files either, so the CLI duplicates its handles into the guardian and appends
+//! their values to the message.
 #![expect(unsafe_code, reason = "std cannot give a handle to another process")]
 
 use std::io::{self, Read};
@@ -18,7 +18,7 @@ use windows_sys::Win32::System::Threading::{GetCurrentProcess, INFINITE, WaitFor
 
 use crate::win32::checked;
 
-/// The bytes after a message: the numbers of three handles. A zero stands for no handle.
+/// The size of a message's trailer: three handle values, where zero means no handle.
 pub(super) const TRAILER: usize = 3 * size_of::<usize>();
 
 /// Duplicates up to three handles into a child, and returns the trailer for them.
@@ -27,7 +27,7 @@ pub(super) fn give(child: &Child, handles: &[BorrowedHandle<'_>]) -> io::Result<
     for (handle, number) in handles.iter().zip(trailer.as_chunks_mut().0) {
         let (handle, child) = (handle.as_raw_handle(), child.as_raw_handle());
         let (mut there, options) = (std::ptr::null_mut(), DUPLICATE_SAME_ACCESS);
-        // SAFETY: Both handles are open, and the pointer is to a handle.
+        // SAFETY: Both handles are open, and the output pointer is to a handle.
         checked(unsafe {
             DuplicateHandle(GetCurrentProcess(), handle, child, &raw mut there, 0, FALSE, options)
         })?;
@@ -36,27 +36,27 @@ pub(super) fn give(child: &Child, handles: &[BorrowedHandle<'_>]) -> io::Result<
     Ok(trailer)
 }
 
-/// Takes the handles that [`give`] has duplicated into this process.
+/// Takes ownership of the handles that [`give`] duplicated into this process.
 pub(super) fn take(trailer: &[u8]) -> Vec<OwnedHandle> {
     let numbers = trailer.as_chunks().0.iter().copied().map(usize::from_le_bytes);
     let handles = numbers.filter(|number| *number != 0).map(std::ptr::without_provenance_mut);
-    // SAFETY: The program has made each handle for this message, and nothing here knows it.
+    // SAFETY: The CLI created each handle for this message, and nothing else here refers to it.
     handles.map(|handle| unsafe { OwnedHandle::from_raw_handle(handle) }).collect()
 }
 
-/// Keeps a handle from the children of this process.
+/// Prevents children from inheriting a handle.
 pub(super) fn keep_from_children(handle: RawHandle) -> io::Result<()> {
     // SAFETY: The call takes no pointer, and checks the handle.
     checked(unsafe { SetHandleInformation(handle, HANDLE_FLAG_INHERIT, 0) })
 }
 
-/// Waits for the end of a process.
+/// Blocks until a process exits.
 pub(super) fn wait_for(process: &OwnedHandle) {
     // SAFETY: The handle is open.
     unsafe { WaitForSingleObject(process.as_raw_handle(), INFINITE) };
 }
 
-/// Starts a thread that passes on the bytes of a pipe, and no bytes at its end.
+/// Starts a thread that forwards a pipe's bytes, followed by an empty buffer at EOF.
 pub(super) fn read_on_a_thread(
     mut pipe: impl Read + Send + 'static,
     pass_on: impl Fn(Vec<u8>) + Send + 'static,

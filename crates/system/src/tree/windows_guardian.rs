@@ -1,8 +1,8 @@
-//! The program's side of a tree on Windows.
+//! The CLI's side of a process tree on Windows.
 //!
-//! The program and the guardian each have a handle of the job object, and neither is a member. So
-//! each can kill the tree after the death of the other, and wait for its end. If both die, the last
-//! handle closes, and Windows kills the tree.
+//! The CLI and the guardian each hold a handle to the job object, and neither is a member. If one
+//! dies, the other can kill the tree and wait for it to exit. If both die, the last handle closes
+//! and Windows kills the tree.
 
 use std::fs::File;
 use std::io::{self, Write as _};
@@ -20,36 +20,37 @@ use crate::job_object::JobObject;
 use crate::signal::Signal;
 use crate::{console, win32};
 
-/// The process group of a command.
+/// A command's process group.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Group(());
 
-/// Whether [`Guardian::start`] has started this process under this name.
+/// Returns whether [`Guardian::start`] started this process with this name.
 #[must_use]
 pub fn is_guardian(name: &str) -> bool {
     std::env::args_os().nth(1).is_some_and(|own| own == name)
 }
 
-/// The guardian as the program sees it. Dropping it closes the channel, and waits for its end.
+/// The CLI's handle on the guardian. Dropping it closes the channel and waits for the guardian to
+/// exit.
 #[derive(Debug)]
 pub struct Guardian {
     process: Child,
     job: JobObject,
-    /// A thread writes these bytes, because the guardian may be suspended. `None` after the close.
+    /// Writes go through a thread, because the guardian may be suspended. `None` once closed.
     writer: Option<Sender<Vec<u8>>>,
     reader: UnboundedReceiver<Vec<u8>>,
 }
 
 impl Guardian {
-    /// Starts this program again, as a guardian with this name.
+    /// Re-executes this program as a guardian with this name.
     pub fn start(name: &str) -> io::Result<Self> {
         Self::start_as(Command::new(std::env::current_exe()?).arg(name))
     }
 
-    /// Starts a command in the place of a guardian.
+    /// Starts `command` as the guardian.
     pub fn start_as(command: &mut Command) -> io::Result<Self> {
         let job = JobObject::new()?.kill_on_close()?;
-        // Without a console to inherit, the guardian would get a console with a window.
+        // With no console to inherit, the guardian would open a console window.
         let window = if console::exists() { 0 } else { CREATE_NO_WINDOW };
         command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::null());
         let mut process = command.creation_flags(CREATE_NEW_PROCESS_GROUP | window).spawn()?;
@@ -58,8 +59,8 @@ impl Guardian {
         let ((writer, written), (read, reader)) = (channel::<Vec<u8>>(), unbounded_channel());
         let write = move || written.iter().try_for_each(|bytes| input.write_all(&bytes));
         std::thread::Builder::new().name("guardian".to_owned()).spawn(write)?;
-        // The pipe does not end with the guardian if another process has inherited it, such as the
-        // host of a new console.
+        // The pipe stays open after the guardian exits if another process inherited it, such as a
+        // new console's host.
         let (end, ended) = (process.as_handle().try_clone_to_owned()?, read.clone());
         std::thread::Builder::new().name("guardian".to_owned()).spawn(move || {
             wait_for(&end);
@@ -71,18 +72,18 @@ impl Guardian {
         Ok(guardian)
     }
 
-    /// The group in which the command begins.
+    /// Returns the group that the command starts in.
     #[must_use]
     pub fn group(&self) -> Group {
         Group(())
     }
 
-    /// Sends a short message, and never waits.
+    /// Sends a short message without blocking.
     pub fn send(&self, message: &[u8]) -> io::Result<()> {
         self.send_handles(message, &[])
     }
 
-    /// The same with files.
+    /// Sends a short message with attached files.
     pub fn send_with(&self, message: &[u8], files: Attach<'_>) -> io::Result<()> {
         match files {
             Attach::Lifeline(lifeline) => self.send_handles(message, &[lifeline.as_handle()]),
@@ -118,7 +119,8 @@ impl Guardian {
         self.write(bytes.to_vec())
     }
 
-    /// Adds the next bytes of the guardian. An error means that it is dead. Cancel safe.
+    /// Appends the guardian's next bytes to `into`. An error means that it has died. This is cancel
+    /// safe.
     pub async fn read(&mut self, into: &mut Vec<u8>) -> io::Result<()> {
         let bytes = self.reader.recv().await.filter(|bytes| !bytes.is_empty());
         if bytes.is_none() {
@@ -128,36 +130,36 @@ impl Guardian {
         Ok(())
     }
 
-    /// Closes the channel, which tells the guardian to end.
+    /// Closes the channel, which tells the guardian to exit.
     pub fn close(&mut self) {
         self.writer = None;
     }
 
-    /// Kills the guardian alone.
+    /// Kills only the guardian.
     pub fn kill(&mut self) {
         let _ = self.process.kill();
     }
 
-    /// Does nothing, because Windows does not tell that a process was suspended.
+    /// Does nothing, because Windows does not report that a process was suspended.
     pub fn keep_awake(&self) {}
 
-    /// Does nothing, because the job object knows its members.
+    /// Does nothing, because the job object tracks its members.
     pub fn note_command(&mut self, _id: u32) {}
 
-    /// The names and ids of the processes in the tree.
+    /// Returns the names and ids of the tree's processes.
     pub fn names(&self) -> io::Result<Vec<String>> {
         let ids = self.job.members()?;
         let members = win32::processes().filter(|process| ids.contains(&process.id));
         Ok(members.map(|process| format!("{} ({})", process.name, process.id)).collect())
     }
 
-    /// Kills the processes of a guardian that is dead, whatever the signal is. Their console may
-    /// have been the guardian's own, so they cannot be asked to end.
+    /// Kills the processes left by a dead guardian, regardless of the signal. They cannot be told
+    /// to terminate, because their console may have been the guardian's own.
     pub fn send_to_orphans(&mut self, _: Signal) {
         let _ = self.job.kill();
     }
 
-    /// Whether a guardian that is dead has left a process that still runs.
+    /// Returns whether any process left by a dead guardian is still running.
     pub fn has_orphans(&mut self) -> io::Result<bool> {
         Ok(!self.job.is_empty()?)
     }
