@@ -1,8 +1,8 @@
-//! Chooses the backend: `cfg(linux)`, `cfg(portable)` for any other Unix, or `cfg(windows)`.
+//! Selects the backend: `cfg(linux)`, `cfg(portable)` for any other Unix, or `cfg(windows)`.
 
 use std::env::{var, var_os};
 
-/// With this variable, Linux gets the portable backend. So the tests can run it without a Mac.
+/// Selects the portable backend on Linux, so that it can be tested without a Mac.
 const PORTABLE: &str = "__LEASEHOLD_PORTABLE_UNIX";
 
 fn main() {

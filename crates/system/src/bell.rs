@@ -1,5 +1,5 @@
-//! A pair of sockets that wakes the event loop of another language. Such a loop can wait for a
-//! socket on every system, but not for a pipe on Windows.
+//! A socket pair that wakes another language's event loop. Such a loop can wait on a socket on
+//! every system, but cannot wait on a pipe on Windows.
 
 use std::io::{self, Read as _, Write as _};
 #[cfg(windows)]
@@ -7,7 +7,7 @@ use std::net::TcpStream as Stream;
 #[cfg(unix)]
 use std::os::unix::net::UnixStream as Stream;
 
-/// Its socket can be read after [`Bell::ring`], until [`Bell::silence`].
+/// A wake-up signal whose socket is readable from [`Bell::ring`] until [`Bell::silence`].
 #[derive(Debug)]
 pub struct Bell {
     reader: Stream,
@@ -15,7 +15,7 @@ pub struct Bell {
 }
 
 impl Bell {
-    /// No child process inherits the sockets.
+    /// Creates the socket pair. Child processes do not inherit it.
     pub fn new() -> io::Result<Self> {
         #[cfg(unix)]
         let (reader, writer) = Stream::pair()?;
@@ -25,7 +25,7 @@ impl Bell {
         Ok(Self { reader, writer })
     }
 
-    /// The number of the socket to wait for: a file descriptor, or a `SOCKET` on Windows.
+    /// Returns the socket to wait on: a file descriptor, or a `SOCKET` on Windows.
     #[must_use]
     pub fn socket(&self) -> u64 {
         #[cfg(unix)]
@@ -34,19 +34,19 @@ impl Bell {
         return std::os::windows::io::AsRawSocket::as_raw_socket(&self.reader);
     }
 
-    /// Sends a byte. Call [`Bell::silence`] before the next ring, so that the socket has room.
+    /// Sends one byte. Call [`Bell::silence`] before ringing again, so that the socket does not
+    /// fill up.
     pub fn ring(&self) {
         let _ = (&self.writer).write(&[1]);
     }
 
-    /// Takes the bytes that have arrived. On Windows, a byte may arrive a moment after its ring.
+    /// Drains the bytes received so far. On Windows, a byte may arrive shortly after its ring.
     pub fn silence(&self) {
         let _ = (&self.reader).read(&mut [0; 64]);
     }
 }
 
-/// Windows has no `socketpair`. Any process can connect to the port first, so the address of the
-/// caller is compared.
+/// Windows has no `socketpair`. Another process could connect first, so check the peer's address.
 #[cfg(windows)]
 fn pair() -> io::Result<(Stream, Stream)> {
     let listener = std::net::TcpListener::bind((std::net::Ipv4Addr::LOCALHOST, 0))?;

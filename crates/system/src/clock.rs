@@ -1,20 +1,22 @@
-//! The clocks. A lease goes on while a laptop sleeps, so the monotonic clock has to count that time.
-//! `std::time::Instant` does not count it on Linux and macOS.
+//! The monotonic and wall clocks.
+//!
+//! A lease keeps running while a laptop is suspended, so the monotonic clock must count that time.
+//! `std::time::Instant` does not on Linux or macOS.
 #![cfg_attr(not(target_os = "linux"), expect(unsafe_code, reason = "std lacks these clocks"))]
 
 use std::time::{SystemTime, UNIX_EPOCH};
 
 use leasehold_core::Moment;
 
-/// The present moment, on a clock that counts the time that the machine sleeps. All processes of
-/// the machine read the same clock, and it begins again at each boot.
+/// Returns the current time on a monotonic clock that includes suspended time. All processes on the
+/// machine share this clock, and it restarts on every boot.
 #[must_use]
 #[inline]
 pub fn now() -> Moment {
     Moment::from_nanos(nanos())
 }
 
-/// The wall clock, in microseconds since 1970.
+/// Returns the wall clock in microseconds since 1970.
 #[must_use]
 #[inline]
 pub fn wall_micros() -> u64 {
@@ -22,7 +24,7 @@ pub fn wall_micros() -> u64 {
     since.as_secs().saturating_mul(1_000_000).saturating_add(since.subsec_micros().into())
 }
 
-/// `CLOCK_BOOTTIME` is `CLOCK_MONOTONIC` with the time of a suspend (`clock_gettime(2)`).
+/// `CLOCK_BOOTTIME` is `CLOCK_MONOTONIC` plus suspended time (`clock_gettime(2)`).
 #[cfg(target_os = "linux")]
 #[inline]
 fn nanos() -> u64 {
@@ -30,7 +32,7 @@ fn nanos() -> u64 {
     in_nanos(now.tv_sec, now.tv_nsec)
 }
 
-/// `CLOCK_MONOTONIC_RAW` goes on while a Mac sleeps, and no adjustment of the time changes it
+/// `CLOCK_MONOTONIC_RAW` keeps running while a Mac sleeps, and is unaffected by time adjustments
 /// (Apple's `clock_gettime(3)`).
 #[cfg(target_os = "macos")]
 fn nanos() -> u64 {
@@ -59,7 +61,7 @@ fn nanos() -> u64 {
         QueryPerformanceCounter, QueryPerformanceFrequency,
     };
     let (mut ticks, mut per_second) = (0, 1);
-    // SAFETY: Both pointers are to an `i64`. Neither call fails since Windows XP.
+    // SAFETY: Both pointers are to an `i64`. Neither call can fail on Windows XP or later.
     unsafe {
         QueryPerformanceCounter(&raw mut ticks);
         QueryPerformanceFrequency(&raw mut per_second);

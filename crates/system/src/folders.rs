@@ -1,47 +1,47 @@
-//! The folders of the user and of the machine.
+//! The standard per-user and system-wide folders.
 //!
-//! Linux and macOS follow the XDG base directory specification (0.8), which says to ignore a
-//! relative path. Windows reads neither `HOME` nor the variables of XDG. Git Bash sets them and
-//! cmd.exe does not, so the two would have different default stores.
+//! Linux and macOS follow the XDG base directory specification (0.8), which says to ignore relative
+//! paths. Windows ignores `HOME` and the XDG variables, because Git Bash sets them and cmd.exe does
+//! not, so the two shells would get different default stores.
 
 use std::ffi::{OsStr, OsString};
 use std::path::PathBuf;
 
-/// Reads an environment variable.
+/// A function that reads an environment variable.
 pub type Environment<'a> = &'a dyn Fn(&'static str) -> Option<OsString>;
 
 /// The variable that names the home folder.
 pub const HOME_VARIABLE: &str = if cfg!(windows) { "USERPROFILE" } else { "HOME" };
-/// The variable that names the folder for the user's state.
+/// The variable that names the user's state folder.
 pub const STATE_VARIABLE: &str = if cfg!(windows) { "LOCALAPPDATA" } else { "XDG_STATE_HOME" };
-/// The variable that names the folder for the user's configuration.
+/// The variable that names the user's configuration folder.
 pub const CONFIG_VARIABLE: &str = if cfg!(windows) { "APPDATA" } else { "XDG_CONFIG_HOME" };
 
-/// The path of the device that discards what is written, and reads as an empty file.
+/// The null device, which discards writes and reads as empty.
 pub const NULL_DEVICE: &str = if cfg!(windows) { "NUL" } else { "/dev/null" };
 
-/// The spelling by which names of variables are compared. Windows ignores their case.
+/// Normalizes a variable name for comparison. Names are case-insensitive on Windows.
 #[must_use]
 pub fn canonical_variable<T: From<String> + AsRef<OsStr>>(name: T) -> T {
     let capitals = name.as_ref().to_str().filter(|_| cfg!(windows)).map(str::to_ascii_uppercase);
     capitals.map_or(name, T::from)
 }
 
-/// The user's home folder.
+/// Returns the user's home folder.
 #[must_use]
 pub fn home(environment: Environment<'_>) -> Option<PathBuf> {
     let named = environment(HOME_VARIABLE).map(PathBuf::from);
     if cfg!(windows) { named.or_else(std::env::home_dir) } else { named }
 }
 
-/// The folder in which programs keep the user's state. The path is absolute.
+/// Returns the absolute path of the user's state folder.
 #[must_use]
 pub fn state(environment: Environment<'_>) -> Option<PathBuf> {
     absolute(STATE_VARIABLE, environment)
         .or_else(|| usual_state(environment).filter(|path| path.is_absolute()))
 }
 
-/// The folder for the user's state in a process without [`STATE_VARIABLE`], such as a job of cron.
+/// Returns the state folder for a process without [`STATE_VARIABLE`], such as a cron job.
 #[must_use]
 pub fn usual_state(environment: Environment<'_>) -> Option<PathBuf> {
     #[cfg(unix)]
@@ -50,13 +50,13 @@ pub fn usual_state(environment: Environment<'_>) -> Option<PathBuf> {
     return known(etcetera::BaseStrategy::cache_dir, environment, r"AppData\Local");
 }
 
-/// The folder in which programs look for the user's configuration.
+/// Returns the user's configuration folder.
 #[must_use]
 pub fn config(environment: Environment<'_>) -> Option<PathBuf> {
     absolute(CONFIG_VARIABLE, environment).or_else(|| usual_config(environment))
 }
 
-/// The folder for the user's configuration in a process without [`CONFIG_VARIABLE`].
+/// Returns the configuration folder for a process without [`CONFIG_VARIABLE`].
 #[must_use]
 pub fn usual_config(environment: Environment<'_>) -> Option<PathBuf> {
     #[cfg(unix)]
@@ -65,7 +65,7 @@ pub fn usual_config(environment: Environment<'_>) -> Option<PathBuf> {
     return known(etcetera::BaseStrategy::config_dir, environment, r"AppData\Roaming");
 }
 
-/// The folder of leasehold for all users of the machine.
+/// Returns leasehold's system-wide folder.
 #[must_use]
 pub fn system_state() -> PathBuf {
     if cfg!(windows) {
@@ -76,8 +76,10 @@ pub fn system_state() -> PathBuf {
     }
 }
 
-/// Whether only its owner has rights to a file with secrets. Windows has no such bits. libpq assumes
-/// there that the user's folder protects the file (PostgreSQL, "The Password File").
+/// Returns whether only its owner can access a file that contains secrets.
+///
+/// Windows has no mode bits, and libpq assumes there that the user's folder protects the file
+/// (PostgreSQL, "The Password File").
 #[must_use]
 #[cfg_attr(windows, expect(unused_variables))]
 pub fn is_private(file: &std::fs::Metadata) -> bool {
@@ -91,8 +93,8 @@ fn absolute(variable: &'static str, environment: Environment<'_>) -> Option<Path
     environment(variable).map(PathBuf::from).filter(|path| path.is_absolute())
 }
 
-/// A known folder of Windows. etcetera prefers the variable of this process, even with a relative
-/// path. Then the folder's default place in the home folder counts.
+/// A Windows known folder. etcetera prefers this process's variable even if it is a relative path,
+/// in which case we use the default location under the home folder.
 #[cfg(windows)]
 fn known(
     folder: fn(&etcetera::base_strategy::Windows) -> PathBuf,

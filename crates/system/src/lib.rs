@@ -1,5 +1,5 @@
-//! All that differs between operating systems, for the other crates of leasehold. It is no part of
-//! their public interface, and changes with each release.
+//! The platform layer for the other leasehold crates. It is not part of their public API, and
+//! changes with each release.
 #![deny(clippy::undocumented_unsafe_blocks)]
 
 pub mod bell;
@@ -38,25 +38,27 @@ pub mod terminal;
 #[cfg(feature = "program")]
 pub mod tree;
 
-/// An open file that shows others that its owner lives: a file descriptor, or a handle on Windows.
+/// An open file that shows other processes that its owner is alive: a file descriptor, or a handle
+/// on Windows.
 #[cfg(unix)]
 pub type Lifeline = std::os::fd::OwnedFd;
-/// An open file that shows others that its owner lives: a file descriptor, or a handle on Windows.
+/// An open file that shows other processes that its owner is alive: a file descriptor, or a handle
+/// on Windows.
 #[cfg(windows)]
 pub type Lifeline = std::os::windows::io::OwnedHandle;
 
-/// The code that this build uses for its system.
+/// A platform implementation.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Backend {
     /// Linux, with `/proc`.
     Linux,
-    /// macOS, and any other Unix. It needs little more than POSIX.
+    /// macOS and other Unix systems. It needs little more than POSIX.
     Portable,
     /// Windows 10 and later.
     Windows,
 }
 
-/// The backend of this build.
+/// The backend that this build uses.
 pub const BACKEND: Backend = if cfg!(linux) {
     Backend::Linux
 } else if cfg!(windows) {

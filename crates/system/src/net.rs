@@ -1,4 +1,4 @@
-//! Sockets: their options, their errors, and connections within the machine.
+//! Socket options, socket errors and local connections.
 #![cfg_attr(not(target_os = "linux"), expect(unsafe_code, reason = "socket2 lacks these options"))]
 
 use std::io;
@@ -9,14 +9,14 @@ use std::time::Duration;
 use socket2::{SockRef, TcpKeepalive};
 use tokio::net::{TcpListener, TcpStream};
 
-/// A connection within the machine: a Unix socket, or TCP on loopback on Windows.
+/// A local connection: a Unix socket, or loopback TCP on Windows.
 #[cfg(unix)]
 pub type LocalStream = tokio::net::UnixStream;
-/// A connection within the machine: a Unix socket, or TCP on loopback on Windows.
+/// A local connection: a Unix socket, or loopback TCP on Windows.
 #[cfg(windows)]
 pub type LocalStream = TcpStream;
 
-/// Refuses the address of a Unix socket on a system whose runtime has none.
+/// Fails on systems where the runtime does not support Unix sockets.
 pub const fn check_unix_sockets() -> Result<(), &'static str> {
     if cfg!(unix) {
         return Ok(());
@@ -34,7 +34,7 @@ pub async fn connect_unix(path: &Path) -> io::Result<LocalStream> {
     return Err(io::ErrorKind::Unsupported.into());
 }
 
-/// Connects by TCP. A closed port on loopback refuses at once.
+/// Connects over TCP. A closed loopback port fails immediately.
 pub async fn connect(address: SocketAddr) -> io::Result<TcpStream> {
     #[cfg(windows)]
     if address.ip().to_canonical().is_loopback() {
@@ -45,10 +45,13 @@ pub async fn connect(address: SocketAddr) -> io::Result<TcpStream> {
     TcpStream::connect(address).await
 }
 
-/// Listens at `address`, and `[::]` takes IPv4 too. A port that has a listener is refused: tokio
-/// sets `SO_REUSEADDR` only on Unix, because on Windows this option takes a port from its owner.
+/// Listens on `address`, where `[::]` also accepts IPv4.
+///
+/// Fails if the port already has a listener. Tokio sets `SO_REUSEADDR` only on Unix, because on
+/// Windows that option would steal the port from its owner.
 pub async fn listen(address: SocketAddr) -> io::Result<TcpListener> {
-    // `IPV6_V6ONLY` is on by default (Microsoft, "Dual-Stack Sockets for IPv6 Winsock Applications").
+    // `IPV6_V6ONLY` is on by default (Microsoft, "Dual-Stack Sockets for IPv6 Winsock
+    // Applications").
     #[cfg(windows)]
     if address.is_ipv6() && address.ip().is_unspecified() {
         let socket = windows::socket(address)?;
@@ -66,14 +69,14 @@ use windows_sys::Win32::Networking::WinSock::{
     WSAEAFNOSUPPORT as EAFNOSUPPORT, WSAEMFILE, WSAENOBUFS,
 };
 
-/// Whether the machine lacks the family of an address, such as IPv6.
+/// Returns whether the error means that the machine lacks an address family, such as IPv6.
 #[must_use]
 pub fn lacks_family(error: &io::Error) -> bool {
     error.raw_os_error() == Some(EAFNOSUPPORT)
 }
 
-/// Whether this error of `accept` lasts until connections end. The other errors concern only the
-/// connection that was not accepted.
+/// Returns whether this `accept` error persists until connections are closed. Other errors affect
+/// only the connection that was not accepted.
 #[must_use]
 pub fn is_exhausted(error: &io::Error) -> bool {
     #[cfg(unix)]
@@ -82,8 +85,8 @@ pub fn is_exhausted(error: &io::Error) -> bool {
     return matches!(error.raw_os_error(), Some(WSAEMFILE | WSAENOBUFS));
 }
 
-/// Lets the system probe a connection that has been silent for `idle`. The times count in whole
-/// seconds, at least one. The system's default stands in for `None`.
+/// Enables TCP keepalive probes after `idle` without traffic. Times are rounded down to whole
+/// seconds, with a minimum of one. `None` selects the system default.
 pub fn keep_alive(
     stream: &TcpStream,
     idle: Duration,
@@ -92,7 +95,7 @@ pub fn keep_alive(
 ) -> io::Result<()> {
     let whole = |span: Duration| Duration::from_secs(span.as_secs().max(1));
     let mut probes = TcpKeepalive::new().with_time(whole(idle));
-    // Windows takes both times in one call. Its default is 1 s (Microsoft, "SIO_KEEPALIVE_VALS").
+    // Windows sets both times in one call. Its default is 1 s (Microsoft, "SIO_KEEPALIVE_VALS").
     if let Some(interval) = interval.or(cfg!(windows).then_some(Duration::from_secs(1))) {
         probes = probes.with_interval(whole(interval));
     }
@@ -102,9 +105,10 @@ pub fn keep_alive(
     SockRef::from(stream).set_tcp_keepalive(&probes)
 }
 
-/// Lets the system close a connection whose peer has acknowledged no data for `limit`. macOS and
-/// Windows round it up to seconds. Windows does not document whether the limit applies to a peer
-/// that lives and does not read.
+/// Makes the system close a connection whose peer has acknowledged no data for `limit`.
+///
+/// macOS and Windows round the limit up to whole seconds. Windows does not document whether it
+/// applies to a live peer that has stopped reading.
 pub fn limit_unacknowledged(stream: &TcpStream, limit: Duration) -> io::Result<()> {
     #[cfg(target_os = "linux")]
     return SockRef::from(stream).set_tcp_user_timeout(Some(limit));
@@ -118,7 +122,7 @@ pub fn limit_unacknowledged(stream: &TcpStream, limit: Duration) -> io::Result<(
     }
 }
 
-/// The options are in Apple's `<netinet/tcp.h>`, and not in the crate libc.
+/// These options are in Apple's `<netinet/tcp.h>`, but not in the libc crate.
 #[cfg(target_os = "macos")]
 fn limit_retransmission(stream: &TcpStream, seconds: i32) -> io::Result<()> {
     use std::os::fd::AsRawFd as _;
@@ -140,11 +144,11 @@ fn limit_retransmission(stream: &TcpStream, seconds: i32) -> io::Result<()> {
 pub enum LocalAddress {
     /// The path of a Unix socket.
     Unix(String),
-    /// A port on loopback.
+    /// A loopback port.
     Tcp(SocketAddr),
 }
 
-/// A listener for a library in this process that connects only to an address.
+/// A listener for an in-process library that can only connect to an address.
 #[derive(Debug)]
 pub struct Entrance {
     #[cfg(unix)]
@@ -155,7 +159,7 @@ pub struct Entrance {
 }
 
 impl Entrance {
-    /// Listens under a `name` that nothing else has. Linux has sockets without a file, so a container
+    /// Listens under `name`, which must be unique. Linux uses an abstract socket, so a container
     /// needs no writable directory.
     #[cfg(unix)]
     pub fn bind(name: &str) -> io::Result<Self> {
@@ -164,7 +168,7 @@ impl Entrance {
         Ok(Self { listener, address: LocalAddress::Unix(path) })
     }
 
-    /// Listens at a free port on loopback.
+    /// Listens on a free loopback port.
     #[cfg(windows)]
     pub fn bind(_name: &str) -> io::Result<Self> {
         let listener = std::net::TcpListener::bind((std::net::Ipv4Addr::LOCALHOST, 0))?;
@@ -173,14 +177,16 @@ impl Entrance {
         Ok(Self { listener: TcpListener::from_std(listener)?, address })
     }
 
-    /// The address to connect to.
+    /// Returns the address to connect to.
     #[must_use]
     pub const fn address(&self) -> &LocalAddress {
         &self.address
     }
 
-    /// The next connection. On Windows it may come from any process of the machine, so the caller
-    /// has to demand a secret. Unix turns other processes away. This is safe to cancel.
+    /// Accepts the next connection. This is cancel safe.
+    ///
+    /// On Unix, connections from other processes are rejected. On Windows, any local process can
+    /// connect, so the caller must require a secret.
     pub async fn accept(&self) -> io::Result<LocalStream> {
         loop {
             let (stream, _) = self.listener.accept().await?;
@@ -230,14 +236,15 @@ mod windows {
         SOCKET::try_from(socket.as_raw_socket()).unwrap_or(SOCKET::MAX)
     }
 
-    /// Windows repeats a SYN that was refused, so a refusal takes 2 s. Loopback loses no SYN. An old
-    /// system lacks this control, and is only slower (Microsoft, `TCP_INITIAL_RTO_PARAMETERS`).
+    /// Windows retransmits a rejected SYN, so a closed port takes 2 s to fail, although loopback
+    /// never loses one. Older systems lack this control and are just slower (Microsoft,
+    /// `TCP_INITIAL_RTO_PARAMETERS`).
     pub(super) fn send_one_syn(socket: &TcpSocket) {
-        // `TCP_INITIAL_RTO_UNSPECIFIED_RTT` and `TCP_INITIAL_RTO_NO_SYN_RETRANSMISSIONS` of mstcpip.h.
+        // mstcpip.h: `TCP_INITIAL_RTO_UNSPECIFIED_RTT`, `TCP_INITIAL_RTO_NO_SYN_RETRANSMISSIONS`.
         let once = TCP_INITIAL_RTO_PARAMETERS { Rtt: u16::MAX, MaxSynRetransmissions: 0xFE };
         let (input, length) = ((&raw const once).cast(), size::<TCP_INITIAL_RTO_PARAMETERS>());
         let (socket, control, mut written) = (raw(socket), SIO_TCP_INITIAL_RTO, 0);
-        // SAFETY: The socket is open, the input has its length, and the call is not overlapped.
+        // SAFETY: The socket is open, the input has this length, and the call is not overlapped.
         unsafe {
             WSAIoctl(
                 socket,
@@ -253,7 +260,7 @@ mod windows {
         }
     }
 
-    /// Microsoft, "`IPPROTO_TCP` socket options". Wine lacks the option, and keeps its default.
+    /// See Microsoft, "`IPPROTO_TCP` socket options". Wine lacks the option and keeps its default.
     pub(super) fn limit_retransmission(stream: &TcpStream, seconds: i32) -> io::Result<()> {
         let value = (&raw const seconds).cast();
         // SAFETY: The socket is open, and the value has 4 bytes.

@@ -1,8 +1,8 @@
-//! This process: its parent, its machine, its user and its limits.
+//! Information about this process: its parent, host, user and resource limits.
 
 use std::io;
 
-/// The id of the parent process. It is 0 if the system does not tell it.
+/// Returns the parent's process id, or 0 if it is unavailable.
 #[must_use]
 pub fn parent_id() -> u32 {
     #[cfg(unix)]
@@ -13,21 +13,20 @@ pub fn parent_id() -> u32 {
         .map_or(0, |process| process.parent);
 }
 
-/// The name of this machine.
+/// Returns this machine's host name.
 #[must_use]
 pub fn host_name() -> String {
     gethostname::gethostname().to_string_lossy().into_owned()
 }
 
-/// The link that names the PID namespace of this process, such as `pid:[4026531836]`. Only Linux
-/// has such namespaces.
+/// Returns this process's PID namespace, such as `pid:[4026531836]`. Linux only.
 #[must_use]
 pub fn pid_namespace() -> Option<String> {
     let link = cfg!(linux).then(|| std::fs::read_link("/proc/self/ns/pid").ok()).flatten();
     Some(link?.to_str()?.to_owned())
 }
 
-/// The number of the user who started this process. Windows has no such numbers.
+/// Returns the id of the user who started this process, or `None` on Windows.
 #[must_use]
 pub fn user_id() -> Option<u32> {
     #[cfg(unix)]
@@ -36,17 +35,17 @@ pub fn user_id() -> Option<u32> {
     return None;
 }
 
-/// The variables that may have the name of the user, the most trusted first.
+/// The variables that may contain the user name, most trusted first.
 pub const USER_VARIABLES: &[&str] =
     if cfg!(windows) { &["USERNAME"] } else { &["USER", "LOGNAME"] };
 
-/// Lets this process open as many files as the system allows. Many systems allow only 256 or 1024
-/// at first. Windows has no such limit.
+/// Raises the open file limit to the system maximum, since it often starts at only 256 or 1024.
+/// Windows has no such limit.
 pub fn allow_many_files() -> io::Result<()> {
     #[cfg(unix)]
     {
         use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
-        /// macOS refuses a limit above `kern.maxfilesperproc`, which is at least `OPEN_MAX`
+        /// macOS rejects a limit above `kern.maxfilesperproc`, which is at least `OPEN_MAX`
         /// (Apple's `setrlimit(2)`).
         const OPEN_MAX: u64 = 10_240;
         let Rlimit { current, maximum } = getrlimit(Resource::Nofile);
@@ -60,8 +59,8 @@ pub fn allow_many_files() -> io::Result<()> {
     Ok(())
 }
 
-/// Fails if this process can open too few files for a runtime of tokio. The runtime opens six files,
-/// and panics if it gets only some of them.
+/// Fails if this process cannot open enough files for a Tokio runtime, which needs six and panics
+/// if it gets only some of them.
 pub fn check_room_for_runtime() -> io::Result<()> {
     let pipes: io::Result<Vec<_>> = (0..3).map(|_| io::pipe()).collect();
     pipes.map(drop).map_err(|error| {

@@ -1,15 +1,15 @@
-//! The messages of a service to systemd. Without systemd, nothing is sent.
+//! Service notifications for systemd. Without systemd, nothing is sent.
 
 use std::io;
 use std::time::Duration;
 
-/// Sends a line of `sd_notify(3)`, such as `READY=1`.
+/// Sends an `sd_notify(3)` message, such as `READY=1`.
 pub fn notify(state: &str) -> io::Result<()> {
     #[cfg(linux)]
     if let Some(name) = std::env::var_os("NOTIFY_SOCKET") {
         use std::os::linux::net::SocketAddrExt as _;
         use std::os::unix::net::{SocketAddr, UnixDatagram};
-        // A name with `@` is in the abstract namespace. The crate `sd-notify` takes it for a path.
+        // A leading `@` means the abstract namespace, which the `sd-notify` crate treats as a path.
         let address = match name.as_encoded_bytes().strip_prefix(b"@") {
             Some(name) => SocketAddr::from_abstract_name(name)?,
             None => SocketAddr::from_pathname(name)?,
@@ -21,7 +21,7 @@ pub fn notify(state: &str) -> io::Result<()> {
     Ok(())
 }
 
-/// The time within which the unit's watchdog wants each `WATCHDOG=1`, if the unit has a watchdog.
+/// Returns the deadline between `WATCHDOG=1` messages, if the unit has a watchdog.
 #[must_use]
 pub fn watchdog() -> Option<Duration> {
     #[cfg(linux)]

@@ -1,6 +1,6 @@
-//! The calling thread.
+//! Statistics for the calling thread.
 
-/// How often this thread has waited, for the disk or for anything else. Only Linux tells this.
+/// Returns how often this thread has blocked, on the disk or anything else. Linux only.
 #[must_use]
 pub fn waits() -> Option<std::ffi::c_long> {
     #[cfg(linux)]

@@ -1,4 +1,4 @@
-//! The conventions of the Windows API, and its lists of processes and threads.
+//! Helpers for Windows API conventions, and process enumeration.
 #![expect(unsafe_code, reason = "std has no list of processes")]
 
 use std::io;
@@ -10,29 +10,28 @@ use windows_sys::Win32::System::Diagnostics::ToolHelp::{
 };
 use windows_sys::core::BOOL;
 
-/// The result of a call that returns 0 when it fails.
+/// Converts the result of a call that returns 0 on failure.
 pub(crate) fn checked(succeeded: BOOL) -> io::Result<()> {
     if succeeded == 0 { Err(io::Error::last_os_error()) } else { Ok(()) }
 }
 
-/// The result of a call that returns a new handle.
+/// Takes ownership of a new handle that a call returned.
 ///
 /// # Safety
+///
 /// Nothing else may own the handle.
 pub(crate) unsafe fn owned(handle: HANDLE) -> io::Result<OwnedHandle> {
     if handle.is_null() || handle == INVALID_HANDLE_VALUE {
         return Err(io::Error::last_os_error());
     }
-    // SAFETY: The handle is open, and the caller gives it up.
+    // SAFETY: The handle is open, and the caller transfers ownership.
     Ok(unsafe { OwnedHandle::from_raw_handle(handle) })
 }
 
-/// The size of a structure, as the API takes it.
 pub(crate) fn size<T>() -> u32 {
     u32::try_from(size_of::<T>()).unwrap_or(u32::MAX)
 }
 
-/// A process of the machine.
 pub(crate) struct Process {
     pub(crate) id: u32,
     pub(crate) parent: u32,
@@ -40,7 +39,7 @@ pub(crate) struct Process {
     pub(crate) name: String,
 }
 
-/// All processes of the machine, or none if the system does not list them.
+/// Lists all processes, or nothing if the snapshot fails.
 pub(crate) fn processes() -> impl Iterator<Item = Process> {
     // SAFETY: The call returns a new handle.
     let snapshot = unsafe { owned(CreateToolhelp32Snapshot(TH32CS_SNAPPROCESS, 0)) }.ok();
@@ -48,7 +47,7 @@ pub(crate) fn processes() -> impl Iterator<Item = Process> {
     std::iter::from_fn(move || {
         let next = if std::mem::take(&mut is_first) { Process32FirstW } else { Process32NextW };
         let mut entry = PROCESSENTRY32W { dwSize: size::<PROCESSENTRY32W>(), ..Default::default() };
-        // SAFETY: The snapshot is open, and the entry has its size.
+        // SAFETY: The snapshot is open, and the entry's size is set.
         checked(unsafe { next(snapshot.as_ref()?.as_raw_handle(), &raw mut entry) }).ok()?;
         let name = String::from_utf16_lossy(entry.szExeFile.split(|unit| *unit == 0).next()?);
         Some(Process { id: entry.th32ProcessID, parent: entry.th32ParentProcessID, name })

@@ -1,4 +1,4 @@
-//! Files: their identity, their users, their names, and how to replace them.
+//! File identity, permissions, path names and atomic replacement.
 
 #[cfg_attr(unix, path = "unix.rs")]
 #[cfg_attr(windows, path = "windows.rs")]
@@ -17,38 +17,38 @@ pub use self::backend::{
     keep_room, open_lock_file, owner_under_sudo, plain_name, real_path, replace,
 };
 
-/// Whether files have an owner, a group and a mode. On Windows, a new file inherits the access
-/// control list of its directory, and leasehold does not read such lists.
+/// Whether files have an owner, group and mode. On Windows, a new file inherits its directory's
+/// access control list, which leasehold does not read.
 pub const HAVE_MODES: bool = cfg!(unix);
 
-/// Distinguishes a file from all others of the machine, as long as a process has it open.
+/// Uniquely identifies a file on this machine for as long as a process has it open.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub struct FileId {
-    /// The device, or the serial number of the volume.
+    /// The device number, or the volume's serial number.
     pub device: u64,
     /// The inode number, or the file index.
     pub number: u64,
 }
 
-/// The metadata of a file, with the parts that `std` has only for one system.
+/// File metadata, including parts that `std` exposes only on some systems.
 #[derive(Debug, Clone, Copy)]
 pub struct Facts {
-    /// The identity of the file.
+    /// The file's identity.
     pub id: FileId,
-    /// How many names the file has. A deleted file has none.
+    /// The number of hard links, which is 0 for a deleted file.
     pub links: u64,
     /// Whether it is a regular file.
     pub is_file: bool,
     /// Whether it is a directory.
     pub is_dir: bool,
-    /// Whether it is a directory in which a user cannot replace the files of others, as /tmp.
+    /// Whether it is a sticky directory like /tmp, where users cannot replace each other's files.
     pub is_sticky: bool,
-    /// The users that may write to it.
+    /// The users who may write to it.
     pub users: Users,
 }
 
-/// The path in a URL, without the slashes that only separate it from the scheme. On Windows,
-/// `///C:/data` is `C:/data` (RFC 8089, appendix E.2).
+/// Strips the slashes that only separate a URL's path from its scheme. On Windows, `///C:/data`
+/// becomes `C:/data` (RFC 8089, appendix E.2).
 #[must_use]
 pub fn path_in_url(path: &str) -> &str {
     if !cfg!(windows) {

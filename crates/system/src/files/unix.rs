@@ -1,4 +1,4 @@
-//! Files on Unix.
+//! File operations on Unix.
 #![cfg_attr(portable, expect(unsafe_code, reason = "rustix lacks `AT_SYMLINK_NOFOLLOW` for modes"))]
 
 use std::fs::{self, DirBuilder, File, Metadata, OpenOptions, Permissions};
@@ -14,17 +14,17 @@ use rustix::io::Errno;
 use super::{Facts, FileId};
 
 impl Facts {
-    /// The facts about the file that `path` leads to.
+    /// Reads the metadata for `path`, following symbolic links.
     pub fn at(path: &Path) -> io::Result<Self> {
         fs::metadata(path).map(|found| Self::from(&found))
     }
 
-    /// The same, but a symbolic link is not followed.
+    /// Reads the metadata for `path` without following a symbolic link.
     pub fn of_name(path: &Path) -> io::Result<Self> {
         fs::symlink_metadata(path).map(|found| Self::from(&found))
     }
 
-    /// The facts about an open file.
+    /// Reads an open file's metadata.
     pub fn of(file: &File) -> io::Result<Self> {
         file.metadata().map(|found| Self::from(&found))
     }
@@ -42,34 +42,34 @@ impl Facts {
     }
 }
 
-/// The users that may write to a file.
+/// The users who may write to a file.
 #[derive(Debug, Clone, Copy)]
 pub struct Users {
     pub(crate) owner: u32,
     group: u32,
-    /// The mode of a file that is for them, and for nobody else.
+    /// A mode that grants access to these users only.
     pub(crate) mode: u32,
 }
 
 impl Users {
-    /// Whether the group of the file is known to be among them.
+    /// Returns whether the file's group is known to have write access.
     #[must_use]
     pub const fn are_a_group(self) -> bool {
         self.mode & 0o020 != 0
     }
 
-    /// Whether every user is known to be among them.
+    /// Returns whether all users are known to have write access.
     #[must_use]
     pub const fn are_everybody(self) -> bool {
         self.mode & 0o002 != 0
     }
 
-    /// Lets them read and write another file, and nobody else.
+    /// Makes another file readable and writable by these users only.
     pub fn hand_over(self, path: &Path) -> io::Result<()> {
         self.hand_over_as(path, self.mode)
     }
 
-    /// Gives them another file, with this mode.
+    /// Shares another file with these users, using `mode`.
     pub(crate) fn hand_over_as(self, path: &Path, mode: u32) -> io::Result<()> {
         let found = fs::symlink_metadata(path)?;
         if self.are_a_group()
@@ -86,34 +86,33 @@ impl Users {
     }
 }
 
-/// The mode with all permissions for users that may write, and none for the others.
+/// Grants read and write access to users who may write, and nothing to the rest.
 const fn for_writers(mode: u32) -> u32 {
     let writes = mode & 0o222;
     writes | writes << 1
 }
 
-/// Sets the mode of a file, whatever the umask is, and drops no POSIX lock on it.
+/// Sets a file's mode regardless of the umask, without dropping POSIX locks on it.
 ///
-/// A link is not followed. Another user may have put it there, and this process may be root.
+/// Links are not followed, because another user may have planted one and this process may be root.
 #[cfg(linux)]
 pub(crate) fn set_mode(path: &Path, mode: u32) -> io::Result<()> {
     let (_open, path) = name_by_descriptor(path)?;
     fs::set_permissions(path, Permissions::from_mode(mode))
 }
 
-/// Sets the mode of a file, whatever the umask is. A link is not followed (`fchmodat(2)`).
+/// Sets a file's mode regardless of the umask, without following links (`fchmodat(2)`).
 #[cfg(portable)]
 pub(crate) fn set_mode(path: &Path, mode: u32) -> io::Result<()> {
     let path = std::ffi::CString::new(path.as_os_str().as_encoded_bytes())?;
     let mode = libc::mode_t::try_from(u64::from(mode)).map_err(io::Error::other)?;
-    // SAFETY: The path is a string of C.
+    // SAFETY: The path is a C string.
     let failed =
         unsafe { libc::fchmodat(libc::AT_FDCWD, path.as_ptr(), mode, libc::AT_SYMLINK_NOFOLLOW) };
     if failed == 0 { Ok(()) } else { Err(io::Error::last_os_error()) }
 }
 
-/// Opens a file only to name it, and does not follow a link. The descriptor has no part in locks,
-/// so closing it drops no lock.
+/// Opens a file with `O_PATH`, without following links. Closing such a descriptor drops no locks.
 #[cfg(target_os = "linux")]
 pub(crate) fn name_by_descriptor(path: &Path) -> io::Result<(std::os::fd::OwnedFd, PathBuf)> {
     use std::os::fd::AsRawFd as _;
@@ -125,28 +124,29 @@ pub(crate) fn name_by_descriptor(path: &Path) -> io::Result<(std::os::fd::OwnedF
     Ok((open, name))
 }
 
-/// The absolute path of an existing file, without symbolic links.
+/// Returns an existing file's absolute path, with symbolic links resolved.
 pub fn real_path(path: &Path) -> io::Result<PathBuf> {
     path.canonicalize()
 }
 
-/// An absolute path as users write it.
+/// Returns an absolute path in the form that users write.
 #[must_use]
 pub fn plain_name(path: PathBuf) -> PathBuf {
     path
 }
 
-/// Makes a directory and its missing parents, for this user alone.
+/// Creates a directory and any missing parents, accessible only to this user.
 pub fn create_private_directory(path: &Path) -> io::Result<()> {
     DirBuilder::new().recursive(true).mode(0o700).create(path)
 }
 
-/// Makes an empty file that appears at `path` at once and complete, unless a file is there. `aside`
-/// is an unused name in the same directory. The mode is 0600. In a directory that a group shares
-/// (with the set-group-ID bit, and the group may write), the mode is 0660.
+/// Atomically creates an empty file at `path`, unless one exists. `aside` is an unused name in the
+/// same directory.
 ///
-/// The file is not opened under its final name. Closing any descriptor of a database drops the
-/// POSIX locks that other connections of this process have on it
+/// The mode is 0600, or 0660 in a group-writable directory with the set-group-ID bit.
+///
+/// The file is never opened under its final name, because closing any descriptor for a database
+/// drops the POSIX locks that this process's other connections hold on it
 /// (<https://www.sqlite.org/howtocorrupt.html>, section 2.2).
 pub fn create_empty(path: &Path, aside: &Path) -> io::Result<()> {
     let made = OpenOptions::new().write(true).create_new(true).mode(0o600).open(aside)?;
@@ -154,7 +154,7 @@ pub fn create_empty(path: &Path, aside: &Path) -> io::Result<()> {
     drop(made);
     let moved = shared.and_then(|()| move_unless_there(aside, path));
     if moved.is_err() {
-        // If this fails, the leftover file does no harm.
+        // A leftover file is harmless.
         let _ = fs::remove_file(aside);
     }
     match moved {
@@ -167,8 +167,8 @@ fn directory_of(path: &Path) -> &Path {
     path.parent().unwrap_or(Path::new("/"))
 }
 
-/// Gives the group the same rights on a file as on its directory: a user that may replace the file
-/// may also write to it. The umask does not count, as for the files that SQLite makes.
+/// Gives the group the same access to a file as to its directory, since a user who may replace the
+/// file may as well write to it. As with SQLite's own files, the umask is ignored.
 fn share_as(directory: &Path, file: &File) -> io::Result<()> {
     const SHARED: u32 = 0o2020;
     if fs::metadata(directory)?.mode() & SHARED != SHARED {
@@ -182,13 +182,13 @@ fn move_unless_there(from: &Path, to: &Path) -> io::Result<()> {
         Err(Errno::INVAL | Errno::NOSYS | Errno::NOTSUP) => {}
         moved => return Ok(moved?),
     }
-    // Some filesystems do not know the flag. There the file gets a second name for a moment.
+    // Some filesystems do not support the flag, so the file briefly gets a second name.
     fs::hard_link(from, to)?;
     fs::remove_file(from)
 }
 
-/// The user who owns the place of a `directory`, if this process is root by `sudo`, and the place
-/// is not root's. The directory need not exist.
+/// If this process is root through `sudo`, returns the non-root owner of `directory` or of its
+/// nearest existing ancestor.
 #[must_use]
 pub fn owner_under_sudo(directory: &Path) -> Option<u32> {
     if std::env::var_os("SUDO_UID").is_none() || !rustix::process::geteuid().is_root() {
@@ -198,21 +198,21 @@ pub fn owner_under_sudo(directory: &Path) -> Option<u32> {
     existing.map(|found| found.uid()).filter(|uid| *uid != 0)
 }
 
-/// Whether this user is known to have no permission to write to a file.
+/// Returns whether this user is known to lack write permission for a file.
 #[must_use]
 pub fn is_write_denied(path: &Path) -> bool {
     let writes = accessat(CWD, path, Access::WRITE_OK, AtFlags::EACCESS);
     matches!(writes, Err(Errno::ACCESS | Errno::ROFS))
 }
 
-/// Whether an error says that symbolic links form a loop.
+/// Returns whether an error indicates a symbolic link loop.
 #[must_use]
 pub fn is_link_loop(error: &io::Error) -> bool {
     error.raw_os_error() == Some(Errno::LOOP.raw_os_error())
 }
 
-/// Keeps room on the disk for the first `bytes` of a file, whose length stays the same. This drops
-/// the POSIX locks of this process on the file. Only Linux can do it.
+/// Preallocates disk space for a file's first `bytes`, without changing its length. This drops the
+/// process's POSIX locks on the file, and works only on Linux.
 pub fn keep_room(path: &Path, bytes: u64) -> io::Result<()> {
     if fs::metadata(path).is_ok_and(|found| found.blocks() * 512 >= bytes) {
         return Ok(());
@@ -226,23 +226,23 @@ pub fn keep_room(path: &Path, bytes: u64) -> io::Result<()> {
     Err(io::ErrorKind::Unsupported.into())
 }
 
-/// Opens a file for [`File::lock`]. Makes it if it does not exist.
+/// Opens a file for [`File::lock`], creating it if necessary.
 pub fn open_lock_file(path: &Path) -> io::Result<File> {
     OpenOptions::new().create(true).truncate(false).write(true).open(path)
 }
 
-/// Gives the open file `new` at `_aside` the owner and the permissions of the file at `old`.
+/// Copies the owner and permissions of `old` to the open file `new`, whose path is `_aside`.
 pub fn copy_rights(old: &Path, new: &File, _aside: &Path) -> io::Result<()> {
     let old = fs::metadata(old)?;
-    // Only root may give a file to another owner. The group may often still read it.
+    // Only root may change the owner. Setting just the group often keeps the file readable.
     if fchown(new, Some(old.uid()), Some(old.gid())).is_err() {
         let _ = fchown(new, None, Some(old.gid()));
     }
     new.set_permissions(old.permissions())
 }
 
-/// Gives the file at `aside` the name `path` in the same directory, in place of any file there.
-/// The new name is on the disk when this returns.
+/// Renames `aside` to `path` in the same directory, replacing any existing file. The rename is
+/// durable when this returns.
 pub fn replace(aside: &Path, path: &Path) -> io::Result<()> {
     fs::rename(aside, path)?;
     File::open(directory_of(path))?.sync_all()
@@ -261,8 +261,8 @@ mod tests {
         }
     }
 
-    /// Root may use the database of another user. This user could put a link there, and root would
-    /// change the mode of any file.
+    /// Root may use another user's database. That user could plant a link to make root change any
+    /// file's mode.
     #[test]
     fn a_link_beside_the_database_leads_to_no_other_file() {
         let root = tempfile::tempdir().unwrap();

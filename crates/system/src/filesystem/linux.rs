@@ -1,4 +1,4 @@
-//! The filesystems of Linux.
+//! Filesystem detection on Linux.
 
 use std::io;
 use std::path::Path;
@@ -8,14 +8,14 @@ use rustix::fs::{AtFlags, CWD, StatxFlags, statx};
 use super::Filesystem;
 use crate::files::name_by_descriptor;
 
-/// The filesystem of an existing file.
+/// Classifies the filesystem that contains an existing file.
 pub fn of(path: &Path) -> io::Result<Filesystem> {
     #[expect(clippy::cast_sign_loss, reason = "a magic number is a pattern of bits")]
     let magic = rustix::fs::statfs(path)?.f_type as u64;
     Ok(judge(magic, || type_of(path)))
 }
 
-/// Judges a filesystem by its magic number from `statfs(2)`. `None` if the number is unknown.
+/// Classifies a filesystem by its `statfs(2)` magic number, if the number is known.
 fn by_magic(magic: u64) -> Option<Filesystem> {
     let local = |name: &str| Filesystem::Local(name.to_owned());
     let doubtful = |name: &str| Filesystem::Doubtful(name.to_owned());
@@ -57,10 +57,10 @@ fn by_magic(magic: u64) -> Option<Filesystem> {
     })
 }
 
-/// Types of filesystems that several machines share, and that have no magic number of their own.
+/// Filesystem types that several machines share, and that lack their own magic number.
 ///
-/// `virtiofs` and `fakeowner` show a directory of the host in a virtual machine, as Docker Desktop
-/// does for a bind mount. Two containers can have the same lock there
+/// `virtiofs` and `fakeowner` expose a host directory inside a virtual machine, as Docker Desktop
+/// does for bind mounts. Two containers can hold the same lock there
 /// (<https://github.com/docker/for-mac/issues/7004>).
 const SHARED_BY_MACHINES: [&str; 9] = [
     "virtiofs",
@@ -74,7 +74,7 @@ const SHARED_BY_MACHINES: [&str; 9] = [
     "fuse.gcsfuse",
 ];
 
-/// Judges a filesystem by its magic number, and by its type if the number does not say enough.
+/// Classifies a filesystem by its magic number, and by its type if that is inconclusive.
 fn judge(magic: u64, find_type: impl FnOnce() -> Option<String>) -> Filesystem {
     // On some machines, statfs returns a sign-extended 32-bit number.
     let magic = magic & 0xffff_ffff;
@@ -87,17 +87,17 @@ fn judge(magic: u64, find_type: impl FnOnce() -> Option<String>) -> Filesystem {
     shared.map_or(unsure, Filesystem::Shared)
 }
 
-/// The type of the filesystem of a file, as `mount(8)` shows it.
+/// The filesystem type, as `mount(8)` shows it.
 fn type_of(path: &Path) -> Option<String> {
     let mount = mount_of(path)?.to_string();
     let mounts = std::fs::read("/proc/self/mountinfo").ok()?;
     let mounts = String::from_utf8_lossy(&mounts);
     let line = mounts.lines().find(|line| line.split(' ').next() == Some(mount.as_str()))?;
-    // The type follows a separate dash (`proc_pid_mountinfo(5)`).
+    // The type follows a lone dash (`proc_pid_mountinfo(5)`).
     Some(line.split_once(" - ")?.1.split(' ').next()?.to_owned())
 }
 
-/// The mount that a path leads to. `None` if the path does not exist.
+/// Returns the id of the mount that contains a path, or `None` if the path does not exist.
 #[must_use]
 pub fn mount_of(path: &Path) -> Option<u64> {
     let found = statx(CWD, path, AtFlags::SYMLINK_NOFOLLOW, StatxFlags::MNT_ID).ok();
@@ -105,7 +105,7 @@ pub fn mount_of(path: &Path) -> Option<u64> {
     told.map(|found| found.stx_mnt_id).or_else(|| mount_by_descriptor(path))
 }
 
-/// The same for kernels older than Linux 5.8, and for old containers, which refuse statx(2).
+/// The fallback for kernels before Linux 5.8, and for old containers that block statx(2).
 fn mount_by_descriptor(path: &Path) -> Option<u64> {
     let (_open, name) = name_by_descriptor(path).ok()?;
     let info = Path::new("/proc/self/fdinfo").join(name.file_name()?);
@@ -140,7 +140,7 @@ mod tests {
         assert_eq!(of(0x794c_7630), Filesystem::Overlay);
     }
 
-    /// Once, two containers in Docker Desktop both had a lock.
+    /// Otherwise two containers in Docker Desktop can hold the same lock.
     #[test]
     fn a_directory_of_the_host_is_shared_in_a_virtual_machine() {
         let of = |magic, name: &str| judge(magic, || Some(name.to_owned()));

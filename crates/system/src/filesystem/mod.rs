@@ -1,4 +1,4 @@
-//! Filesystems: whether other machines write to them, and how much space they have.
+//! Detects whether other machines write to a filesystem, and how much free space it has.
 
 #[cfg_attr(target_os = "linux", path = "linux.rs")]
 #[cfg_attr(target_os = "macos", path = "macos.rs")]
@@ -11,23 +11,23 @@ use std::path::{Component, Path, PathBuf, Prefix};
 pub use self::backend::{free_space, is_read_only};
 pub use self::backend::{mount_of, of};
 
-/// A filesystem, as far as locks are concerned. The texts are the names of its type.
+/// A filesystem, classified by its suitability for locks. The strings are its type name.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Filesystem {
     /// Only this machine writes to it.
     Local(String),
-    /// It is in the memory of this machine.
+    /// It is in this machine's memory.
     InMemory,
-    /// It is an overlay, like the own files of a container.
+    /// It is an overlay, such as a container's own files.
     Overlay,
-    /// The system behind it decides whether other machines write to it.
+    /// Other machines may write to it, depending on the backing system.
     Doubtful(String),
-    /// Other machines write to it, and do not see the shared memory of this machine.
+    /// Other machines write to it, and cannot see this machine's shared memory.
     Shared(String),
 }
 
-/// The filesystem of an absolute path that names a server, as `\\server\share` does on Windows.
-/// The server is not asked.
+/// Classifies an absolute path that names a server, such as `\\server\share` on Windows, without
+/// contacting the server.
 #[must_use]
 pub fn named_by(path: &Path) -> Option<Filesystem> {
     let Component::Prefix(prefix) = path.components().next()? else { return None };
@@ -35,9 +35,12 @@ pub fn named_by(path: &Path) -> Option<Filesystem> {
         .then(|| Filesystem::Shared("a network share".to_owned()))
 }
 
-/// The real path of an existing file, if Windows has put the file into the private folder of a
-/// packaged app, such as Python from the Microsoft Store. Other programs see another file under its
-/// name (Python's manual, "Redirection of local data, registry, and temporary paths").
+/// Returns an existing file's real path if Windows redirected it to a packaged app's private
+/// folder.
+///
+/// This happens with Python from the Microsoft Store, for example. Other programs then see a
+/// different file under that name (Python's manual, "Redirection of local data, registry, and
+/// temporary paths").
 #[must_use]
 pub fn private_copy(path: &Path) -> Option<PathBuf> {
     let real = cfg!(windows).then(|| crate::files::real_path(path).ok())??;
@@ -45,14 +48,14 @@ pub fn private_copy(path: &Path) -> Option<PathBuf> {
     names.windows(3).any(|it| it[0] == "packages" && it[2] == "localcache").then_some(real)
 }
 
-/// How many bytes this user may still write to the filesystem of a file.
+/// Returns how many bytes this user can still write to a file's filesystem.
 #[cfg(unix)]
 #[must_use]
 pub fn free_space(path: &Path) -> Option<u64> {
     rustix::fs::statvfs(path).ok().map(|disk| disk.f_bavail.saturating_mul(disk.f_frsize))
 }
 
-/// Whether the filesystem of a file is mounted read-only.
+/// Returns whether a file's filesystem is mounted read-only.
 #[cfg(unix)]
 #[must_use]
 pub fn is_read_only(path: &Path) -> bool {

@@ -1,4 +1,4 @@
-//! The volumes of Windows.
+//! Volume detection on Windows.
 #![expect(unsafe_code, reason = "std knows nothing of volumes")]
 
 use std::io;
@@ -14,12 +14,12 @@ use super::{Filesystem, named_by};
 use crate::files::{real_path, wide};
 use crate::win32::checked;
 
-/// A flag of `GetVolumeInformationW`.
+/// A `GetVolumeInformationW` flag.
 const FILE_READ_ONLY_VOLUME: u32 = 0x0008_0000;
 
-/// The filesystem of an existing file.
+/// Classifies the filesystem that contains an existing file.
 pub fn of(path: &Path) -> io::Result<Filesystem> {
-    // The real path of a mapped drive names its server.
+    // A mapped drive's real path names its server.
     let path = real_path(path)?;
     if let Some(share) = named_by(&path) {
         return Ok(share);
@@ -40,33 +40,33 @@ pub fn of(path: &Path) -> io::Result<Filesystem> {
     })
 }
 
-/// Nothing, because a mount point is a link on Windows.
+/// Returns `None`, because a mount point is a link on Windows.
 #[must_use]
 pub fn mount_of(_path: &Path) -> Option<u64> {
     None
 }
 
-/// How many bytes this user may still write to the volume of a file.
+/// Returns how many bytes this user can still write to a file's volume.
 #[must_use]
 pub fn free_space(path: &Path) -> Option<u64> {
     let (directory, mut free) = (wide(path.parent()?), 0);
-    // SAFETY: The path ends with NUL, and the other results are optional.
+    // SAFETY: The path ends with NUL, and the other outputs are optional.
     let told =
         unsafe { GetDiskFreeSpaceExW(directory.as_ptr(), &raw mut free, null_mut(), null_mut()) };
     checked(told).ok().map(|()| free)
 }
 
-/// Whether the volume of a file is read-only.
+/// Returns whether a file's volume is read-only.
 #[must_use]
 pub fn is_read_only(path: &Path) -> bool {
     let volume = root_of(path).and_then(|root| describe(&root));
     volume.is_ok_and(|(_, flags)| flags & FILE_READ_ONLY_VOLUME != 0)
 }
 
-/// The place where the volume of a file is mounted, with a NUL.
+/// The NUL-terminated mount point of a file's volume.
 fn root_of(path: &Path) -> io::Result<Vec<u16>> {
     let path = wide(path);
-    // The root is a part of the path, with a backslash at its end.
+    // The root is a prefix of the path, plus a trailing backslash.
     let mut root = vec![0; path.len() + 1];
     let size = u32::try_from(root.len()).map_err(io::Error::other)?;
     // SAFETY: The path ends with NUL, and the buffer has this size.
@@ -74,11 +74,11 @@ fn root_of(path: &Path) -> io::Result<Vec<u16>> {
     Ok(root)
 }
 
-/// The name and the flags of the filesystem at a root.
+/// The filesystem's name and flags.
 fn describe(root: &[u16]) -> io::Result<(String, u32)> {
     const SIZE: u32 = 261;
     let (mut name, mut flags) = ([0; SIZE as usize], 0);
-    // SAFETY: The root ends with NUL, the buffer has this size, and the other results are optional.
+    // SAFETY: The root ends with NUL, the buffer has this size, and the other outputs are optional.
     checked(unsafe {
         let (root, name, flags) = (root.as_ptr(), name.as_mut_ptr(), &raw mut flags);
         GetVolumeInformationW(root, null_mut(), 0, null_mut(), null_mut(), flags, name, SIZE)

@@ -1,5 +1,7 @@
-//! The wait for the end of a peer on Linux. A wait for its lock cannot be cancelled. So a peer that
-//! lives for longer also keeps a FIFO open, whose end others wait for. The FIFO is only a hint.
+//! Waits for a peer to exit on Linux.
+//!
+//! A blocking wait for the peer's lock cannot be cancelled, so a long-lived peer also keeps a FIFO
+//! open, and others wait for it to close. The FIFO is only a hint.
 
 use std::io::{self, PipeReader, PipeWriter, Write as _};
 use std::os::fd::OwnedFd;
@@ -11,18 +13,18 @@ use rustix::io::Errno;
 
 use super::backend::{FIFO, Folder, LOOK, PeerEnd};
 
-/// Tells others of the end of a peer when it is dropped.
+/// Notifies other processes of a peer's exit when dropped.
 #[derive(Debug)]
 pub struct Announcement {
     _writer: OwnedFd,
 }
 
-/// Becomes ready when a peer drops its [`Announcement`], or its process ends.
+/// Becomes ready when a peer drops its [`Announcement`] or exits.
 #[derive(Debug)]
 pub struct Sign(OwnedFd);
 
 impl Folder {
-    /// Makes the FIFO of a peer, and opens it as its writer.
+    /// Creates a peer's FIFO and opens it for writing.
     #[must_use]
     pub fn announce(&self, peer: &str) -> Option<Announcement> {
         let (name, everybody) = (format!("{peer}{FIFO}"), Mode::from_raw_mode(0o666));
@@ -34,7 +36,7 @@ impl Folder {
 }
 
 impl PeerEnd {
-    /// The sign of this end. `None` if the peer has no open FIFO now.
+    /// Returns the exit notification, or `None` if the peer currently has no open FIFO.
     #[must_use]
     pub fn sign(&self) -> Option<Sign> {
         let fifo = rustix::fs::open(&self.fifo, LOOK, Mode::empty()).ok()?;
@@ -43,22 +45,23 @@ impl PeerEnd {
     }
 }
 
-/// Ends the waits of several threads.
+/// Cancels the waits of several threads.
 #[derive(Debug)]
 pub struct Stop(PipeReader, PipeWriter);
 
 impl Stop {
-    /// A stop that is not raised.
+    /// Creates a stop that has not been raised.
     pub fn new() -> io::Result<Self> {
         io::pipe().map(|(reader, writer)| Self(reader, writer))
     }
 
-    /// Ends all present and later waits. In a forked child, it would end those of the parent.
+    /// Cancels all current and future waits. In a forked child, this would also cancel the
+    /// parent's.
     pub fn raise(&self) {
         let _ = (&self.1).write(&[0]);
     }
 
-    /// Waits for the sign, or for `pause` if there is none. Returns whether the thread may go on.
+    /// Waits for `sign`, or for `pause` if there is none. Returns whether the thread may continue.
     #[must_use]
     pub fn wait(&self, sign: Option<&Sign>, pause: Duration) -> bool {
         let mut awaited = vec![PollFd::new(&self.0, PollFlags::IN)];

@@ -1,8 +1,8 @@
-//! Shows other processes that a process lives, by a file in a directory that they share.
+//! Process liveness detection through files in a shared directory.
 //!
-//! A *peer* has a name that is never used again, and makes the file `NAME.lock`. It is alive as
-//! long as any copy of its [`Lifeline`](crate::Lifeline) is open, in any process. No other program
-//! can make a living peer look dead by opening or locking its file.
+//! A *peer* has a name that is never reused, and creates the file `NAME.lock`. It is alive as long
+//! as any process has a copy of its [`Lifeline`](crate::Lifeline) open. Another program cannot make
+//! a live peer look dead by opening or locking its file.
 
 #[cfg_attr(unix, path = "unix.rs")]
 #[cfg_attr(windows, path = "windows.rs")]
@@ -14,5 +14,5 @@ mod waiting;
 pub use self::backend::{Folder, PeerEnd, Seized};
 pub use self::waiting::{Announcement, Sign, Stop};
 
-/// The end of the name of a peer's file.
+/// The suffix of a peer's file name.
 pub const LOCK: &str = ".lock";

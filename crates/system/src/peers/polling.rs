@@ -1,6 +1,7 @@
-//! The wait for the end of a peer on macOS and Windows. A peer gives no sign, so others look again
-//! and again. `poll(2)` of macOS does not report that a FIFO has lost its writer
-//! (<https://github.com/oven-sh/bun/pull/37823>).
+//! Waits for a peer to exit on macOS and Windows, by polling.
+//!
+//! There is no exit notification. On macOS, `poll(2)` does not report that a FIFO has lost its
+//! writer (<https://github.com/oven-sh/bun/pull/37823>).
 
 use std::io;
 use std::time::Duration;
@@ -9,16 +10,16 @@ use parking_lot::{Condvar, Mutex};
 
 use super::backend::{Folder, PeerEnd};
 
-/// Would tell others of the end of a peer.
+/// A placeholder, because peers cannot announce their exit on this system.
 #[derive(Debug)]
 pub enum Announcement {}
 
-/// Would become ready at the end of a peer.
+/// A placeholder, because this system has no exit notification.
 #[derive(Debug)]
 pub enum Sign {}
 
 impl Folder {
-    /// Nothing, on this system.
+    /// Always returns `None` on this system.
     #[must_use]
     pub fn announce(&self, _peer: &str) -> Option<Announcement> {
         None
@@ -26,14 +27,14 @@ impl Folder {
 }
 
 impl PeerEnd {
-    /// Nothing, on this system.
+    /// Always returns `None` on this system.
     #[must_use]
     pub fn sign(&self) -> Option<Sign> {
         None
     }
 }
 
-/// Ends the waits of several threads.
+/// Cancels the waits of several threads.
 #[derive(Debug)]
 pub struct Stop {
     is_raised: Mutex<bool>,
@@ -41,18 +42,18 @@ pub struct Stop {
 }
 
 impl Stop {
-    /// A stop that is not raised.
+    /// Creates a stop that has not been raised.
     pub fn new() -> io::Result<Self> {
         Ok(Self { is_raised: Mutex::new(false), raised: Condvar::new() })
     }
 
-    /// Ends all present and later waits.
+    /// Cancels all current and future waits.
     pub fn raise(&self) {
         *self.is_raised.lock() = true;
         self.raised.notify_all();
     }
 
-    /// Waits for `pause`. Returns whether the thread may go on.
+    /// Waits for `pause`. Returns whether the thread may continue.
     #[must_use]
     pub fn wait(&self, _sign: Option<&Sign>, pause: Duration) -> bool {
         let mut is_raised = self.is_raised.lock();

@@ -1,10 +1,10 @@
-//! A peer has the lock of `flock(2)` on its file.
+//! Peers on Unix, where a live peer holds a `flock(2)` lock on its file.
 //!
-//! The lock belongs to the open file description. So a child that was forked without `exec` shares
-//! it. The descriptors are close-on-exec.
+//! The lock belongs to the open file description, so a child forked without `exec` shares it. The
+//! descriptors are close-on-exec.
 //!
-//! Only the users of the database may enter the directory. So its files are open to everybody.
-//! Otherwise a user could not see when a process of root or of another user ends.
+//! The files are accessible to all users, so that a user can see when a process of root or another
+//! user exits. Access is restricted by the directory, which only the database's users may enter.
 
 use std::fs::{DirBuilder, File};
 use std::io;
@@ -22,10 +22,10 @@ use crate::files::{Facts, Users};
 const WAKE: &str = ".wake";
 pub(super) const FIFO: &str = ".life";
 
-/// With these flags `open` never waits, whatever type of file has the name.
+/// With these flags, `open` never blocks, whatever the file type.
 pub(super) const LOOK: OFlags = OFlags::CLOEXEC.union(OFlags::NOFOLLOW).union(OFlags::NONBLOCK);
 
-/// The directory with the files of the peers.
+/// The directory that contains the peers' files.
 #[derive(Debug)]
 pub struct Folder {
     pub(super) path: PathBuf,
@@ -33,19 +33,19 @@ pub struct Folder {
 }
 
 impl Folder {
-    /// Makes the directory for `users`. Fails if it exists.
+    /// Creates the directory for `users`. Fails if it exists.
     pub fn create(path: &Path, users: Users) -> io::Result<()> {
-        // Another process may look at the directory before it has its final mode.
+        // Another process may see the directory before it has its final mode.
         DirBuilder::new().mode(0o700).create(path)?;
         if rustix::process::geteuid().is_root() {
-            // SQLite does the same with its files. If this fails, the owner of the database gets an
-            // error that says what to do.
+            // SQLite does the same for its files. If this fails, the database's owner gets an error
+            // that says what to do.
             let _ = lchown(path, Some(users.owner), None);
         }
-        // New files get the group of the directory: on Linux by the set-group-ID bit (`mkdir(2)`),
-        // and on macOS always.
+        // New files inherit the directory's group: through the set-group-ID bit on Linux
+        // (`mkdir(2)`), and always on macOS.
         let inherited = if users.are_a_group() && cfg!(target_os = "linux") { 0o2000 } else { 0 };
-        // A user that may read a file may also search the directory.
+        // Users with read access also get search access.
         users.hand_over_as(path, inherited | 0o700 | users.mode | (users.mode & 0o444) >> 2)
     }
 
@@ -56,12 +56,12 @@ impl Folder {
         Ok(Self { path: path.to_owned(), handle })
     }
 
-    /// Whether only the `users` can enter the directory. `chmod -R 755` lets in others. They could
-    /// not write there, so the directory is only closed again.
+    /// Returns whether only `users` can enter the directory. If others can enter but not write, as
+    /// after `chmod -R 755`, this just removes their access again.
     pub fn keep_out_others(&self, users: Users) -> io::Result<bool> {
         let found = fstat(&self.handle)?;
         let trusted = [0, users.owner, rustix::process::geteuid().as_raw()];
-        // In a directory that every user may write to (/tmp), another user may have made it first.
+        // In a world-writable directory such as /tmp, another user may have created it first.
         if !users.are_a_group() && !trusted.contains(&found.st_uid) {
             return Ok(false);
         }
@@ -73,13 +73,13 @@ impl Folder {
         Ok(open.is_empty() || !may_write && fchmod(&self.handle, mode - others).is_ok())
     }
 
-    /// Makes the file of a new peer. `None` if another process has taken it for a leftover before
-    /// it was locked. Then the peer needs another name.
+    /// Creates and locks a new peer's file. Returns `None` if another process mistook it for a
+    /// leftover before it was locked, in which case the peer needs a new name.
     pub fn join(&self, peer: &str) -> io::Result<Option<Lifeline>> {
         let everybody = Mode::from_raw_mode(0o666);
         let flags = OFlags::CREATE | OFlags::EXCL | OFlags::RDWR | OFlags::CLOEXEC;
         let lock = File::from(openat(&self.handle, format!("{peer}{LOCK}"), flags, everybody)?);
-        // The umask must not take rights from the others.
+        // Override the umask.
         fchmod(&lock, everybody)?;
         match flock(&lock, FlockOperation::NonBlockingLockExclusive) {
             Ok(()) if Facts::of(&lock)?.links > 0 => Ok(Some(lock.into())),
@@ -88,12 +88,12 @@ impl Folder {
         }
     }
 
-    /// Whether a peer is known to be dead. Fails if its file cannot be opened.
+    /// Returns whether a peer is known to be dead. Fails if its file cannot be opened.
     pub fn is_dead(&self, peer: &str) -> io::Result<bool> {
         Ok(is_free(&self.open_lock(peer)?))
     }
 
-    /// The end of a peer, to wait for. `None` if its file cannot be opened.
+    /// Returns a handle for awaiting a peer's exit, or `None` if its file cannot be opened.
     #[must_use]
     pub fn end_of(&self, peer: &str) -> Option<PeerEnd> {
         Some(PeerEnd {
@@ -103,7 +103,7 @@ impl Folder {
         })
     }
 
-    /// Takes the file of a dead peer in order to remove it. `None` if the peer may be alive.
+    /// Locks a dead peer's file so that it can be removed. Returns `None` if the peer may be alive.
     #[must_use]
     pub fn seize(&self, peer: &str) -> Option<Seized> {
         let lock = self.open_lock(peer).ok()?;
@@ -115,11 +115,11 @@ impl Folder {
         openat(&self.handle, format!("{peer}{LOCK}"), LOOK, Mode::empty())
     }
 
-    /// The address of a peer for [`wake`](crate::wake).
+    /// Returns a peer's address for [`wake`](crate::wake).
     #[must_use]
     pub fn address(&self, peer: &str) -> PathBuf {
         let direct = self.path.join(format!("{peer}{WAKE}"));
-        // The path of a socket is short. A longer one leads through the open directory.
+        // Socket paths have a length limit, so reach a longer one through the open directory.
         if cfg!(linux) && direct.as_os_str().len() > 103 {
             let directory = std::os::fd::AsRawFd::as_raw_fd(&self.handle);
             return format!("/proc/self/fd/{directory}/{peer}{WAKE}").into();
@@ -127,7 +127,7 @@ impl Folder {
         direct
     }
 
-    /// Removes the files of a peer, as far as it can.
+    /// Removes a peer's files, ignoring errors.
     pub fn remove(&self, peer: &str) {
         for suffix in [WAKE, FIFO, LOCK] {
             let _ = unlinkat(&self.handle, format!("{peer}{suffix}"), AtFlags::empty());
@@ -139,7 +139,7 @@ fn is_free(lock: &OwnedFd) -> bool {
     flock(lock, FlockOperation::NonBlockingLockShared).is_ok()
 }
 
-/// The end of a peer.
+/// A handle for awaiting a peer's exit.
 #[derive(Debug)]
 pub struct PeerEnd {
     lock: OwnedFd,
@@ -148,15 +148,15 @@ pub struct PeerEnd {
 }
 
 impl PeerEnd {
-    /// Whether the peer has ended.
+    /// Returns whether the peer has exited.
     #[must_use]
     pub fn has_come(&self) -> bool {
         is_free(&self.lock)
     }
 }
 
-/// The lock on the file of a dead peer. Other processes see the peer as alive until this is
-/// dropped. A peer that was about to lock the file takes another name.
+/// The lock on a dead peer's file. Other processes see the peer as alive until this is dropped, and
+/// a peer that was about to lock the file picks another name.
 #[derive(Debug)]
 pub struct Seized {
     _lock: OwnedFd,

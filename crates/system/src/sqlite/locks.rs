@@ -1,15 +1,16 @@
-//! Gives `SQLite` locks of open file descriptions (OFD, fcntl(2)) in place of its POSIX locks.
+//! Makes SQLite use open file description locks (OFD, fcntl(2)) instead of POSIX locks.
 //!
-//! A POSIX lock belongs to the process. So it does not exclude a second copy of `SQLite` there, such
-//! as Python's `sqlite3`, and any `close` of the file drops it. That copy would delete the log in
-//! use, or truncate the shared memory that we have mapped. An OFD lock has neither fault. It
-//! conflicts with POSIX locks on the same bytes, so it also excludes the releases and the shell.
+//! A POSIX lock belongs to the process, so it does not exclude a second copy of SQLite in the same
+//! process, such as Python's `sqlite3`, and any `close` of the file drops it. That copy would
+//! delete the active log, or truncate the shared memory that we have mapped. OFD locks have neither
+//! problem. They also conflict with POSIX locks on the same bytes, so they still exclude earlier
+//! releases and the SQLite shell.
 //!
-//! `SQLite` has no option for this, but it lets a program replace its system calls. The replacements
-//! change nothing for other files than those of [`use_ofd_locks`].
+//! SQLite has no option for this, but lets an application replace its system calls. The
+//! replacements affect only the files passed to [`use_ofd_locks`].
 //!
-//! macOS has OFD locks since 10.11, with the same rules (Apple's `fcntl(2)`). There SQLite chooses a
-//! style of locking for each filesystem, and takes POSIX locks on the local ones.
+//! macOS has had OFD locks with the same semantics since 10.11 (Apple's `fcntl(2)`). There, SQLite
+//! chooses a locking style per filesystem, and uses POSIX locks on local ones.
 
 #![expect(unsafe_code, reason = "the system calls of SQLite are functions of C")]
 
@@ -24,12 +25,13 @@ use libsqlite3_sys as ffi;
 use rustix::fs::{Dev, Mode, OFlags, RawMode, Stat, fstat};
 use rustix::io::Errno;
 
-/// A database or its shared memory. `SQLite` expects that all its descriptors of a file have the
-/// same locks. So each of its connections gets the same descriptor.
+/// A database or its shared memory. SQLite expects all its descriptors for a file to share locks,
+/// so every connection gets the same descriptor.
 struct OpenFile {
     inode: (Dev, u64),
     data: OwnedFd,
-    /// A description of its own. A mapping of `data` would keep the locks alive in a forked child.
+    /// A separate description, because a mapping of `data` would keep locks alive in a forked
+    /// child.
     locks: OwnedFd,
     users: usize,
 }
@@ -39,7 +41,7 @@ struct OpenFiles {
     files: Vec<OpenFile>,
 }
 
-/// The mutex of `std` can be unlocked in a forked child.
+/// This uses the `std` mutex, which can be unlocked in a forked child.
 static OPEN: Mutex<OpenFiles> =
     Mutex::new(OpenFiles { databases: BTreeSet::new(), files: Vec::new() });
 
@@ -51,8 +53,7 @@ fn open_files() -> MutexGuard<'static, OpenFiles> {
     OPEN.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
-/// From now on, this process locks the database at this real path and its shared memory by OFD
-/// locks.
+/// Uses OFD locks from now on for the database at this real path and for its shared memory.
 pub(super) fn use_ofd_locks(path: &Path) {
     static REPLACED: Once = Once::new();
     REPLACED.call_once(replace_system_calls);
@@ -60,10 +61,10 @@ pub(super) fn use_ofd_locks(path: &Path) {
 }
 
 fn replace_system_calls() {
-    // `open` comes last, because the other two must know each descriptor that it returns.
+    // Replace `open` last, because the other two must know every descriptor that it returns.
     let calls =
         [(c"fcntl", fcntl as *const ()), (c"close", close as _), (c"open", open as *const ())];
-    // SAFETY: A VFS is never freed. Each function has the arguments with which os_unix.c calls it.
+    // SAFETY: A VFS is never freed. Each function's signature matches how os_unix.c calls it.
     unsafe {
         libc::pthread_atfork(Some(before_fork), Some(after_fork), Some(in_child));
         let vfs = ffi::sqlite3_vfs_find(c"unix".as_ptr());
@@ -79,11 +80,11 @@ fn inode(found: &Stat) -> (Dev, u64) {
     (found.st_dev, found.st_ino)
 }
 
-/// Sends a command about all bytes of a file. Returns whether it has succeeded.
+/// Runs a lock command on the whole file, and returns whether it succeeded.
 fn lock_all(file: &OwnedFd, command: c_int, kind: impl TryInto<c_short>) -> bool {
     let l_type = kind.try_into().unwrap_or_default();
     let mut lock = libc::flock { l_type, l_whence: 0, l_start: 0, l_len: 0, l_pid: 0 };
-    // SAFETY: The descriptor is open, and the commands about locks take a `flock`.
+    // SAFETY: The descriptor is open, and lock commands take a `flock`.
     unsafe { libc::fcntl(file.as_raw_fd(), command, &raw mut lock) == 0 }
 }
 
@@ -96,8 +97,8 @@ impl OpenFiles {
         }
         let data = rustix::fs::open(path, flags, mode)?;
         let fd = data.as_raw_fd();
-        // A store refuses a file that it can only read. SQLite refuses the descriptors 0 to 2, and
-        // asks again. Linux before 3.15 has no OFD locks.
+        // The store rejects a read-only file anyway. SQLite rejects descriptors 0 to 2 and retries.
+        // Linux before 3.15 has no OFD locks.
         let is_writable = flags.contains(OFlags::RDWR);
         if !is_writable || fd < 3 || !lock_all(&data, libc::F_OFD_GETLK, libc::F_RDLCK) {
             return Ok(data.into_raw_fd());
@@ -105,22 +106,22 @@ impl OpenFiles {
         let locks = rustix::fs::open(path, flags - OFlags::CREATE - OFlags::EXCL, mode)?;
         let found = inode(&fstat(&data)?);
         if found != inode(&fstat(&locks)?) {
-            // The file was replaced in between. SQLite repeats the call after this error.
+            // The file was replaced between the two opens. SQLite retries after this error.
             return Err(Errno::INTR);
         }
         self.files.push(OpenFile { inode: found, data, locks, users: 1 });
         Ok(fd)
     }
 
-    /// Returns whether the descriptor is one of these.
+    /// Returns whether the descriptor is one of ours.
     fn close(&mut self, fd: RawFd) -> bool {
         let Some(file) = self.of(fd) else { return false };
         file.users -= 1;
         if file.users == 0 {
             lock_all(&file.locks, libc::F_OFD_SETLK, libc::F_UNLCK);
         }
-        // Our `close` would drop the POSIX locks of another copy of SQLite in this process. So a
-        // file stays open until nobody has a lock on it.
+        // Closing would drop the POSIX locks of another copy of SQLite in this process, so keep a
+        // file open until it has no locks at all.
         let is_unused = |file: &OpenFile| lock_all(&file.locks, libc::F_OFD_SETLK, libc::F_WRLCK);
         self.files.retain(|file| file.users > 0 || !is_unused(file));
         true
@@ -132,7 +133,7 @@ impl OpenFiles {
 }
 
 unsafe extern "C" fn open(path: *const c_char, flags: c_int, mode: c_int) -> c_int {
-    // SAFETY: SQLite passes a path of C.
+    // SAFETY: SQLite passes a C string.
     let path = unsafe { CStr::from_ptr(path) };
     let flags = OFlags::from_bits_retain(flags.cast_unsigned());
     let mode = Mode::from_bits_retain(RawMode::try_from(mode).unwrap_or_default());
@@ -152,13 +153,15 @@ unsafe extern "C" fn open(path: *const c_char, flags: c_int, mode: c_int) -> c_i
 
 unsafe extern "C" fn close(fd: c_int) -> c_int {
     let is_ours = open_files().close(fd);
-    // SAFETY: The descriptor belongs to SQLite, which asks for this.
+    // SAFETY: SQLite owns the descriptor and is closing it.
     if is_ours { 0 } else { unsafe { libc::close(fd) } }
 }
 
-/// SQLite calls this as a variadic function, which stable Rust cannot define. Most systems pass
-/// such an argument like a fixed one. Apple's Arm processors get it on the stack, like the ninth
-/// fixed one (Apple, "Writing ARM64 code for Apple platforms"). So six registers are skipped there.
+/// SQLite calls this as a variadic function, which stable Rust cannot define.
+///
+/// Most ABIs pass a variadic argument like a fixed one. Apple's Arm ABI passes it on the stack,
+/// like a ninth fixed argument (Apple, "Writing ARM64 code for Apple platforms"), so six registers
+/// are skipped there.
 unsafe extern "C" fn fcntl(
     fd: c_int,
     command: c_int,
@@ -177,8 +180,8 @@ unsafe extern "C" fn fcntl(
         _ => None,
     };
     let locks = open_files().of(fd).map(|file| file.locks.as_raw_fd());
-    // SAFETY: SQLite passes a `flock` of its own with these commands. It does not close `fd` during
-    // the call, so `locks` stays open.
+    // SAFETY: SQLite passes its own `flock` with these commands. It does not close `fd` during the
+    // call, so `locks` stays open.
     unsafe {
         let Some((locks, command)) = locks.zip(replacement) else {
             return libc::fcntl(fd, command, argument);
@@ -196,12 +199,12 @@ extern "C" fn after_fork() {
     let _ = FORKING.try_with(Cell::take);
 }
 
-/// A child inherits OFD locks. If its parent died in a transaction, it would keep the write lock.
+/// A child inherits OFD locks, and would keep the write lock if its parent died in a transaction.
 extern "C" fn in_child() {
     let Ok(Some(mut open)) = FORKING.try_with(Cell::take) else { return };
     for file in open.files.drain(..) {
         drop(file.locks);
-        // The connections of the parent still have this number.
+        // Leak it, because connections inherited from the parent still refer to this descriptor.
         let _ = file.data.into_raw_fd();
     }
 }

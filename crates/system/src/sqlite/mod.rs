@@ -1,4 +1,4 @@
-//! Prepares the SQLite of this process for its system.
+//! Platform-specific SQLite setup.
 
 #[cfg(all(unix, target_pointer_width = "64"))]
 mod locks;
@@ -7,17 +7,17 @@ use std::path::{Path, PathBuf};
 
 use crate::files::real_path;
 
-/// The settings with which a synced commit survives a loss of power. On macOS, `fsync(2)` leaves
-/// the data in the cache of the drive, and `F_FULLFSYNC` does not.
+/// The settings that make a synced commit survive a power failure. On macOS, `fsync(2)` leaves data
+/// in the drive's cache, so `F_FULLFSYNC` is needed.
 pub const SYNC_SETTINGS: &str = if cfg!(portable) { "PRAGMA fullfsync = ON" } else { "" };
 
-/// Whether a database, its log and its shared memory can be removed or replaced while they are
-/// open. On Windows, SQLite opens them without `FILE_SHARE_DELETE` (`os_win.c`).
+/// Whether a database, its log and its shared memory can be removed or replaced while open. On
+/// Windows, SQLite opens them without `FILE_SHARE_DELETE` (`os_win.c`).
 pub const OPEN_FILES_CAN_GO: bool = cfg!(unix);
 
-/// Returns the name by which SQLite must open the database at `path`, which need not exist.
+/// Returns the name that SQLite must use to open the database at `path`, which need not exist.
 ///
-/// From now on, no other code of this process can drop the locks on this database, except on 32-bit
+/// After this call, no other code in this process can drop the database's locks, except on 32-bit
 /// Unix. On Windows, a lock belongs to its handle anyway.
 #[must_use]
 pub fn prepare(path: &Path) -> PathBuf {

@@ -1,8 +1,7 @@
-//! Short messages between the processes of a machine, to the addresses of
-//! [peers](crate::peers::Folder::address).
+//! Short messages between local processes, addressed to [peers](crate::peers::Folder::address).
 //!
-//! A sender never waits, so a message may be lost. A message is never cut when it is sent, but one
-//! read may return several of them.
+//! Sending never blocks, so a message may be lost. A message is never split when sent, but one read
+//! may return several.
 
 #[cfg_attr(linux, path = "linux.rs")]
 #[cfg_attr(portable, path = "portable.rs")]
@@ -11,5 +10,5 @@ mod backend;
 
 pub use self::backend::{LONGEST, Receiver, Sender};
 
-/// Whether only the users that may enter the directory of the peers can send a message.
+/// Whether only users who may enter the peers' directory can send messages.
 pub const IS_PRIVATE: bool = cfg!(unix);

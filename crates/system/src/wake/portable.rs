@@ -1,8 +1,8 @@
-//! Messages through a FIFO. The path of a socket has at most 103 bytes on macOS, which is too short
-//! for the default store.
+//! Wake-up messages over a FIFO. On macOS, a socket path is limited to 103 bytes, which is too
+//! short for the default store.
 //!
-//! Both sides open the FIFO for reading and writing. So no `open` waits, the receiver sees no end of
-//! the file, and the sender gets no `SIGPIPE`.
+//! Both sides open the FIFO for reading and writing, so `open` never blocks, the receiver never
+//! sees EOF, and the sender never gets `SIGPIPE`.
 #![expect(unsafe_code, reason = "rustix lacks `mkfifo` on macOS")]
 
 use std::ffi::CString;
@@ -11,29 +11,29 @@ use std::io::{self, Read as _, Write as _};
 use std::os::unix::fs::{FileTypeExt as _, OpenOptionsExt as _, PermissionsExt as _};
 use std::path::Path;
 
-/// The length of the longest message. POSIX makes a write of this length to a FIFO atomic
+/// The maximum message length. POSIX guarantees that FIFO writes up to this size are atomic
 /// (`_POSIX_PIPE_BUF`).
 pub const LONGEST: usize = 512;
 
-/// Receives the messages to an address.
+/// Receives the messages sent to an address.
 #[derive(Debug)]
 pub struct Receiver(File);
 
 impl Receiver {
-    /// Makes the address.
+    /// Creates the address and listens on it.
     pub fn bind(address: &Path) -> io::Result<Self> {
         let name = CString::new(address.as_os_str().as_encoded_bytes())?;
-        // SAFETY: The name is a string of C.
+        // SAFETY: The name is a C string.
         if unsafe { libc::mkfifo(name.as_ptr(), 0o600) } != 0 {
             return Err(io::Error::last_os_error());
         }
         let fifo = open(address, 0)?;
-        // The directory keeps out other users.
+        // The directory's permissions keep other users out.
         fifo.set_permissions(Permissions::from_mode(0o666))?;
         Ok(Self(fifo))
     }
 
-    /// Waits for messages, and returns their length.
+    /// Blocks until messages arrive, and returns their total length.
     pub fn receive(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
         match self.0.read(buffer)? {
             0 => Err(io::ErrorKind::UnexpectedEof.into()),
@@ -47,7 +47,7 @@ impl Receiver {
 pub struct Sender;
 
 impl Sender {
-    /// A sender for any number of messages.
+    /// Creates a reusable sender.
     pub fn new() -> io::Result<Self> {
         Ok(Self)
     }
@@ -58,7 +58,7 @@ impl Sender {
     }
 }
 
-/// Opens nothing but a FIFO. Another user may have put a link there, and this process may be root.
+/// Opens only a FIFO, because another user may have planted a link and this process may be root.
 fn open(address: &Path, flags: libc::c_int) -> io::Result<File> {
     let mut options = OpenOptions::new();
     let file =

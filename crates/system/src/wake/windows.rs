@@ -1,7 +1,8 @@
-//! Messages to a mailslot (Microsoft, `CreateMailslotW`). It has no file, and ends with its handle.
+//! Wake-up messages over a mailslot (Microsoft, `CreateMailslotW`), which has no file and
+//! disappears with its handle.
 //!
-//! The access control list of the database does not apply to it. Every user may write to it, so
-//! that the users of a shared store can wake each other.
+//! The database's access control list does not apply. Any user may write to the mailslot, so that
+//! the users of a shared store can wake each other.
 #![expect(unsafe_code, reason = "std has no mailslots")]
 
 use std::fs::OpenOptions;
@@ -21,7 +22,7 @@ use windows_sys::Win32::System::IO::{GetOverlappedResult, OVERLAPPED};
 use crate::files::wide;
 use crate::win32::{checked, owned, size};
 
-/// The length of the longest message.
+/// The maximum message length.
 pub const LONGEST: usize = 32 * 1024;
 
 const MAILSLOT_WAIT_FOREVER: u32 = u32::MAX;
@@ -37,12 +38,12 @@ unsafe extern "system" {
     ) -> HANDLE;
 }
 
-/// Receives the messages to an address.
+/// Receives the messages sent to an address.
 #[derive(Debug)]
 pub struct Receiver(OwnedHandle);
 
 impl Receiver {
-    /// Makes the address.
+    /// Creates the address and listens on it.
     pub fn bind(address: &Path) -> io::Result<Self> {
         let (name, longest) = (wide(address), u32::try_from(LONGEST).map_err(io::Error::other)?);
         let mut everybody = SECURITY_DESCRIPTOR::default();
@@ -62,13 +63,13 @@ impl Receiver {
         }
     }
 
-    /// Waits for a message, and returns its length.
+    /// Blocks until a message arrives, and returns its length.
     pub fn receive(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
         let (slot, room) =
             (self.0.as_raw_handle(), u32::try_from(buffer.len()).unwrap_or(u32::MAX));
-        // The handle of a mailslot is asynchronous.
+        // Mailslot handles are asynchronous.
         let (mut request, mut length) = (OVERLAPPED::default(), 0);
-        // SAFETY: The buffer has this size. It and the request live until the read has ended.
+        // SAFETY: The buffer has this size. It and the request outlive the read.
         unsafe {
             let request = &raw mut request;
             match checked(ReadFile(slot, buffer.as_mut_ptr(), room, ptr::null_mut(), request)) {
@@ -86,7 +87,7 @@ impl Receiver {
 pub struct Sender;
 
 impl Sender {
-    /// A sender for any number of messages.
+    /// Creates a reusable sender.
     pub fn new() -> io::Result<Self> {
         Ok(Self)
     }
