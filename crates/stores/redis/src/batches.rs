@@ -1,5 +1,5 @@
-//! The batches of a busy handle: one script takes many free mutexes, and another script releases
-//! many mutexes that nobody waits for. A third script also writes their records.
+//! Batches requests when the store handle is busy. Three scripts each handle many uncontended
+//! mutexes at once: one acquires them, one releases them, and one also writes their records.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -15,21 +15,19 @@ use super::texts::Texts;
 use super::wire::answers::BatchEntry;
 use super::wire::{Failure, FailureExt as _, Sign, answers, scripts};
 
-/// The most requests in a batch. A larger batch saves the server hardly more time, and the client
-/// would wait for the first answer longer.
+/// The maximum batch size. Larger batches save the server little time and delay the first response.
 const MOST: usize = 16;
 
-/// A claim, with its session, the number of its request, and whether a record refuses it.
+/// A claim with its session, its request number, and whether an existing record rejects it.
 type EnteringClaim = (SessionTerms, Claim, u64, bool);
 
-/// A hold, with its record and the milliseconds to keep it.
+/// A hold with its record and the record's retention in milliseconds.
 type SealingClaim = (ClaimId, Key, Record, String);
 
-/// The batches of a handle.
 #[derive(Debug)]
 pub(super) struct RedisBatches {
     servers: Arc<Servers>,
-    /// Whether the server is a cluster, or a proxy of one. A script has the keys of one slot there.
+    /// Whether the server is a cluster or a cluster proxy, where a script is limited to one slot.
     has_slots: AtomicBool,
     pub(super) entering: Batches<EnteringClaim, BatchEntry, Sign>,
     pub(super) leaving: Batches<(ClaimId, Key), (), Sign>,
@@ -47,7 +45,7 @@ impl RedisBatches {
         })
     }
 
-    /// Asks for a free mutex. With `None`, the claim has to ask alone.
+    /// Tries to acquire a free mutex. Returns `None` if the claim must be sent individually.
     pub(super) async fn enter(
         self: &Arc<Self>,
         terms: &SessionTerms,
@@ -65,7 +63,7 @@ impl RedisBatches {
             .await
     }
 
-    /// Releases a mutex that nobody waits for. With `false`, the claim has to leave alone.
+    /// Releases an uncontended mutex. Returns `false` if the release must be sent individually.
     pub(super) async fn leave(self: &Arc<Self>, claim: &Claim) -> Result<bool, Failure> {
         if !self.suits(claim) {
             return Ok(false);
@@ -75,8 +73,8 @@ impl RedisBatches {
         Ok(self.leaving.ask(claim.id, (claim.id, claim.key.clone()), send).await?.is_some())
     }
 
-    /// Like [`RedisBatches::leave`], and writes the record of the key. A handle that is not busy
-    /// sends a batch of one, because this script is much shorter than the general one.
+    /// Like [`RedisBatches::leave`], but also writes the key's record. An idle handle sends a batch
+    /// of one, because this script is much shorter than the general one.
     pub(super) async fn seal(
         self: &Arc<Self>,
         claim: &Claim,
@@ -96,7 +94,7 @@ impl RedisBatches {
         Ok(self.sealing.ask(claim.id, request, send).await?.is_some())
     }
 
-    /// Only a mutex holds without standing in line.
+    /// Only a mutex can be held without a queue entry.
     fn suits(&self, claim: &Claim) -> bool {
         claim.limit() == 1 && !self.has_slots.load(Ordering::Relaxed)
     }
@@ -182,12 +180,12 @@ impl RedisBatches {
         answer.await.or_else(|failure| self.refused(failure))
     }
 
-    /// The server may refuse a batch because of one request: its key is forbidden, is in another
-    /// slot, or needs memory. Each request then goes alone, and gets its own answer.
+    /// Falls back to individual requests if the server rejects a batch. A single request can cause
+    /// that, if its key is forbidden, is in another slot or needs memory.
     fn refused<A>(&self, failure: Failure) -> BatchAnswers<A, Sign> {
         self.has_slots.fetch_or(failure.is_across_slots(), Ordering::Relaxed);
-        // The server checks the keys before a script begins. A forbidden command can end only
-        // the script that seals after a write, and a seal may be repeated.
+        // Key permissions are checked before a script starts. Only the seal script can hit a
+        // forbidden command after a write, and sealing is safe to repeat.
         let had_no_effect = failure.had_no_effect() || failure.kind == ErrorKind::Denied;
         if had_no_effect && !failure.is_unavailable() { Ok(Vec::new()) } else { Err(failure) }
     }

@@ -1,8 +1,8 @@
-//! The nodes of a cluster: finds the node that serves a slot, and follows the slot when it moves.
+//! Routes requests to the cluster node that serves a slot, and follows redirects.
 //!
-//! Each node has two connections, made when they are first needed: one for requests and one for
-//! messages. A node ends subscriptions by itself when it gives their slot away. On a common
-//! connection the driver would take this message for the answer to a request.
+//! Each node has two lazily opened connections, one for requests and one for pub/sub. A node
+//! cancels subscriptions when their slot migrates, and on a shared connection the driver would
+//! mistake that notification for the response to a request.
 
 mod listen;
 mod look;
@@ -29,14 +29,14 @@ use super::wire::{
     named_at,
 };
 
-/// The waits between two attempts while a slot is being moved, or while nodes disagree.
+/// The backoff range while a slot is migrating or the nodes disagree.
 const AGAIN: (Duration, Duration) = (Duration::from_millis(2), Duration::from_millis(100));
 
-/// The waits between attempts to listen again. The first is also the shortest time between two
-/// questions for the topology.
+/// The backoff range for resubscribing. Its minimum also limits how often the topology is refreshed
+/// in the background.
 const RETRY: (Duration, Duration) = (Duration::from_millis(50), Duration::from_secs(2));
 
-/// A cluster, as one store handle knows it. Its *topology* says which node serves which slots.
+/// One store handle's view of a cluster. The *topology* maps slots to nodes.
 #[derive(Debug)]
 pub(super) struct Cluster {
     config: Config,
@@ -44,13 +44,13 @@ pub(super) struct Cluster {
     seeds: Vec<Member>,
     inbox: Arc<Inbox>,
     state: Mutex<ClusterState>,
-    /// The running question for the topology, shared by all callers that need the answer.
+    /// The topology query in flight, shared by all callers that need it.
     looks: Flights<(), (), Failure>,
-    /// Taken while a background task asks for the topology.
+    /// Set while a background task refreshes the topology.
     refreshing: Arc<AtomicBool>,
-    /// Whether the log says that this cluster wakes nobody.
+    /// Whether the warning about missing wake-up notifications was logged.
     pub(super) told_deaf: AtomicBool,
-    /// Taken while a background task is about to listen to the channels of the sessions again.
+    /// Set while a background task is about to resubscribe to the sessions' channels.
     listening: Arc<AtomicBool>,
 }
 
@@ -60,7 +60,6 @@ struct ClusterState {
     connections: HashMap<(Member, Purpose), Arc<Connection>>,
 }
 
-/// The use of a connection to a node.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub(super) enum Purpose {
     Requests,
@@ -85,8 +84,8 @@ impl Cluster {
         &self.config
     }
 
-    /// Sends `request` to the node that serves a slot, within the time-out. The request is sent
-    /// again, to the same or another node, only if the node said that it did not carry it out.
+    /// Sends `request` to the node that serves `slot`, within the timeout. It is retried, on any
+    /// node, only if it is known not to have been executed.
     pub(super) async fn request<T, F>(
         self: &Arc<Self>,
         purpose: Purpose,
@@ -132,11 +131,11 @@ impl Cluster {
                 None => return Err(failure),
             }
             turns += 1;
-            // The first redirection is followed at once. A second one means that a move is under
-            // way, and the move takes time.
+            // Follow the first redirect immediately. A second one means that a migration is in
+            // progress, which takes time.
             if turns > 1 && there.is_none() {
                 let pause = backoff.next_wait();
-                // With too little time left, a healthy node would seem not to answer.
+                // With too little time left, a healthy node would appear unresponsive.
                 if clock::now() + pause + timeout / 4 > until {
                     return Err(failure);
                 }
@@ -145,8 +144,7 @@ impl Cluster {
         }
     }
 
-    /// Whether another node serves the slot now, because `node` does not work any more. Asks the
-    /// other nodes.
+    /// Refreshes the topology and returns whether another node has taken over `slot` from `node`.
     async fn replaced(self: &Arc<Self>, node: &Member, slot: u16, until: Moment) -> bool {
         let left = until.since(clock::now());
         let refreshed = tokio::time::timeout(left, self.refresh()).await;
@@ -156,7 +154,7 @@ impl Cluster {
         matches!(refreshed, Ok(Ok(()))) && serving(&self.state.lock()).unwrap_or(false)
     }
 
-    /// The node that serves a slot. Asks the nodes if it is not known.
+    /// Returns the node that serves `slot`, refreshing the topology if it is unknown.
     async fn serving(self: &Arc<Self>, slot: u16, until: Moment) -> Result<Member, Failure> {
         let known = || self.state.lock().topology.as_ref()?.serving(slot).cloned();
         if let Some(node) = known() {
@@ -174,7 +172,6 @@ impl Cluster {
         })
     }
 
-    /// The connections for requests to all nodes that serve slots.
     pub(super) async fn primaries(self: &Arc<Self>) -> Result<Vec<Arc<Connection>>, Failure> {
         self.refresh().await?;
         let primaries = self.state.lock().topology.as_ref().map(Topology::primaries);
@@ -201,12 +198,12 @@ impl Cluster {
     }
 }
 
-/// The turn of the only background task of its kind. It ends with the task, which may end early
-/// because its runtime does.
+/// Ensures that only one background task of a kind runs. It is released on drop, because the task's
+/// runtime may shut down before the task finishes.
 struct BackgroundTurn(Arc<AtomicBool>);
 
 impl BackgroundTurn {
-    /// `None` if another task has the turn.
+    /// Returns `None` if another task is running.
     fn take(taken: &Arc<AtomicBool>) -> Option<Self> {
         (!taken.swap(true, Ordering::AcqRel)).then(|| Self(Arc::clone(taken)))
     }
@@ -218,8 +215,8 @@ impl Drop for BackgroundTurn {
     }
 }
 
-/// Asks for the topology if a caller gives up before it is known why a node does not answer.
-/// Otherwise no task would find out.
+/// Refreshes the topology if a caller gives up on an unresponsive node before the cause is known.
+/// Nothing else would trigger a refresh in that case.
 struct GivenUp<'a> {
     cluster: &'a Arc<Cluster>,
     began: Moment,
@@ -229,7 +226,7 @@ impl Drop for GivenUp<'_> {
     fn drop(&mut self) {
         let Cluster { config, inbox, .. } = &**self.cluster;
         let waited = clock::now().since(self.began);
-        // The patience depends on all sessions, so it is not computed after a quick answer.
+        // Computing the patience scans all sessions, so skip it after a fast response.
         if waited >= LEAST.min(config.timeout)
             && waited >= inbox.stake().patience(config.timeout)
             && Handle::try_current().is_ok()

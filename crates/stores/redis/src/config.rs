@@ -1,4 +1,4 @@
-//! The URL and its options.
+//! Parses Redis URLs and their options.
 
 use std::fmt;
 use std::ops::RangeInclusive;
@@ -31,10 +31,11 @@ pub(crate) const SERVER: &[&str] = &[
     "password_file",
     "credentials_file",
 ];
-/// A cluster has no `quarantine`, because a node can get slots from a node that forgot their locks.
+/// Clusters do not support `quarantine`, because a node can take over slots from one that lost
+/// their locks.
 const CLUSTER: &[&str] =
     &["timeout", "replicas", "ca", "cert", "key", "password_file", "credentials_file"];
-/// The options of a server behind a Unix socket, whose URL has no place for a login.
+/// A Unix socket URL has no room for credentials, so it takes them as options.
 const SOCKET: &[&str] = &[
     "timeout",
     "replicas",
@@ -45,7 +46,7 @@ const SOCKET: &[&str] = &[
     "password_file",
     "credentials_file",
 ];
-/// The options of servers behind sentinels. The sentinels have a login of their own.
+/// Sentinels have their own credentials.
 const SENTINEL: &[&str] = &[
     "timeout",
     "replicas",
@@ -59,11 +60,11 @@ const SENTINEL: &[&str] = &[
     "sentinel_password",
     "sentinel_password_file",
 ];
-/// Released programs call the option `quarantine` by this name.
+/// The former name of `quarantine`, which released programs still use.
 pub const FORMER: &[&str] = &["grace"];
 
-/// The options of redis-py that mean nothing for locks. The store has time-outs of its own, and
-/// always checks the name in a certificate.
+/// redis-py options that do not apply here. The store has its own timeouts, and always verifies the
+/// certificate's host name.
 const IGNORED: &[&str] = &[
     "client_name",
     "decode_responses",
@@ -82,55 +83,53 @@ const IGNORED: &[&str] = &[
     "socket_timeout",
     "ssl_check_hostname",
 ];
-/// The names that redis-py has for the files of TLS, each with our name.
+/// redis-py's TLS file options, each paired with our name for it.
 const TLS_FILES: [(&str, &str); 3] =
     [("ssl_ca_certs", "ca"), ("ssl_certfile", "cert"), ("ssl_keyfile", "key")];
 
-/// Where a Redis server is, and how to speak to it.
+/// A Redis server's location and connection settings.
 #[derive(Clone)]
 pub struct Config {
     pub scheme: String,
-    /// The scheme for TLS of the store that this server belongs to.
+    /// The TLS scheme of the store that this server belongs to.
     pub(super) secure: Option<&'static str>,
     pub place: Location,
-    /// If the sentinels use TLS, so do the servers that they name.
+    /// If the sentinels use TLS, so do the servers that they report.
     pub(super) tls: Option<Tls>,
     pub login: Authenticator,
     pub database: u32,
-    /// How long one request may take, a new connection included.
+    /// The request timeout, including the time to connect.
     pub timeout: Duration,
-    /// How many replicas must have a grant or a renewal before it counts.
+    /// How many replicas must acknowledge a grant or a renewal.
     pub(super) replicas: u32,
-    /// For how long a server that may have forgotten locks grants nothing new. No TTL may be
-    /// longer.
+    /// How long a server that may have lost locks grants no new ones. No TTL may be longer.
     pub quarantine: Option<Duration>,
     /// Whether the eviction warning was logged. All servers of a store share it.
     pub(super) warned: Arc<AtomicBool>,
 }
 
-/// The sentinels, which know the primary.
+/// The sentinels that report the primary's address.
 #[derive(Clone)]
 pub struct Sentinels {
-    /// The name of the group of servers at the sentinels.
+    /// The name of the group that the sentinels monitor.
     pub(super) group: String,
-    /// How to speak to each sentinel.
     pub(super) each: Vec<Config>,
 }
 
 /// How to find the server.
 #[derive(Clone, Debug)]
 pub enum Location {
-    /// The server is always at this address.
+    /// A server at a fixed address.
     At(Address),
-    /// This sentinel is asked, and not a server.
+    /// One sentinel, rather than a data server.
     Sentinel(Address),
-    /// The sentinels named this server, which must be a primary.
+    /// The server that the sentinels reported, which must be a primary.
     Primary(Address),
-    /// The server is this node of a cluster.
+    /// One node of a cluster.
     Node(Address),
-    /// These sentinels have to be asked for the primary.
+    /// A primary that must be discovered through these sentinels.
     Sentinels(Sentinels),
-    /// The servers are a cluster. These nodes know which node serves which slots.
+    /// A cluster that must be discovered through these seed nodes.
     Cluster(Vec<Member>),
 }
 
@@ -141,12 +140,12 @@ pub enum Address {
 }
 
 impl Config {
-    /// Reads a URL. Does no IO.
+    /// Parses a URL without doing any I/O.
     pub fn parse(text: &str) -> Result<Self> {
         Self::parse_with(text, None)
     }
 
-    /// The same, with a provider in place of a password.
+    /// Like [`Config::parse`], but can take the credentials from a provider.
     pub fn parse_with(text: &str, provider: Option<&CredentialsProvider>) -> Result<Self> {
         let url = StoreUrl::parse(text)?.secure_as("rediss");
         match url.scheme {
@@ -161,7 +160,7 @@ impl Config {
         }
     }
 
-    /// Reads `HOST:PORT/DATABASE`.
+    /// Parses `HOST:PORT/DATABASE`.
     fn of_server(url: &StoreUrl<'_>, provider: Option<&CredentialsProvider>) -> Result<Self> {
         let mut servers =
             Self::each(url, PORT, &url.path, &mut read_options(url, SERVER, FORMER)?, provider)?;
@@ -174,7 +173,6 @@ impl Config {
         }
     }
 
-    /// Reads the path of a socket.
     fn of_socket(url: &StoreUrl<'_>, provider: Option<&CredentialsProvider>) -> Result<Self> {
         if !url.hosts.is_empty() || url.user.is_some() || url.password.is_some() {
             return Err(invalid(
@@ -195,7 +193,7 @@ impl Config {
         Self::new(url, place, login, database, &mut options, provider)
     }
 
-    /// Reads `HOST:PORT,HOST:PORT/GROUP/DATABASE`.
+    /// Parses `HOST:PORT,HOST:PORT/GROUP/DATABASE`.
     fn of_sentinels(url: &StoreUrl<'_>, provider: Option<&CredentialsProvider>) -> Result<Self> {
         let mut options = read_options(url, SENTINEL, FORMER)?;
         let path = url.path.trim_start_matches('/');
@@ -225,7 +223,7 @@ impl Config {
         Ok(Self { place: Location::Sentinels(sentinels), ..common })
     }
 
-    /// Reads `HOST:PORT,HOST:PORT`: some nodes of a cluster.
+    /// Parses a cluster's seed nodes, `HOST:PORT,HOST:PORT`.
     fn of_cluster(url: &StoreUrl<'_>, provider: Option<&CredentialsProvider>) -> Result<Self> {
         let common = Self::common(url, &url.path, &mut read_options(url, CLUSTER, &[])?, provider)?;
         if common.database != 0 {
@@ -234,7 +232,7 @@ impl Config {
         Ok(Self { place: Location::Cluster(url.members(PORT)?), ..common })
     }
 
-    /// A configuration for each server of the URL, at least one. They differ only in the address.
+    /// Returns one configuration per server in the URL, at least one. Only their addresses differ.
     pub fn each(
         url: &StoreUrl<'_>,
         default_port: u16,
@@ -247,7 +245,7 @@ impl Config {
         Ok(places.map(|place| Self { place, ..common.clone() }).collect())
     }
 
-    /// The configuration that all servers of the URL share, without an address.
+    /// The settings that all servers in the URL share, without an address.
     fn common(
         url: &StoreUrl<'_>,
         database: &str,
@@ -276,7 +274,7 @@ impl Config {
         let mut login = Authenticator::of_url(user.clone(), password, options, provider)?;
         let lacks_password = user.is_some() && !login.has_password();
         if lacks_password && url.has_colon {
-            // A user with the rule `nopass` has an empty password.
+            // A `nopass` user has an empty password.
             login = Authenticator::fixed(user, Some("".into()));
         } else if lacks_password {
             return Err(invalid(match place {
@@ -308,7 +306,7 @@ impl Config {
         })
     }
 
-    /// Refuses leases that could outlast the quarantine of a server that forgot them.
+    /// Rejects a TTL that could outlast the quarantine of a server that lost the lease.
     pub fn admit(&self, ttl: Duration) -> Result<()> {
         match self.quarantine {
             Some(quarantine) if quarantine < ttl => Err(Error::new(
@@ -325,17 +323,16 @@ impl Config {
         }
     }
 
-    /// Whether the server is one of a quorum.
+    /// Whether the server is part of a Redlock quorum.
     pub(super) fn votes(&self) -> bool {
         self.scheme.starts_with("redlock")
     }
 
-    /// The same configuration for one node of the cluster.
     pub(super) fn at_node(&self, node: Member) -> Self {
         Self { place: Location::Node(Address::Tcp(node)), ..self.clone() }
     }
 
-    /// The address of the server. `None` if sentinels or nodes of a cluster must be asked for it.
+    /// Returns `None` if the address must be discovered through sentinels or cluster nodes.
     pub(super) fn address(&self) -> Option<&Address> {
         match &self.place {
             Location::At(address)
@@ -347,7 +344,7 @@ impl Config {
     }
 }
 
-/// Reads the options, also those that the URL of an application has for redis-py.
+/// Parses the options, including those that an application's URL may contain for redis-py.
 fn read_options(
     url: &StoreUrl<'_>,
     known: &[&'static str],
@@ -370,7 +367,6 @@ fn read_options(
     Ok(options)
 }
 
-/// The option `quarantine`, under one of its two names.
 fn quarantine(options: &mut Options) -> Result<Option<Duration>> {
     if options.has("quarantine") && options.has("grace") {
         return Err(invalid("`grace` is the former name of `quarantine`. Set only `quarantine`"));
@@ -379,7 +375,7 @@ fn quarantine(options: &mut Options) -> Result<Option<Duration>> {
     options.duration(name, QUARANTINES)
 }
 
-/// A login in two options. A user with the rule `nopass` has an empty password.
+/// Reads a user and a password from the options. A `nopass` user has an empty password.
 fn login(
     options: &mut Options,
     user: &str,
@@ -391,7 +387,7 @@ fn login(
     (user, password)
 }
 
-/// The URL without its password.
+/// Displays the URL without its password.
 impl fmt::Display for Config {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Self { scheme, place, database, .. } = self;
@@ -405,7 +401,7 @@ impl fmt::Display for Config {
             | Location::Sentinel(address)
             | Location::Primary(address)
             | Location::Node(address) => {
-                // One server of a cluster, or behind sentinels, is an ordinary server.
+                // A single cluster node, sentinel or primary is displayed as a plain server.
                 let scheme = if self.tls.is_some() { "rediss" } else { "redis" };
                 write!(f, "{}/{database}", url::show(scheme, user, [address]))
             }
@@ -444,7 +440,7 @@ impl fmt::Debug for Config {
 mod tests {
     use super::*;
 
-    /// The list of shards has the shown URL, and clients with either name must agree on it.
+    /// The shard list contains the displayed URL, so it must be identical under both option names.
     #[test]
     fn grace_is_the_former_name_of_quarantine() {
         for url in ["redis://h", "redis+unix:///r.sock", "redis+sentinel://h/group"] {

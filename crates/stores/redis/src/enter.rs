@@ -1,4 +1,4 @@
-//! Enters lines: one line with waiting, or several lines in one step.
+//! Lock acquisition: requests one key, optionally queueing for it, or several keys atomically.
 
 use std::time::Duration;
 
@@ -20,23 +20,22 @@ use super::{Redis, keys};
 
 const ENTER: &str = "request the lock on";
 
-/// How often the first waiting claim asks for a key with a foreign hold. Nobody announces the
-/// release of such a hold.
+/// How often the first waiter polls a key held by another library, whose release is not announced.
 const POLL: Duration = Duration::from_millis(50);
 
-/// How often a waiting claim asks without a message, because a message may have been lost.
+/// How often a waiter checks its position anyway, in case a notification was lost.
 pub const RECHECK: Duration = Duration::from_secs(2);
 
-/// How much later a waiting claim asks for each turn ahead of it, up to [`SELDOM`]. Otherwise the
-/// questions of a line of 100,000 processes would be too much for a server. Hardly any turn is
-/// shorter than this. So a claim whose message is lost still asks within [`RECHECK`] of its turn.
+/// Extra delay between checks for each turn ahead of a waiter, up to [`SELDOM`], so that 100,000
+/// waiters do not overload the server. Turns are rarely shorter than this, so a waiter that misses
+/// its notification still checks within [`RECHECK`] of its turn.
 const TURN: Duration = Duration::from_millis(1);
 const SELDOM: Duration = Duration::from_secs(10);
 
-/// After a lease has ended, each waiting claim asks this much later than the claim before it.
+/// After a lease expires, each waiter checks this much later than the one ahead of it.
 pub const STAGGER: Duration = Duration::from_millis(20);
 
-/// How many keys one script may enter. The server serves no other client while the script runs.
+/// The most keys that one script may lock. A running script blocks all other clients.
 const TOGETHER: usize = RENEW_BATCH;
 
 impl Redis {
@@ -52,15 +51,15 @@ impl Redis {
         loop {
             let sent = clock::now();
             self.bury_requests(claim.id).await.map_err(failed)?;
-            // A claim that should stay takes no key, so its request may arrive late.
+            // A `Stay` request cannot take the key, so it is harmless if it arrives late.
             let joining = if enter == Enter::Stay { &[] } else { std::slice::from_ref(claim) };
             let request = self.tombstones.begin(&claim.key, joining);
             let entered = self.ask_to_enter(session, &terms, claim, enter, &request).await;
             let entered = request.end(entered).map_err(failed)?;
             self.inbox.renewed(claim.id, sent);
             if enter != Enter::Try && matches!(entered, Entered::Held(_) | Entered::Behind(_)) {
-                // Another process may have opened the session. If the claim is gone, nobody ends
-                // the session here.
+                // Another process may have opened the session. Register it only if the claim still
+                // exists, because nothing would close it here otherwise.
                 self.inbox.hear(session, &terms);
             }
             match entered {
@@ -92,8 +91,8 @@ impl Redis {
                         let is_told = !behind.foreign && !is_deaf;
                         let mut recheck = recheck(behind.lapse, rank, limit, is_told);
                         if is_deaf {
-                            // Nobody tells the claim of its grant. So each turn begins with a
-                            // question, and takes longer than the stagger.
+                            // Without notifications, each turn starts with a poll and takes longer
+                            // than the stagger.
                             recheck = recheck.min(POLL + STAGGER * (rank / limit));
                         }
                         return Ok(Place::Waiting(Waiting { ahead: behind.ahead(), recheck }));
@@ -133,7 +132,7 @@ impl Redis {
             let answer = self.ask_to_enter_all(&terms, first, claims, &request.tombstone()).await;
             let answer = request.end(answer);
             if answer.as_ref().is_err_and(Failure::is_across_slots) {
-                // The server is a proxy of a cluster.
+                // The server is a cluster proxy.
                 break Ok(Together::Apart);
             }
             match answer.map_err(failed)? {
@@ -165,7 +164,7 @@ impl Redis {
         }
     }
 
-    /// The terms of the session for an `enter`, if it is not closed.
+    /// Validates the key and returns the session's terms. Fails if the session is closed.
     fn entering(&self, session: &SessionId, claim: &Claim) -> Result<SessionTerms> {
         keys::admit(&claim.key, ENTER, self)?;
         let terms = self.inbox.terms(session);
@@ -188,12 +187,12 @@ impl Redis {
                 Some(BatchEntry::Recorded(record)) => return Ok(Entered::Recorded(record)),
                 None => {}
             }
-            // The end of the session has released its claims, and would miss a later request.
+            // Closing the session released its claims, and would miss a later request.
             if self.inbox.terms(session).is_none() {
                 return Ok(Entered::Closed);
             }
         }
-        // This is on the heap, so that the futures of the requests in a batch stay small.
+        // Boxed to keep the futures of batched requests small.
         Box::pin(self.enter_alone(terms, claim, enter, heeds_record, request.number)).await
     }
 
@@ -217,7 +216,7 @@ impl Redis {
         texts.add_number(terms.memory().as_millis());
         let told_by = self.servers.told_by(terms, &claim.key);
         texts.add(|text| keys::write_tail(text, &told_by, terms.owner(), &claim.note));
-        // A mutex leaves out the arguments that are the script's defaults.
+        // A mutex omits the arguments that match the script's defaults.
         let is_mutex = claim.limit() == 1;
         match enter {
             Enter::Wait if is_mutex => {}
@@ -265,19 +264,20 @@ impl Redis {
         answer.await
     }
 
-    /// Listens to the channel on which a waiting claim is told of its grant.
+    /// Subscribes to the channel that notifies a waiter of its grant.
     async fn hear(&self, terms: &SessionTerms, claim: &Claim) -> Result<Subscription, Failure> {
-        // This comes first, because the subscription of an earlier claim may end right after this
-        // claim found it. The claim is then told to ask again, and subscribes anew.
+        // Register first, because an earlier claim's subscription may be cancelled right after this
+        // claim finds it. This claim is then woken, and subscribes again.
         let channel = channel_name(&self.servers.told_by(terms, &claim.key));
         self.inbox.woken_by(claim.id, &channel);
         self.servers.hear(terms, &claim.key).await
     }
 }
 
-/// How long a waiting claim waits for a message before it asks again. After `lapse`, leases ahead
-/// of it may have ended. `is_told` says whether their release is announced. Up to `limit` claims
-/// get their turn together.
+/// Returns how long a waiter waits for a notification before checking again.
+///
+/// Leases ahead of it may have expired after `lapse`, and `is_told` says whether their release is
+/// announced. Up to `limit` claims are granted per turn.
 pub fn recheck(lapse: Option<Duration>, rank: u32, limit: u32, is_told: bool) -> Duration {
     let most = if is_told || rank > 0 {
         (RECHECK + TURN * (rank / limit)).min(SELDOM)
@@ -300,8 +300,8 @@ mod tests {
     use super::*;
     use crate::wire::Listener as _;
 
-    /// Once, such a claim was granted and not told of it. So nobody worked under the lock until the
-    /// claim asked again, two seconds later.
+    /// Otherwise the claim misses its grant, and the lock sits idle until the next check two
+    /// seconds later.
     #[tokio::test]
     async fn a_claim_is_told_when_the_channel_it_relies_on_ends() {
         let store = Redis::new("redis+cluster://127.0.0.1:1").unwrap();
@@ -318,7 +318,7 @@ mod tests {
         assert_eq!(store.inbox.mailbox.told(claim.id).now_or_never(), Some(None));
     }
 
-    /// The caller gets an error and no grant, so it does not end the session.
+    /// The caller gets an error instead of a grant, so it never closes the session.
     #[tokio::test]
     async fn a_handle_does_not_hear_the_session_of_a_claim_that_ended() {
         let server = leasehold_testbed::Redis::start();

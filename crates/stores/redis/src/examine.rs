@@ -1,4 +1,4 @@
-//! Judges the settings of the servers, and of a cluster as a whole.
+//! The `leasehold doctor` checks for each server's settings and for a cluster as a whole.
 
 mod cluster;
 mod facts;
@@ -23,7 +23,6 @@ impl Examine for Redis {
     }
 }
 
-/// Examines all servers that grant locks, and a cluster as a whole.
 async fn servers(servers: &Servers) -> Result<Examination, Failure> {
     let mut found = Examination::default();
     let all = servers.all().await?;
@@ -40,7 +39,7 @@ async fn servers(servers: &Servers) -> Result<Examination, Failure> {
         };
         match examined.await {
             Ok((server, findings, _)) => found.add_server(server, findings),
-            // The other nodes of the cluster can still be examined.
+            // The cluster's other nodes can still be checked.
             Err(failure) if all.len() > 1 => {
                 let says = format!(
                     "Could not check the node: {failure}. Keys in its slots cannot be locked."
@@ -54,7 +53,7 @@ async fn servers(servers: &Servers) -> Result<Examination, Failure> {
     if let Servers::Many(_) = servers {
         let findings = whole.unwrap_or_default().judge(asked, &found.servers);
         for finding in findings {
-            // Replicas are not examined, and neither is a node that has just taken over.
+            // Replicas and newly promoted nodes are not examined, so they are not listed yet.
             if let Some(name) = &finding.server
                 && found.servers.iter().all(|server| server.name != *name)
             {
@@ -66,7 +65,6 @@ async fn servers(servers: &Servers) -> Result<Examination, Failure> {
     Ok(found)
 }
 
-/// The meaning of a finding if the server grants nothing new after a restart.
 fn with_quarantine(finding: Finding, config: &Config) -> Finding {
     match (config.quarantine, finding.topic, finding.severity) {
         (Some(grace), "durability", Severity::Warning) => Finding::note(
@@ -90,7 +88,7 @@ fn with_quarantine(finding: Finding, config: &Config) -> Finding {
     }
 }
 
-/// Examines the server behind a connection. Also returns what the server says about itself.
+/// Checks the server behind a connection. Also returns the facts that it reported.
 pub async fn server(
     wire: &Wire,
     name: &str,
@@ -140,7 +138,7 @@ mod tests {
             found.says.contains("only need the `quarantine` option if a replica is promoted"),
             "{found:?}"
         );
-        // Such a server may forget grants.
+        // This server may lose grants.
         let unknown = Finding::unknown("durability", "The server refuses CONFIG GET.");
         assert_eq!(judged("redis://host?quarantine=30s", unknown.clone()), unknown);
     }

@@ -1,4 +1,4 @@
-//! The sessions and claims that this handle knows, and the receiver of the server's messages.
+//! Tracks a store handle's sessions and claims, and dispatches pub/sub messages to them.
 
 use std::collections::hash_map::Entry as Slot;
 use std::collections::{HashSet, VecDeque};
@@ -20,43 +20,41 @@ use super::wire::{ForgottenHold, Listener, Stake};
 /// How many closed sessions are remembered, so that a late `enter` cannot use one.
 const CLOSED: usize = 256;
 
-/// With fewer claims than this, the handle does not look for claims that ended.
+/// The handle does not sweep for stale claims while it has fewer than this.
 const MANY: usize = 1024;
 
-/// A claim has ended if this handle sent no request for it during its TTL and this time. The last
+/// A claim is stale if this handle sent no request for it for its TTL plus this long. The last
 /// request may have been sent up to a TTL after [`KnownClaim::sent`].
 const IDLE: Duration = Duration::from_mins(1);
 
-/// The beginning of the names of the channels.
 const CHANNEL: &str = "leasehold:wake:";
 
-/// Sessions, claims and wake-ups of one store handle.
+/// One store handle's sessions, claims and pending notifications.
 #[derive(Debug, Default)]
 pub struct Inbox {
     pub mailbox: Mailbox,
     pub pace: Pace,
-    /// Whether the handle puts its holds back after a crash.
+    /// Whether the handle restores its holds after a server crash.
     puts_back: bool,
     state: Mutex<InboxState>,
 }
 
 #[derive(Debug, Default)]
 struct InboxState {
-    /// The sessions that receive messages, by the names of their channels.
+    /// The sessions that receive messages, by channel.
     heard: HashMap<String, (SessionId, SessionTerms)>,
     closed: VecDeque<SessionId>,
     claims: HashMap<ClaimId, KnownClaim>,
-    /// How many of the claims each session has. Most sessions have none when they are closed. The
-    /// gateway has a session for each claim, and must not look at all claims for each release.
+    /// The number of claims per session, which is usually zero by the time it closes. The gateway
+    /// has one session per claim, and must not scan all claims on every release.
     counts: HashMap<SessionId, usize>,
-    /// The number of claims from which on the handle looks for claims that ended.
+    /// The number of claims that triggers the next sweep.
     look_from: usize,
-    /// For each claim that waits or has waited: the channel for this claim, or for the claims in
-    /// its slot.
+    /// The notification channel of each claim that has waited. Claims in one slot may share it.
     channels: HashMap<ClaimId, String>,
-    /// For how many claims each of these channels is listened to.
+    /// How many claims use each of those channels.
     wakes: HashMap<String, usize>,
-    /// How often the claims of a session were searched among all claims.
+    /// How often all claims were scanned to find one session's.
     #[cfg(test)]
     searches: std::sync::atomic::AtomicUsize,
 }
@@ -79,14 +77,13 @@ impl InboxState {
     }
 }
 
-/// The state of a claim that this handle requested.
 #[derive(Debug)]
 struct KnownClaim {
     session: SessionId,
     claim: Claim,
-    /// The fence of a claim that holds. Otherwise it was requested, or it waits.
+    /// The fencing token, or `None` while the claim is in flight or waiting.
     held: Option<Fence>,
-    /// When the last acknowledged request that extended the lease was sent, or earlier.
+    /// No later than the send time of the last acknowledged request that extended the lease.
     sent: Moment,
 }
 
@@ -95,20 +92,20 @@ impl KnownClaim {
         SessionTerms::of(&self.session).map_or(Duration::ZERO, |terms| terms.ttl())
     }
 
-    /// After its deadline, another client may have held the lock.
+    /// Whether the deadline is still ahead. After it, another client may have held the lock.
     fn is_in_time(&self) -> bool {
         clock::now() < self.sent + Timing::trusted(self.ttl())
     }
 
-    /// Whether the claim ended without an answered release, because the server was away for longer
-    /// than the TTL. Or another process goes on with it, and will end it.
+    /// Whether the claim is stale. Either the server was unreachable for longer than the TTL, so no
+    /// release was acknowledged, or another process took over the claim and will release it.
     fn has_ended(&self) -> bool {
         clock::now() > self.sent + self.ttl() * 2 + IDLE
     }
 }
 
-/// A session that is being opened. If this is dropped before [`OpeningSession::done`], the servers
-/// refused the session or its caller gave up, and it receives no more messages.
+/// A session that is being opened. Dropping it before [`OpeningSession::done`], because the servers
+/// rejected it or the caller gave up, stops its messages.
 #[derive(Debug)]
 pub struct OpeningSession<'a> {
     inbox: &'a Inbox,
@@ -117,7 +114,7 @@ pub struct OpeningSession<'a> {
 }
 
 impl OpeningSession<'_> {
-    /// The name of the session, which is open now.
+    /// Marks the session as open and returns its id.
     pub fn done(mut self) -> SessionId {
         self.is_done = true;
         self.terms.id()
@@ -137,13 +134,13 @@ impl Inbox {
         Self { puts_back, ..Self::default() }
     }
 
-    /// Begins to receive messages for a new session.
+    /// Starts receiving messages for a new session.
     pub fn begin<'a>(&'a self, terms: &'a SessionTerms) -> OpeningSession<'a> {
         self.hear(&terms.id(), terms);
         OpeningSession { inbox: self, terms, is_done: false }
     }
 
-    /// Begins to receive messages for a session, unless it receives them already or is closed.
+    /// Starts receiving messages for a session, unless it is already registered or is closed.
     pub fn hear(&self, id: &SessionId, terms: &SessionTerms) {
         let mut state = self.state.lock();
         if state.heard.contains_key(terms.channel()) || state.closed.contains(id) {
@@ -155,13 +152,12 @@ impl Inbox {
         self.mailbox.expect_session(id);
     }
 
-    /// Whether a session receives messages here. This handle then opened the session or entered a
-    /// claim in it, and has not closed it.
+    /// Whether this handle opened the session or entered a claim in it, and has not closed it.
     pub(super) fn hears(&self, terms: &SessionTerms) -> bool {
         self.state.lock().heard.contains_key(terms.channel())
     }
 
-    /// Closes a session. Returns whether it received messages.
+    /// Closes a session. Returns whether it was receiving messages.
     pub fn close(&self, id: &SessionId, terms: &SessionTerms) -> bool {
         let mut state = self.state.lock();
         if !state.closed.contains(id) {
@@ -176,7 +172,7 @@ impl Inbox {
         heard
     }
 
-    /// The claims of a session that were requested and not left.
+    /// Returns the session's claims that were requested and not yet released.
     pub fn claims_of(&self, id: &SessionId) -> Vec<(ClaimId, Key)> {
         let state = self.state.lock();
         let Some(count) = state.counts.get(id) else { return Vec::new() };
@@ -186,11 +182,11 @@ impl Inbox {
         its_own.take(*count).map(|(id, known)| (*id, known.claim.key.clone())).collect()
     }
 
-    /// The terms of a session that is not closed.
+    /// Returns a session's terms, unless it is closed.
     pub fn terms(&self, id: &SessionId) -> Option<SessionTerms> {
         let state = self.state.lock();
-        // A session that receives messages is open. So the names are rarely read, and the closed
-        // sessions rarely searched.
+        // Fast path: a registered session is open, so its id needs no parsing and the closed
+        // sessions need no search.
         match state.heard.get(SessionTerms::channel_in(id)) {
             Some((heard, terms)) if heard == id => Some(terms.clone()),
             _ if state.closed.contains(id) => None,
@@ -198,14 +194,14 @@ impl Inbox {
         }
     }
 
-    /// Notes that a claim is about to be requested. Earlier messages for it are out of date then,
-    /// because a failover may have forgotten its grant.
+    /// Registers a claim that is about to be requested. Earlier messages for it are discarded,
+    /// because a failover may have lost its grant.
     ///
-    /// Returns other claims, which ended and which the caller has to forget.
+    /// Returns other claims that are stale, which the caller must forget.
     pub fn expect(&self, session: &SessionId, claim: &Claim) -> Vec<ClaimId> {
         self.mailbox.expect(claim.id);
         let (mut state, now) = (self.state.lock(), clock::now());
-        // The request may be lost. An earlier lease then counts, if it has not ended.
+        // This request may be lost, so keep the earlier lease if it has not expired.
         let sent = match state.claims.get(&claim.id) {
             Some(known) if now < known.sent + known.ttl() => known.sent,
             _ => now,
@@ -222,7 +218,7 @@ impl Inbox {
         ended
     }
 
-    /// Notes that a claim needs another channel besides the channel of its session.
+    /// Records that a claim needs `channel` in addition to its session's channel.
     pub(super) fn woken_by(&self, claim: ClaimId, channel: &str) {
         let mut state = self.state.lock();
         let InboxState { claims, channels, wakes, .. } = &mut *state;
@@ -234,7 +230,7 @@ impl Inbox {
         }
     }
 
-    /// Notes that a claim holds and that its owner knows it.
+    /// Records that a claim is held and that its owner knows.
     pub(super) fn holds(&self, claim: ClaimId, fence: Fence) {
         if let Some(known) = self.state.lock().claims.get_mut(&claim) {
             known.held = Some(fence);
@@ -242,7 +238,7 @@ impl Inbox {
         self.mailbox.forget(claim);
     }
 
-    /// Forgets a claim that has ended. Returns its channel if no other claim needs it.
+    /// Forgets a finished claim. Returns its channel if no other claim needs it.
     pub fn forget(&self, claim: ClaimId) -> Option<String> {
         self.mailbox.forget(claim);
         let mut state = self.state.lock();
@@ -257,24 +253,24 @@ impl Inbox {
         Some(channel)
     }
 
-    /// Whether this handle requested the claim and does not know that it holds.
+    /// Whether this handle requested the claim and has not seen it granted.
     pub(super) fn is_waiting(&self, claim: ClaimId) -> bool {
         self.state.lock().claims.get(&claim).is_some_and(|known| known.held.is_none())
     }
 
-    /// Notes an answered request that was sent at `sent` and extended the lease.
+    /// Records that a request sent at `sent` was acknowledged and extended the lease.
     pub fn renewed(&self, claim: ClaimId, sent: Moment) {
         if let Some(known) = self.state.lock().claims.get_mut(&claim) {
             known.sent = known.sent.max(sent);
         }
     }
 
-    /// Whether the deadline of a claim is ahead, as far as this handle knows.
+    /// Whether the claim's deadline is still ahead, as far as this handle knows.
     pub(super) fn is_in_time(&self, claim: ClaimId) -> bool {
         self.state.lock().claims.get(&claim).is_none_or(KnownClaim::is_in_time)
     }
 
-    /// Notes the new note of a hold, and its new units if they are fewer.
+    /// Updates a hold's note, and its units if they decreased.
     pub(super) fn amended(&self, claim: &Claim) {
         if let Some(known) = self.state.lock().claims.get_mut(&claim.id)
             && known.held.is_some()
@@ -316,8 +312,9 @@ impl Listener for Inbox {
             (Some(b"held"), Some(claim)) => {
                 let mut fence = words.next().and_then(keys::number).map(Fence::new);
                 if let Some(known) = self.state.lock().claims.get_mut(&claim) {
-                    // A grant with a short lease may lapse, and must not be put back then. So the
-                    // claim asks, which restores its TTL.
+                    // A grant with a shortened lease may expire, and must not be restored
+                    // afterwards. Withhold the token so that the waiter asks again, which resets
+                    // its TTL.
                     fence.take_if(|_| self.puts_back && known.ttl() > LONG_TTL);
                     known.held = fence.or(known.held);
                 }
@@ -332,7 +329,7 @@ impl Listener for Inbox {
                     self.mailbox.disturb(&session);
                 }
             }
-            // Every client may publish, and a newer version may send other words.
+            // Any client can publish, and a newer version may send other messages.
             _ => {}
         }
     }
@@ -350,13 +347,11 @@ impl Listener for Inbox {
     }
 }
 
-/// The name of a channel. `session` is the name of the session; in a cluster it begins with the
-/// slot of the channel.
+/// Returns a session's channel name. In a cluster, `session` may start with the channel's slot tag.
 pub fn channel_name(session: &str) -> String {
     format!("{CHANNEL}{session}")
 }
 
-/// The name of the session in the name of a channel.
 pub(super) fn session_in(channel: &str) -> Option<&str> {
     channel.strip_prefix(CHANNEL)?.rsplit(':').next()
 }
@@ -384,8 +379,7 @@ mod tests {
         assert_eq!(inbox.stake().ttl, None);
     }
 
-    /// While a server was away, nobody could release the claims of the callers that gave up. Once,
-    /// the handle remembered all of them for ever.
+    /// Claims abandoned during an outage cannot be released, and must not leak.
     #[test]
     fn claims_that_could_not_be_released_are_forgotten() {
         let (inbox, session) = (Inbox::default(), SessionId::new("a session"));
@@ -398,8 +392,8 @@ mod tests {
         assert_eq!(request(MANY).len(), MANY - 1);
     }
 
-    /// A claim asks again just before its lease ends, and holds then. With a long TTL, its first
-    /// renewal comes minutes later. A quorum would forget the hold meanwhile.
+    /// A claim that is granted just before its lease expires may not be renewed for minutes if its
+    /// TTL is long. The Redlock store must not forget the hold in that time.
     #[test]
     fn a_hold_is_not_forgotten_before_its_first_renewal() {
         let (inbox, ttl) = (Inbox::default(), Duration::from_mins(2));
@@ -417,9 +411,8 @@ mod tests {
         assert!(inbox.expect(&session, &other).is_empty());
     }
 
-    /// A waiting claim asks again, and the request is lost. Then a message tells it of its grant.
-    /// Once, the lease seemed to begin with the lost request. So a hold that had ended could come
-    /// back after a crash of the server.
+    /// A waiter's request is lost, and then it is notified of its grant. If the lease were measured
+    /// from the lost request, an expired hold could be restored after a server crash.
     #[test]
     fn a_lost_request_extends_no_lease() {
         let (inbox, ttl) = (Inbox::default(), Duration::from_hours(1));
@@ -437,14 +430,14 @@ mod tests {
         assert_eq!(sent(), answered);
     }
 
-    /// A process may have 100,000 holds, and the inbox knows each of them.
+    /// A process may have 100,000 holds, and the inbox tracks them all.
     #[test]
     fn the_knowledge_about_a_claim_is_small() {
         let size = size_of::<KnownClaim>();
         assert!(size <= 120, "{size} bytes");
     }
 
-    /// Once, a gateway with thousands of holds looked at all of them for each release.
+    /// A gateway with thousands of holds must not scan them all on every release.
     #[test]
     fn the_end_of_a_session_needs_no_look_at_the_claims_of_others() {
         let inbox = Inbox::default();
@@ -452,7 +445,7 @@ mod tests {
         let claims = [1, 2, 3].map(|number| {
             let (id, key) = (ClaimId::from_random([number; 16]), Key::new("k").unwrap());
             let claim = Claim::exclusive(id, key, Note::default());
-            // The second request for a claim counts as the same claim.
+            // A repeated request is still one claim.
             for _ in 0..2 {
                 inbox.expect(&session(number), &claim);
             }
@@ -466,8 +459,8 @@ mod tests {
         assert_eq!(searches(), 1);
     }
 
-    /// While a server was away, each caller that gave up left a session. Every later connection
-    /// subscribed to the channels of all of them.
+    /// Otherwise every caller that gives up during an outage leaks a session, and each later
+    /// connection subscribes to all of their channels.
     #[tokio::test]
     async fn a_caller_that_gives_up_leaves_no_session() {
         let store = Redis::new("redis://127.0.0.1:1").unwrap();
@@ -480,8 +473,7 @@ mod tests {
         assert!(store.inbox.channels().is_empty());
     }
 
-    /// Once, a crash brought a reader back as the writer that it had been. Later readers were
-    /// refused until its hold ended.
+    /// A writer that downgraded must be restored as a reader, or it would block later readers.
     #[tokio::test]
     async fn units_that_were_given_back_are_not_put_back() {
         let store = Redis::new("redis://127.0.0.1:1").unwrap();
@@ -494,7 +486,7 @@ mod tests {
         let reader = writer.amended(Note::default(), NonZeroU32::MIN);
         store.inbox.expect(&session, &writer);
         store.inbox.holds(id, Fence::new(7));
-        // The answers are lost. The second request adds no units.
+        // The responses are lost. The second request must not add units.
         for claim in [&reader, &writer] {
             assert!(futures::poll!(store.amend(&session, claim)).is_pending());
         }

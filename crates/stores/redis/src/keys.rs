@@ -1,4 +1,4 @@
-//! The names of the keys beside a locked key, and the format of the data in them.
+//! The names and data formats of the auxiliary keys that accompany a locked key.
 
 use std::fmt::{self, Write as _};
 use std::time::Duration;
@@ -7,25 +7,24 @@ use leasehold_core::slot::tag;
 use leasehold_core::{ClaimId, Fence, Key, Note, Party};
 use leasehold_store::error::{Error, ErrorKind, Result};
 
-/// All names of the store itself begin with this text.
+/// The prefix of every auxiliary key.
 const OWN: &str = "leasehold:{";
 
-/// The kinds of the [`names`] that follow the key itself.
+/// The kinds of auxiliary keys in [`names`], in order.
 pub(super) const KINDS: [&str; 4] = ["meta", "line", "wait", "hold"];
 
-/// The names that belong to one locked key: the key itself, its memory (the last grant and fence),
-/// its line, the data of the claims in line, and the claims that hold beside each other.
+/// The Redis keys for one lock: the key itself, its metadata (the last grant and fencing token),
+/// its queue, the queued claims' data, and its shared holders.
 pub(super) fn names(key: &Key) -> [String; 5] {
     let [meta, line, wait, hold] = KINDS.map(|kind| name_beside(key, kind));
     [key.as_str().to_owned(), meta, line, wait, hold]
 }
 
-/// The names that belong to the record of one key: the record, and its last version.
 pub(super) fn names_of_record(key: &Key) -> [String; 2] {
     [name_beside(key, "record"), name_beside(key, "version")]
 }
 
-/// The name of data beside a locked key, in the same slot. The kinds that belong to claims have
+/// Returns the name of an auxiliary key in the same slot as `key`. Kinds that store claims have
 /// four letters.
 pub fn name_beside(key: &Key, kind: &str) -> String {
     let key = key.as_str();
@@ -34,7 +33,7 @@ pub fn name_beside(key: &Key, kind: &str) -> String {
     name
 }
 
-/// Appends [`name_beside`]. `tag` is the tag of the key's slot.
+/// Appends [`name_beside`]. `tag` is the hash tag of the key's slot.
 pub(super) fn write_beside(text: &mut String, tag: &str, kind: &str, key: &str) {
     text.push_str(OWN);
     text.push_str(tag);
@@ -44,20 +43,19 @@ pub(super) fn write_beside(text: &mut String, tag: &str, kind: &str, key: &str) 
     text.push_str(key);
 }
 
-/// The name of the tombstone of the request with this number, in the slot of its key.
+/// The name of a request's tombstone, in the same slot as `key`.
 pub(super) fn name_of_tombstone(key: &Key, request: u64) -> String {
     let mut name = String::with_capacity(48);
     write_tombstone(&mut name, key, request);
     name
 }
 
-/// Appends [`name_of_tombstone`].
 pub(super) fn write_tombstone(text: &mut String, key: &Key, request: u64) {
     text.extend([OWN, tag(key.as_str()), "}:tombstone:"]);
     let _ = write!(text, "{request:x}");
 }
 
-/// Refuses a key that could collide with the store's own names.
+/// Rejects a key that could collide with the store's auxiliary keys.
 pub fn admit(key: &Key, attempt: &'static str, store: &impl fmt::Display) -> Result<()> {
     if key.as_str().starts_with(OWN) {
         let detail = "keys that start with `leasehold:{` are reserved for the store";
@@ -66,8 +64,8 @@ pub fn admit(key: &Key, attempt: &'static str, store: &impl fmt::Display) -> Res
     Ok(())
 }
 
-/// The pattern for `SCAN` that finds the names beside the keys that begin with `prefix`. The kind
-/// `????` matches all kinds with four letters.
+/// Returns a `SCAN` pattern for the auxiliary keys of locks that start with `prefix`. The kind
+/// `????` matches all four-letter kinds.
 pub fn pattern(kind: &str, prefix: &str) -> String {
     let mut pattern = format!("leasehold:{{*}}:{kind}:");
     for character in prefix.chars() {
@@ -80,7 +78,7 @@ pub fn pattern(kind: &str, prefix: &str) -> String {
     pattern
 }
 
-/// The locked key that a name of this kind belongs to.
+/// Returns the lock that `name` belongs to, if it is an auxiliary key of this kind.
 pub fn beside_as(kind: &str, name: &[u8]) -> Option<Key> {
     let rest = std::str::from_utf8(name).ok()?.strip_prefix(OWN)?;
     let (found, rest) = rest.split_once("}:")?;
@@ -88,36 +86,35 @@ pub fn beside_as(kind: &str, name: &[u8]) -> Option<Key> {
     (found == tag(key)).then(|| Key::new(key).ok())?
 }
 
-/// A name in the slot of a key.
+/// Prefixes `what` with the hash tag of the key's slot.
 pub(super) fn in_slot_of(key: &Key, what: &str) -> String {
     format!("{{{}}}:{what}", tag(key.as_str()))
 }
 
-/// The data of a claim that others can read: the `tail` of the scripts.
+/// Encodes the claim data that other clients can read, which the scripts call `tail`.
 pub fn tail(channel: &str, owner: &str, note: &Note) -> String {
     let mut tail = String::with_capacity(channel.len() + owner.len() + note.as_str().len() + 6);
     write_tail(&mut tail, channel, owner, note);
     tail
 }
 
-/// Appends [`tail`].
 pub(super) fn write_tail(text: &mut String, channel: &str, owner: &str, note: &Note) {
     text.push_str(channel);
     let _ = write!(text, " {} ", owner.len());
     text.extend([owner, note.as_str()]);
 }
 
-/// The holder in the memory of a key, with `left` of its TTL.
+/// Parses the holder from a key's metadata. `left` is its remaining TTL.
 pub(super) fn holder(memory: &[u8], now: u64, left: Option<Duration>) -> Option<Party> {
-    // The second character says whether a claim may stand in line. The last fence follows.
+    // The second character says whether there may be a queue. The last fencing token follows.
     let is_ours = memory.starts_with(b"1- ") || memory.starts_with(b"1+ ");
     grant(memory.get(BEFORE_GRANT..).filter(|_| is_ours)?, now, left)
 }
 
-/// The number of bytes before the grant in the memory of a key.
+/// The offset of the grant in a key's metadata.
 const BEFORE_GRANT: usize = 20;
 
-/// A grant in the format that the Redis store and Redlock share, with `left` of its TTL.
+/// Parses a grant in the format shared with Redlock. `left` is its remaining TTL.
 pub fn grant(text: &[u8], now: u64, left: Option<Duration>) -> Option<Party> {
     let mut fields = text.splitn(5, |byte| *byte == b' ');
     let fence = number(fields.next()?)?;
@@ -133,7 +130,7 @@ pub fn grant(text: &[u8], now: u64, left: Option<Duration>) -> Option<Party> {
     Some(party)
 }
 
-/// A claim that stands in line, waiting or holding, from its ticket and its entry.
+/// Parses a queued claim, waiting or holding, from its ticket and entry.
 pub fn in_line(claim_id: &[u8], ticket: Option<u64>, entry: &[u8], now: u64) -> Option<Party> {
     let mut fields = entry.splitn(7, |byte| *byte == b' ');
     let expiry = number(fields.next()?)?;
@@ -161,12 +158,12 @@ fn owner_and_note(tail: &[u8]) -> Option<(Note, Note)> {
     Some((note_of(owner)?, note_of(note)?))
 }
 
-/// A number that a script wrote.
+/// Parses a number that a script wrote.
 pub fn number(text: &[u8]) -> Option<u64> {
     std::str::from_utf8(text).ok()?.parse().ok()
 }
 
-/// A claim id that a script wrote.
+/// Parses a claim id that a script wrote.
 pub fn claim(text: &[u8]) -> Option<ClaimId> {
     ClaimId::from_hex(std::str::from_utf8(text).ok()?)
 }

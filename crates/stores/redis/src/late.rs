@@ -1,10 +1,9 @@
-//! Requests for a claim that have had no answer, and may still arrive.
+//! Guards against lock requests that got no response but may still reach the server.
 //!
-//! A proxy or the network may deliver a request of a connection that the client has given up. The
-//! client may have asked again and released its hold by then. The late request would take the key
-//! for a TTL, and nobody would release it. So each request that may take a key names a *tombstone*,
-//! and does nothing if this tombstone exists. The client writes the tombstone only if the request
-//! has had no answer.
+//! A proxy or the network can deliver a request after the client has abandoned its connection,
+//! retried and released the lock. The late request would then hold the key for a full TTL. To
+//! prevent this, every request that can take a key names a *tombstone*, and does nothing if that
+//! key exists. The client only writes the tombstone if the request got no response.
 
 use std::sync::atomic::{AtomicU64, Ordering};
 
@@ -16,12 +15,12 @@ use parking_lot::Mutex;
 use super::keys;
 use super::wire::Failure;
 
-/// The tombstones of the requests of one handle.
+/// The tombstones for one handle's requests.
 #[derive(Debug)]
 pub struct Tombstones {
-    /// Begins at random, so that no two requests have the same number.
+    /// Starts at a random value, so that request numbers do not collide.
     next: AtomicU64,
-    /// The tombstones to write before the next request for each claim.
+    /// The tombstones to write before each claim's next request.
     due: Mutex<HashMap<ClaimId, Vec<String>>>,
 }
 
@@ -32,23 +31,21 @@ impl Default for Tombstones {
 }
 
 impl Tombstones {
-    /// The name of the tombstone of a new request, in the slot of its key.
+    /// Returns a tombstone name for a new request, in the same slot as `key`.
     pub fn name(&self, key: &Key) -> String {
         keys::name_of_tombstone(key, self.next.fetch_add(1, Ordering::Relaxed))
     }
 
-    /// Begins a request for claims that are in the slot of `key`.
     pub(super) fn begin<'a>(&'a self, key: &'a Key, claims: &'a [Claim]) -> OpenRequest<'a> {
         let number = self.next.fetch_add(1, Ordering::Relaxed);
         OpenRequest { tombstones: self, key, number, claims }
     }
 
-    /// A tombstone that must be written before the next request for the claim.
+    /// Returns a tombstone that must be written before the claim's next request.
     pub(super) fn due(&self, claim: ClaimId) -> Option<String> {
         self.due.lock().get(&claim)?.last().cloned()
     }
 
-    /// Notes that a tombstone is not due any more.
     pub(super) fn written(&self, claim: ClaimId, tombstone: &str) {
         let mut due = self.due.lock();
         let Some(names) = due.get_mut(&claim) else { return };
@@ -58,13 +55,12 @@ impl Tombstones {
         }
     }
 
-    /// Forgets a claim that has ended.
     pub(super) fn forget(&self, claim: ClaimId) {
         self.due.lock().remove(&claim);
     }
 }
 
-/// A request that is under way. Its tombstone is due if this is dropped without an answer.
+/// A request in flight. Dropping it without a response makes its tombstone due.
 #[derive(Debug)]
 pub(super) struct OpenRequest<'a> {
     tombstones: &'a Tombstones,
@@ -74,12 +70,11 @@ pub(super) struct OpenRequest<'a> {
 }
 
 impl OpenRequest<'_> {
-    /// The name of its tombstone.
     pub(super) fn tombstone(&self) -> String {
         keys::name_of_tombstone(self.key, self.number)
     }
 
-    /// Ends the request with this result.
+    /// Finishes the request. No tombstone is needed if it succeeded or had no effect.
     pub(super) fn end<T>(mut self, result: Result<T, Failure>) -> Result<T, Failure> {
         if result.as_ref().err().is_none_or(Failure::had_no_effect) {
             self.claims = &[];

@@ -1,5 +1,5 @@
 #![doc = include_str!("../README.md")]
-// The hidden modules are public only for `leasehold-redlock`, whose servers are Redis servers.
+// The hidden modules are public only for `leasehold-redlock`, which also talks to Redis servers.
 #![allow(
     missing_debug_implementations,
     clippy::missing_panics_doc,
@@ -46,7 +46,7 @@ use self::inbox::Inbox;
 use self::late::Tombstones;
 use self::servers::Servers;
 
-/// The properties of this store. The page above has their conditions and the missing ones.
+/// The README explains the conditions for these properties.
 const PROPERTIES: Properties = Properties::of(&[
     Property::Processes,
     Property::Machines,
@@ -60,8 +60,8 @@ const PROPERTIES: Properties = Properties::of(&[
     Property::FencesSurviveFailover,
 ]);
 
-/// The properties that the option `quarantine` adds, because processes put their holds back. The
-/// server needs no disk for this, so a loss of power does not differ from a crash.
+/// The properties that the `quarantine` option adds. Clients restore their own holds and the server
+/// needs no disk, so a power loss is no worse than a crash.
 const PUT_BACK: Properties =
     Properties::of(&[Property::SurvivesCrash, Property::SurvivesPowerLoss]);
 
@@ -79,7 +79,7 @@ const GUARANTEES: Guarantees = {
     guarantees
 };
 
-/// This kind of store: its URLs, and how to open them.
+/// Describes the Redis store's URL schemes and options, and how to open it.
 pub const DESCRIPTOR: Descriptor = {
     let mut kind = Descriptor::new("Redis", SCHEMES, |url| open(url, None));
     kind.open_with_credentials = Some(|url, provider| open(url, Some(provider)));
@@ -122,16 +122,17 @@ const SCHEMES: &[&str] = &[
     "rediss+cluster",
 ];
 
-/// Valkey speaks the protocol of Redis: `valkeys+cluster:` is `rediss+cluster:`.
+/// Treats Valkey schemes as aliases, so that `valkeys+cluster:` means `rediss+cluster:`.
 fn open(url: &str, provider: Option<&CredentialsProvider>) -> Result<Arc<dyn Store>> {
     let renamed = url.strip_prefix("valkey").map(|rest| format!("redis{rest}"));
     Ok(Arc::new(Redis::of(Config::parse_with(renamed.as_deref().unwrap_or(url), provider)?)))
 }
 
-/// A Redis server, or a cluster of them. Clones are handles that share one connection (in a
-/// cluster, two connections to each node). The connection is made for the first request, and made
-/// again when it ends or when the server does not answer on it any more. With `replicas=`, up to
-/// eight more connections carry the requests that wait for replicas.
+/// A lock store backed by a Redis server or cluster.
+///
+/// Clones share one connection (in a cluster, two per node). The store connects on the first
+/// request, and reconnects if the connection closes or the server stops responding. With
+/// `replicas=`, it opens up to eight more connections for requests that wait for replication.
 ///
 /// ```no_run
 /// # async fn example() -> leasehold::Result<()> {
@@ -151,16 +152,18 @@ pub struct Redis {
 }
 
 impl Redis {
-    /// The server at a URL. This only parses and checks; no IO happens before the store is used.
-    /// The documentation of this module describes the URLs.
+    /// Creates a store from a URL, without connecting to the server.
     ///
-    /// Fails with [`ErrorKind::Invalid`](leasehold_store::ErrorKind::Invalid) for a URL that cannot
-    /// be read.
+    /// See the module documentation for the URL format. No I/O happens until the store is used.
+    ///
+    /// # Errors
+    ///
+    /// Returns [`ErrorKind::Invalid`](leasehold_store::ErrorKind::Invalid) if the URL is invalid.
     pub fn new(url: &str) -> Result<Self> {
         Config::parse(url).map(Self::of)
     }
 
-    /// The same, with the credentials of a provider in place of a password in the URL.
+    /// Like [`Redis::new`], but gets the credentials from `provider` instead of the URL.
     pub fn with_credentials(url: &str, provider: &CredentialsProvider) -> Result<Self> {
         Config::parse_with(url, Some(provider)).map(Self::of)
     }

@@ -1,4 +1,4 @@
-//! The requests of the contract in the terms of the scripts.
+//! Implements the store's operations as script calls.
 
 use std::collections::BTreeSet;
 use std::num::NonZeroU32;
@@ -19,12 +19,12 @@ use super::wire::scripts::{self, Script};
 use super::wire::{Failure, FailureExt as _, answers};
 use super::{Redis, keys};
 
-/// How many requests of one call run at the same time.
+/// The most concurrent requests per call.
 pub(super) const AT_ONCE: usize = 256;
 
 impl Redis {
-    /// Repeats a script as long as dead claims remain to be removed or more claims can be granted.
-    /// Returns the text of the first answer.
+    /// Reruns a script while it has more expired claims to remove or claims to grant. Returns the
+    /// first response.
     async fn ask_until_settled(
         &self,
         script: &Script,
@@ -44,24 +44,24 @@ impl Redis {
         }
     }
 
-    /// Writes the tombstones of the requests for a claim that have had no answer.
+    /// Writes the tombstones for a claim's unacknowledged requests.
     pub(super) async fn bury_requests(&self, claim: ClaimId) -> Result<(), Failure> {
         while let Some(tombstone) = self.tombstones.due(claim) {
             let names = [tombstone];
-            // This is on the heap, so that the futures of all other requests stay small.
+            // Boxed to keep the futures of other requests small.
             let writing = Box::pin(self.servers.request(&names[0], async |visit| {
                 visit.run(&scripts::TOMBSTONE, &names, &[""; 0]).await
             }));
             match writing.await {
                 Err(failure) if failure.is_unavailable() => return Err(failure),
-                // A refused tombstone must not keep the claim from being released.
+                // A rejected tombstone must not prevent the claim's release.
                 _ => self.tombstones.written(claim, &names[0]),
             }
         }
         Ok(())
     }
 
-    /// Ends a claim, in a batch if the handle is busy.
+    /// Releases or withdraws a claim, in a batch if the handle is busy.
     pub(super) async fn leave_line(&self, claim: &Claim) -> Result<Left, Failure> {
         self.batches.entering.outwait(claim.id).await;
         let under_way = self.batches.leaving.begin();
@@ -70,7 +70,7 @@ impl Redis {
             self.forget(claim.id);
             return Ok(Left::Released);
         }
-        // This is on the heap, so that the futures of the requests in a batch stay small.
+        // Boxed to keep the futures of batched requests small.
         Box::pin(self.ask_to_leave(claim.id, &claim.key)).await
     }
 
@@ -169,7 +169,7 @@ impl Redis {
         Ok(sealed)
     }
 
-    /// The keys with a record, each with the time that is left of it.
+    /// Lists the keys that have a record, with each record's remaining TTL.
     pub(super) async fn ask_for_records(
         &self,
         prefix: &str,
@@ -256,7 +256,6 @@ impl Redis {
         Ok(waits == b"1")
     }
 
-    /// Forgets a claim that has ended.
     pub(super) fn forget(&self, claim: ClaimId) {
         self.tombstones.forget(claim);
         if let Some(channel) = self.inbox.forget(claim) {
@@ -264,8 +263,8 @@ impl Redis {
         }
     }
 
-    /// The lost claims of a roll of at most [`Guarantees::renew_batch`] claims. If the claims
-    /// `must_hold`, a claim that waits is lost.
+    /// Renews at most [`Guarantees::renew_batch`] claims and returns the lost ones. With
+    /// `must_hold`, a claim that is waiting is also reported as lost.
     pub(super) async fn beat(
         &self,
         terms: &SessionTerms,
@@ -278,12 +277,12 @@ impl Redis {
         if roll.len() == 1 || !lost.as_ref().is_err_and(Failure::is_across_slots) {
             return lost;
         }
-        // The server is a proxy of a cluster.
+        // The server is a cluster proxy.
         let each = roll.chunks(1).map(|claim| self.beat_at_once(terms, claim, must_hold));
         Ok(try_join_all(each).await?.concat())
     }
 
-    /// The same in one request.
+    /// Like [`Self::beat`], but always in a single request.
     async fn beat_at_once(
         &self,
         terms: &SessionTerms,
@@ -295,9 +294,9 @@ impl Redis {
         let (ttl, tokens) =
             (terms.millis(), roll.iter().map(|claim| claim.id.to_hex()).collect::<Vec<_>>());
         let mut arguments = vec![ttl.as_str()];
-        // If another process opened the session, it also entered the claims. This handle does not
-        // know whether they still wait. In any other session, a claim that it does not know must
-        // hold: it may have been reported lost, and its owner may ask again without having heard.
+        // If another process opened the session, this handle cannot tell whether its claims are
+        // still waiting. In any other session, an unknown claim must be held: it may have been
+        // reported lost, and its owner may be retrying without having seen that.
         let is_foreign = !self.inbox.hears(terms);
         for (claim, token) in roll.iter().zip(&tokens) {
             let may_wait = !must_hold && (is_foreign || self.inbox.is_waiting(claim.id));
@@ -309,7 +308,7 @@ impl Redis {
             let read = |answer| answers::flags(answer, roll.len());
             let mut goes_on = visit.run_for_certain(beat, read, |_| true).await?;
             if !visit.quarantine().is_zero() {
-                // The hold may have been put back after its deadline.
+                // The hold may have been restored after its deadline.
                 for (claim, goes_on) in roll.iter().zip(&mut goes_on) {
                     *goes_on &= self.inbox.is_in_time(claim.id);
                 }
@@ -324,8 +323,8 @@ impl Redis {
         Ok(lost.map(|(claim, _)| claim.id).collect())
     }
 
-    /// The keys that are held or awaited, and perhaps a few that no longer are. With the kind
-    /// `line`, only the keys that have a line.
+    /// Lists the keys that have holders or waiters, and possibly a few that no longer do. With the
+    /// kind `line`, lists only keys that have a queue.
     pub(super) async fn names_beside(
         &self,
         kind: &str,
@@ -342,8 +341,7 @@ impl Redis {
                         let keys = names.iter().filter_map(move |name| keys::beside_as(kind, name));
                         keys.filter(matches).collect::<Vec<_>>()
                     };
-                    // The memory of a key stays for an hour after its last lock. So the server is
-                    // first asked which of these keys exist.
+                    // Metadata outlives a lock by an hour, so check which keys still exist.
                     let (queued, remembered) = (of("line"), of("meta"));
                     let exist = live.wire.exist(&remembered).await?;
                     let locked = remembered.into_iter().zip(exist).filter(|(_, exists)| *exists);
@@ -361,12 +359,11 @@ impl Redis {
     }
 }
 
-/// Rounds up to whole milliseconds, the unit of the server.
+/// The record's retention, rounded up to whole milliseconds for the server.
 fn keep_of(record: &Record) -> String {
     record.keep().as_nanos().div_ceil(1_000_000).to_string()
 }
 
-/// The order in the format of the script.
 fn take_arguments(order: &Order) -> Vec<String> {
     let Numbers { burst, per_us, each, each_rest, full, full_rest } = order.numbers();
     let numbers = [

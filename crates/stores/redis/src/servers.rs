@@ -1,5 +1,4 @@
-//! The servers behind a store. Finds the server for a request: the only server, or in a cluster the
-//! node that serves the slot of the key.
+//! Routes each request to the single server or, in a cluster, to the node that serves its slot.
 
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
@@ -14,7 +13,7 @@ use super::keys;
 use super::session::SessionTerms;
 use super::wire::{Connection, Failure, FailureExt as _, Visit};
 
-/// About a millisecond of the server's time.
+/// Takes about a millisecond on the server.
 pub(super) const RENEW_BATCH: usize = 256;
 
 #[derive(Debug)]
@@ -23,14 +22,14 @@ pub(super) enum Servers {
     Many(Arc<Cluster>),
 }
 
-/// Whether a waiting claim will be told of its grant.
+/// Whether a waiter will be notified of its grant.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Subscription {
-    /// From now on. Earlier messages may have been missed.
+    /// Just subscribed, so earlier messages may have been missed.
     New,
-    /// Yes, and it already was before.
+    /// Already subscribed.
     Open,
-    /// No.
+    /// Notifications are unavailable.
     Deaf,
 }
 
@@ -52,7 +51,7 @@ impl Servers {
         }
     }
 
-    /// Sends `request` to the server that has the key `name`, within the time-out.
+    /// Sends `request` to the server that has the key `name`, within the timeout.
     pub(super) async fn request<T, F>(
         &self,
         name: &str,
@@ -65,7 +64,7 @@ impl Servers {
             Self::One(connection) => {
                 connection.request(|live| request(Visit { live, asking: false })).await
             }
-            // This is on the heap, so that the futures of requests to one server stay small.
+            // Boxed to keep the futures of single-server requests small.
             Self::Many(cluster) => {
                 Box::pin(cluster.request(Purpose::Requests, slot(name), request)).await
             }
@@ -80,7 +79,7 @@ impl Servers {
         }
     }
 
-    /// Connects, and subscribes to the channel of a session that `listens`.
+    /// Connects, and subscribes to the session's channel if `listens` is set.
     pub(super) async fn begin(&self, terms: &SessionTerms, listens: bool) -> Result<(), Failure> {
         let channel = channel_name(terms.channel());
         match self {
@@ -92,7 +91,6 @@ impl Servers {
         }
     }
 
-    /// Stops listening to the channel of a session.
     pub(super) async fn end(&self, terms: &SessionTerms) -> Result<(), Failure> {
         let channel = channel_name(terms.channel());
         match self {
@@ -103,8 +101,8 @@ impl Servers {
         }
     }
 
-    /// The name that a claim leaves in the store, so that scripts can tell its owner of a grant. In
-    /// a cluster a script can publish only in the slot of its key.
+    /// The channel that is stored with a claim, so that scripts can notify its owner of a grant. In
+    /// a cluster, a script can only publish in its key's slot.
     pub(super) fn told_by(&self, terms: &SessionTerms, key: &Key) -> String {
         match self {
             Self::One(_) => terms.channel().to_owned(),
@@ -112,8 +110,8 @@ impl Servers {
         }
     }
 
-    /// Tells the owner of a claim something. On a single server the scripts do this. In a cluster
-    /// the channel of a session is in a slot of its own, and a holder listens to no other channel.
+    /// Notifies a claim's owner in a cluster, where a holder only subscribes to its session's
+    /// channel, which has its own slot. On a single server, the scripts send the notification.
     pub(super) async fn tell(&self, told_by: &str, text: &str) {
         let Self::Many(cluster) = self else { return };
         let channel = channel_name(told_by.rsplit(':').next().unwrap_or(told_by));
@@ -128,7 +126,7 @@ impl Servers {
         }
     }
 
-    /// Whether one script may use all of these keys. In a cluster one node must serve them all.
+    /// Whether one script can access all of these keys. In a cluster, they must share a slot.
     pub(super) fn are_together(&self, claims: &[Claim]) -> bool {
         let slot = |claim: &Claim| slot(claim.key.as_str());
         match self {
@@ -137,8 +135,8 @@ impl Servers {
         }
     }
 
-    /// How many claims one renewal may contain. In a cluster it is one claim, because nearly every
-    /// claim is in another slot. A node that is away then affects only its own claims.
+    /// The most claims per renewal. In a cluster, nearly every claim is in a different slot, so
+    /// each is renewed separately and an unreachable node only affects its own claims.
     pub(super) fn renew_batch(&self) -> usize {
         match self {
             Self::One(_) => RENEW_BATCH,
@@ -146,7 +144,7 @@ impl Servers {
         }
     }
 
-    /// Listens to the channel on which a waiting claim is told of its grant.
+    /// Subscribes to the channel that notifies a waiter of its grant.
     pub(super) async fn hear(
         &self,
         terms: &SessionTerms,
@@ -171,8 +169,8 @@ impl Servers {
         Ok(if heard? { Subscription::New } else { Subscription::Open })
     }
 
-    /// Stops listening to the channel of a slot, in the background. If this fails, the server only
-    /// keeps a subscription that nobody uses.
+    /// Unsubscribes from a slot's channel in the background. A failure only leaves an unused
+    /// subscription.
     pub(super) fn unhear(&self, channel: String) {
         if let Self::Many(cluster) = self {
             let cluster = Arc::clone(cluster);

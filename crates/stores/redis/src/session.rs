@@ -1,5 +1,5 @@
-//! A session's name contains its terms. The server keeps nothing for a session, so any process that
-//! knows the name can continue it.
+//! Encodes a session's terms in its id. The server stores nothing per session, so any process that
+//! knows the id can resume the session.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -7,11 +7,10 @@ use std::time::Duration;
 use leasehold_core::{Note, SessionId, Terms};
 use percent_encoding::{NON_ALPHANUMERIC, percent_decode_str, utf8_percent_encode};
 
-/// With a shorter TTL, a garbage collection, a `BGSAVE` or one retransmitted packet would end the
-/// lease.
+/// A shorter lease could expire during a GC pause, a `BGSAVE` or a single retransmission.
 pub(super) const MIN_TTL: Duration = Duration::from_millis(100);
 
-/// The terms of a session, and the channel on which it receives messages.
+/// A session's terms and its notification channel.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct SessionTerms {
     channel: Arc<str>,
@@ -20,22 +19,22 @@ pub struct SessionTerms {
 }
 
 impl SessionTerms {
-    /// The terms of a new session. `channel` is 32 random hexadecimal digits.
+    /// Creates the terms for a new session. `channel` is 32 random hexadecimal digits.
     pub fn new(channel: String, terms: &Terms) -> Self {
-        // Rounds up to whole milliseconds, the unit of the server. The lease must never be shorter
+        // The server uses whole milliseconds. Round up, because the lease must never be shorter
         // than its holder thinks.
         let millis = terms.ttl.as_nanos().div_ceil(1_000_000);
         let ttl = Duration::from_millis(u64::try_from(millis).unwrap_or(u64::MAX));
         Self { channel: channel.into(), ttl, owner: terms.owner.clone() }
     }
 
-    /// The name of the session.
+    /// Encodes the terms as a session id.
     pub fn id(&self) -> SessionId {
         let owner = utf8_percent_encode(self.owner.as_str(), NON_ALPHANUMERIC);
         SessionId::new(&format!("{}.{}.{owner}", self.channel, self.ttl.as_millis()))
     }
 
-    /// Reads a name. `None` if it is not the name of a session of this store.
+    /// Parses a session id. Returns `None` if it does not belong to this kind of store.
     pub fn of(id: &SessionId) -> Option<Self> {
         let (channel, rest) = id.as_str().split_once('.')?;
         let (ttl, owner) = rest.split_once('.')?;
@@ -46,8 +45,7 @@ impl SessionTerms {
         (random && bounded).then(|| Self { channel: channel.into(), ttl, owner })
     }
 
-    /// The channel in the name of a session of this store. Only [`SessionTerms::of`] checks the
-    /// name.
+    /// Extracts the channel without validating the id. [`SessionTerms::of`] validates it.
     pub(super) fn channel_in(id: &SessionId) -> &str {
         id.as_str().split('.').next().unwrap_or_default()
     }
@@ -56,13 +54,13 @@ impl SessionTerms {
         &self.channel
     }
 
-    /// The TTL in milliseconds, in the format of the scripts.
+    /// Formats the TTL in milliseconds for the scripts.
     pub fn millis(&self) -> String {
         self.ttl.as_millis().to_string()
     }
 
-    /// How long the last fence of a key is remembered after a grant. This is longer than the TTL by
-    /// more than the largest step of the server's clock. The scripts use the same hour.
+    /// How long a key's last fencing token is kept after a grant. The extra hour, which the scripts
+    /// also use, must exceed the largest jump of the server's clock.
     pub fn memory(&self) -> Duration {
         const HOUR: Duration = Duration::from_hours(1);
         self.ttl + HOUR

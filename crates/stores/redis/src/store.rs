@@ -1,4 +1,4 @@
-//! The implementation of the contract.
+//! The `Store` implementation for Redis.
 
 use std::num::NonZeroU32;
 use std::sync::Arc;
@@ -21,12 +21,13 @@ use super::session::SessionTerms;
 use super::wire::{Failure, FailureExt as _, retry_read};
 use super::{GUARANTEES, PROPERTIES, PUT_BACK, Redis, keys};
 
-/// How many fences a hold may reserve at once: the last tenth of a second of the server's clock. A
-/// server with old data does not know the last reservation, so a new one must not reach far back.
+/// The most fencing tokens per reservation, which is the last 100 ms of the server's clock. A
+/// server with stale data does not know the previous reservation, so a new one must not reach far
+/// back.
 const MOST_RESERVED: NonZeroU32 = NonZeroU32::new(100_000).unwrap();
 
 impl Redis {
-    /// Opens a session, which `listens` to its channel from the beginning, or not.
+    /// Opens a session, and subscribes to its channel right away if `listens` is set.
     async fn begin(&self, terms: &Terms, listens: bool) -> Result<SessionId> {
         GUARANTEES.admit(terms.ttl).map_err(|error| error.at(self))?;
         self.servers.config().admit(terms.ttl).map_err(|error| error.at(self))?;
@@ -37,8 +38,8 @@ impl Redis {
         Ok(opening.done())
     }
 
-    /// Sends a request about a key. Its error says what was attempted. `request` makes the future,
-    /// which has 3 KB. A future as an argument would be copied twice.
+    /// Sends a request for `key`, and adds `attempt` to any error. `request` is a closure because
+    /// its 3 KB future would be copied twice as an argument.
     async fn about<T, F: Future<Output = Result<T, Failure>>>(
         &self,
         key: &Key,
@@ -53,15 +54,13 @@ impl Redis {
 #[async_trait]
 impl Store for Redis {
     fn guarantees(&self) -> Guarantees {
-        // Nodes before 7.0 wake nobody in a cluster. The versions of the nodes are known only
-        // later.
+        // Cluster nodes before 7.0 cannot notify waiters, and their versions are not known yet.
         let lacks = match &*self.servers {
             Servers::Many(_) => Property::Wakes.into(),
             Servers::One(_) => Properties::NONE,
         };
         let (lacks, put_back) = match self.servers.config().quarantine {
-            // During the quarantine the holders put back what the server forgot. But other
-            // libraries do not wait for the end of the quarantine.
+            // Holders restore lost locks during the quarantine, but other libraries ignore it.
             Some(_) => (lacks | Property::ForeignClients, PUT_BACK),
             None => (lacks, Properties::NONE),
         };
@@ -78,7 +77,7 @@ impl Store for Redis {
         self.begin(terms, true).await
     }
 
-    /// The claim listens to the channel of the session only if it has to wait.
+    /// Subscribes to the session's channel only if the claim has to wait.
     async fn open_for(&self, terms: &Terms, _claim: &Claim) -> Result<SessionId> {
         self.begin(terms, false).await
     }
@@ -97,7 +96,7 @@ impl Store for Redis {
 
     async fn renew_hold(&self, session: &SessionId, claim: &Claim) -> Result<bool> {
         if self.inbox.is_waiting(claim.id) || !self.inbox.is_in_time(claim.id) {
-            // Another handle got the hold, or renewed it. This handle does not know its deadline.
+            // Another handle acquired or renewed the hold, so this one does not know its deadline.
             self.forget(claim.id);
         }
         let Some(terms) = self.inbox.terms(session) else { return Ok(false) };
@@ -120,8 +119,8 @@ impl Store for Redis {
             .map(async |(claim, key)| {
                 self.batches.entering.outwait(claim).await;
                 let Err(failure) = self.ask_to_leave(claim, &key).await else { return Ok(None) };
-                // If the only server is away, no other claim can be released either. In a cluster,
-                // the other claims may be at other nodes.
+                // If the only server is unreachable, the other releases would fail too. In a
+                // cluster, they may go to other nodes.
                 let is_over = failure.is_unavailable() && matches!(&*self.servers, Servers::One(_));
                 let error = failure.during("close the session", self, Some(&key));
                 if is_over { Err(error) } else { Ok(Some(error)) }
@@ -130,8 +129,8 @@ impl Store for Redis {
             .try_fold(None, async |first: Option<Error>, error| Ok(first.or(error)))
             .await;
         if heard {
-            // Nobody waits for this, because the session has ended even if it fails. The server
-            // then only keeps a subscription that nobody uses, until the connection ends.
+            // Unsubscribe in the background, because the session is closed either way. A failure
+            // only leaves an unused subscription until the connection closes.
             let servers = Arc::clone(&self.servers);
             tokio::spawn(async move {
                 if let Err(failure) = servers.end(&terms).await {
@@ -153,9 +152,8 @@ impl Store for Redis {
     async fn changed(&self, _session: &SessionId, claim: &Claim) -> Result<Option<Place>> {
         let place = self.inbox.mailbox.told(claim.id).await;
         if self.servers.config().replicas > 0 {
-            // The grant was written by the connection of another client. `WAIT` counts only the
-            // writes of its own connection, so the claim must ask again to know which replicas
-            // have the grant.
+            // Another client's connection wrote the grant, and `WAIT` only covers its own
+            // connection's writes. The claim must be requested again to confirm replication.
             return Ok(None);
         }
         if let Some(Place::Held(fence)) = place {
@@ -172,7 +170,7 @@ impl Store for Redis {
         self.about(&claim.key, "release", || self.leave_line(claim)).await
     }
 
-    /// Asks nothing. After a restart, another handle may put the hold back at any moment.
+    /// Sends no request. After a restart, another handle may restore the hold at any moment.
     async fn forget_claim(&self, _session: &SessionId, claim: &Claim) -> Result<()> {
         self.forget(claim.id);
         Ok(())
@@ -180,8 +178,8 @@ impl Store for Redis {
 
     async fn amend(&self, session: &SessionId, claim: &Claim) -> Result<bool> {
         let Some(terms) = self.inbox.terms(session) else { return Ok(false) };
-        // This counts before the answer. Others may hold the rest of the units by then, and a crash
-        // must not bring it back.
+        // Record this before the response arrives. Others may hold the returned units by then, and
+        // they must not be restored after a crash.
         self.inbox.amended(claim);
         let amending = || self.ask_to_amend(&terms, claim);
         self.about(&claim.key, "modify the hold on", amending).await
@@ -240,7 +238,8 @@ impl Store for Redis {
         Ok(self.head(key, usize::MAX).await?.line)
     }
 
-    /// The driver reads an answer with 10,000 claims more slowly than the server makes it.
+    /// For 10,000 claims, the driver takes longer to parse the response than the server to build
+    /// it.
     async fn head(&self, key: &Key, most: usize) -> Result<LineHead> {
         self.about(key, "inspect", || retry_read(|| self.ask_for_head(key, most))).await
     }

@@ -1,4 +1,4 @@
-//! The keys and the arguments of a script in one buffer, which saves an allocation for each.
+//! Collects a script's keys and arguments in one buffer, to avoid an allocation for each.
 
 use std::fmt::Write as _;
 
@@ -31,7 +31,7 @@ impl Texts {
         self.add(|text| write!(text, "{number}").unwrap_or_default());
     }
 
-    /// Adds each key, or its name of this `kind`.
+    /// Adds each key or, with `kind`, its auxiliary key of that kind.
     pub(super) fn add_each<'a>(&mut self, keys: impl Iterator<Item = &'a Key>, kind: Option<&str>) {
         for key in keys.map(Key::as_str) {
             self.add(|text| match kind {

@@ -1,5 +1,4 @@
-//! One connection to the server, and the meaning of its answers. In this store, only the folder
-//! `wire/` uses the driver.
+//! Connections to the server and parsing of its responses. No other module uses the driver.
 
 pub mod answers;
 mod connection;

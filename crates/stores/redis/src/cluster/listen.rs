@@ -1,4 +1,4 @@
-//! The channels of the sessions. Each is in a slot, and so at one node.
+//! Pub/sub subscriptions in a cluster, where each channel belongs to a slot and thus to one node.
 
 use std::collections::HashSet;
 use std::sync::{Arc, Weak};
@@ -13,8 +13,7 @@ use super::super::wire::{Failure, FailureExt as _, Listener, Stake, Visit};
 use super::{BackgroundTurn, Cluster, Purpose, RETRY};
 
 impl Cluster {
-    /// Listens to the channels of the sessions again, in the background and as long as there are
-    /// sessions.
+    /// Resubscribes to the sessions' channels in the background, retrying while sessions exist.
     pub(super) fn listen_again(self: &Arc<Self>) {
         let Some(mut turn) = BackgroundTurn::take(&self.listening) else { return };
         let cluster = Arc::downgrade(self);
@@ -23,13 +22,13 @@ impl Cluster {
             loop {
                 tokio::time::sleep(backoff.next_wait()).await;
                 let Some(cluster) = cluster.upgrade() else { return };
-                // This comes before `channels` is read, so that a subscription that ends from now
-                // on begins another round.
+                // Drop this before reading `channels`, so that a subscription lost from now on
+                // starts another round.
                 drop(turn);
                 let channels = cluster.inbox.channels();
                 let listening = channels.iter().map(|channel| cluster.hear(channel));
                 let heard = futures::future::join_all(listening).await;
-                // If a node refuses a subscription, it would refuse it again.
+                // Retrying a rejected subscription would not help.
                 let done = |heard: &Result<bool, Failure>| {
                     heard.as_ref().err().is_none_or(|failure| !failure.is_unavailable())
                 };
@@ -42,8 +41,8 @@ impl Cluster {
         });
     }
 
-    /// Finds the topology, and listens to the channel of a session. The channel is in the slot of
-    /// one node. If this node is away, the session can still use the keys of the other nodes.
+    /// Discovers the topology and subscribes to a session's channel. If the channel's node is
+    /// unreachable, the session can still use keys on other nodes.
     pub(in super::super) async fn begin(self: &Arc<Self>, channel: &str) -> Result<(), Failure> {
         let timeout = self.config.timeout;
         self.serving(slot(channel), clock::now() + timeout).await?;
@@ -60,7 +59,7 @@ impl Cluster {
         Ok(())
     }
 
-    /// Listens to a channel at the node of its slot. Returns whether the channel is new.
+    /// Subscribes to a channel on its slot's node. Returns whether the subscription is new.
     pub(in super::super) async fn hear(self: &Arc<Self>, channel: &str) -> Result<bool, Failure> {
         let slot = slot(channel);
         let hear = self.request(Purpose::Messages, slot, async |visit: Visit| {
@@ -69,7 +68,6 @@ impl Cluster {
         hear.await
     }
 
-    /// Stops listening to a channel.
     pub(in super::super) async fn unhear(self: &Arc<Self>, channel: &str) -> Result<(), Failure> {
         let slot = slot(channel);
         let unhear = self.request(Purpose::Messages, slot, async |visit: Visit| {
@@ -79,7 +77,6 @@ impl Cluster {
     }
 }
 
-/// Receives the messages of a node.
 #[derive(Debug)]
 pub(super) struct AtNode {
     pub(super) cluster: Weak<Cluster>,
@@ -87,7 +84,7 @@ pub(super) struct AtNode {
 }
 
 impl Listener for AtNode {
-    /// Always empty: when the node is back, another node may serve the slots of the channels.
+    /// Always empty, because the channels' slots may have moved by the time the node is back.
     fn channels(&self) -> HashSet<String> {
         HashSet::new()
     }
@@ -111,8 +108,8 @@ impl Listener for AtNode {
         }
     }
 
-    /// The node may be gone for ever, so nothing waits for it. Holders and waiters ask the nodes
-    /// that serve their keys now.
+    /// Does not wait for the node, which may be gone for good. Holders and waiters query whichever
+    /// nodes now serve their keys.
     fn ended(&self) {
         self.inbox.reconnected();
         if let Some(cluster) = self.cluster.upgrade() {

@@ -1,4 +1,4 @@
-//! How the topology is found: the nodes are asked which of them serves which slots.
+//! Topology discovery: asks the nodes which of them serves which slots.
 
 use std::sync::Arc;
 
@@ -11,15 +11,14 @@ use super::super::wire::{Failure, FailureExt as _, Listener as _, Topology};
 use super::{BackgroundTurn, Cluster, Purpose, RETRY};
 
 impl Cluster {
-    /// Asks for the topology, or waits for the answer if somebody has asked already. The question
-    /// continues when the caller gives up, because the caller's deadline may be shorter than the
-    /// time-out of a node that is away.
+    /// Refreshes the topology, or joins a refresh in progress. The refresh outlives a caller that
+    /// gives up, whose deadline may be shorter than the timeout for an unreachable node.
     pub(super) async fn refresh(self: &Arc<Self>) -> Result<(), Failure> {
         let look = || {
             let cluster = Arc::clone(self);
             let looking = async move {
                 let looked = cluster.look().await;
-                // Later callers need a newer answer.
+                // Later callers need a fresh result.
                 cluster.looks.forget(&());
                 looked
             };
@@ -28,9 +27,9 @@ impl Cluster {
         self.looks.join(&(), look).await
     }
 
-    /// Asks all known nodes at once. When a majority of the nodes that serve slots has answered,
-    /// the newest answer counts. A failover needs the same majority. Without a majority, the
-    /// answers count that arrived in time.
+    /// Queries all known nodes concurrently, and adopts the newest topology once a majority of the
+    /// primaries has responded. A failover needs the same majority. Without a majority, it uses the
+    /// responses that arrived in time.
     async fn look(self: &Arc<Self>) -> Result<(), Failure> {
         let timeout = self.config.timeout;
         let patience = self.inbox.stake().patience(timeout).min(timeout / 2);
@@ -69,14 +68,13 @@ impl Cluster {
         Ok(())
     }
 
-    /// The nodes of which a majority must answer. Once the nodes that serve slots are known, a node
-    /// of the URL that is gone for ever does not count.
+    /// The nodes of which a majority must respond. Seed nodes only vote until the primaries are
+    /// known, because a seed may be gone for good.
     fn voters(&self) -> Vec<Member> {
         let primaries = self.state.lock().topology.as_ref().map(Topology::primaries);
         primaries.filter(|nodes| !nodes.is_empty()).unwrap_or_else(|| self.seeds.clone())
     }
 
-    /// The nodes in the URL and the nodes that serve slots.
     fn known_nodes(&self) -> Vec<Member> {
         let mut known = self.seeds.clone();
         let primaries = self.state.lock().topology.as_ref().map(Topology::primaries);
@@ -88,7 +86,7 @@ impl Cluster {
         known
     }
 
-    /// Accepts a topology, and disconnects the nodes that serve no slots.
+    /// Stores a topology, and disconnects from nodes that are neither primaries nor seeds.
     fn adopt(self: &Arc<Self>, topology: Topology) {
         let primaries = topology.primaries();
         let mut state = self.state.lock();
@@ -99,13 +97,13 @@ impl Cluster {
             state.connections.extract_if(|(node, _), _| serves_nothing(node)).collect();
         drop(state);
         if !left.is_empty() {
-            // Messages of these nodes may be lost. The connections to them end without a sign.
+            // Messages from these nodes may be lost, and their connections close silently.
             self.inbox.reconnected();
             self.listen_again();
         }
     }
 
-    /// Asks for the topology in the background, because a node failed or sent a request elsewhere.
+    /// Refreshes the topology in the background, after a node failure or a redirect.
     pub(super) fn refresh_soon(self: &Arc<Self>) {
         let Some(turn) = BackgroundTurn::take(&self.refreshing) else { return };
         let cluster = Arc::clone(self);
@@ -113,8 +111,7 @@ impl Cluster {
             if let Err(failure) = cluster.refresh().await {
                 tracing::debug!(?failure, store = %cluster.config, "the slot map is unknown");
             }
-            // Many requests may fail at once, and all requests to a node fail while it is away.
-            // They need only one question.
+            // Many requests can fail at once, as when a node is down. One refresh serves them all.
             tokio::time::sleep(RETRY.0).await;
             drop(turn);
         });
@@ -128,7 +125,7 @@ mod tests {
     use super::super::super::config::{Config, Location};
     use super::*;
 
-    /// Once, the next caller got an error about the runtime of another caller.
+    /// A caller must not get an error about another caller's runtime.
     #[test]
     fn a_question_is_asked_again_when_its_runtime_has_ended() {
         let config = Config::parse("redis+cluster://127.0.0.1:1").unwrap();
@@ -141,8 +138,8 @@ mod tests {
         assert!(failure.detail.starts_with("no cluster node"), "{failure}");
     }
 
-    /// A node that lost its power does not end its connections. Once, the sessions that listened
-    /// there learned of no revocation before their next renewal.
+    /// A node that loses power does not close its connections. Sessions subscribed there would not
+    /// hear of a revocation until their next renewal.
     #[tokio::test]
     async fn sessions_listen_elsewhere_when_a_node_is_dropped() {
         let config = Config::parse("redis+cluster://127.0.0.1:1").unwrap();
@@ -153,7 +150,7 @@ mod tests {
         assert!(BackgroundTurn::take(&cluster.listening).is_none(), "no task listens again");
     }
 
-    /// Once, no task asked for the topology any more after that.
+    /// Otherwise the topology would never be refreshed in the background again.
     #[test]
     fn a_task_that_ended_with_its_runtime_has_no_turn() {
         let config = Config::parse("redis+cluster://127.0.0.1:1").unwrap();

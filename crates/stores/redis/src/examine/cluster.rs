@@ -1,4 +1,4 @@
-//! Judges the cluster as a whole by the answers of its nodes.
+//! The `leasehold doctor` checks for a cluster as a whole.
 
 use std::time::Duration;
 
@@ -8,14 +8,14 @@ use leasehold_store::url::Member;
 use super::super::config::Config;
 use super::super::wire::{Failure, Wire, fact, within};
 
-/// The permissions that this part of the examination needs.
+/// The permissions that these checks need.
 const ALLOW: &str = "ACL SETUSER <user> +cluster|info +cluster|nodes +config|get";
 
-/// The answers of one node about the cluster. `None` for an answer that it refused.
+/// One node's view of the cluster. A field is `None` if the node rejected the command.
 #[derive(Debug, Default)]
 pub(super) struct ClusterFacts {
     info: Option<String>,
-    /// One line for each node: its id, its role, and its slots.
+    /// One line per node, with its id, role and slots.
     nodes: Option<String>,
     full_coverage: Option<String>,
 }
@@ -29,8 +29,7 @@ pub(super) async fn read(wire: &Wire, patience: Duration) -> Result<ClusterFacts
 }
 
 impl ClusterFacts {
-    /// `asked` is the configuration of the node that gave the answers, and `servers` are the
-    /// examined nodes.
+    /// `asked` is the node that provided the facts, and `servers` are the examined nodes.
     pub(super) fn judge(&self, asked: &Config, servers: &[Examined]) -> Vec<Finding> {
         let version = servers.iter().find_map(|server| server.version.as_deref());
         let mut found = vec![self.state()];
@@ -48,7 +47,6 @@ impl ClusterFacts {
         self.fact(name)?.parse().ok()
     }
 
-    /// Whether the cluster works, and whether it serves all keys.
     fn state(&self) -> Finding {
         let Some(state) = self.fact("cluster_state") else {
             let says = "The node rejects CLUSTER INFO, so the cluster's state is unknown.";
@@ -74,7 +72,7 @@ impl ClusterFacts {
         Finding::fine("cluster", "The cluster is up, and every slot is served.")
     }
 
-    /// Whether a failover is possible, and for which nodes.
+    /// Checks whether a failover is possible, and for which nodes.
     fn members(&self, name: impl Fn(&NodeLine<'_>) -> String) -> Vec<Finding> {
         let Some(nodes) = &self.nodes else {
             let says = "The node rejects CLUSTER NODES, so the cluster's nodes and whether each \
@@ -115,7 +113,7 @@ impl ClusterFacts {
         found
     }
 
-    /// Whether the failure of one node stops all locks.
+    /// Checks whether one node's failure stops all locking.
     fn coverage(&self) -> Option<Finding> {
         let Some(full) = &self.full_coverage else {
             let says = "The node rejects CONFIG GET, so it is unknown whether all locking stops \
@@ -132,7 +130,7 @@ impl ClusterFacts {
     }
 }
 
-/// Whether the next claim in line is told of its grant.
+/// Checks whether waiters are notified of their grants.
 fn wake_ups(version: Option<&str>) -> Finding {
     match version.and_then(|version| version.split('.').next()?.parse().ok()) {
         Some(7..=u32::MAX) => {
@@ -158,7 +156,7 @@ fn wake_ups(version: Option<&str>) -> Finding {
 #[derive(Debug)]
 struct NodeLine<'a> {
     id: &'a str,
-    /// Whether this node gave the answer.
+    /// Whether this is the node that responded.
     is_asked: bool,
     ip: &'a str,
     port: u16,
@@ -189,10 +187,10 @@ impl<'a> NodeLine<'a> {
         })
     }
 
-    /// The name of the node in `servers`. The cluster decides whether clients use the host names of
-    /// its nodes (`cluster-preferred-endpoint-type`).
+    /// The node's name in `servers`. The cluster's `cluster-preferred-endpoint-type` determines
+    /// whether clients use host names.
     fn name(&self, asked: &Config, servers: &[Examined]) -> String {
-        // The only node of a cluster was never told its own address.
+        // In a single-node cluster, the node never learns its own address.
         if self.is_asked {
             return asked.to_string();
         }
@@ -259,7 +257,7 @@ mod tests {
         assert!(severities(&two, ok).contains(&("members", Severity::Warning, None)));
     }
 
-    /// Once, the finding named `redis://:1/0`, and a server of this name was listed.
+    /// The finding must not name a server called `redis://:1/0`.
     #[test]
     fn a_node_that_does_not_know_its_address_has_its_name() {
         let only = "a :1@2 myself,master - 0 0 1 connected 0-16383";

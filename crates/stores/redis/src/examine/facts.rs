@@ -1,4 +1,4 @@
-//! The answers of a server about itself, and their meaning for locks.
+//! Reads a server's `INFO` and configuration, and reports how they affect locks.
 
 use std::collections::HashMap;
 use std::time::Duration;
@@ -7,15 +7,15 @@ use leasehold_store::findings::Finding;
 
 use super::super::wire::{Failure, Role, Wire, fact, within};
 
-/// The permissions that the whole examination needs.
+/// The permissions that these checks need.
 const ALLOW: &str = "ACL SETUSER <user> +info +config|get";
-/// A finding warns of a limit from this percentage on.
+/// Warn once this percentage of a limit is used.
 const NEAR: u64 = 80;
-/// The effect of a forgotten grant.
+/// The consequence of a lost grant.
 const TWO: &str = "Two clients may then hold the same lock for up to a TTL, and only their \
                    fencing tokens distinguish them.";
 
-/// The directives that are missing in `INFO`.
+/// The settings to read with `CONFIG GET`.
 const DIRECTIVES: [&str; 8] = [
     "appendonly",
     "appendfsync",
@@ -27,7 +27,7 @@ const DIRECTIVES: [&str; 8] = [
     "min-replicas-to-write",
 ];
 
-/// The answers of a server. `None` for an answer that it refused.
+/// What a server reported about itself. Anything that it declined to report is absent.
 #[derive(Debug, Default)]
 pub struct Facts {
     info: Option<String>,
@@ -40,7 +40,7 @@ impl Facts {
         let info = within(patience, wire.info()).await?;
         let mut directives = HashMap::new();
         for name in DIRECTIVES {
-            // A user that may not read one directive may not read the others either.
+            // If one `CONFIG GET` is denied, the others will be too.
             let Some(value) = within(patience, wire.directive(name)).await? else { break };
             directives.insert(name, value);
         }
@@ -53,8 +53,8 @@ impl Facts {
         fact(self.info.as_ref()?, name)
     }
 
-    /// The version of the server. Other servers than Redis name the version of Redis that they
-    /// imitate as `redis_version`, and their own version under their own name.
+    /// Compatible servers report the Redis version that they emulate as `redis_version`, and their
+    /// real version under their own name.
     pub(super) fn version(&self) -> Option<String> {
         let own = |name: &str| {
             let version = self.fact(&format!("{}_version", name.to_lowercase()))?;
@@ -114,7 +114,7 @@ impl Facts {
         Some(Finding::danger("role", says).change(primary))
     }
 
-    /// Whether a restart forgets grants.
+    /// Checks whether a restart loses grants.
     fn durability(&self) -> Vec<Finding> {
         let appends = match (self.fact("aof_enabled"), self.directive("appendonly")) {
             (Some(enabled), _) => enabled == "1",
@@ -205,7 +205,7 @@ impl Facts {
         .change("CONFIG SET appendonly yes\nCONFIG SET appendfsync always\nCONFIG REWRITE")
     }
 
-    /// Whether a full memory may evict locks, and whether the memory is full.
+    /// Checks whether the server may evict locks, and whether its memory is nearly full.
     fn eviction(&self) -> Vec<Finding> {
         let number = |name: &str| self.directive(name).and_then(|value| value.parse().ok());
         let limit = self.number("maxmemory").or_else(|| number("maxmemory"));
@@ -263,7 +263,7 @@ impl Facts {
         found
     }
 
-    /// The grants that a failover may forget.
+    /// Checks which grants a failover may lose.
     fn replication(&self) -> Option<Finding> {
         if self.fact("role")? != "master" {
             return None;
@@ -306,7 +306,7 @@ impl Facts {
         Some(if narrowed || ignored { finding } else { finding.change(narrow) })
     }
 
-    /// Whether scripts may write without the replicas that `min-replicas-to-write` demands. See
+    /// Whether scripts bypass `min-replicas-to-write`. See
     /// <https://github.com/redis/redis/pull/10160>.
     fn ignores_replicas(&self) -> bool {
         self.fact("redis_version").is_some_and(|version| {
@@ -335,7 +335,7 @@ impl Facts {
 }
 
 /// Turns `ip=10.0.0.2,port=6379,state=online,offset=14,lag=1` into
-/// `10.0.0.2:6379 last answered 1 s ago`.
+/// `10.0.0.2:6379 last responded 1 s ago`.
 fn lag(replica: &str) -> Option<String> {
     let fields: HashMap<&str, &str> =
         replica.split(',').filter_map(|field| field.split_once('=')).collect();
@@ -388,7 +388,7 @@ mod tests {
                 Severity::Warning,
             ),
             ("maxmemory:0\nmaxmemory_policy:allkeys-lru", &[], "eviction", Severity::Warning),
-            // The limit is unknown, so the examination assumes that there is a limit.
+            // An unknown limit is assumed to exist.
             ("maxmemory_policy:volatile-ttl", &[], "eviction", Severity::Danger),
             ("connected_clients:8\nmaxclients:10", &[], "clients", Severity::Warning),
             ("connected_clients:7", &[("maxclients", "10")], "clients", Severity::Fine),

@@ -1,4 +1,4 @@
-//! Translates the answers of the scripts into the terms of the contract.
+//! Parses script responses into the store's types.
 
 use std::collections::VecDeque;
 use std::num::NonZeroU32;
@@ -14,45 +14,41 @@ use super::super::keys;
 use super::failure::{Failure, FailureExt as _};
 use super::value::decode;
 
-/// The result of `enter`.
 #[derive(Debug)]
 pub(in super::super) enum Entered {
-    /// The claim holds.
     Held(Fence),
-    /// The claim was refused because of this record.
+    /// The claim was rejected because this record exists.
     Recorded(Written),
-    /// The claim stands in line, or was refused.
+    /// The claim is waiting, or was rejected because others are ahead of it.
     Behind(Behind),
-    /// The script reached its limit of dead claims to remove. Another call must continue.
+    /// The script hit its limit on removing expired claims, and must be called again.
     Again,
-    /// Other claims of the key have this limit.
+    /// The key's other claims have this different limit.
     Disagrees(u32),
-    /// The claim should stay, and has ended.
+    /// The claim no longer exists, although the request expected it to.
     Gone,
-    /// The session was closed before the claim could ask. No script gives this answer.
+    /// The session was closed before the request was sent. No script returns this.
     Closed,
 }
 
-/// The result for several claims that were requested in one step.
+/// The result of requesting several claims atomically.
 #[derive(Debug)]
 pub(in super::super) enum EnteredAll {
-    /// All claims hold, each under its fence.
     Held(Vec<Fence>),
-    /// One claim was refused, and no claim was granted. The number of the refused claim counts from
-    /// 0.
+    /// The claim at this index was rejected, so none was granted.
     Behind(usize, Behind),
     Again,
-    /// Other claims of the key of this claim have this limit.
+    /// The claim at this index conflicts with this limit on its key.
     Disagrees(usize, u32),
 }
 
-/// The claims and holds ahead of a claim, and when the end of a lease may let it in.
+/// What is ahead of a claim, and when an expiring lease may let it in.
 #[derive(Debug)]
 pub(in super::super) struct Behind {
     pub(in super::super) rank: u32,
     pub(in super::super) foreign: bool,
-    /// How long until enough leases may have ended to let the claim in, if nobody renews. `None`
-    /// for a foreign hold without a TTL.
+    /// The time until enough leases may expire to admit the claim, unless they are renewed. `None`
+    /// for another library's lock without a TTL.
     pub(in super::super) lapse: Option<Duration>,
     holder: Party,
 }
@@ -63,7 +59,7 @@ impl Behind {
     }
 }
 
-/// `quarantine` says how long the server grants nothing new.
+/// `quarantine` is the time left in the server's quarantine.
 pub(in super::super) fn entered(value: Value, quarantine: Duration) -> Result<Entered, Failure> {
     if let Value::BulkString(fence) = &value {
         let fence = keys::number(fence).ok_or_else(Failure::strange_answer)?;
@@ -86,8 +82,7 @@ pub(in super::super) fn entered(value: Value, quarantine: Duration) -> Result<En
     let now = fields.number()?;
     let memory = fields.bytes()?;
     let (first, entry) = (fields.bytes()?, fields.bytes()?);
-    // The key has room, so the server refused it because of its quarantine. This may be over by
-    // now.
+    // The key has room, so the claim was blocked by the quarantine, which may be over by now.
     if memory == b"none" {
         let holder = Party::forgotten(quarantine);
         let lapse = Some(quarantine);
@@ -100,14 +95,14 @@ pub(in super::super) fn entered(value: Value, quarantine: Duration) -> Result<En
     Ok(Entered::Behind(Behind { rank, foreign, lapse, holder }))
 }
 
-/// Whether the record is written. Waiters that the script did not reach ask by themselves.
+/// Whether the record was written. Waiters that the script did not reach check on their own.
 pub(in super::super) fn sealed(value: Value) -> Result<bool, Failure> {
     let found =
         if let Value::BulkString(found) = value { found } else { Fields::of(value)?.bytes()? };
     Ok(found == b"sealed")
 }
 
-/// Reads an answer of `PTTL`. A key without a TTL is kept for as long as a record can be.
+/// Parses a `PTTL` response. A key without a TTL gets the maximum duration.
 pub(in super::super) fn time_left(value: Value) -> Result<Duration, Failure> {
     Ok(match decode::<i64>(value)? {
         -1 => Duration::MAX,
@@ -134,7 +129,7 @@ pub(in super::super) fn entered_all(
     }
 }
 
-/// The text that a script answers with, and whether another call must continue.
+/// Returns a script's result, and whether the script must be called again.
 pub(super) fn settled(value: Value) -> Result<(Vec<u8>, bool), Failure> {
     match value {
         Value::BulkString(found) => Ok((found, false)),
@@ -142,18 +137,17 @@ pub(super) fn settled(value: Value) -> Result<(Vec<u8>, bool), Failure> {
     }
 }
 
-/// The answers of a script that may need several calls.
+/// Collects the responses of a script that may need several calls.
 #[derive(Debug, Default)]
 pub(in super::super) struct Steps {
-    /// The text of the first answer.
+    /// The first call's result.
     found: Option<Vec<u8>>,
 }
 
 impl Steps {
-    /// Takes the answer to a call. Returns the text of the first answer after the last call.
+    /// Handles one response. After the last call, returns the first call's result.
     ///
-    /// The first call had an effect. So if a later call fails, the outcome is unknown, even if the
-    /// later call itself had no effect.
+    /// The first call already had an effect, so any later failure makes the outcome unknown.
     pub(in super::super) fn answered(
         &mut self,
         answer: Result<Value, Failure>,
@@ -170,7 +164,6 @@ impl Steps {
     }
 }
 
-/// The result of `leave`.
 pub(in super::super) fn left(found: &[u8]) -> Result<Left, Failure> {
     match found {
         b"released" => Ok(Left::Released),
@@ -180,14 +173,13 @@ pub(in super::super) fn left(found: &[u8]) -> Result<Left, Failure> {
     }
 }
 
-/// The answer to a claim that a batch has served.
 #[derive(Debug, Clone)]
 pub(in super::super) enum BatchEntry {
     Held(Fence),
     Recorded(Written),
 }
 
-/// The answers to the claims of a batch, in their order.
+/// Returns the result for each claim in a batch, in order.
 pub(in super::super) fn entered_each(
     value: Value,
     claims: usize,
@@ -198,14 +190,14 @@ pub(in super::super) fn entered_each(
     let fence = keys::number(&fence).map(Fence::new).ok_or_else(Failure::strange_answer)?;
     let answer = |outcome| match outcome {
         b'1' => Ok(Some(BatchEntry::Held(fence))),
-        // A claim with a damaged record gets its error alone.
+        // A claim with a corrupt record is retried individually to get its error.
         b'2' => fields.bytes().map(|bytes| record(&bytes).ok().map(BatchEntry::Recorded)),
         _ => Ok(None),
     };
     outcomes.into_iter().map(answer).collect()
 }
 
-/// For which claims of a renewal or a batch the script did its work, in their order.
+/// Returns whether the script succeeded for each claim in a renewal or batch, in order.
 pub(in super::super) fn flags(value: Value, claims: usize) -> Result<Vec<bool>, Failure> {
     match value {
         Value::BulkString(outcome) if outcome.len() == claims => {
@@ -215,7 +207,7 @@ pub(in super::super) fn flags(value: Value, claims: usize) -> Result<Vec<bool>, 
     }
 }
 
-/// The reserved fences. `None` if the claim does not hold, or if no fence is left.
+/// Returns `None` if the claim is not held or no fencing token is left.
 pub(in super::super) fn reserved(value: Value) -> Result<Option<Fences>, Failure> {
     if matches!(&value, Value::BulkString(nothing) if nothing.is_empty()) {
         return Ok(None);
@@ -226,12 +218,11 @@ pub(in super::super) fn reserved(value: Value) -> Result<Option<Fences>, Failure
     Ok(Some(Fences { first, count: count.ok_or_else(Failure::strange_answer)? }))
 }
 
-/// Whether a record was written.
 pub(in super::super) fn written(value: Value) -> Result<bool, Failure> {
     decode(value)
 }
 
-/// A record: sixteen digits of its version, then its bytes.
+/// Parses a record: a 16-digit version followed by the value.
 fn record(bytes: &[u8]) -> Result<Written, Failure> {
     let (version, value) = bytes.split_at_checked(16).ok_or_else(Failure::strange_record)?;
     let version = Version::new(keys::number(version).ok_or_else(Failure::strange_record)?);
@@ -244,7 +235,7 @@ pub(in super::super) fn read(value: Value) -> Result<Reading, Failure> {
     Ok(Reading { written: bytes.as_deref().map(record).transpose()?, at: Some(at) })
 }
 
-/// The permits that were taken from a meter, and whether its record was written.
+/// Returns the permits taken from a rate limiter, and whether its record was written.
 pub(in super::super) fn taken(value: Value, order: &Order) -> Result<(Taken, bool), Failure> {
     let numbers: Vec<i64> = decode(value)?;
     let number = |at: usize| numbers.get(at).and_then(|number| u64::try_from(*number).ok());
@@ -259,7 +250,7 @@ pub(in super::super) fn taken(value: Value, order: &Order) -> Result<(Taken, boo
     Ok((Taken::Drawn(drawn), number(5) == Some(1)))
 }
 
-/// Whether a claim may wait.
+/// Whether the key may have a waiter.
 pub(in super::super) fn awaited(value: Value) -> Result<bool, Failure> {
     decode(value)
 }
@@ -286,9 +277,10 @@ pub(in super::super) fn inspected(value: Value) -> Result<LineHead, Failure> {
     Ok(LineHead { line, more_holders, more_waiters })
 }
 
-/// A holder that does not use leasehold. A key without a TTL is rarely a lock: an application may
-/// keep its data under the same name, and then the wait never ends. `kind` is the type of the key,
-/// if the server told it.
+/// Describes a holder that does not use leasehold. `kind` is the key's type, if known.
+///
+/// A key without a TTL gets an explanatory note. It is probably application data rather than a
+/// lock, so waiting for it would never finish.
 pub fn stranger(left: Option<Duration>, kind: &[u8]) -> Party {
     let key = match kind {
         b"hash" => "the key is a hash and has no TTL",
@@ -310,7 +302,7 @@ pub fn stranger(left: Option<Duration>, kind: &[u8]) -> Party {
     party
 }
 
-/// The fields of an answer, in their order.
+/// Reads the fields of an array response in order.
 pub struct Fields(VecDeque<Value>);
 
 impl Fields {
@@ -341,7 +333,7 @@ impl Fields {
         .ok_or_else(Failure::strange_answer)
     }
 
-    /// The answer to `PTTL`. It is negative for a key without a TTL.
+    /// Reads a `PTTL` result. Returns `None` if it is negative, as for a key without a TTL.
     pub fn lapse(&mut self) -> Result<Option<Duration>, Failure> {
         match self.0.pop_front() {
             Some(Value::Int(millis)) => Ok(u64::try_from(millis).ok().map(Duration::from_millis)),
@@ -356,7 +348,7 @@ mod tests {
 
     use super::*;
 
-    /// Once, the caller was told to use another key, because this one belonged to another program.
+    /// The caller must not be told that the key belongs to another program.
     #[test]
     fn a_quarantine_that_ends_during_a_request_is_named() {
         let text = |text: &str| Value::BulkString(text.into());
@@ -369,7 +361,7 @@ mod tests {
         assert!(!behind.foreign && behind.lapse.is_some(), "{behind:?}");
     }
 
-    /// The caller would take the next answer, "gone", for the loss of the hold.
+    /// Otherwise the caller would mistake the retry's "gone" for a lost lock.
     #[test]
     fn a_release_that_fails_after_its_first_step_had_an_effect() {
         let text = |text: &str| Value::BulkString(text.into());

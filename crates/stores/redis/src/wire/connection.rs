@@ -1,8 +1,8 @@
-//! The connection that a store handle shares. It is made for the first request. It is replaced
-//! when it ends, or when the server does not answer on it any more.
+//! A store handle's shared connection. It is opened on the first request, and replaced when it
+//! closes or the server stops responding.
 //!
-//! Callers give up after deadlines of their own. So the search for a connection and the judgement
-//! of a connection are separate tasks, which continue when a caller gives up.
+//! Callers have their own deadlines, so connecting and health checking run in separate tasks that
+//! continue after a caller gives up.
 
 use std::pin::pin;
 use std::sync::Arc;
@@ -20,12 +20,10 @@ use super::failure::{Failure, FailureExt as _};
 use super::live::{Listener, Live};
 use super::search::{Found, Search, Seeker};
 
-/// The waits between attempts to reconnect in the background.
 const RETRY: (Duration, Duration) = (Duration::from_millis(50), Duration::from_secs(2));
 
-/// The connection of a store handle. A request waits for it no longer than the time-out. In the
-/// background the search goes on without end, as long as there is a session that may receive
-/// messages.
+/// A store handle's connection to one server. Requests wait for it up to the timeout, while
+/// reconnection continues in the background as long as a session may receive messages.
 #[derive(Debug)]
 pub struct Connection {
     search: Arc<Search>,
@@ -35,10 +33,10 @@ pub struct Connection {
 #[derive(Debug, Default)]
 struct Current {
     live: Option<Arc<Live>>,
-    /// The running search, shared by all callers that need a connection.
+    /// The connection attempt in progress, shared by all callers.
     search: Option<Found>,
-    /// The connections that ended since the last connection was made. A caller may still wait for
-    /// an answer on an ended connection.
+    /// The connections abandoned since the last successful connect. Callers may still be waiting
+    /// for responses on them.
     ended: Vec<CancellationToken>,
 }
 
@@ -51,7 +49,7 @@ impl Connection {
         &self.search.config
     }
 
-    /// Sends `request` over the connection, within the time-out.
+    /// Sends `request`, within the configured timeout.
     pub fn request<T, F>(
         self: &Arc<Self>,
         request: impl FnOnce(Arc<Live>) -> F,
@@ -62,7 +60,6 @@ impl Connection {
         self.request_within(self.config().timeout, request)
     }
 
-    /// Sends `request` over the connection, within `limit`.
     pub(in super::super) async fn request_within<T, F>(
         self: &Arc<Self>,
         limit: Duration,
@@ -86,7 +83,7 @@ impl Connection {
         let answer = tokio::select! {
             biased;
             answer = request(Arc::clone(&live)) => answer,
-            // The server answers on another connection, but not on this one.
+            // The server responds on a newer connection, but not on this one.
             () = forsaken => Err(Failure::end_of_connection()),
             () = &mut time_is_up => Err(self.timed_out(limit, &live)),
         };
@@ -98,28 +95,28 @@ impl Connection {
         let failure = Box::pin(login.after_denial(used, failure)).await;
         let is_replaced = was_denied && failure.is_unavailable() && login.is_outdated(used);
         if failure.is_end_of_connection() || is_replaced {
-            // The task of the connection cannot report the end if its runtime has ended.
+            // The connection's own task cannot report this if its runtime has shut down.
             Arc::clone(self).ended(live.number);
         }
         Err(failure)
     }
 
     fn timed_out(self: &Arc<Self>, limit: Duration, live: &Live) -> Failure {
-        // The connection is about to be judged as dead. The next request does not wait for this.
+        // The connection is about to be declared dead, so spare the next request the wait.
         if live.wire.unanswered() >= self.search.patience() * 3 / 4 {
             Arc::clone(self).ended(live.number);
         }
         self.search.located(Failure::unanswered(limit)).outcome_unknown()
     }
 
-    /// Whether the server has not answered for longer than a search should take, or the handle
-    /// pauses before it connects again.
+    /// Whether connecting is taking unusually long, or the handle is backing off before it
+    /// reconnects.
     pub fn is_silent(&self) -> bool {
         self.search.is_silent()
             || (self.search.pace.is_pausing() && self.current.lock().live.is_none())
     }
 
-    /// Searches for the server, if it is not connected, for the benefit of later requests.
+    /// Starts connecting in the background, unless already connected.
     pub fn seek(self: &Arc<Self>) {
         let mut current = self.current.lock();
         if current.live.is_none() {
@@ -127,7 +124,7 @@ impl Connection {
         }
     }
 
-    /// The live connection. Makes a connection if there is none.
+    /// Returns the current connection, connecting first if necessary.
     async fn live(self: &Arc<Self>) -> Result<Arc<Live>, Failure> {
         loop {
             let search = {
@@ -140,13 +137,13 @@ impl Connection {
             if let Some(found) = search.await {
                 return found;
             }
-            // The runtime of the search has ended. If it is also the runtime of this request, a new
-            // search ends at once, and this request is dropped here.
+            // The search's runtime has shut down. If this request shares that runtime, a new search
+            // would stop at once, so yield to let the request be dropped.
             tokio::task::yield_now().await;
         }
     }
 
-    /// The running search. Begins a search if there is none, or if it ended with its runtime.
+    /// Returns the running search, and starts one if there is none or its runtime has shut down.
     fn searching<'a>(self: &Arc<Self>, current: &'a mut Current) -> &'a Found {
         let has_ended = |search: &Found| matches!(search.clone().now_or_never(), Some(None));
         if current.search.as_ref().is_some_and(has_ended) {
@@ -157,7 +154,6 @@ impl Connection {
 }
 
 impl Seeker for Connection {
-    /// Ends a search. Its result is used from now on.
     fn searched(&self, found: &Result<Arc<Live>, Failure>) {
         let mut current = self.current.lock();
         current.search = None;
@@ -169,13 +165,12 @@ impl Seeker for Connection {
         drop(current);
         ended.iter().for_each(CancellationToken::cancel);
         if live.number > 0 {
-            // Messages that were published in between are lost.
+            // Messages published while disconnected are lost.
             self.search.inbox.reconnected();
         }
     }
 
-    /// Later requests do not use the connection any more. Another connection is made in the
-    /// background.
+    /// Retires the connection and reconnects in the background.
     fn ended(self: Arc<Self>, number: u64) {
         let mut current = self.current.lock();
         let Some(ended) = current.live.take_if(|live| live.number == number) else { return };
@@ -184,8 +179,7 @@ impl Seeker for Connection {
         if ended.wire.has_served() {
             self.search.pace.reset();
         }
-        // This may drop the connection, and with it the task that runs this code. So nothing may be
-        // awaited from here on.
+        // This may drop the connection and abort the current task, so do not await after it.
         self.search.inbox.ended();
         if self.search.inbox.channels().is_empty() {
             return;
@@ -217,8 +211,8 @@ mod tests {
     use super::*;
     use crate::inbox::Inbox;
 
-    /// The first server was in its quarantine, too. Once, the second one was taken for it, and
-    /// called all holds of this client lost.
+    /// Both servers are in quarantine. Mistaking the second for the first would report all of this
+    /// client's holds as lost.
     #[tokio::test]
     async fn a_lane_to_another_server_in_its_quarantine_is_not_used() {
         let server = Redis::start();

@@ -1,4 +1,4 @@
-//! A byte stream to the server: TCP, TLS, or a Unix socket.
+//! Opens a TCP, TLS or Unix socket stream to the server.
 
 use leasehold_store::dial::{self, Ends, Stream};
 use leasehold_store::tls::{Failure, Tls};

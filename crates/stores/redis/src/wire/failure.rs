@@ -1,4 +1,4 @@
-//! The failure of a request, before the purpose of the request is known.
+//! Request failures, before the operation and key are added to make an error.
 
 use std::time::Duration;
 
@@ -10,7 +10,7 @@ use leasehold_store::url::Member;
 /// Why a request failed.
 pub type Failure = failure::Failure<Sign>;
 
-/// How the connection must react to the failure.
+/// Redis-specific details that determine how to react to a failure.
 #[derive(Debug, Clone, Default)]
 #[expect(clippy::struct_excessive_bools, reason = "each is a fact of its own")]
 pub struct Sign {
@@ -25,15 +25,15 @@ pub struct Sign {
 
 impl failure::Sign for Sign {}
 
-/// The instruction of a cluster node for a request that it did not carry out. A node without a host
-/// is on the same host as the node that named it.
+/// A cluster node's redirect for a request that it did not execute. An empty host means the
+/// redirecting node's host.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Redirect {
-    /// Another node serves the slot from now on.
+    /// Another node now serves the slot.
     Moved(Member),
-    /// Another node is taking over the slot, and may already have the key.
+    /// Another node is importing the slot, and may already have the key.
     Ask(Member),
-    /// Ask again.
+    /// Retry later.
     Later,
 }
 
@@ -42,7 +42,7 @@ pub impl Failure
 where
     Self: Sized,
 {
-    /// A request that the node did not carry out, and how to send it again.
+    /// The node did not execute the request, and `redirect` says how to retry it.
     fn redirected(redirect: Redirect, detail: &str) -> Self {
         let sign = Sign { redirect: Some(redirect), ..Sign::default() };
         Self::new(ErrorKind::Unavailable, detail).with(sign)
@@ -56,7 +56,7 @@ where
         self.kind == ErrorKind::Unavailable
     }
 
-    /// The handle pauses, because its last connections were of no use.
+    /// The handle is backing off, because its recent connections were unusable.
     fn paused() -> Self {
         let detail = "the server closes every new connection. If there is a proxy in between, \
                       check that the server behind it is running";
@@ -67,7 +67,7 @@ where
         self.kind == ErrorKind::Unsupported
     }
 
-    /// The connection ended before the answer.
+    /// The connection closed before the response arrived.
     fn end_of_connection() -> Self {
         Self::new(ErrorKind::Unavailable, "the connection was closed before the response arrived")
             .with(Sign { closed: true, ..Sign::default() })
@@ -83,32 +83,33 @@ where
             .at_the_wrong_server()
     }
 
-    /// Marks the connection as useless although the server answered, because the server is not, or
+    /// Marks the connection as unusable even though the server responded, because it is not, or is
     /// no longer, the right server.
     fn at_the_wrong_server(mut self) -> Self {
         self.sign.end_of_connection = true;
         self
     }
 
-    /// The server is a replica. Until now it may have been the primary.
+    /// The server is a replica, possibly a demoted primary.
     fn of_replica() -> Self {
         let detail = "the server is a replica. Connect to its primary";
         Self::new(ErrorKind::Unavailable, detail).at_the_wrong_server()
     }
 
-    /// Marks a request that the server did not carry out because its keys are in several slots. A
-    /// cluster behind a proxy looks like one server until then.
+    /// Marks a request as rejected because its keys span several slots. Until this happens, a
+    /// cluster behind a proxy looks like a single server.
     fn across_slots(mut self) -> Self {
         self.sign.across_slots = true;
         self
     }
 
-    /// Whether the same request for one key at a time can succeed.
+    /// Whether the request can succeed if it is split into one request per key.
     fn is_across_slots(&self) -> bool {
         self.sign.across_slots
     }
 
-    /// A script did nothing, because the server is not in the life that the connection met.
+    /// A script did nothing, because the server was replaced or lost its data after the connection
+    /// was opened.
     fn new_life() -> Self {
         let detail = "the server behind the connection was replaced, or has lost its data";
         let sign = Sign { new_life: true, end_of_connection: true, ..Sign::default() };
@@ -119,12 +120,11 @@ where
         self.sign.new_life
     }
 
-    /// The user lacks a permission.
     fn forbidden(detail: &str) -> Self {
         Self::new(ErrorKind::Denied, detail).with(Sign { forbidden: true, ..Sign::default() })
     }
 
-    /// Adds the rules of an access list that cure the failure, if the user lacks a permission.
+    /// If the user lacks a permission, appends the ACL rules that would grant it.
     fn cured_by(mut self, rules: &str) -> Self {
         if self.sign.forbidden {
             self.detail = format!("{}. {rules}", self.detail);
@@ -132,9 +132,8 @@ where
         self
     }
 
-    /// The common failure if several of `asked` servers failed and a majority had to answer. A
-    /// failure that waiting cannot end counts only if the servers without such a failure are not a
-    /// majority.
+    /// Picks the failure to report when a majority of `asked` servers had to respond. A permanent
+    /// failure takes precedence only if the remaining servers cannot form a majority.
     fn of_several(failures: Vec<Self>, asked: usize) -> Option<Self> {
         let final_ones = failures.iter().filter(|failure| !failure.kind.is_transient()).count();
         let is_final = final_ones > asked.saturating_sub(majority(asked));
@@ -143,7 +142,6 @@ where
         failures.into_iter().nth(at)
     }
 
-    /// The same failure, as a part of another failure.
     fn of(self, whole: &str) -> Self {
         Self { detail: format!("{whole}: {}", self.detail), ..self }
     }
@@ -152,13 +150,13 @@ where
         self.sign.end_of_connection
     }
 
-    /// The answer of a script cannot be read, because another version of the script wrote it.
+    /// A script's response cannot be parsed, because another version of the script wrote it.
     fn strange_answer() -> Self {
         Self::new(ErrorKind::Corrupt, "the script's response has an unknown format")
             .outcome_unknown()
     }
 
-    /// The data under the name of the record is not a record.
+    /// The record's key contains something other than a record.
     fn strange_record() -> Self {
         let detail = "the record is corrupt: no version of leasehold writes this format. Find the \
                       program that wrote it, and restore the record from a backup";
@@ -178,7 +176,6 @@ where
     read().await
 }
 
-/// Waits for an answer for `limit` at most.
 pub(in super::super) async fn within<T>(
     limit: Duration,
     request: impl Future<Output = Result<T, Failure>>,

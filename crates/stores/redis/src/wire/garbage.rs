@@ -1,4 +1,4 @@
-//! Any answer of a server can be read: the result is a value or an error.
+//! Property tests: parsing any server response returns a value or an error, and never panics.
 
 use std::time::Duration;
 
@@ -9,7 +9,7 @@ use proptest::sample::select;
 
 use super::answers;
 
-/// Answers that resemble those of the scripts.
+/// Generates responses that resemble the scripts' own.
 fn answer() -> impl Strategy<Value = Value> {
     let texts = vec![
         "",
@@ -68,7 +68,7 @@ proptest! {
     }
 }
 
-/// Once, the sum of the two numbers was a panic.
+/// Adding the seconds and microseconds must not overflow.
 #[test]
 fn the_latest_time_of_a_server_can_be_read() {
     let most = || Value::BulkString(u64::MAX.to_string().into());

@@ -1,5 +1,5 @@
-//! Tells a proxy that hangs up at `HELLO`, as twemproxy does, from a proxy whose server is down.
-//! Only the first answers `PING`.
+//! Distinguishes a proxy that disconnects on `HELLO`, such as twemproxy, from a proxy whose server
+//! is down. Only the former responds to `PING`.
 
 use std::time::Duration;
 
@@ -11,15 +11,15 @@ use tokio::io::{AsyncBufReadExt as _, AsyncReadExt as _, AsyncWriteExt as _, Buf
 use super::dial::dial;
 use crate::config::{Address, Config};
 
-/// How long an address is not asked again. Otherwise a proxy without its server would get twice as
-/// many connections.
+/// The minimum time between probes of an address. Without it, a proxy whose server is down would
+/// get twice as many connections.
 const REMEMBERED: Duration = Duration::from_secs(10);
 
-/// The addresses that were asked recently, and did not show this fault.
+/// The addresses that were probed recently and did not show this behavior.
 static CLEARED: Mutex<Vec<(Address, Moment)>> = Mutex::new(Vec::new());
 
-/// Whether a server is there, and `HELLO` makes it hang up. It must happen twice, because a server
-/// may end between two commands.
+/// Whether the server is up but disconnects on `HELLO`. This must happen twice, because a server
+/// can also exit between two commands.
 pub(super) async fn follows_hello(config: &Config, address: &Address) -> bool {
     {
         let (mut cleared, now) = (CLEARED.lock(), clock::now());
@@ -39,7 +39,7 @@ pub(super) async fn follows_hello(config: &Config, address: &Address) -> bool {
     is_shown
 }
 
-/// `None` unless the server answers `PING`, and then hangs up at `HELLO` without a word.
+/// Returns `Some` if the server responds to `PING` and then silently disconnects on `HELLO`.
 async fn hangs_up(config: &Config, address: &Address) -> Option<()> {
     let (stream, _) = dial(address, config.tls.as_ref()).await.ok()?;
     let (mut stream, mut line) = (BufReader::new(stream), String::new());

@@ -1,5 +1,5 @@
-//! Connections for requests that wait for replicas. `WAIT` blocks its connection, and all requests
-//! on it, until the replicas have answered. It also counts only the writes of its own connection.
+//! A connection pool for requests that wait for replicas. `WAIT` blocks every request on its
+//! connection until the replicas respond, and only covers that connection's writes.
 
 use std::time::Duration;
 
@@ -13,21 +13,21 @@ use tokio::sync::{Semaphore, SemaphorePermit};
 use super::failure::{Failure, FailureExt as _};
 use super::link::Wire;
 
-/// How many requests may wait at the same time, each on its own connection.
+/// The most requests that can wait concurrently, each on its own connection.
 const LANES: usize = 8;
 
-/// A firewall may have forgotten a connection that was not used for so long.
+/// A firewall may have dropped a connection that was idle for this long.
 const IDLE: Duration = Duration::from_secs(10);
 
 #[derive(Debug)]
 pub(super) struct Lanes {
-    /// The idle connections. The last one was used most recently.
+    /// The most recently used connection is last.
     idle: Mutex<Vec<(Moment, Wire)>>,
     free: Semaphore,
     pace: Pace,
 }
 
-/// A connection for one request. If it is not given back, it ends, and with it the request on it.
+/// A connection borrowed for one request. Dropping it closes the connection and aborts the request.
 #[derive(Debug)]
 pub(super) struct Lane<'a> {
     pub(super) wire: Wire,
@@ -40,7 +40,8 @@ impl Lanes {
         Self { idle: Mutex::default(), free: Semaphore::new(LANES), pace }
     }
 
-    /// Takes an idle connection, or makes one. Waits at most `patience` if new connections fail.
+    /// Takes an idle connection or opens one. If connecting has been failing, backs off for at most
+    /// `patience`.
     pub(super) async fn take(
         &self,
         patience: Duration,
@@ -66,12 +67,12 @@ impl Lanes {
 }
 
 impl Lane<'_> {
-    /// Notes that the server has run a script on this connection.
+    /// Resets the backoff after the server has run a script on this connection.
     pub(super) fn served(&self) {
         self.lanes.pace.reset();
     }
 
-    /// Keeps the connection for the next request. No request may be running on it.
+    /// Returns the connection to the pool. It must have no request in flight.
     pub(super) fn give_back(self) {
         self.lanes.idle.lock().push((clock::now(), self.wire));
     }

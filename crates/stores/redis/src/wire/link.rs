@@ -1,4 +1,4 @@
-//! One connection to a server: its handshake, and the commands that are no scripts.
+//! A single connection to a server: the handshake, and all commands other than scripts.
 
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, mpsc};
@@ -31,15 +31,14 @@ use super::scripts::Form;
 use super::value::{decode, field};
 use crate::config::{Address, Config, Location};
 
-/// The primary according to one sentinel, and the epoch of this answer.
+/// The primary that one sentinel reported, with its configuration epoch.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Named {
     pub(crate) epoch: u64,
     pub(crate) server: Member,
 }
 
-/// A message that the server sends by itself. Messages are in the order in which the server sent
-/// them.
+/// A push message. These are delivered in the order that the server sent them.
 #[derive(Debug)]
 pub(crate) enum PushMessage<'a> {
     Message {
@@ -47,35 +46,35 @@ pub(crate) enum PushMessage<'a> {
         text: &'a [u8],
     },
     Subscribed(&'a [u8]),
-    /// The server also ends a subscription by itself, when it gives the slot of the channel away.
+    /// The server also sends this unprompted when the channel's slot migrates.
     Unsubscribed(&'a [u8]),
 }
 
-/// A connection after its handshake. Dropping it closes the connection.
+/// An established connection. Dropping it closes the connection.
 #[derive(Debug)]
 pub struct Wire {
     pub(super) connection: MultiplexedConnection,
     driver: AbortHandle,
     pulse: Arc<Pulse>,
-    /// Whether channels are in slots, as in a cluster.
+    /// Whether to use a cluster's sharded pub/sub.
     sharded: bool,
     /// Whether the server has run a script since the handshake.
     pub(super) served: AtomicBool,
-    /// `None` without the option `quarantine`.
+    /// `None` without the `quarantine` option.
     pub(super) life: Option<KnownLife>,
-    /// `None` in a cluster, whose replicas redirect each script.
+    /// `None` in a cluster, whose replicas redirect every script.
     role: Option<RoleCheck>,
-    /// The cure for a missing permission.
+    /// The hint to add to permission errors.
     permissions: String,
     pub(super) account: Account,
 }
 
 impl Wire {
-    /// Connects, does the handshake and subscribes to `channels`. This takes two round trips, and a
-    /// third one if the server does not know the scripts yet.
+    /// Connects, performs the handshake and subscribes to `channels`. This takes two round trips,
+    /// or three if the scripts are not loaded yet.
     ///
-    /// `heard` is called with each message that the server sends by itself. `ended` is called once,
-    /// when the connection has ended by itself.
+    /// `heard` is called for each push message. `ended` is called once if the connection closes
+    /// without being dropped.
     pub(crate) async fn connect(
         config: &Config,
         channels: &[String],
@@ -94,8 +93,8 @@ impl Wire {
             }
             Ok::<(), ()>(())
         };
-        // The caller's time-out covers the handshake and each request. A time-out of the driver
-        // would hide it.
+        // Disable the driver's timeouts, which would mask the caller's. That one covers the
+        // handshake and each request.
         let options = AsyncConnectionConfig::new()
             .set_connection_timeout(None)
             .set_response_timeout(None)
@@ -130,7 +129,7 @@ impl Wire {
         Ok(wire)
     }
 
-    /// The requests after the handshake.
+    /// Sends the setup requests that follow the handshake.
     async fn greet(
         &mut self,
         config: &Config,
@@ -138,7 +137,7 @@ impl Wire {
         ends: Option<Ends>,
     ) -> Result<(), Failure> {
         let loading = async {
-            // A sentinel runs no scripts, and a server of a quorum runs others.
+            // Sentinels run no scripts, and Redlock has its own.
             if !matches!(config.place, Location::Sentinel(_)) && !config.votes() {
                 let form = if config.quarantine.is_some() { Form::Guarded } else { Form::Plain };
                 self.load_scripts(form).await;
@@ -183,31 +182,28 @@ impl Wire {
         })
     }
 
-    /// Whether the connection was of use: the server has run a script since the handshake.
     pub(crate) fn has_served(&self) -> bool {
         self.served.load(Ordering::Relaxed)
     }
 
-    /// Whether the connection ended by itself.
     pub(crate) fn has_ended(&self) -> bool {
         self.driver.is_finished()
     }
 
-    /// For how long the server has not answered. Zero if no request is open.
+    /// How long the server has left a request without a response. Zero if none is pending.
     pub(crate) fn unanswered(&self) -> Duration {
         self.pulse.unanswered()
     }
 
-    /// Resolves when the server does not answer any more. `stake` says how much depends on the
-    /// connection.
+    /// Resolves when the server stops responding. `stake` determines how quickly that is detected.
     pub(crate) fn silent(
         &self,
         timeout: Duration,
         stake: impl Fn() -> Stake + Send + 'static,
     ) -> impl Future<Output = ()> + Send + 'static {
         let (pulse, connection) = (Arc::clone(&self.pulse), self.connection.clone());
-        // Every server answers this command, even if only by a refusal, and every user of the store
-        // may send it. The driver gives an error only if the connection has ended.
+        // Every server responds to `TIME`, if only with an error, and every store user may send it.
+        // The driver only fails if the connection has closed.
         let knock = move || {
             let mut connection = connection.clone();
             async move { connection.send_packed_command(&cmd("TIME")).await.is_ok() }
@@ -229,12 +225,10 @@ impl Wire {
         self.connection.clone().unsubscribe(channel).await.map_err(|error| self.failed(&error))
     }
 
-    /// Publishes a message on a channel of a cluster.
     pub(crate) async fn publish(&self, channel: &str, text: &str) -> Result<(), Failure> {
         self.send(cmd("SPUBLISH").arg(channel).arg(text).take()).await.map(drop)
     }
 
-    /// The answers of a node to `CLUSTER INFO` and `CLUSTER SLOTS`.
     pub(crate) async fn cluster(&self) -> Result<(String, Value), Failure> {
         let (state, slots) = futures::join!(
             self.send(cmd("CLUSTER").arg("INFO").take()),
@@ -243,18 +237,18 @@ impl Wire {
         Ok((decode(state?)?, slots?))
     }
 
-    /// A `CLUSTER` command that answers with text. `None` if the server refuses it.
+    /// Sends a `CLUSTER` subcommand that returns text. Returns `None` if the server rejects it.
     pub(crate) async fn cluster_says(&self, what: &str) -> Result<Option<String>, Failure> {
         self.ask(cmd("CLUSTER").arg(what).take()).await?.map(decode).transpose()
     }
 
-    /// One step of a scan: the cursor of the next step, and the names.
+    /// Runs one `SCAN` step, and returns the next cursor and the keys found.
     pub async fn scan(&self, cursor: u64, pattern: &str) -> Result<(u64, Vec<Vec<u8>>), Failure> {
         let scan = cmd("SCAN").arg(cursor).arg("MATCH").arg(pattern).arg("COUNT").arg(1000).take();
         decode(self.send_to_primary(scan).await?.map_err(|error| self.failed(&error))?)
     }
 
-    /// Whether each of these keys exists. `true` if the server refuses to say it.
+    /// Returns whether each key exists, assuming `true` if the server rejects the command.
     pub(crate) async fn exist(&self, keys: &[Key]) -> Result<Vec<bool>, Failure> {
         if keys.is_empty() {
             return Ok(Vec::new());
@@ -268,7 +262,7 @@ impl Wire {
         Ok(answers.iter().map(|answer| *answer != Value::Int(0)).collect())
     }
 
-    /// The primary of a group, according to this sentinel.
+    /// Asks this sentinel for a group's primary.
     pub(crate) async fn named(&self, group: &str) -> Result<Named, Failure> {
         let ask = cmd("SENTINEL").arg("MASTER").arg(group).take();
         let group = group.escape_debug();
@@ -288,25 +282,24 @@ impl Wire {
         named().ok_or_else(Failure::strange_answer)
     }
 
-    /// Waits until `replicas` replicas have the writes of this connection. Returns how many
-    /// replicas have them.
+    /// Waits for `replicas` replicas to acknowledge this connection's writes. Returns how many did.
     pub(crate) async fn replicated(
         &self,
         replicas: u32,
         patience: Duration,
     ) -> Result<u32, Failure> {
-        // Zero would mean to wait for ever.
+        // Zero would wait forever.
         let patience = patience.as_millis().max(1).to_string();
         decode(self.send(cmd("WAIT").arg(replicas).arg(patience).take()).await?)
     }
 
-    /// The answer to `INFO`, one fact in each line. `None` if the server refuses it.
+    /// Returns the output of `INFO`, or `None` if the server rejects the command.
     pub async fn info(&self) -> Result<Option<String>, Failure> {
         self.ask(cmd("INFO")).await?.map(decode).transpose()
     }
 
-    /// A directive of the server's configuration. `None` if the server refuses to tell it, empty if
-    /// there is no such directive.
+    /// Reads a configuration setting. Returns `None` if the server rejects the command, and an
+    /// empty string if there is no such setting.
     pub(crate) async fn directive(&self, name: &str) -> Result<Option<String>, Failure> {
         let get = cmd("CONFIG").arg("GET").arg(name).take();
         let Some(answer) = self.ask(get).await? else { return Ok(None) };
@@ -314,15 +307,15 @@ impl Wire {
         Ok(Some(found.into_iter().map(|(_, value)| value).next().unwrap_or_default()))
     }
 
-    /// The server's clock, in microseconds since 1970. `None` if the server refuses to tell it.
+    /// The server's Unix time in microseconds, or `None` if it rejects the command.
     pub(crate) async fn time(&self) -> Result<Option<u64>, Failure> {
         let Some(answer) = self.ask(cmd("TIME")).await? else { return Ok(None) };
         let (seconds, micros): (u64, u64) = decode(answer)?;
         Ok(Some(seconds.saturating_mul(1_000_000).saturating_add(micros)))
     }
 
-    /// Sends a command that the server may refuse, because of its access list or because a provider
-    /// disabled the command.
+    /// Sends a command that an ACL or a provider may have disabled. Returns `None` if it is
+    /// rejected.
     async fn ask(&self, command: Cmd) -> Result<Option<Value>, Failure> {
         match self.driver_send(command).await {
             Ok(answer) => Ok(Some(answer)),
@@ -335,13 +328,12 @@ impl Wire {
         self.driver_send(command).await.map_err(|error| self.failed(&error))
     }
 
-    /// The role that `HELLO` names. `None` in a cluster, and without an answer.
+    /// The role that `HELLO` reports. `None` in a cluster, or if there is no response.
     pub(crate) async fn role(&self) -> Option<Role> {
         self.role.as_ref()?.ask(&self.connection).await
     }
 
-    /// Sends a command that only a primary may answer. Returns the answer of the server, or its
-    /// refusal.
+    /// Sends a command that only a primary may execute. The inner result is the server's response.
     pub(super) async fn send_to_primary(
         &self,
         command: Cmd,
@@ -365,7 +357,7 @@ impl Wire {
     }
 
     pub(super) async fn driver_send(&self, command: Cmd) -> Result<Value, RedisError> {
-        // A clone is a handle to the same connection.
+        // Clones share the connection.
         match self.connection.clone().send_packed_command(&command).await? {
             Value::ServerError(error) => Err(error.into()),
             value => Ok(value),
@@ -379,7 +371,7 @@ impl Drop for Wire {
     }
 }
 
-/// A connection whose login the server has accepted.
+/// An authenticated connection.
 struct Handshake {
     connection: MultiplexedConnection,
     driver: BoxFuture<'static, ()>,
@@ -396,7 +388,7 @@ async fn handshake(
     options: AsyncConnectionConfig,
 ) -> Result<Handshake, Failure> {
     let introduction = introduction(config, &account);
-    // The driver does not return the answer to its `HELLO`, which is the first answer.
+    // The driver discards the response to its `HELLO`, so copy the first bytes received.
     let (copies, received) = mpsc::channel();
     let connecting = async {
         let (stream, ends) = dial::dial(address, config.tls.as_ref()).await?;
@@ -415,7 +407,7 @@ async fn handshake(
     let ((connection, driver), pulse, ends) = match address {
         Address::Tcp(Member { host, port }) => {
             let port = Port { scheme: &config.scheme, secure: config.secure, host, number: *port };
-            // A sentinel and a node of a cluster have half of the time-out.
+            // Sentinels and cluster nodes only get half the timeout.
             port.connect(config.timeout / 2, connecting.boxed()).await?
         }
         Address::Unix(_) => connecting.await?,
@@ -439,7 +431,6 @@ fn introduction(config: &Config, account: &Account) -> RedisConnectionInfo {
     info
 }
 
-/// The meaning of a push message for the listeners.
 fn told(push: &PushInfo) -> Option<PushMessage<'_>> {
     Some(match (&push.kind, push.data.as_slice()) {
         (
@@ -456,7 +447,7 @@ fn told(push: &PushInfo) -> Option<PushMessage<'_>> {
     })
 }
 
-/// Refuses a server that cannot keep the promises of the store.
+/// Rejects a server that cannot provide the store's guarantees.
 fn check(place: &Location, hello: &Value) -> Result<(), Failure> {
     let version = field(hello, "version").ok_or_else(|| {
         let detail = "the response to HELLO has no version, so this is not Redis or Valkey. If it \
@@ -477,7 +468,7 @@ fn check(place: &Location, hello: &Value) -> Result<(), Failure> {
     }
     let (mode, role) = (field(hello, "mode"), Role::in_hello(hello));
     let detail = match (place, mode.as_deref()) {
-        // The requests to a node do not ask for its role.
+        // Requests to a cluster node do not check its role, so check it here.
         (Location::Node(_), Some("cluster")) if role != Role::Replica => {
             return role.refusal().map_or(Ok(()), Err);
         }
@@ -505,7 +496,7 @@ fn check(place: &Location, hello: &Value) -> Result<(), Failure> {
 mod tests {
     use super::*;
 
-    /// Once, the error spoke of the answer of a script, and of damaged data.
+    /// The error must not blame a script's response or corrupt data.
     #[test]
     fn a_server_that_names_no_version_is_unsupported() {
         let hello = Value::Map(vec![(Value::Int(1), Value::Int(2))]);

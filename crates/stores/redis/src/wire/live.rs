@@ -1,4 +1,4 @@
-//! A connection that works, and the receiver of its messages.
+//! A working connection, the listener for its pub/sub messages, and running requests on it.
 
 use std::collections::HashSet;
 use std::fmt;
@@ -21,60 +21,56 @@ use super::pulse::Stake;
 use super::reclaim::ForgottenHold;
 use super::scripts::Script;
 
-/// Receives the messages that the server publishes.
+/// Receives a connection's pub/sub messages and lifecycle events.
 pub trait Listener: fmt::Debug + Send + Sync + 'static {
-    /// The names of all channels to subscribe to.
+    /// Returns the channels to subscribe to.
     fn channels(&self) -> HashSet<String>;
 
-    /// How much depends on the connection.
+    /// Returns what determines how quickly a dead connection must be detected.
     fn stake(&self) -> Stake;
 
-    /// A new pace, which hurries with the renewals of the handle.
+    /// Returns a new reconnect backoff, which is shortened while the handle renews a lock.
     fn pace(&self) -> Pace;
 
-    /// The holds that a server in its quarantine gets back, before any other request.
+    /// Returns the holds to restore on a quarantined server, before any other request.
     fn held(&self) -> Vec<ForgottenHold> {
         Vec::new()
     }
 
-    /// Receives a message of the server.
+    /// Handles a published message.
     fn message(&self, channel: &[u8], text: &[u8]);
 
-    /// The server will send no more messages on a channel, although the connection continues. Only
-    /// a node of a cluster does this by itself.
+    /// Called when a subscription stops while the connection stays open. Only cluster nodes cancel
+    /// subscriptions unprompted.
     fn unsubscribed(&self, _channel: &[u8]) {}
 
-    /// The connection ended. No messages arrive until there is another connection.
+    /// Called when the connection closes. No messages arrive until it is replaced.
     fn ended(&self) {}
 
-    /// There is another connection. Messages that were published in between are lost.
+    /// Called after reconnecting. Messages published while disconnected are lost.
     fn reconnected(&self);
 }
 
-/// A connection that works, as far as is known.
+/// A connection that is not known to have failed.
 #[derive(Debug)]
 pub struct Live {
     pub wire: Wire,
     pub(super) number: u64,
-    /// The subscriptions that the server confirmed, in the order of its answers.
+    /// The confirmed subscriptions, updated in the order of the server's responses.
     pub(super) subscribed: Arc<Mutex<HashSet<Vec<u8>>>>,
-    /// How many requests for a subscription have had no answer.
+    /// The number of unacknowledged subscribe requests.
     pub(super) subscribing: AtomicUsize,
-    /// The connections of the requests that wait for replicas.
     pub(super) lanes: Lanes,
-    /// How to reach this server.
     pub(super) config: Config,
-    /// Whether the connection ended, perhaps before its first use.
+    /// Whether the connection has closed, possibly before its first use.
     pub(super) over: Arc<AtomicBool>,
-    /// Cancelled when another connection works in place of this one.
+    /// Cancelled once a replacement connection is working.
     pub(super) replaced: CancellationToken,
-    /// The tasks that watch this connection. They end with it.
     pub(super) _watches: Vec<AbortOnDropHandle<()>>,
 }
 
 impl Live {
-    /// Subscribes to a channel, if it is not subscribed to. Returns whether the subscription is
-    /// new.
+    /// Subscribes to a channel if necessary. Returns whether the subscription is new.
     pub async fn subscribe(&self, channel: &str) -> Result<bool, Failure> {
         let known = self.subscribed.lock().contains(channel.as_bytes());
         if !known {
@@ -85,31 +81,29 @@ impl Live {
         Ok(!known)
     }
 
-    /// Ends the subscription to a channel, if there may be one.
+    /// Unsubscribes from a channel, if the connection may be subscribed to it.
     pub async fn unsubscribe(&self, channel: &str) -> Result<(), Failure> {
         let may_be = self.subscribing.load(Ordering::Relaxed) > 0
             || self.subscribed.lock().contains(channel.as_bytes());
         if may_be { self.wire.unsubscribe(channel).await } else { Ok(()) }
     }
 
-    /// Another connection to the same server, for one request that waits for replicas.
+    /// Borrows another connection to this server, for a request that waits for replicas.
     async fn lane(&self) -> Result<Lane<'_>, Failure> {
         let connect = Box::pin(Wire::connect(&self.config, &[], |_| {}, || {}));
         self.lanes.take(self.config.timeout / 4, connect).await
     }
 }
 
-/// A connection to the right server, for one request.
+/// The connection that one request was routed to.
 #[derive(Debug)]
 pub(in super::super) struct Visit {
     pub(in super::super) live: Arc<Live>,
-    /// The server is still taking over the slot. The request must say that its sender knows this
-    /// (`ASKING`).
+    /// The node is still importing the slot, so the request must be preceded by `ASKING`.
     pub(in super::super) asking: bool,
 }
 
 impl Visit {
-    /// How long the server grants nothing new.
     pub(in super::super) fn quarantine(&self) -> Duration {
         self.live.wire.quarantine().map_or(Duration::ZERO, |quarantine| quarantine.left())
     }
@@ -123,7 +117,6 @@ impl Visit {
         self.run_on(&self.live.wire, script, keys, arguments).await
     }
 
-    /// Runs the script on another connection to the same server.
     async fn run_on(
         &self,
         wire: &Wire,
@@ -138,8 +131,8 @@ impl Visit {
         }
     }
 
-    /// Runs a script and reads its answer with `read`. If the script wrote something that must be
-    /// durable (`wrote`), waits until the replicas that the URL asks for have it.
+    /// Runs a script and parses its response with `read`. If `wrote` says that the script made a
+    /// write that must be durable, waits for the configured number of replicas to acknowledge it.
     pub(in super::super) async fn run_for_certain<T>(
         &self,
         (script, keys, arguments): (&Script, &[impl ToRedisArgs], &[impl ToRedisArgs]),
@@ -150,10 +143,10 @@ impl Visit {
         if wanted == 0 {
             return read(self.run(script, keys, arguments).await?);
         }
-        // This is on the heap, so that the futures of requests without replicas stay small.
+        // Boxed to keep the futures of requests without replicas small.
         let lane = Box::pin(self.live.lane()).await?;
         if !lane.wire.continues(&self.live.wire) {
-            // Another server answers at this address by now, and it does not have our holds yet.
+            // A different server now has this address, and our holds are not restored there yet.
             return Err(Failure::end_of_connection());
         }
         let answer = read(self.run_on(&lane.wire, script, keys, arguments).await?)?;

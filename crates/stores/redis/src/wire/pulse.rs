@@ -1,9 +1,8 @@
-//! Detects a server that does not answer any more.
+//! Detects an unresponsive server.
 //!
-//! A connection may fail without an error: a firewall forgot it, or the server lost its power.
-//! Requests then go out, and no answer comes. A caller cannot detect this, because most callers
-//! give up after a short deadline of their own. So each connection has a task that watches the
-//! bytes.
+//! A connection can fail silently, for example if a firewall drops it or the server loses power.
+//! Most callers give up too early to detect this, so each connection has a task that monitors its
+//! traffic.
 
 use std::io;
 use std::pin::Pin;
@@ -19,44 +18,43 @@ use parking_lot::Mutex;
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio::sync::Notify;
 
-/// An answer may take this part of the TTL.
+/// A response may take the TTL divided by this.
 const ANSWER: u32 = 6;
-/// After a silence of this part of the TTL, a question is sent. The silence and the wait for the
-/// answer together take less than a third of the TTL.
+/// An idle connection is probed after the TTL divided by this. The idle time and the wait for the
+/// response add up to less than a third of the TTL.
 const SILENCE: u32 = 8;
-/// A silence shorter than this may be the effect of a busy machine, and does not count.
+/// Shorter silences are ignored, because a busy machine can cause them.
 pub(in super::super) const LEAST: Duration = Duration::from_millis(200);
-/// If this process stood still, bytes may have arrived that it has not read yet.
+/// Time to read any bytes that arrived while this process was paused.
 const SECOND_LOOK: Duration = Duration::from_millis(10);
 
-/// How much depends on a connection.
+/// What depends on a connection, which determines how closely it is monitored.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub struct Stake {
-    /// The shortest TTL of the sessions.
+    /// The shortest TTL among the sessions.
     pub ttl: Option<Duration>,
-    /// Whether a claim holds or waits, and needs the messages of the server.
+    /// Whether any claim is held or waiting, and therefore needs notifications.
     pub listens: bool,
 }
 
 impl Stake {
-    /// How long an answer may take before the connection is judged to be dead.
+    /// How long a response may take before the connection is considered dead.
     pub(in super::super) fn patience(&self, timeout: Duration) -> Duration {
         self.ttl.map_or(timeout, |ttl| (ttl / ANSWER).max(LEAST).min(timeout))
     }
 
-    /// How often the sentinels are asked even if they send no message.
+    /// How often to poll the sentinels, even if they announce nothing.
     pub(super) fn look_again(&self) -> Duration {
         const MOST: Duration = Duration::from_secs(5);
         self.ttl.map_or(MOST, |ttl| MOST.min(ttl / 3))
     }
 
-    /// The length of a silence after which a question is sent.
+    /// How long the connection may be idle before it is probed.
     fn silence(&self) -> Option<Duration> {
         self.ttl.filter(|_| self.listens).map(|ttl| (ttl / SILENCE).max(LEAST))
     }
 }
 
-/// When bytes were sent and received.
 #[derive(Debug)]
 pub(super) struct Pulse {
     last: Mutex<LastActivity>,
@@ -66,7 +64,7 @@ pub(super) struct Pulse {
 #[derive(Debug, Clone, Copy)]
 struct LastActivity {
     heard: Moment,
-    /// When the first bytes were sent after that.
+    /// When the first bytes after `heard` were sent.
     asked: Option<Moment>,
 }
 
@@ -76,14 +74,14 @@ impl Pulse {
         Arc::new(Self { last: Mutex::new(last), asked: Notify::new() })
     }
 
-    /// For how long the server has not answered. Zero if no request is open.
+    /// How long the server has left a request without a response. Zero if none is pending.
     pub(super) fn unanswered(&self) -> Duration {
         let asked = self.last.lock().asked;
         asked.map_or(Duration::ZERO, |asked| clock::now().since(asked))
     }
 
-    /// Resolves when the server does not answer any more. `knock` sends a question and returns
-    /// whether the connection still exists. `stake` says how much depends on the connection.
+    /// Resolves when the server stops responding. `knock` sends a probe and returns whether the
+    /// connection is still open.
     pub(super) async fn stops<F: Future<Output = bool>>(
         &self,
         timeout: Duration,
@@ -105,8 +103,8 @@ impl Pulse {
             }
             let quiet = now.since(last.heard);
             match stake.silence().map(|silence| silence.saturating_sub(quiet)) {
-                // If the answer takes longer, the next turn of the loop judges it. On a connection
-                // that has ended, every question fails at once, so this loop would never yield.
+                // The next iteration handles a slow response. On a closed connection, every probe
+                // fails immediately, so return instead of looping without ever yielding.
                 Some(Duration::ZERO) => {
                     if tokio::time::timeout(patience, knock()).await == Ok(false) {
                         return;
@@ -134,11 +132,11 @@ impl Pulse {
     }
 }
 
-/// A byte stream that notes when bytes are sent and received.
+/// A stream wrapper that records when bytes are sent and received.
 pub(super) struct Felt {
     stream: Box<dyn Stream>,
     pulse: Arc<Pulse>,
-    /// Gets a copy of all bytes that are received, until its receiver is dropped.
+    /// Gets a copy of all received bytes, until the receiver is dropped.
     copies: Option<Sender<Vec<u8>>>,
 }
 
@@ -194,11 +192,11 @@ mod tests {
 
     use super::*;
 
-    /// Such a question never waits, so a loop of questions would block its thread for ever.
+    /// Such probes never yield, so looping on them would block the thread forever.
     #[test]
     fn a_question_that_fails_at_once_ends_the_watch() {
         let (done, ended) = mpsc::channel();
-        // If the watch does not end, neither does its thread.
+        // Use a separate thread, which hangs if the test fails.
         thread::spawn(move || {
             let runtime = tokio::runtime::Builder::new_current_thread().enable_time().build();
             runtime.unwrap().block_on(async {

@@ -1,4 +1,4 @@
-//! Puts back the holds that a server forgot, while it grants nothing new.
+//! Restores the holds that a server lost, during its quarantine.
 
 use std::iter;
 use std::time::Duration;
@@ -13,11 +13,11 @@ use super::link::Wire;
 use super::quarantine::Quarantine;
 use super::scripts;
 
-/// How many holds are put back at the same time. After a crash, all clients do this at once, and
-/// the server has to answer each of these requests within the time-out.
+/// The most holds to restore concurrently. All clients do this at once after a crash, and the
+/// server must still respond within the timeout.
 const AT_ONCE: usize = 256;
 
-/// A hold, with all that the server must know of it.
+/// The data needed to restore a hold.
 #[derive(Debug)]
 pub struct ForgottenHold {
     pub(in super::super) terms: SessionTerms,
@@ -25,15 +25,15 @@ pub struct ForgottenHold {
     pub(in super::super) fence: Fence,
 }
 
-/// Puts the holds back. Their old answers may still be on their way, but their holders act only
-/// until their deadlines, which are before the end of the quarantine. Each step may take `limit`.
+/// Restores the holds, allowing `limit` for each step. Earlier responses for them may still be in
+/// flight, but holders only act until their deadlines, which precede the end of the quarantine.
 pub(super) async fn put_back(
     wire: &Wire,
     quarantine: Quarantine,
     holds: Vec<ForgottenHold>,
     limit: Duration,
 ) -> Result<(), Failure> {
-    // The first one also tells the server the script.
+    // The first request also loads the script.
     let (first, others) = holds.split_at(holds.len().min(1));
     for some in iter::once(first).chain(others.chunks(AT_ONCE)) {
         let back = try_join_all(some.iter().map(|hold| reclaim(wire, quarantine, hold)));
@@ -53,7 +53,7 @@ async fn reclaim(wire: &Wire, quarantine: Quarantine, hold: &ForgottenHold) -> R
         claim.units().to_string(),
         claim.limit().to_string(),
     ];
-    // If another claim holds by now, the next renewal tells our holder.
+    // If another claim now holds the lock, the next renewal reports the loss.
     wire.run(&scripts::RECLAIM, &keys::names(&claim.key), &arguments).await.map(drop)
 }
 
@@ -64,7 +64,7 @@ mod tests {
     use super::*;
     use crate::config::Config;
 
-    /// The request may arrive late. Another client may have held the lock meanwhile.
+    /// The request may arrive late, after another client has held the lock.
     #[tokio::test]
     async fn a_hold_comes_back_only_during_the_quarantine() {
         let server = leasehold_testbed::Redis::start();

@@ -1,4 +1,4 @@
-//! The meaning of the errors that a server answers with.
+//! Classifies the server's error responses.
 
 use ::redis::{ErrorKind as DriverErrorKind, RedisError};
 use leasehold_store::error::ErrorKind;
@@ -8,15 +8,15 @@ use leasehold_store::url::Member;
 use super::super::config::{Config, Location};
 use super::failure::{Failure, FailureExt as _, Redirect};
 
-/// The oldest version that has the commands of the scripts (`SET … PXAT`).
+/// The oldest version that supports the scripts' commands (`SET … PXAT`).
 pub(super) const OLDEST: (u32, u32) = (6, 2);
 
-/// The failure of a handshake with the server at `place`. The driver's error may repeat the
-/// password, so it is not passed on.
+/// Classifies a handshake error. The server's message may echo the password, so it is not passed
+/// on.
 pub(super) fn refused(error: RedisError, place: &Location) -> Failure {
     match (error.code(), error.kind()) {
         (Some("NOPERM"), _) => Failure::forbidden("the server's ACL forbids part of the login"),
-        // The driver keeps only the text of the server's answer to SELECT.
+        // The driver keeps only the message of a SELECT error, not its code.
         _ if error.detail().is_some_and(|detail| detail.contains("no permissions to run")) => {
             Failure::forbidden("the server's ACL forbids part of the login")
         }
@@ -52,15 +52,15 @@ pub(super) fn refused(error: RedisError, place: &Location) -> Failure {
             format!("the server rejected the connection with {}", code.escape_debug()),
         ),
         (None, DriverErrorKind::Io) if error.to_string().contains("received fatal alert") => {
-            // In TLS 1.3 the server checks the client's certificate after the client has begun to
-            // send. So a refusal arrives only now.
+            // In TLS 1.3, the server verifies the client certificate after the client has started
+            // sending, so the rejection only arrives now.
             Failure::new(
                 ErrorKind::Denied,
                 "the server rejected the client certificate. Set `?cert=` and `?key=`",
             )
             .because(error)
         }
-        // A proxy may answer while the server behind it restarts. So this ends no wait.
+        // Transient, because a proxy may respond like this while its server restarts.
         (None, DriverErrorKind::Parse) => Failure::new(
             ErrorKind::Unavailable,
             "the server does not speak the Redis protocol. Check the port number",
@@ -98,7 +98,7 @@ pub(super) fn is_failed_login(error: &RedisError) -> bool {
         || SIGNS.into_iter().any(|sign| text.starts_with(sign))
 }
 
-/// The server, or a proxy, does not take the first command. The answer does not say which of them.
+/// The server or a proxy rejected the first command. The response does not say which.
 pub(super) fn lacks_hello() -> Failure {
     let detail = format!(
         "the server rejected `HELLO 3`, which starts the RESP3 protocol. If it is a proxy such as \
@@ -109,20 +109,19 @@ pub(super) fn lacks_hello() -> Failure {
     Failure::new(ErrorKind::Unsupported, detail)
 }
 
-/// The failure of a request that was sent.
+/// Classifies the error for a request that was sent.
 pub(super) fn failed(error: &RedisError) -> Failure {
     let detail = error.detail().unwrap_or_default();
     let code = match error.code() {
         Some("ERR") => wrapped(detail),
         code => code.unwrap_or_default(),
     };
-    // The server refused before anything was written: a script that has begun to write may
-    // continue.
+    // For errors raised before any write. A script that has started writing is allowed to finish.
     let none = |kind, detail: &str| Failure::new(kind, detail);
     match code {
         "" => Failure::end_of_connection().because(error.clone()),
         _ if is_failed_login(error) => wrong_login(),
-        // This refusal may happen in the middle of a script.
+        // This can happen in the middle of a script.
         "NOPERM" => {
             Failure::forbidden("the server's ACL forbids part of the request").outcome_unknown()
         }
@@ -182,7 +181,6 @@ pub(super) fn failed(error: &RedisError) -> Failure {
     }
 }
 
-/// The failure for an error whose code has no meaning of its own.
 fn unrecognized(code: &str, error: &RedisError) -> Failure {
     let detail = error.detail().unwrap_or_default();
     let said = harmless(code, detail);
@@ -201,10 +199,10 @@ fn unrecognized(code: &str, error: &RedisError) -> Failure {
     Failure::new(ErrorKind::Unsupported, detail).outcome_unknown()
 }
 
-/// Whether the server runs, and a script failed for a reason that does not pass.
+/// Whether the server is up, but a script failed for a permanent reason.
 fn is_fault_of_script(detail: &str) -> bool {
     const SCRIPT: [&str; 3] = ["user_script", "error running script", "error compiling script"];
-    // SCRIPT KILL, a slot that moves or has no node, and a lack of resources.
+    // Transient causes: SCRIPT KILL, a migrating or unserved slot, and exhausted resources.
     const PASSING: &str = "killed,cluster,non local key,memory,busy,loading,limit,time out,\
         timeout,timed out,try again";
     let detail = detail.to_ascii_lowercase();
@@ -212,8 +210,8 @@ fn is_fault_of_script(detail: &str) -> bool {
     SCRIPT.into_iter().any(says) && !PASSING.split(',').any(says)
 }
 
-/// Whether a proxy, or another kind of server, refuses the command or its form. The first word of
-/// its text counts as the code.
+/// Whether a proxy or another kind of server does not support the command or its syntax. The driver
+/// treats the message's first word as the code, so both are searched.
 fn is_missing(error: &RedisError) -> bool {
     const SIGNS: [&str; 5] = [
         "unknown command",
@@ -227,8 +225,8 @@ fn is_missing(error: &RedisError) -> bool {
     names_missing_feature(&text) || SIGNS.into_iter().any(|sign| text.contains(sign))
 }
 
-/// An unknown error. Its text may repeat arguments, and with them tokens. So it ends where
-/// something is quoted, and has no words with long numbers.
+/// Sanitizes an unknown error, which may echo arguments that contain secret tokens. The message is
+/// cut at the first quote, and words with long hexadecimal numbers are removed.
 fn harmless(code: &str, detail: &str) -> String {
     let words = std::iter::once(code).chain(detail.split_whitespace());
     let words = words.take_while(|word| !word.starts_with(['\'', '"', '`'])).filter(|word| {
@@ -238,8 +236,8 @@ fn harmless(code: &str, detail: &str) -> String {
     words.take(30).collect::<Vec<_>>().join(" ")
 }
 
-/// The code of the error that ended a script. Older servers wrap the error of the command: "ERR
-/// Error running script … -OOM command not allowed …".
+/// Extracts the code of the error that aborted a script. Older servers wrap it, as in "ERR Error
+/// running script … -OOM command not allowed …".
 fn wrapped(detail: &str) -> &'static str {
     let known = [
         ("WRONGTYPE", "WRONGTYPE"),
@@ -248,29 +246,28 @@ fn wrapped(detail: &str) -> &'static str {
         ("READONLY ", "READONLY"),
         ("NOREPLICAS ", "NOREPLICAS"),
         ("MASTERDOWN ", "MASTERDOWN"),
-        // Before version 7.2, and since then.
+        // Before and since version 7.2, respectively.
         ("The user executing the script ", "NOPERM"),
         ("ACL failure in script", "NOPERM"),
-        // The proxy of Alibaba Cloud.
+        // Alibaba Cloud's proxy.
         ("keys must be in same slot", "CROSSSLOT"),
     ];
     known.into_iter().find(|(sign, _)| detail.contains(sign)).map_or("ERR", |(_, code)| code)
 }
 
-/// Whether the server lacks a command. The error is "unknown command 'HELLO', with args …" for a
-/// command that was sent alone, and "Unknown Redis command called from script …" in a script.
+/// Whether the server lacks a command. It reports "unknown command 'HELLO', with args …" for a
+/// direct command, and "Unknown Redis command called from script …" in a script.
 fn is_unknown_command(error: &RedisError) -> bool {
     let detail = error.detail().unwrap_or_default();
     detail.starts_with("unknown command")
         || (detail.contains("Unknown ") && detail.contains(" command called from"))
 }
 
-/// The node did not carry out the request, because the slot of the key is at another node or is
-/// being moved.
+/// The node did not execute the request, because the key's slot is elsewhere or is migrating.
 fn redirected(error: &RedisError) -> Failure {
     let destination = || {
         let (host, port) = error.redirect_node()?.0.rsplit_once(':')?;
-        // "?" means that the node has no host name although it should give one.
+        // "?" means that the node should announce a host name but has none.
         let host = if host == "?" { "" } else { host };
         let host = host.trim_start_matches('[').trim_end_matches(']').to_owned();
         Some(Member { host, port: port.parse().ok()? })
@@ -293,7 +290,7 @@ fn wrong_login() -> Failure {
     Failure::new(ErrorKind::Denied, detail)
 }
 
-/// The permissions that a user of this URL needs, as the documentation of the store lists them.
+/// Describes the permissions that this URL needs, as listed in the README.
 pub(super) fn permissions(config: &Config) -> String {
     if matches!(config.place, Location::Sentinel(_)) {
         return format!("Grant the sentinel user these rules with ACL SETUSER: `{SENTINEL}`");
@@ -335,7 +332,6 @@ mod tests {
         }
     }
 
-    /// The failure of a request that the server answered with this line.
     fn answered(line: &str) -> Failure {
         failed(&error(line))
     }

@@ -1,8 +1,8 @@
-//! Accepts only a primary, also on a connection that is already open.
+//! Checks that the server is a primary, including on connections that are already open.
 //!
-//! `REPLICAOF` ends no connection. A replica answers reads from data that may be old, and with
-//! `replica-read-only no` it also grants locks that its primary does not know. A script cannot ask
-//! for the role without the permission `+info`, but every user may send `HELLO`.
+//! `REPLICAOF` does not close connections. A replica serves possibly stale reads, and with
+//! `replica-read-only no` it even grants locks that its primary does not know about. Scripts need
+//! the `+info` permission to check the role, so this uses `HELLO`, which every user may send.
 
 use std::time::Duration;
 
@@ -17,16 +17,16 @@ use parking_lot::Mutex;
 use super::failure::{Failure, FailureExt as _};
 use super::value::field;
 
-/// The requests of this time share one `HELLO`, so that a busy client hardly pays for it. A
-/// failover loses the grants of such a moment anyway.
+/// Requests within this interval share one `HELLO`, which keeps the check cheap for a busy client.
+/// A failover loses such recent grants anyway.
 const SHARED_FOR: Duration = Duration::from_millis(10);
 
-/// The role of a server, as `HELLO` or `INFO` names it.
+/// A server's role, as reported by `HELLO` or `INFO`.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum Role {
     Primary,
     Replica,
-    /// It may take writes beside another server, as KeyDB's `active-replica` does.
+    /// May accept writes alongside another server, like KeyDB's `active-replica`.
     Other(String),
 }
 
@@ -43,7 +43,7 @@ impl Role {
         Self::named(field(hello, "role").as_deref().unwrap_or("unknown"))
     }
 
-    /// The reason why a server with this role gets no request. `None` for a primary.
+    /// Why a server with this role must not be used. `None` for a primary.
     pub(super) fn refusal(&self) -> Option<Failure> {
         match self {
             Self::Primary => None,
@@ -60,27 +60,26 @@ impl Role {
     }
 }
 
-/// `None` if the server did not answer the question.
+/// `None` if the server did not report its role.
 type RoleAnswer = Shared<BoxFuture<'static, Option<Role>>>;
 
-/// The last question for the role of a server, and when it was asked.
+/// The latest role query and when it was sent.
 #[derive(Debug)]
 pub(super) struct RoleCheck(Mutex<(Moment, RoleAnswer)>);
 
 impl RoleCheck {
-    /// `hello` is the answer of the handshake.
     pub(super) fn new(hello: &Value) -> Self {
         let answer = ready(Some(Role::in_hello(hello))).boxed().shared();
-        // `peek` shows an answer only after a poll.
+        // `peek` only returns a result after a poll.
         answer.clone().now_or_never();
         Self(Mutex::new((clock::now(), answer)))
     }
 
-    /// The role of the server. Poll this together with a request, so that both take one
-    /// round trip. If the connection fails, the request tells why.
+    /// Returns the server's role. Poll this together with a request, so that they share a round
+    /// trip. If the connection fails, the request reports why.
     pub(super) fn ask(&self, connection: &MultiplexedConnection) -> RoleAnswer {
         let (mut last, now) = (self.0.lock(), clock::now());
-        // The next request would be sent beside the question, and such a server would carry it out.
+        // Never recheck such a server, which would execute the request sent along with the check.
         let is_refused = matches!(last.1.peek(), Some(Some(Role::Other(_))));
         if !is_refused && now.since(last.0) >= SHARED_FOR {
             let mut connection = connection.clone();

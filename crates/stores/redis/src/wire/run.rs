@@ -1,4 +1,4 @@
-//! Runs scripts on a connection.
+//! Runs scripts on a connection, reloading them and tracking the server's quarantine as needed.
 
 use std::sync::atomic::Ordering;
 use std::time::Duration;
@@ -13,7 +13,6 @@ use super::link::Wire;
 use super::quarantine::{self, KnownLife, Life, Quarantine};
 use super::scripts::{self, Form, Script};
 
-/// The way in which a request names its script.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum By {
     Hash,
@@ -21,13 +20,13 @@ enum By {
 }
 
 impl Wire {
-    /// The quarantine of the server, until it is over.
+    /// Returns the server's quarantine, if it is still in effect.
     pub fn quarantine(&self) -> Option<Quarantine> {
         let quarantine = self.life.as_ref()?.quarantine;
         (!quarantine.left().is_zero()).then_some(quarantine)
     }
 
-    /// Whether this connection has met the same life of the server as an earlier connection.
+    /// Whether this connection sees the same server life as `earlier`.
     pub(super) fn continues(&self, earlier: &Self) -> bool {
         self.life().zip(earlier.life()).is_none_or(|(life, earlier)| life.continues(&earlier))
     }
@@ -36,7 +35,7 @@ impl Wire {
         self.life.as_ref().map(|known| known.life.lock().clone())
     }
 
-    /// Looks at the life of the server, and begins it if this is its first client.
+    /// Reads the server's life, and starts a new one if this is its first client.
     pub(super) async fn meet_life(
         &self,
         grace: Duration,
@@ -49,15 +48,15 @@ impl Wire {
         Ok(KnownLife { grace, life: Mutex::new(life), quarantine })
     }
 
-    /// Loads all scripts, unless an earlier connection has. A script that is missing all the same
-    /// is sent in full at its first use, so no failure matters here.
+    /// Loads all scripts, unless an earlier connection has. Failures are ignored, because a missing
+    /// script is sent in full on first use.
     pub(super) async fn load_scripts(&self, form: Form) {
         let (marker, nothing) = (scripts::marker(form), &[""; 0]);
         let found = self.driver_send(call("EVALSHA", &marker.hash, nothing, nothing)).await;
         if found.is_err_and(|error| error.code() == Some("NOSCRIPT")) {
             let texts = scripts::all().map(|script| &script.source(form).text);
             let loads = texts.map(|text| cmd("SCRIPT").arg("LOAD").arg(text).take());
-            // A user who may not load scripts can run the marker, and so tries only once.
+            // Even a user without SCRIPT LOAD can run the marker, and therefore only tries once.
             let marks = call("EVAL", &marker.text, nothing, nothing);
             join_all(loads.into_iter().chain([marks]).map(|command| self.send(command))).await;
         }
@@ -73,9 +72,10 @@ impl Wire {
         self.run_if(script, keys, arguments, || Ok(())).await
     }
 
-    /// Runs a script, and asks `may` before each request. The script needs another request if the
-    /// server has forgotten its text after a restart or SCRIPT FLUSH, or if its guard was in doubt.
-    /// Nothing ran then.
+    /// Runs a script, calling `may` before each attempt.
+    ///
+    /// It retries if the server lost the script in a restart or `SCRIPT FLUSH`, or if the script's
+    /// guard raised a false alarm. In both cases, the previous attempt did nothing.
     pub async fn run_if(
         &self,
         script: &Script,
@@ -106,7 +106,7 @@ impl Wire {
                 }
                 Err(error) if by == By::Hash && error.code() == Some("NOSCRIPT") => by = By::Text,
                 Err(error) => match (self.failed(&error), self.life.as_ref().zip(life)) {
-                    // This is on the heap, so that the futures of all other requests stay small.
+                    // Boxed to keep the futures of other requests small.
                     (failure, Some((known, sent))) if failure.is_new_life() => {
                         Box::pin(self.look_again(known, &sent)).await?;
                     }
@@ -116,10 +116,10 @@ impl Wire {
         }
     }
 
-    /// A script did not find the life that was `sent`. Succeeds if the life goes on all the same:
-    /// the history also changes when a server gets its first replica.
+    /// Rechecks the life after a script found that it differs from `sent`. Succeeds if the life is
+    /// in fact unchanged, since the history also changes when a server gets its first replica.
     async fn look_again(&self, known: &KnownLife, sent: &Life) -> Result<(), Failure> {
-        // The request of the caller had no effect, whatever becomes of this one.
+        // The caller's request had no effect, whatever happens to this one.
         let met = self.meet_life(known.grace, false).await.map_err(|_| Failure::new_life())?;
         let life = met.life.into_inner();
         if !life.continues(sent) {
@@ -134,15 +134,15 @@ impl Wire {
         Ok(())
     }
 
-    /// Runs a script at the node that is taking over the slot of the keys.
+    /// Runs a script on the node that is importing the keys' slot.
     pub(super) async fn run_there(
         &self,
         script: &Script,
         keys: &[impl ToRedisArgs],
         arguments: &[impl ToRedisArgs],
     ) -> Result<Value, Failure> {
-        // ASKING allows only the next command on the connection, and other requests use the same
-        // connection. So both commands are sent together. A cluster has no `quarantine`.
+        // ASKING only applies to the next command, and the connection is shared, so pipeline the
+        // two. Clusters do not support `quarantine`, hence the plain form.
         let mut both = ::redis::pipe();
         both.cmd("ASKING").add_command(call(
             "EVAL",
@@ -159,14 +159,14 @@ impl Wire {
     }
 }
 
-/// The command that runs a script. `which` is its hash or its text.
+/// Builds a script call. `which` is the script's hash or source.
 fn call(
     command: &str,
     which: &str,
     keys: &[impl ToRedisArgs],
     arguments: &[impl ToRedisArgs],
 ) -> Cmd {
-    // The size of most requests. Without it, the buffers would grow several times.
+    // Preallocate enough for most requests.
     let count = 5 + keys.len() + arguments.len();
     let mut call = Cmd::with_capacity(count, 48 * count);
     call.arg(command).arg(which).arg(keys.len()).arg(keys).arg(arguments);

@@ -1,26 +1,25 @@
-//! The scripts. Each script is one atomic step of the store.
+//! Assembles the Lua scripts. Each one is an atomic store operation.
 
 use std::sync::{LazyLock, OnceLock};
 
-/// A script, in each of its forms.
+/// A script, with a lazily built source for each form.
 #[derive(Debug)]
 pub struct Script {
     body: &'static str,
     forms: [OnceLock<Source>; 3],
 }
 
-/// The form of a script that a connection uses.
 #[derive(Debug, Clone, Copy)]
 pub(super) enum Form {
-    /// Without the option `quarantine`.
+    /// Used without the `quarantine` option.
     Plain,
-    /// The script first checks the life of the server.
+    /// First checks that the server's life is unchanged.
     Guarded,
-    /// The same without the right to grant, for a server in its quarantine.
+    /// Like `Guarded`, but grants nothing. Used during a quarantine.
     Careful,
 }
 
-/// The text of a script, and the name by which the server knows it.
+/// A script's source and its `EVALSHA` hash.
 #[derive(Debug)]
 pub(super) struct Source {
     pub(super) text: String,
@@ -59,8 +58,8 @@ macro_rules! script {
     };
 }
 
-// The fast path comes before the functions that only contention needs, because defining functions
-// takes time on the server.
+// The fast path comes before the functions for contended locks, because defining functions takes
+// time on the server.
 pub static ENTER: LazyLock<Script> = script!("enter", "common", "line", "ask", "enter_contended");
 pub static ENTER_ALL: LazyLock<Script> =
     script!("enter_all", "common", "line", "ask", "enter_all_contended");
@@ -79,18 +78,18 @@ pub static SEAL: LazyLock<Script> = script!("common", "line", "records/record", 
 pub static SEAL_EACH: LazyLock<Script> = script!("records/seal_each");
 pub static TAKE: LazyLock<Script> = script!("common", "records/record", "records/take");
 
-/// These are seldom needed, so they are not loaded in advance.
+/// This script and the next two are rarely needed, so they are not preloaded.
 pub static LEFT: LazyLock<Script> =
     LazyLock::new(|| Script::new("return redis.call('PTTL', KEYS[1])"));
 pub static SHORTEN: LazyLock<Script> = script!("common", "line", "shorten");
 pub static TOMBSTONE: LazyLock<Script> = script!("tombstone");
 
-/// These two are for the quarantine only, so they are not loaded in advance.
+/// This script and the next are only needed for `quarantine`, so they are not preloaded.
 pub static LIFE: LazyLock<Script> = script!("life");
 pub static RECLAIM: LazyLock<Script> = script!("common", "line", "reclaim");
 
-/// A script that does nothing. It is sent after [`all`] scripts and names them, so a server that
-/// knows it has got the others too.
+/// A no-op script that lists the hashes of [`all`] scripts. It is sent after them, so a server that
+/// knows it has received them too.
 pub(super) fn marker(form: Form) -> Source {
     let hashes = all().map(|script| script.source(form).hash.as_str());
     Source::new(format!("return 1 -- leasehold {}", hashes.join(" ")))

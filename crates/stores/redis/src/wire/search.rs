@@ -1,5 +1,5 @@
-//! The search for a server. It continues when the callers that wanted a connection give up, and
-//! ends with the store handle.
+//! Finds and connects to the server. A search keeps running after its callers give up, and stops
+//! when the store handle is dropped.
 
 use std::collections::HashSet;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
@@ -22,32 +22,28 @@ use super::live::{Listener, Live};
 use super::reclaim;
 use super::sentinel::SentinelWatch;
 
-/// The result of a search.
 pub(super) type Found = Flight<Result<Arc<Live>, Failure>>;
 
-/// The owner of a search, and of the connection that it finds.
+/// The owner of a search and of the resulting connection.
 pub(super) trait Seeker: Send + Sync {
-    /// The search has ended.
+    /// Called when the search finishes.
     fn searched(&self, found: &Result<Arc<Live>, Failure>);
 
-    /// The connection with this number has ended.
+    /// Called when the connection with this number has closed or must be abandoned.
     fn ended(self: Arc<Self>, number: u64);
 }
 
-/// The data that is needed to make a connection.
 #[derive(Debug)]
 pub(super) struct Search {
     pub(super) config: Config,
     pub(super) inbox: Arc<dyn Listener>,
     pub(super) pace: Pace,
-    /// Why the last search failed.
     last_failure: Mutex<Option<Failure>>,
     made: AtomicU64,
-    /// Whether the server has not answered for longer than a search should take.
+    /// Whether connecting is taking unusually long.
     silent: AtomicBool,
-    /// The server that the sentinels named last.
     last_primary: Mutex<Option<Address>>,
-    /// The epoch of their last answer that counted.
+    /// The epoch of the last accepted sentinel response.
     epoch: Arc<AtomicU64>,
 }
 
@@ -68,12 +64,12 @@ impl Search {
         self.silent.load(Ordering::Acquire)
     }
 
-    /// How long an answer may take before a connection is judged to be dead.
+    /// How long a response may take before a connection is considered dead.
     pub(super) fn patience(&self) -> Duration {
         self.inbox.stake().patience(self.config.timeout)
     }
 
-    /// Begins a task. The task ends when nothing refers to its result any more.
+    /// Spawns the search, which is cancelled once nothing refers to its result.
     pub(super) fn begin(self: &Arc<Self>, connection: Weak<dyn Seeker>) -> Found {
         let search = Arc::clone(self);
         flight::begin(async move {
@@ -85,8 +81,8 @@ impl Search {
         })
     }
 
-    /// Searches after the pause. During a long pause, the callers get the last failure again before
-    /// their own time is up.
+    /// Searches after the backoff. If the backoff is long, returns the previous failure instead, so
+    /// that callers get it before they time out.
     async fn find_in_turn(&self, connection: &Weak<dyn Seeker>) -> Result<Arc<Live>, Failure> {
         if !self.pace.turn(self.patience() / 2).await {
             return Err(self.last_failure.lock().clone().unwrap_or_else(Failure::paused));
@@ -101,7 +97,7 @@ impl Search {
         found
     }
 
-    /// Connects within the time-out, and then puts back the holds that the server forgot.
+    /// Connects within the timeout, and then restores any holds that the server lost.
     async fn find(&self, connection: &Weak<dyn Seeker>) -> Result<Arc<Live>, Failure> {
         let limit = self.config.timeout;
         let raced = tokio::time::timeout(limit, self.race(connection)).await;
@@ -109,15 +105,14 @@ impl Search {
             raced.unwrap_or_else(|_| Err(self.located(self.config.login.unanswered(limit))))?;
         if let Some(quarantine) = live.wire.quarantine() {
             metrics::quarantined(quarantine.left());
-            // A client may have 100,000 holds. So the time-out limits each step of this, and not
-            // the whole.
+            // A client may have 100,000 holds, so the timeout applies per step.
             reclaim::put_back(&live.wire, quarantine, self.inbox.held(), limit).await?;
         }
         Ok(live)
     }
 
-    /// The same failure, with the address of the server if the URL may not have it. In containers,
-    /// sentinels and nodes often name addresses that this client cannot reach.
+    /// Adds the server's address to a failure if the URL may not contain it. In containers,
+    /// sentinels and nodes often announce addresses that the client cannot reach.
     pub(super) fn located(&self, failure: Failure) -> Failure {
         match &self.config.place {
             Location::Sentinels(_) => match &*self.last_primary.lock() {
@@ -129,8 +124,8 @@ impl Search {
         }
     }
 
-    /// The result of the first attempt that ends. An attempt may get no answer because its packets
-    /// were lost, or because the server is slow. Therefore another attempt joins it after a while.
+    /// Returns the result of the first attempt to finish. An attempt can stall because of lost
+    /// packets or a slow server, so more attempts are started alongside it.
     async fn race(&self, connection: &Weak<dyn Seeker>) -> Result<Arc<Live>, Failure> {
         let mut attempts = FuturesUnordered::new();
         let patience = self.patience();
@@ -142,13 +137,14 @@ impl Search {
                 return found;
             }
             self.silent.store(true, Ordering::Release);
-            // Longer pauses, so that a server that hangs does not get too many connections.
+            // Back off, to avoid flooding a hung server with connections.
             pause = (pause * 2).min(patience * 4);
         }
     }
 
-    /// The server that the sentinels name. If no sentinel answers, this is the server that they
-    /// named last, so that holds are not lost. The server must still say that it is a primary.
+    /// Returns the primary that the sentinels report. If they are unavailable, returns the last
+    /// known primary so that holds are not lost. That server must still identify itself as a
+    /// primary.
     async fn primary(&self, sentinels: &mut SentinelWatch) -> Result<Address, Failure> {
         match sentinels.primary().await {
             Ok(primary) => {
@@ -203,8 +199,8 @@ impl Search {
         }));
         let mut watches = vec![silent];
         if let (Location::Primary(primary), Some(sentinels)) = (&config.place, sentinels) {
-            // After a failover the old primary may still run, cut off from the sentinels. It would
-            // then grant the same locks as the new primary. So this task leaves it.
+            // After a failover, the old primary may still be running, cut off from the sentinels,
+            // and granting the same locks as the new one. This task disconnects from it.
             let look_again = self.inbox.stake().look_again();
             watches.push(end.after(sentinels.moved(primary.clone(), look_again)));
         }
@@ -223,7 +219,7 @@ impl Search {
     }
 }
 
-/// Marks a connection as ended, and replaces it.
+/// Marks a connection as closed and triggers its replacement.
 #[derive(Debug, Clone)]
 struct ConnectionEnd {
     number: u64,

@@ -1,10 +1,10 @@
-//! Finds the primary by asking the sentinels.
+//! Discovers the primary through the sentinels.
 //!
-//! All sentinels are asked at once. Each answer has the *configuration epoch* from which on it is
-//! valid. A failover needs the votes of a majority of the sentinels, and begins the next epoch. So
-//! the answer with the highest epoch is the newest, and an old answer of a sentinel that was away
-//! does not count. If only a minority answers, its answer must not be older than the last one.
-//! <https://redis.io/docs/latest/operate/oss_and_stack/management/sentinel/#configuration-epochs>
+//! All sentinels are queried concurrently, and each response carries a *configuration epoch*. A
+//! failover needs a majority of the sentinels and starts a new epoch, so the highest epoch wins
+//! over a stale response from a sentinel that was unreachable. If only a minority responds, its
+//! epoch must not be older than the last accepted one. See
+//! <https://redis.io/docs/latest/operate/oss_and_stack/management/sentinel/#configuration-epochs>.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -20,23 +20,21 @@ use super::super::config::{Address, Config, Sentinels};
 use super::failure::{Failure, FailureExt as _, within};
 use super::link::{Named, PushMessage, Wire};
 
-/// The channel on which a sentinel announces another primary.
+/// The channel on which sentinels announce a new primary.
 const SWITCHED: &str = "+switch-master";
 
-/// The waits between attempts to find a sentinel that answers.
 const RETRY: (Duration, Duration) = (Duration::from_millis(50), Duration::from_secs(2));
 
-/// The connections of a client to the sentinels of its server. Each of them also listens for
-/// another primary.
+/// A client's connections to the sentinels, each subscribed to failover announcements.
 #[derive(Debug)]
 pub(super) struct SentinelWatch {
     sentinels: Sentinels,
-    /// How long an answer may take.
+    /// The response timeout.
     patience: Duration,
-    /// The connection to each sentinel, once it is made.
+    /// One lazily opened connection per sentinel.
     kept: Vec<Option<Wire>>,
     told: Arc<Notify>,
-    /// The epoch of the last answer that counted, for all connections of the store handle.
+    /// The last accepted epoch, shared by all of the store handle's connections.
     epoch: Arc<AtomicU64>,
 }
 
@@ -46,15 +44,15 @@ impl SentinelWatch {
         Self { sentinels, patience, kept, told: Arc::default(), epoch }
     }
 
-    /// Finds the primary. A sentinel that does not answer costs no time if a majority answers, and
-    /// the patience otherwise.
+    /// Finds the primary. An unresponsive sentinel causes no delay if a majority responds, and a
+    /// delay of `patience` otherwise.
     pub(super) async fn primary(&mut self) -> Result<Address, Failure> {
         let epoch = Arc::clone(&self.epoch);
         newest(&mut self.ask(), &epoch).await
     }
 
-    /// Resolves when another server than `primary` is the primary. An announcement may be lost with
-    /// its connection, so the sentinels are also asked each time that `look_again` has passed.
+    /// Resolves when `primary` is no longer the primary. Announcements can be lost with their
+    /// connection, so the sentinels are also polled every `look_again`.
     pub(super) async fn moved(mut self, primary: Address, look_again: Duration) {
         let (told, epoch) = (Arc::clone(&self.told), Arc::clone(&self.epoch));
         let mut backoff = random::backoff(RETRY);
@@ -68,7 +66,7 @@ impl SentinelWatch {
                 }
                 Err(_) => backoff.next_wait(),
             };
-            // Another sentinel may still be connecting. Its connection is kept, too.
+            // Let slower sentinels finish connecting, so that their connections are kept too.
             let others = async {
                 while asked.next().await.is_some() {}
                 std::future::pending::<()>().await;
@@ -81,7 +79,7 @@ impl SentinelWatch {
         }
     }
 
-    /// Asks all sentinels at once, each over its connection.
+    /// Queries all sentinels concurrently.
     fn ask(&mut self) -> FuturesUnordered<impl Future<Output = Result<Named, Failure>>> {
         let (group, told, patience) = (&self.sentinels.group, &self.told, self.patience);
         let each = self.sentinels.each.iter().zip(&mut self.kept);
@@ -92,8 +90,7 @@ impl SentinelWatch {
                     _ => connect(sentinel, told).await?,
                 };
                 let wire = kept.insert(wire);
-                // The second subscription to a channel changes nothing. A user who may not
-                // subscribe can still ask.
+                // Subscribing again is harmless, and the query works even if subscribing is denied.
                 let (_, named) = futures::join!(wire.subscribe(SWITCHED), wire.named(group));
                 named
             })
@@ -102,11 +99,11 @@ impl SentinelWatch {
     }
 }
 
-/// Connects to a sentinel, which then can tell of another primary.
+/// Connects to a sentinel, and notifies `told` of its announcements.
 async fn connect(sentinel: &Config, told: &Arc<Notify>) -> Result<Wire, Failure> {
     let told = Arc::clone(told);
     let heard = move |message: PushMessage<'_>| {
-        // The answer to a subscription is no news.
+        // Ignore subscription confirmations.
         if matches!(message, PushMessage::Message { .. }) {
             told.notify_one();
         }
@@ -114,12 +111,11 @@ async fn connect(sentinel: &Config, told: &Arc<Notify>) -> Result<Wire, Failure>
     Wire::connect(sentinel, &[], heard, || {}).await
 }
 
-/// The newest answer of a majority. `epoch` is the epoch of the last answer that counted.
+/// Returns the newest primary that a majority reports. `epoch` is the last accepted epoch.
 ///
-/// A sentinel that was away names the old primary until another sentinel tells it of the failover.
-/// So an answer that is older than the last one counts only if a majority answers, and none of them
-/// has a newer answer. It must count then, because the epochs begin at 0 when an operator sets up
-/// the sentinels anew.
+/// A sentinel that missed a failover reports the old primary until it catches up. An epoch older
+/// than the last one is therefore accepted only if a majority responds and no response is newer. It
+/// must be accepted then, because epochs restart at 0 when an operator recreates the sentinels.
 async fn newest(
     asked: &mut FuturesUnordered<impl Future<Output = Result<Named, Failure>>>,
     epoch: &AtomicU64,
@@ -146,7 +142,7 @@ async fn newest(
             Err(Failure::new(ErrorKind::Unavailable, detail))
         }
         (Some(named), _) => {
-            // If another connection got a newer answer meanwhile, that answer stays.
+            // Do not overwrite a newer epoch from another connection.
             let _ = epoch.compare_exchange(last, named.epoch, Ordering::Relaxed, Ordering::Relaxed);
             Ok(Address::Tcp(named.server))
         }
@@ -163,8 +159,7 @@ mod tests {
     use super::super::super::config::Location;
     use super::*;
 
-    /// Once, a client left the new primary for the old one if it reached only a sentinel that had
-    /// been away during the failover.
+    /// The only reachable sentinel may be one that missed the failover.
     #[tokio::test]
     async fn a_minority_does_not_lead_back_to_an_old_primary() {
         let last = AtomicU64::new(0);
@@ -184,7 +179,7 @@ mod tests {
         assert_eq!(ask([named(7, 1), away(), away()]).await, old, "it agrees with the majority");
     }
 
-    /// Once, each client connected to all sentinels every few seconds.
+    /// Clients must not reconnect to every sentinel on each poll.
     #[tokio::test]
     async fn a_client_asks_each_sentinel_over_one_connection() {
         const ROUNDS: usize = 20;
@@ -200,7 +195,7 @@ mod tests {
                 answer.unwrap();
             }
         }
-        // The test also connects, to count.
+        // Reading the counter also opens connections.
         let made = connections() - before;
         assert!(made < ROUNDS, "{made}");
     }

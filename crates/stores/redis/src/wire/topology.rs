@@ -1,4 +1,4 @@
-//! Which node of a cluster serves which slots.
+//! A cluster's slot map.
 
 use std::collections::BTreeMap;
 
@@ -7,21 +7,19 @@ use leasehold_store::url::Member;
 
 use super::value::{decode, fact};
 
-/// The topology that one node knows, and its age.
+/// One node's slot map, and how current it is.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(in super::super) struct Topology {
-    /// Whether the node thinks that the cluster works. A node that is cut off from most primaries
-    /// does not think so.
+    /// Whether the node considers the cluster up. It does not if it is cut off from most primaries.
     works: bool,
-    /// The highest configuration epoch that the node has heard of. A node that takes over slots
-    /// begins a new epoch.
+    /// The highest configuration epoch that the node has seen. Taking over slots starts a new
+    /// epoch.
     epoch: u64,
-    /// For the last slot of each range: the first slot, and the node that serves the range.
+    /// Maps each range's last slot to its first slot and its node.
     ranges: BTreeMap<u16, (u16, Member)>,
 }
 
 impl Topology {
-    /// Reads the answers to `CLUSTER INFO` and `CLUSTER SLOTS`.
     pub(in super::super) fn read(info: &str, slots: Value) -> Option<Self> {
         let works = fact(info, "cluster_state") == Some("ok");
         let epoch = fact(info, "cluster_current_epoch")?.parse().ok()?;
@@ -30,18 +28,17 @@ impl Topology {
         Some(Self { works, epoch, ranges })
     }
 
-    /// Whether to believe this topology rather than `other`.
+    /// Whether to prefer this topology to `other`.
     pub(in super::super) fn is_newer_than(&self, other: &Self) -> bool {
         (self.works, self.epoch) > (other.works, other.epoch)
     }
 
-    /// The node that serves a slot.
     pub(in super::super) fn serving(&self, slot: u16) -> Option<&Member> {
         let (_, (first, node)) = self.ranges.range(slot..).next()?;
         (*first <= slot).then_some(node)
     }
 
-    /// Notes that another node serves a slot now.
+    /// Reassigns one slot, splitting its range if necessary.
     pub(in super::super) fn moved(&mut self, slot: u16, to: Member) {
         let around = self.ranges.range(slot..).next().map(|(last, (first, _))| (*last, *first));
         if let Some((last, first)) = around.filter(|(_, first)| *first <= slot)
@@ -57,7 +54,6 @@ impl Topology {
         self.ranges.insert(slot, (slot, to));
     }
 
-    /// All nodes that serve slots.
     pub(in super::super) fn primaries(&self) -> Vec<Member> {
         let mut primaries = Vec::new();
         for (_, node) in self.ranges.values() {
@@ -68,7 +64,7 @@ impl Topology {
         primaries
     }
 
-    /// The same topology. Nodes without a host get the host of the node that was asked.
+    /// Fills in missing hosts with the host of the queried node.
     pub(in super::super) fn asked_at(mut self, host: &str) -> Self {
         for (_, node) in self.ranges.values_mut() {
             *node = named_at(host, node);
@@ -77,8 +73,8 @@ impl Topology {
     }
 }
 
-/// The node that another node named, which was asked at `host`. A node that does not know its own
-/// address means this host.
+/// Resolves an address reported by the node at `host`. A node that does not know its own address
+/// reports an empty host.
 pub(in super::super) fn named_at(host: &str, node: &Member) -> Member {
     let host = if node.host.is_empty() { host } else { &node.host };
     Member { host: host.to_owned(), port: node.port }
@@ -93,13 +89,13 @@ fn range(value: Value) -> Option<(u16, (u16, Member))> {
     let mut node = node.into_iter();
     let host = match node.next()? {
         Value::Nil => String::new(),
-        // "?" means that the node has no host name although it should give one.
+        // "?" means that the node should announce a host name but has none.
         host => decode::<String>(host).ok().filter(|host| host != "?").unwrap_or_default(),
     };
     Some((last, (first, Member { host, port: small(&node.next()?)? })))
 }
 
-/// The driver's own conversion would cut off the higher bits.
+/// The driver's own conversion would silently truncate.
 fn small(value: &Value) -> Option<u16> {
     match value {
         Value::Int(number) => u16::try_from(*number).ok(),
