@@ -1,6 +1,8 @@
-//! The files beside the database that belong to it: `SQLite`'s log and shared memory, and the
-//! directory of the peers. Processes share locks only if they share all of these files. So each
-//! handle knows which files it uses, and the name of its peer tells the other processes.
+//! The database's auxiliary files: SQLite's log (`-wal`), its shared memory (`-shm`) and the peer
+//! directory.
+//!
+//! Processes only exclude each other if they share all of these. Each handle therefore tracks which
+//! files it uses, and publishes their identity in its peer's name.
 
 use std::ffi::OsString;
 use std::fmt;
@@ -19,8 +21,8 @@ const LOG: &str = "-wal";
 const SHARED: &str = "-shm";
 const PEERS: &str = "-peers";
 
-/// The database, its log and its shared memory, by their inode numbers, with 0 for a missing file.
-/// An inode number is not used again while a process has the file open.
+/// The inode numbers of the database, its log and its shared memory, with 0 for a missing file. An
+/// inode number is not reused while a process has the file open.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct FileIdentity {
     file: FileId,
@@ -29,39 +31,38 @@ pub struct FileIdentity {
 }
 
 impl FileIdentity {
-    /// The files that are at `path` and beside it now.
+    /// Identifies the database at `path` and its current auxiliary files.
     #[must_use]
     pub fn at(path: &Path) -> Self {
         let [log, shared] = [LOG, SHARED].map(|suffix| inode_beside(path, suffix));
         Self { file: Facts::at(path).map(|found| found.id).unwrap_or_default(), log, shared }
     }
 
-    /// Whether one of the `others` is the same database with other files beside it.
+    /// Whether any of `others` is the same database with different auxiliary files.
     fn replace_any_of(self, others: &[Self]) -> bool {
         let is_same = |other: &&Self| other.file == self.file;
         others.iter().filter(is_same).any(|other| *other != self)
     }
 
-    /// Whether `found` is the database itself. The files beside it do not matter.
+    /// Whether `found` is this database, ignoring the auxiliary files.
     pub(super) fn is_of(self, found: FileId) -> bool {
         self.file == found
     }
 }
 
-/// The files that the connections of this process use.
+/// The files that this process's connections use.
 static IN_USE: Mutex<Vec<FileIdentity>> = Mutex::new(Vec::new());
 
-/// Says which files a connection uses. It must be dropped after the connection.
+/// Registers the files that a connection uses. It must be dropped after the connection.
 ///
-/// In a process, all connections to a database have the same shared memory: `SQLite` finds it by
-/// the inode of the database (`unixShmNode`). So if the shared memory was replaced, a new
-/// connection still gets the old one as long as an old connection is open. It would not see the
-/// locks of other processes.
+/// All connections to a database within a process use the same shared memory, which SQLite looks up
+/// by the database's inode (`unixShmNode`). If that file is replaced while a connection is open, a
+/// new connection still gets the old one and would not see other processes' locks.
 #[derive(Debug)]
 pub struct FilesInUse(FileIdentity);
 
 impl FilesInUse {
-    /// `None` if an older connection uses the same database with other files beside it.
+    /// Returns `None` if an older connection uses this database with different auxiliary files.
     pub fn by_connection(files: FileIdentity) -> Option<Self> {
         let mut all = IN_USE.lock();
         if files.replace_any_of(&all) {
@@ -71,14 +72,14 @@ impl FilesInUse {
         Some(Self(files))
     }
 
-    /// Whether a connection uses the database at `path` with other files than those beside it now.
+    /// Whether a connection uses the database at `path` with outdated auxiliary files.
     pub(super) fn are_replaced_at(path: &Path) -> bool {
         let all = IN_USE.lock();
-        // The files are looked at under the lock, because another thread may be making them.
+        // Check under the lock, because another thread may be creating the files.
         FileIdentity::at(path).replace_any_of(&all)
     }
 
-    /// Whether these files are still at `path` and beside it.
+    /// Whether the database at `path` and its auxiliary files are still these files.
     #[must_use]
     pub fn are_still_at(&self, path: &Path) -> bool {
         FileIdentity::at(path) == self.0
@@ -98,31 +99,29 @@ fn inode_beside(path: &Path, suffix: &str) -> u64 {
     Facts::of_name(&with_suffix(path, suffix)).map_or(0, |found| found.id.number)
 }
 
-/// The form at the end of the names of peers.
+/// Formats the suffix of a peer's name.
 impl fmt::Display for FileIdentity {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "-{:x}-{:x}-{:x}", self.file.number, self.log, self.shared)
     }
 }
 
-/// The directory of the peers of the database at `path`.
 pub(super) fn peers(path: &Path) -> PathBuf {
     with_suffix(path, PEERS)
 }
 
-/// The file beside `path` with this suffix.
 pub(super) fn with_suffix(path: &Path, suffix: &str) -> PathBuf {
     let mut name = OsString::from(path);
     name.push(suffix);
     name.into()
 }
 
-/// A file beside the database that is older than this has its final owner and mode.
+/// An auxiliary file older than this has its final owner and mode.
 const FINAL: Duration = Duration::from_secs(10);
 
-/// Whether a user that was refused may get the permission in a moment. `SQLite` makes the log and
-/// the shared memory for their maker alone, who then gives them to the other users. The database
-/// itself has its final owner and mode from the beginning.
+/// Whether a permission error may be temporary. SQLite creates the log and the shared memory for
+/// their creator only, who then grants access to the other users. The database itself is created
+/// with its final owner and mode.
 pub(super) fn are_being_made(path: &Path) -> bool {
     files::HAVE_MODES
         && !files::is_write_denied(path)
@@ -132,12 +131,12 @@ pub(super) fn are_being_made(path: &Path) -> bool {
 fn is_new(path: &Path) -> bool {
     match std::fs::symlink_metadata(path).and_then(|found| found.created()) {
         Ok(made) => made.elapsed().is_ok_and(|age| age < FINAL),
-        // Some filesystems do not keep this time.
+        // Some filesystems do not record creation times.
         Err(error) => error.kind() != io::ErrorKind::NotFound,
     }
 }
 
-/// Gives the `users` of the database at `path` the files that `SQLite` made beside it.
+/// Gives the database's `users` access to the auxiliary files that SQLite created.
 pub(super) fn hand_over_log(path: &Path, users: Users) {
     for part in [LOG, SHARED].map(|suffix| with_suffix(path, suffix)) {
         if let Err(error) = users.hand_over(&part) {
@@ -146,23 +145,21 @@ pub(super) fn hand_over_log(path: &Path, users: Users) {
     }
 }
 
-/// The room that the log may need until `SQLite` begins it anew, including one large transaction.
+/// The space that the log may need before it restarts, including one large transaction.
 const ROOM: u64 = 512 << 10;
 
-/// Keeps room on the disk for the log, because renewals and releases are written there, and a full
-/// disk must not end a hold. Only some filesystems of Linux can keep room for a file. Elsewhere
-/// renewals and releases fail like everything else.
+/// Preallocates the log, so that a full disk cannot block renewals and releases. Only some Linux
+/// filesystems support this. Elsewhere, they fail on a full disk like any other write.
 pub(super) fn keep_room(path: &Path) {
     let log = with_suffix(path, LOG);
-    // SQLite has no locks on its log, so closing another descriptor of it drops no lock.
+    // SQLite holds no locks on its log, so closing another descriptor for it is safe.
     if let Err(error) = files::keep_room(&log, ROOM) {
         tracing::debug!(%error, file = %log.display(), "could not reserve space for the log");
     }
 }
 
-/// Refuses a database whose files are on different mounts, or behind links. Another process could
-/// use the same database with other files beside it, and neither process would see the locks of the
-/// other.
+/// Rejects a database whose files are symlinks or on different mounts. Another process could open
+/// it with different auxiliary files, and neither would see the other's locks.
 pub(super) fn check(path: &Path) -> Result<(), Failure> {
     let directory = path.parent().unwrap_or(Path::new("/"));
     let home = mount_of(directory);

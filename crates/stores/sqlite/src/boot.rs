@@ -1,4 +1,4 @@
-//! The present boot of the machine, and the clock that all its processes share.
+//! The machine's current boot, and the clock that all of its processes share.
 
 use std::io;
 
@@ -9,21 +9,19 @@ use leasehold_system::boot;
 
 use super::failure::{Failure, FailureExt as _};
 
-/// A boot of the machine. The times of one boot mean nothing in another boot.
+/// One boot of the machine. Times from different boots are not comparable.
 #[derive(Debug, Clone)]
 pub(super) struct Boot {
     id: String,
-    /// How far the clock of this process is ahead of the machine's clock, in nanoseconds.
+    /// How far this process's clock is ahead of the machine's, in nanoseconds.
     ahead: i64,
 }
 
 impl Boot {
-    /// Reads the present boot from the system.
     pub(super) fn current() -> Result<Self, Failure> {
         Ok(Self { id: boot_id()?, ahead: boot::clock_offset() })
     }
 
-    /// A boot with the given id, for tests.
     #[cfg(test)]
     pub(super) fn named(id: &str) -> Self {
         Self { id: id.to_owned(), ahead: 0 }
@@ -33,18 +31,18 @@ impl Boot {
         &self.id
     }
 
-    /// The present time in nanoseconds, on the clock of the machine.
+    /// The machine's clock in nanoseconds.
     pub(super) fn now(&self) -> i64 {
         nanos(clock::now()).saturating_sub(self.ahead)
     }
 
-    /// The same time in microseconds, the unit of fences.
+    /// The machine's clock in microseconds, the unit of fencing tokens.
     pub(super) fn micros(&self) -> i64 {
         self.now() / 1_000
     }
 }
 
-/// A moment in the form that the file has. An `i64` is enough for 292 years of uptime.
+/// Converts a moment for storage. An `i64` covers 292 years of uptime.
 pub(super) fn nanos(moment: Moment) -> i64 {
     i64::try_from(moment.as_nanos()).unwrap_or(i64::MAX)
 }
@@ -52,7 +50,7 @@ pub(super) fn nanos(moment: Moment) -> i64 {
 fn boot_id() -> Result<String, Failure> {
     let id = match boot::id() {
         Ok(id) => id,
-        // No further try would find it.
+        // Retrying would not help.
         Err(error) if error.kind() == io::ErrorKind::NotFound => {
             let detail = format!(
                 "{} is missing, so a lease from an earlier boot could be mistaken for a current \

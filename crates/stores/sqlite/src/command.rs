@@ -1,16 +1,16 @@
-//! The commands that a store handle sends to its file.
+//! The commands that a store handle runs against its file, and how they are scheduled.
 
 use tokio::sync::oneshot;
 
 use super::failure::Failure;
 use super::wire::{OnDisk, Wire};
 
-/// How to treat a command.
+/// A command's priority, cost and durability.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct Manner {
-    /// The command keeps or ends a hold, and goes before other commands.
+    /// The command renews or releases a hold, so it runs before other commands.
     pub(super) first: bool,
-    /// The command takes some tens of microseconds.
+    /// The command takes tens of microseconds.
     pub(super) brief: bool,
     pub(super) on_disk: OnDisk,
 }
@@ -24,26 +24,24 @@ impl Manner {
     /// For commands that grant nothing.
     pub(super) const LOOK: Self = Self { first: false, brief: true, on_disk: OnDisk::Nothing };
 
-    /// Whether the command ends a hold. It is carried out even if nobody waits for its answer any
-    /// more. Other commands are then left out, also renewals: their callers send them again, and a
-    /// busy file must not carry out each of them several times.
+    /// Whether the command releases a hold, and must therefore run even if its caller has given up.
+    /// Other abandoned commands are skipped, including renewals: callers retry them, and a busy
+    /// file must not run each one several times.
     fn ends_a_hold(self) -> bool {
         self.first && self.on_disk != OnDisk::Nothing
     }
 }
 
-/// Work within a transaction, and its answer after the commit.
+/// Work that runs in a transaction and responds after the commit.
 pub(super) trait Command: Send {
     fn manner(&self) -> Manner;
-    /// Whether nobody needs the command any more.
+    /// Whether the command can be skipped, because its caller has given up.
     fn is_abandoned(&self) -> bool;
-    /// Does the work. This is called again if the transaction was rolled back because of another
-    /// command.
+    /// Does the work. Called again if another command caused a rollback.
     fn run(&mut self, wire: &mut Wire, now: i64) -> Result<(), Failure>;
     fn answer(self: Box<Self>, committed: Result<(), Failure>);
 }
 
-/// A command that runs a closure, and sends its result.
 pub(super) struct ClosureCommand<F, T> {
     pub(super) manner: Manner,
     pub(super) work: F,
@@ -72,7 +70,7 @@ where
     fn answer(self: Box<Self>, committed: Result<(), Failure>) {
         let answer = match (committed, self.outcome) {
             (Err(failure), _) => Err(failure),
-            // Dropping `reply` without an answer says that the command did not run.
+            // Dropping `reply` signals that the command did not run.
             (Ok(()), None) => return,
             (Ok(()), Some(outcome)) => Ok(outcome),
         };

@@ -1,4 +1,4 @@
-//! The path of the file: from a URL, from a path, or the default.
+//! Resolves the file's path from a URL, a plain path or the default location.
 
 use std::path::{Path, PathBuf};
 
@@ -6,15 +6,15 @@ use leasehold_store::error::{Error, ErrorKind, Result};
 use leasehold_system::folders::{self, Environment, HOME_VARIABLE, STATE_VARIABLE};
 use leasehold_system::{BACKEND, Backend, files};
 
-/// The path in `text`, which is a URL (`sqlite:PATH`, or `sqlite:` for the default) or only a path.
+/// Parses `sqlite:PATH`, `sqlite:` for the default file, or a plain path.
 pub(super) fn path_of(text: &str) -> Result<PathBuf> {
     let url = text.strip_prefix("sqlite:");
     let named = url.unwrap_or(text);
     let first = named.trim_start_matches('/');
     let variables = ["$HOME", "${HOME}"].map(|home| first.starts_with(home));
     if (first.starts_with('~') || variables.contains(&true)) && !Path::new(named).is_file() {
-        // Otherwise there would be a directory with the name `~`, and another store in it than the
-        // user means. The releases made such stores, and they still open.
+        // Otherwise this would create a directory named `~`, with a different store than the user
+        // meant. Such stores from earlier releases still open.
         return Err(invalid(
             "`~` and `$HOME` are only expanded by a shell. Use an absolute path (or `./~` for a \
              file with that name)",
@@ -49,15 +49,14 @@ pub(super) fn path_of(text: &str) -> Result<PathBuf> {
     absolute(Path::new(files::path_in_url(path)))
 }
 
-/// Whether a path begins with a variable of cmd.exe or of PowerShell. Each of the two leaves the
-/// variables of the other as they are.
+/// Whether a path starts with a cmd.exe or PowerShell variable. Neither shell expands the other's.
 fn begins_with_variable(path: &str) -> bool {
     let first = path.split(['/', '\\']).next().unwrap_or_default();
     first.len() > 2 && first.starts_with('%') && first.ends_with('%')
         || first.get(..5).is_some_and(|start| start.eq_ignore_ascii_case("$env:"))
 }
 
-/// `path` from the root, so that a later change of the working directory does not move the store.
+/// Makes `path` absolute, so that changing the working directory does not move the store.
 pub(super) fn absolute(path: &Path) -> Result<PathBuf> {
     if path.as_os_str().as_encoded_bytes().contains(&0) {
         return Err(invalid("the path contains a NUL character"));
@@ -68,7 +67,6 @@ pub(super) fn absolute(path: &Path) -> Result<PathBuf> {
     })
 }
 
-/// The file in the user's state directory.
 fn default_path(environment: Environment<'_>) -> Result<PathBuf> {
     let state = folders::state(environment).ok_or_else(|| {
         invalid(&format!(

@@ -1,4 +1,4 @@
-//! Judges the file and its place in the filesystem.
+//! The `leasehold doctor` checks for the file and its filesystem.
 
 use std::path::Path;
 use std::time::Duration;
@@ -14,9 +14,9 @@ use super::failure::REPAIR;
 use super::wire::{FileFacts, Wire};
 use super::{POLL, Sqlite, config};
 
-/// With less free space than this, the log may not have enough room to grow while a process reads.
+/// With less free space, the log may be unable to grow while a process is reading.
 const ROOM: u64 = 16 << 20;
-/// A file that only has locks does not get larger than this.
+/// A file that only contains locks stays below this size.
 const LARGE: u64 = 256 << 20;
 
 #[async_trait]
@@ -35,7 +35,7 @@ impl Examine for Sqlite {
     }
 }
 
-/// Judges the file at `path`. `told` says whether a socket for wake-ups could be bound.
+/// `told` says whether a socket for wake-ups could be bound.
 fn judge(path: &Path, file: Examined, facts: &FileFacts, told: bool) -> Examination {
     let mut found = Examination::default();
     found.servers.push(file);
@@ -110,7 +110,7 @@ fn judge_space(free: Option<u64>) -> Finding {
     }
 }
 
-/// Whether other users may end or forge locks.
+/// Checks whether other users can release or forge locks.
 fn judge_access(path: &Path) -> Vec<Finding> {
     if !files::HAVE_MODES {
         let says = "The access control lists on the file and its directory determine which users \
@@ -135,7 +135,7 @@ fn judge_access(path: &Path) -> Vec<Finding> {
             .change(format!("chmod o-w {}", path.display())),
         );
     }
-    // In a directory with the sticky bit (/tmp), a user cannot replace the file of another user.
+    // The sticky bit, as on /tmp, stops users from replacing each other's files.
     if parent.users.are_everybody() && !parent.is_sticky {
         found.push(
             Finding::warning(

@@ -1,4 +1,4 @@
-//! The failures of the file.
+//! The store's failure type, and the classification of filesystem errors.
 
 use std::io;
 use std::path::Path;
@@ -8,14 +8,14 @@ use leasehold_store::error::ErrorKind;
 /// A failure that can be reported to every command of a batch.
 pub(super) type Failure = leasehold_store::failure::Failure;
 
-/// The advice for a damaged file.
+/// The advice for a corrupt file.
 pub(super) const REPAIR: &str = "Do not delete it, because it records which jobs are done and \
                                  which keys are held. Stop all processes that use it, and follow \
                                  \"A damaged file\" on leasehold's SQLite page";
 
 #[easy_ext::ext(FailureExt)]
 pub(crate) impl Failure {
-    /// The failure of a system call on `path`. `doing` is a verb phrase.
+    /// Classifies a failed system call on `path`. `doing` completes "could not …".
     fn io(doing: &str, path: &Path, error: io::Error) -> Self {
         let (kind, advice) = match error.kind() {
             io::ErrorKind::PermissionDenied => {

@@ -1,5 +1,5 @@
-//! Owns the connection of a store handle. It opens the file and carries out commands in
-//! transactions. If the file was replaced or the connection broke, it opens the file again.
+//! Owns a store handle's connection and runs commands in transactions. It reopens the file if the
+//! file was replaced or the connection broke.
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::{Path, PathBuf};
@@ -18,22 +18,21 @@ use super::failure::Failure;
 use super::place::DatabaseFile;
 use super::wire::{OnDisk, Part, Wire};
 
-/// After this many commits, the log is copied into the database.
+/// The number of commits after which the log is checkpointed.
 const COMMITS: u32 = 256;
 
-/// For this long the log is not copied again, with any number of commits.
+/// The minimum time between checkpoints.
 pub(super) const REST: Duration = Duration::from_millis(100);
 
-/// How often a file is opened again if this user has no permission, and the pause before each try.
+/// The number of retries after a permission error, and the delay before each.
 const DENIED: (u32, Duration) = (50, Duration::from_millis(20));
 
-/// The first process that used a file. In its forked children, `SQLite` believes that it still has
-/// the locks of this process, also for a new connection
-/// (<https://www.sqlite.org/howtocorrupt.html>, section 2.6). And the threads of the stores do not
-/// exist there.
+/// The first process that used a file. Forked children must not use one: SQLite assumes that they
+/// still hold the parent's locks, even on a new connection, and the stores' threads do not exist
+/// there. See <https://www.sqlite.org/howtocorrupt.html>, section 2.6.
 static FIRST_USER: OnceLock<u32> = OnceLock::new();
 
-/// Fails in a forked child of a process that used a `SQLite` file.
+/// Fails in a forked child of a process that used a SQLite file.
 pub fn refuse_fork() -> Result<(), Failure> {
     let process = std::process::id();
     if *FIRST_USER.get_or_init(|| process) == process {
@@ -46,8 +45,7 @@ pub fn refuse_fork() -> Result<(), Failure> {
     ))
 }
 
-/// Opens the database at `path`, which another user may be making. Only then can another try help a
-/// user without permission.
+/// Opens the database, and retries permission errors only while another user may be creating it.
 fn once_made<T>(path: &Path, mut open: impl FnMut() -> Result<T, Failure>) -> Result<T, Failure> {
     for _ in 0..DENIED.0 {
         match open() {
@@ -64,23 +62,20 @@ fn once_made<T>(path: &Path, mut open: impl FnMut() -> Result<T, Failure>) -> Re
 pub(super) struct Keeper {
     path: PathBuf,
     mailbox: Arc<Mailbox>,
-    /// The first command opens the connection. If the connection becomes unusable, the next command
-    /// opens another connection.
+    /// Opened by the first command, and reopened by the next one if it becomes unusable.
     wire: Option<Wire>,
-    /// The part of this handle in the file, while there is no connection.
+    /// This handle's peer and sessions, while there is no connection.
     part: Part,
-    /// The commits since the log was last copied into the database.
+    /// The number of commits since the last checkpoint.
     commits: u32,
-    /// Until this moment no command runs on its caller's thread.
+    /// Until then, no command runs on its caller's thread.
     pub(super) slow_until: Moment,
 }
 
-/// Commands whose transaction has ended, and its outcome.
 pub(super) struct Done {
     pub(super) commands: Vec<Box<dyn Command>>,
     pub(super) outcome: Result<(), Failure>,
-    /// The index of the command that failed. `None` if no command failed, or if the transaction
-    /// could not begin or commit.
+    /// The index of the failed command. `None` on success, or if beginning or committing failed.
     failed: Option<usize>,
 }
 
@@ -90,14 +85,13 @@ impl Keeper {
         Self { path, mailbox, wire: None, part: Part::default(), commits: 0, slow_until }
     }
 
-    /// Begins a transaction if this needs no waiting. Returns whether it did.
+    /// Begins a transaction if that is possible without blocking. Returns whether it did.
     pub(super) fn begin_at_once(&mut self, on_disk: OnDisk) -> bool {
         self.wire.as_mut().is_some_and(|wire| wire.begin_at_once(on_disk))
     }
 
-    /// Carries out a batch of commands in one transaction. If a command cannot read a row, because
-    /// another program wrote it, this command fails alone. The others share the next transaction:
-    /// with one transaction for each of them, renewals would have to wait for too long.
+    /// Runs a batch in one transaction. A command that hits a corrupt row fails alone, and the rest
+    /// are retried together, because one transaction each would delay renewals for too long.
     pub(super) fn carry_out_batch(&mut self, batch: Vec<Box<dyn Command>>) -> Vec<Done> {
         let (mut ended, mut rest) = (Vec::new(), batch);
         loop {
@@ -115,16 +109,15 @@ impl Keeper {
         }
     }
 
-    /// Carries out commands in one transaction, which may already have `begun`. If the file fails
-    /// for one command, all commands fail. The cause, such as a full disk, would usually affect the
-    /// next command, too.
+    /// Runs commands in one transaction, which may already have `begun`. If one fails, they all
+    /// fail, since a cause such as a full disk would usually affect the others too.
     pub(super) fn carry_out(&mut self, commands: Vec<Box<dyn Command>>, begun: bool) -> Done {
         let carried_out = catch_unwind(AssertUnwindSafe(|| {
             let (mut commands, mut failed) = (commands, None);
             let outcome = self.transact(&mut commands, begun, &mut failed);
             if matches!(&outcome, Err(failure) if failure.kind == ErrorKind::Full) {
-                // The log has used up its room on a full disk. It begins anew once it is in the
-                // database. Otherwise renewals and releases would fail as long as the disk is full.
+                // The log has used up its preallocated space. Force a checkpoint to restart it, or
+                // renewals and releases would fail while the disk is full.
                 self.commits = COMMITS;
             }
             if outcome.is_err() && self.wire.as_ref().is_some_and(|wire| !wire.is_sound()) {
@@ -133,14 +126,14 @@ impl Keeper {
             Done { commands, outcome, failed }
         }));
         carried_out.unwrap_or_else(|_| {
-            // The panic dropped the commands, which tells their callers.
+            // The panic dropped the commands, which notifies their callers.
             tracing::error!("internal error: a command in the embedded store panicked");
             self.give_up();
             Done { commands: Vec::new(), outcome: Ok(()), failed: None }
         })
     }
 
-    /// If a command fails, its index is written to `failed`.
+    /// If a command fails, stores its index in `failed`.
     fn transact(
         &mut self,
         batch: &mut [Box<dyn Command>],
@@ -166,13 +159,13 @@ impl Keeper {
         // Renewals and releases need no new pages.
         let grows = batch.iter().any(|command| !command.manner().first)
             && wire.grows().inspect_err(|_| wire.roll_back())?;
-        // The disk may be full soon. So the database gets its new size at once.
+        // Checkpoint right away, so that the database grows before the disk can fill up.
         self.commits = if grows { COMMITS } else { self.commits + 1 };
         wire.commit()
     }
 
-    /// Takes the write lock. If the file was replaced, the sessions of this handle are over. Other
-    /// processes learn this from the end of its peer, and so does `Sqlite::renew`.
+    /// Takes the write lock. If the file was replaced, this handle's sessions are lost. Other
+    /// processes and `Sqlite::renew` detect that because its peer dies.
     fn begin(&mut self, on_disk: OnDisk, first: bool) -> Result<(), Failure> {
         if let Some(wire) = &mut self.wire {
             wire.hurry(first);
@@ -186,8 +179,8 @@ impl Keeper {
                     );
                     self.give_up();
                     self.mailbox.disturb_all();
-                    // Others may get the holds from now on. So the holders are told before this
-                    // handle opens the file again, which may take seconds.
+                    // Others can now acquire these locks, so notify the holders before reopening
+                    // the file, which may take seconds.
                     let is_renewal = first && on_disk == OnDisk::Nothing;
                     if is_renewal {
                         return Err(failure);
@@ -203,8 +196,8 @@ impl Keeper {
     fn open(&mut self) -> Result<Wire, Failure> {
         let place = DatabaseFile::prepare(&self.path)?;
         if !self.part.fits(&place) {
-            // The old peer must end first. As long as other processes see this handle alive, nobody
-            // may begin to use the new file.
+            // Drop the old peer first, because no process may use the new file while this handle
+            // appears alive.
             self.part = Part::default();
         }
         let wall = i64::try_from(clock::wall_micros()).unwrap_or(i64::MAX).min(i64::MAX / 2);
@@ -214,29 +207,29 @@ impl Keeper {
         Ok(wire)
     }
 
-    /// Drops a connection that is not reliable any more.
+    /// Drops a connection that is no longer reliable.
     fn give_up(&mut self) {
         if let Some(wire) = self.wire.take() {
             self.part = wire.into_part();
         }
     }
 
-    /// Whether the log should be copied into the database.
+    /// Whether a checkpoint is due.
     pub(super) fn log_is_long(&self) -> bool {
         self.commits >= COMMITS
     }
 
-    /// Begins to count commits anew. Returns the path of the database, unless its files were
-    /// replaced. Another connection would then read the new log by the old shared memory, and copy
-    /// the wrong pages.
+    /// Resets the commit count and returns the path to checkpoint. Returns `None` if the files were
+    /// replaced, because a new connection would then read the new log through the old shared memory
+    /// and copy the wrong pages.
     pub(super) fn count_anew(&mut self) -> Option<PathBuf> {
         self.commits = 0;
         let wire = self.wire.as_ref().filter(|wire| wire.place.is_still_there());
         wire.map(|wire| wire.place.path.clone())
     }
 
-    /// Ends the sessions that end with the handle. Otherwise other processes would have to wait for
-    /// the TTL, or for the end of this process.
+    /// Closes the sessions that are not detached. Otherwise other processes would have to wait for
+    /// the TTL or for this process to exit.
     pub(super) fn finish(&mut self) {
         let finished = catch_unwind(AssertUnwindSafe(|| self.end_sessions()));
         if finished.is_err() {
@@ -276,7 +269,7 @@ mod tests {
     use super::super::command::{ClosureCommand, Manner};
     use super::*;
 
-    /// Two users took their first locks at the same moment. One of them had no permission.
+    /// Two users may take their first locks at the same moment.
     #[test]
     fn a_file_that_another_user_is_making_is_opened_again() {
         let root = tempfile::tempdir().unwrap();
@@ -294,8 +287,7 @@ mod tests {
         assert_eq!(open().unwrap(), 3);
     }
 
-    /// Once, each of the other commands got a transaction of its own, up to 64 in a row. Renewals
-    /// had to wait for all of them.
+    /// Otherwise renewals would wait for up to 64 separate transactions.
     #[test]
     fn a_row_that_cannot_be_read_costs_one_more_transaction() {
         let root = tempfile::tempdir().unwrap();

@@ -30,12 +30,12 @@ use leasehold_store::property::{Properties, Property};
 use leasehold_store::store::{Guarantees, LeaseScope};
 use leasehold_store::text;
 use leasehold_system::Lifeline;
-// The crate `leasehold` 0.2.0 calls it.
+// Used by `leasehold` 0.2.0.
 #[doc(hidden)]
 pub use leasehold_system::sqlite::prepare as protect_locks;
 use parking_lot::Mutex;
 
-// The ledger of fences in the crate `leasehold` is a `SQLite` file too, and has the same checks.
+// The `leasehold` crate's fencing token ledger is also a SQLite file, and needs the same checks.
 #[doc(hidden)]
 pub use self::beside::{FileIdentity, FilesInUse};
 #[doc(hidden)]
@@ -45,7 +45,7 @@ pub use self::place::{check_place, prepare_directory, refuse_share};
 use self::watch::PeerWatches;
 use self::writer::Writer;
 
-/// The properties of this store. The page above has their conditions and the missing ones.
+/// The README explains the conditions for these properties.
 const PROPERTIES: Properties = Properties::of(&[
     Property::Processes,
     Property::Line,
@@ -71,7 +71,7 @@ const GUARANTEES: Guarantees = {
     guarantees
 };
 
-/// This kind of store: its URLs, and how to open them.
+/// Describes the SQLite store's URL scheme, and how to open it.
 pub const DESCRIPTOR: Descriptor = {
     let mut kind = Descriptor::new("SQLite", &["sqlite"], |url| Ok(Arc::new(Sqlite::new(url)?)));
     kind.properties = PROPERTIES;
@@ -80,14 +80,14 @@ pub const DESCRIPTOR: Descriptor = {
     kind
 };
 
-/// How often the first in line asks if it cannot receive wake-ups.
+/// How often the first waiter polls if it cannot receive wake-ups.
 const POLL: Duration = Duration::from_millis(50);
 
-/// A `SQLite` file that the processes of this machine share. Clones are the same handle.
+/// A lock store in a SQLite file, shared by the processes on one machine.
 ///
-/// The first request opens the file. Short work runs on the thread of its caller. Other work runs
-/// on a thread of the handle, which ends with the last clone. Sessions that are still open then
-/// (and not detached) end too.
+/// The file is opened on the first request. Short operations run on the calling thread, and the
+/// rest on a worker thread. Clones share one handle. Dropping the last clone stops the thread and
+/// closes all sessions that are not detached.
 ///
 /// ```
 /// use leasehold::Property;
@@ -104,17 +104,17 @@ pub struct Sqlite {
     file: Arc<LockFile>,
 }
 
-/// The file, as the clones of a handle use it.
+/// The state shared by a handle's clones.
 struct LockFile {
     path: PathBuf,
     writer: Writer,
     mailbox: Arc<Mailbox>,
     watches: PeerWatches,
-    /// The sessions that this handle opened. Each has the descriptor that lets other processes see
-    /// the session alive. The descriptor is gone once they see it dead.
+    /// The sessions that this handle opened, each with the descriptor that proves to other
+    /// processes that it is alive. The descriptor is gone once they see the session as dead.
     lifelines: Mutex<HashMap<SessionId, Weak<Lifeline>>>,
     sole: Mutex<SoleSessions>,
-    /// Until then no session with a sole claim has to clear the traces of others.
+    /// Until then, single-claim sessions skip cleaning up after other processes.
     tidy_until: Mutex<Moment>,
 }
 
@@ -137,32 +137,40 @@ impl LockFile {
         self.mailbox.forget(claim);
     }
 
-    /// Whether other processes see a session of this handle as dead.
+    /// Whether other processes see one of this handle's sessions as dead.
     fn is_over(&self, session: &SessionId) -> bool {
         self.lifelines.lock().get(session).is_some_and(|lifeline| lifeline.strong_count() == 0)
     }
 }
 
 impl Sqlite {
-    /// The store at a URL: `sqlite:PATH`, `sqlite:` for the file in the user's state directory, or
-    /// only a path. No IO happens before the store is used.
+    /// Creates a store from a URL, without opening the file.
     ///
-    /// Fails with [`Invalid`](leasehold_store::ErrorKind::Invalid) if the URL names no file, or if
-    /// there is no state directory because neither `XDG_STATE_HOME` nor `HOME` is set.
+    /// `url` is `sqlite:PATH`, a plain path, or `sqlite:` for the default file in the user's state
+    /// directory. No I/O happens until the store is used.
+    ///
+    /// # Errors
+    ///
+    /// Returns [`Invalid`](leasehold_store::ErrorKind::Invalid) if the URL does not name a file, or
+    /// if the default file is requested and neither `XDG_STATE_HOME` nor `HOME` is set.
     pub fn new(url: &str) -> Result<Self> {
         config::path_of(text::line(url)?).map(|path| Self { file: Arc::new(LockFile::new(path)) })
     }
 
-    /// The store in the file at `path`, which may contain any character except NUL. No IO happens
-    /// before the store is used.
+    /// Creates a store for the file at `path`, without opening it.
     ///
-    /// Fails with [`Invalid`](leasehold_store::ErrorKind::Invalid) for an empty path.
+    /// The path may contain any character except NUL. No I/O happens until the store is used.
+    ///
+    /// # Errors
+    ///
+    /// Returns [`Invalid`](leasehold_store::ErrorKind::Invalid) if the path is empty or contains
+    /// NUL.
     pub fn at(path: impl AsRef<Path>) -> Result<Self> {
         let path = config::absolute(path.as_ref())?;
         Ok(Self { file: Arc::new(LockFile::new(path)) })
     }
 
-    /// The path of the file, which may not exist yet.
+    /// Returns the path of the file, which may not exist yet.
     #[must_use]
     pub fn path(&self) -> &Path {
         &self.file.path

@@ -1,15 +1,15 @@
-//! Finds out which processes are alive. Each store handle with a session has a file of its own
-//! open, in a directory beside the database ([`leasehold_system::peers`]). The kernel closes it when
-//! the process ends for any reason, and every process can see that.
+//! Detects which processes are alive.
 //!
-//! The name of the file is random and never used again. So if a file is not held, its handle is
-//! gone for ever. A *missing* file proves nothing, because somebody may have removed the files of
-//! living processes. A process that removes the file of a dead process must first end the dead
-//! process's sessions in the database.
+//! Each store handle with a session is a *peer*, and holds its own file open in a directory next to
+//! the database ([`leasehold_system::peers`]). The kernel closes the file however the process
+//! exits, and every other process can observe that.
 //!
-//! The name ends with the identity of the database as the handle knows it. If files were removed or
-//! replaced while a handle used them, the handle knows another identity. As long as such a handle
-//! lives, no other process may begin to use the database.
+//! File names are random and never reused, so a file that is not held belongs to a handle that is
+//! gone for good. A *missing* file proves nothing, because someone may have deleted a live
+//! process's file. A dead process's sessions must therefore be expired before its file is removed.
+//!
+//! The name ends with the identity of the database files that the handle uses. If those were
+//! removed or replaced, no other process may start using the database while that handle is alive.
 
 use std::ffi::OsString;
 use std::io;
@@ -27,10 +27,9 @@ use super::failure::{Failure, FailureExt as _};
 use super::place::DatabaseFile;
 use super::wake::WakeListener;
 
-/// How many files one sweep checks, so that opening stays fast with many files.
+/// The most files that one sweep checks, which keeps opening fast.
 const SWEEP: usize = 32;
 
-/// The directory with the files of the peers.
 #[derive(Debug)]
 pub(super) struct Directory {
     path: PathBuf,
@@ -39,7 +38,7 @@ pub(super) struct Directory {
 }
 
 impl Directory {
-    /// Opens the directory that belongs to the database. Makes it if it does not exist.
+    /// Opens the database's peer directory, creating it if necessary.
     pub(super) fn open(database: &DatabaseFile) -> Result<Arc<Self>, Failure> {
         let path = beside::peers(&database.path);
         match Folder::create(&path, database.users) {
@@ -54,11 +53,11 @@ impl Directory {
         })
     }
 
-    /// Refuses a database if a living handle knows it with other files. Some files were removed or
-    /// replaced while this handle used them, so it would not see new locks.
+    /// Rejects a database if a live handle uses it with different files. That handle's files were
+    /// removed or replaced, so it would not see new locks.
     ///
-    /// The name of a peer of layout 2 does not say which files it uses. It is no stranger if this
-    /// file `was_migrated` from its layout.
+    /// A layout 2 peer's name does not identify its files. Such a peer is accepted if the database
+    /// `was_migrated` from that layout.
     pub(super) fn refuse_strangers(
         database: &DatabaseFile,
         was_migrated: impl Fn() -> Result<bool, Failure>,
@@ -68,7 +67,7 @@ impl Directory {
         };
         let known = directory.identity.to_string();
         for peer in directory.peers()?.iter().filter(|peer| !peer.ends_with(&known)) {
-            // The peer may just have opened the file for the first time, which makes the log.
+            // The peer may have just opened the file for the first time, which creates the log.
             let now = FileIdentity::at(&database.path).to_string();
             let is_stranger = !peer.ends_with(&now) && directory.may_live(peer);
             if is_stranger && (peer.contains('-') || !was_migrated()?) {
@@ -87,7 +86,6 @@ impl Directory {
         Ok(())
     }
 
-    /// Opens the directory if it exists.
     fn existing(database: &DatabaseFile) -> Result<Option<Self>, Failure> {
         let path = beside::peers(&database.path);
         let folder = match Folder::open(&path) {
@@ -111,13 +109,13 @@ impl Directory {
         Ok(Some(Self { path, folder, identity: database.identity }))
     }
 
-    /// Whether the kernel says that the process of a peer has ended, or closed its handle.
+    /// Whether the kernel confirms that a peer's process has exited or closed its handle.
     pub(super) fn is_dead(&self, peer: &str) -> bool {
         self.folder.is_dead(peer).unwrap_or(false)
     }
 
-    /// Whether a peer has a file and is not known to be dead. Its state is unknown if, for example,
-    /// this process has too many open files.
+    /// Whether a peer has a file and is not known to be dead. Its state can be unknown if, for
+    /// example, this process has too many open files.
     fn may_live(&self, peer: &str) -> bool {
         match self.folder.is_dead(peer) {
             Ok(is_dead) => !is_dead,
@@ -125,14 +123,14 @@ impl Directory {
         }
     }
 
-    /// The file of another handle than `own` that may be alive.
+    /// Returns the file of any peer other than `own` that may be alive.
     pub(super) fn find_living(&self, own: Option<&str>) -> Result<Option<PathBuf>, Failure> {
         let mut others = self.peers()?.into_iter().filter(|peer| own != Some(peer.as_str()));
         let living = others.find(|peer| self.may_live(peer));
         Ok(living.map(|peer| self.path.join(format!("{peer}{LOCK}"))))
     }
 
-    /// The names of all peers with a file here, dead or alive.
+    /// Lists all peers that have a file, dead or alive.
     fn peers(&self) -> Result<Vec<String>, Failure> {
         let entries = std::fs::read_dir(&self.path)
             .map_err(|error| Failure::io("list the directory", &self.path, error))?;
@@ -140,18 +138,18 @@ impl Directory {
         Ok(entries.flatten().filter_map(|entry| peer(entry.file_name())).collect())
     }
 
-    /// The end of a peer, to wait for. `None` if its file is gone. Then either the peer ended in an
-    /// orderly way and told everybody concerned, or its state is unknown.
+    /// Returns a handle for awaiting a peer's exit, or `None` if its file is gone. In that case, it
+    /// either shut down cleanly and notified everyone concerned, or its state is unknown.
     pub(super) fn end_of(&self, peer: &str) -> Option<PeerEnd> {
         self.folder.end_of(peer)
     }
 
-    /// The dead peers whose files still exist. Other processes may see such a peer as alive until
-    /// the result is dropped.
+    /// Returns dead peers whose files still exist. Other processes may see them as alive until the
+    /// result is dropped.
     pub(super) fn dead(&self) -> Vec<Dead> {
         let mut peers = self.peers().unwrap_or_default();
         if peers.len() > SWEEP {
-            // Begins at a random peer, so that the last peers are checked as well.
+            // Start at a random peer, so that every peer is eventually checked.
             let start = random::below(peers.len());
             peers.rotate_left(start);
         }
@@ -162,13 +160,12 @@ impl Directory {
             .collect()
     }
 
-    /// The address for the wake-ups of a peer.
     pub(super) fn address(&self, peer: &str) -> PathBuf {
         self.folder.address(peer)
     }
 
-    /// Removes the files of a peer. Its sessions must have ended before. If this fails, a later
-    /// opener removes the files.
+    /// Removes a peer's files. Its sessions must already be closed. If this fails, a later sweep
+    /// removes the files.
     pub(super) fn remove(&self, peer: &str) {
         self.folder.remove(peer);
     }
@@ -181,23 +178,23 @@ pub(super) struct Dead {
     _seized: Seized,
 }
 
-/// This handle as other processes see it. They see it alive as long as this value exists.
+/// This handle's peer, which other processes see as alive while this value exists.
 #[derive(Debug)]
 pub(super) struct OwnPeer {
     name: String,
     directory: Arc<Directory>,
     lock: Arc<Lifeline>,
     listener: Option<WakeListener>,
-    /// It comes after `lock`, so that the lock is free when others are told of the end.
+    /// Declared after `lock`, so that the lock is dropped before others are notified.
     announcement: Option<Announcement>,
 }
 
 impl OwnPeer {
-    /// Lets other processes see this handle alive.
+    /// Creates and locks a new peer file.
     pub(super) fn new(directory: &Arc<Directory>) -> Result<Self, Failure> {
         let failed = |error| Failure::io("create a file in", &directory.path, error);
-        // Another process may check the file after it was made and before it is locked, and remove
-        // it as a leftover. Then another file is made. This will hardly happen twice in a row.
+        // Another process may remove the file as a leftover before it is locked. Retry with a new
+        // name, which will rarely be needed twice.
         for _ in 0..100 {
             let name = format!("{:016x}{}", random::seed(), directory.identity);
             if let Some(lock) = directory.folder.join(&name).map_err(failed)? {
@@ -215,19 +212,17 @@ impl OwnPeer {
         &self.name
     }
 
-    /// Whether the name of the peer has the identity of the database at `place`.
+    /// Whether this peer was created for the files that are now at `place`.
     pub(super) fn fits(&self, place: &DatabaseFile) -> bool {
         self.directory.identity == place.identity
     }
 
-    /// The descriptor of the lock. As long as a copy of it is open, other processes see this handle
-    /// alive.
+    /// The lock's descriptor. Other processes see this handle as alive while any copy is open.
     pub(super) fn lifeline(&self) -> Weak<Lifeline> {
         Arc::downgrade(&self.lock)
     }
 
-    /// Begins to receive wake-ups, if it has not begun yet. Without wake-ups, waiters ask again and
-    /// again.
+    /// Starts receiving wake-ups, unless already started. Without them, waiters poll.
     pub(super) fn listen(&mut self, mailbox: &Arc<Mailbox>) -> io::Result<()> {
         if self.announcement.is_none() {
             self.announcement = self.directory.folder.announce(&self.name);
@@ -235,20 +230,19 @@ impl OwnPeer {
         if self.listener.is_none() {
             let address = self.directory.address(&self.name);
             self.listener = Some(WakeListener::start(address, mailbox)?);
-            // Until now no message could arrive. Waiting claims are not affected, because the
-            // address exists before their commit. But a hold may already have been revoked.
+            // Earlier messages were missed. Waiters are unaffected, because the address exists
+            // before their commit, but a hold may already have been revoked.
             mailbox.disturb_all();
         }
         Ok(())
     }
 
-    /// Removes the files of this peer. Its sessions must have ended before.
+    /// Removes this peer's files. Its sessions must already be closed.
     ///
-    /// Without this call, the files stay until another process opens the database. So the others
-    /// see that this handle is gone, or that a copy of its lifeline is still open.
+    /// Without this call, the files stay until another process opens the database. That lets others
+    /// see whether this handle is gone or a copy of its lifeline is still open.
     pub(super) fn remove(mut self) {
-        // This comes first: a message to the address ends the listener, so the
-        // address must still exist.
+        // Stop the listener first, because that sends a message to its address.
         self.listener = None;
         self.directory.remove(&self.name);
     }

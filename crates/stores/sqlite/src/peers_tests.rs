@@ -1,4 +1,4 @@
-//! Which peers live, and which files belong to them.
+//! Tests for peer liveness and the peers' files.
 
 use std::fs::Permissions;
 use std::os::unix::fs::PermissionsExt as _;
@@ -48,7 +48,7 @@ fn the_dead_behind_a_crowd_of_the_living_are_swept_as_well() {
     let root = tempfile::tempdir().unwrap();
     let directory = directory(root.path());
     let _living: Vec<_> = (0..=SWEEP).map(|_| OwnPeer::new(&directory).unwrap()).collect();
-    // There are more files than one sweep checks, in any order in which the system lists them.
+    // Create more files than one sweep checks. The system may list them in any order.
     for number in 0..SWEEP {
         std::fs::write(directory.path.join(format!("dead{number}.lock")), "").unwrap();
     }
@@ -77,7 +77,7 @@ fn the_directory_is_only_for_writers_of_the_database() {
     }
 }
 
-/// Once, nobody got a lock any more after `chmod -R 755`.
+/// Locks must keep working after `chmod -R 755`.
 #[test]
 fn a_directory_that_others_may_only_read_is_closed_again() {
     let root = tempfile::tempdir().unwrap();

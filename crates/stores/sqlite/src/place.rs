@@ -1,4 +1,5 @@
-//! The place of the file: its directory, its mode, and its filesystem.
+//! Creates the database file, and checks that its directory, mode and filesystem are safe for
+//! locks.
 
 use std::io;
 use std::path::{Path, PathBuf};
@@ -13,24 +14,22 @@ use super::beside::{self, FileIdentity};
 use super::config;
 use super::failure::{Failure, FailureExt as _};
 
-/// A file that exists: its real path, and the data that distinguishes it from another file at this
-/// path.
+/// An existing database file, with its real path and enough data to detect its replacement.
 #[derive(Debug, Clone)]
 pub(super) struct DatabaseFile {
     pub(super) path: PathBuf,
-    /// The users that may write to the database. The files beside it are for them alone.
+    /// The users who can write to the database. Only they may access the auxiliary files.
     ///
-    /// A user that may read a file can hold locks on it. On the shared memory, such a lock would
-    /// stop everybody. On the file of a dead peer, it would make the peer look alive.
+    /// Anyone who can read a file can lock it. A lock on the shared memory would block everyone,
+    /// and a lock on a dead peer's file would make the peer look alive.
     pub(super) users: Users,
-    /// The path as the caller gave it, if it contains a symbolic link, which can be pointed
-    /// elsewhere.
+    /// The caller's path if it contains a symlink, which could be repointed later.
     link: Option<PathBuf>,
     pub(super) identity: FileIdentity,
 }
 
 impl DatabaseFile {
-    /// Makes the file (0600) if it does not exist. Refuses a place where locks do not work.
+    /// Creates the file (mode 0600) if necessary, and rejects a location where locks do not work.
     pub(super) fn prepare(named: &Path) -> Result<Self, Failure> {
         refuse_share(named)?;
         let found = std::fs::metadata(named);
@@ -38,7 +37,7 @@ impl DatabaseFile {
             refuse_dangling(named)?;
             create(named)?;
         }
-        // If a file has two names, both must lead to one directory of peers and to one log.
+        // All names for a file must lead to the same peer directory and log.
         let path =
             files::real_path(named).map_err(|error| Failure::io("find the file", named, error))?;
         let found =
@@ -53,10 +52,9 @@ impl DatabaseFile {
         })
     }
 
-    /// Notes the files that `SQLite` made beside the database when it opened it.
+    /// Records the auxiliary files that SQLite created while opening the database.
     pub(super) fn adopt(&mut self) {
-        // The file may have been replaced during the opening. Then it is not the file that was
-        // checked.
+        // If the file was replaced while being opened, it is not the one that was checked.
         if self.is_at(&self.path) {
             self.identity = FileIdentity::at(&self.path);
         }
@@ -66,17 +64,16 @@ impl DatabaseFile {
         Facts::at(path).is_ok_and(|found| self.identity.is_of(found.id))
     }
 
-    /// Whether the path still leads to this file, with the same log and shared memory beside it. If
-    /// a file was replaced, other processes use the new file, and nothing excludes them any more.
+    /// Whether the path still leads to this file, with the same log and shared memory. If any was
+    /// replaced, other processes use the new one and are no longer excluded.
     pub(super) fn is_still_there(&self) -> bool {
-        // Every transaction calls this, and a look at a file is a system call.
+        // This runs in every transaction, and each check is a system call.
         (!OPEN_FILES_CAN_GO || FileIdentity::at(&self.path) == self.identity)
             && self.link.as_ref().is_none_or(|link| self.is_at(link))
     }
 }
 
-/// Refuses a link to a file that does not exist. The file is not made there, because its directory
-/// may be a mount that is missing at the moment.
+/// Rejects a dangling symlink. Its target is not created, because a mount may just be missing.
 fn refuse_dangling(path: &Path) -> Result<(), Failure> {
     if !path.is_symlink() {
         return Ok(());
@@ -87,7 +84,7 @@ fn refuse_dangling(path: &Path) -> Result<(), Failure> {
     ))
 }
 
-/// Makes an empty file, unless another process is faster.
+/// Creates an empty file, unless another process gets there first.
 fn create(path: &Path) -> Result<(), Failure> {
     let directory = path.parent().unwrap_or(Path::new("/"));
     prepare_directory(path)?;
@@ -98,10 +95,10 @@ fn create(path: &Path) -> Result<(), Failure> {
         .map_err(|error| cannot_make("create a file in", directory, error))
 }
 
-/// Makes the directory (0700) of a file that does not exist yet.
+/// Creates the directory (mode 0700) for a file that does not exist yet.
 ///
-/// If the path has a typing error, the file is a new one, which nobody else uses. So a new
-/// directory causes a warning, unless it is the default directory.
+/// A typo in the path leads to a separate store, so creating any directory other than the
+/// default one logs a warning.
 pub fn prepare_directory(file: &Path) -> Result<(), Failure> {
     let directory = file.parent().unwrap_or(Path::new("/"));
     let is_default = config::path_of("sqlite:").is_ok_and(|it| it.parent() == Some(directory));
@@ -124,10 +121,10 @@ pub fn prepare_directory(file: &Path) -> Result<(), Failure> {
     Ok(())
 }
 
-/// Refuses to make the default directory if another user owns this home. With `sudo -E`, root has
-/// such a home. It would make the directory for root alone, and the user could not lock any more.
+/// Prevents root from creating the default directory in another user's home, as under `sudo -E`.
+/// Only root could access it, which would lock that user out.
 fn refuse_home_of_another(directory: &Path) -> Result<(), Failure> {
-    // In a container, root often has a home that is mounted from outside, and no other user locks.
+    // In a container, root's home is often mounted from outside, and no other user takes locks.
     let Some(owner) = files::owner_under_sudo(directory) else {
         return Ok(());
     };
@@ -142,10 +139,9 @@ fn refuse_home_of_another(directory: &Path) -> Result<(), Failure> {
     ))
 }
 
-/// The error for a directory in which no file can be made. In procfs, for example, the system
-/// reports "not found".
+/// Classifies an error from creating a file or directory. procfs, for example, reports "not found".
 fn cannot_make(doing: &str, path: &Path, error: io::Error) -> Failure {
-    // A symbolic link to nothing is in the way of a directory.
+    // "Already exists" means that a dangling symlink is in the way.
     if !matches!(error.kind(), io::ErrorKind::NotFound | io::ErrorKind::AlreadyExists) {
         return Failure::io(doing, path, error);
     }
@@ -156,9 +152,10 @@ fn cannot_make(doing: &str, path: &Path, error: io::Error) -> Failure {
     Failure::new(ErrorKind::Invalid, detail).because(error)
 }
 
-/// Refuses a place where the users of a database may not see each other's changes: a filesystem
-/// that several machines share, and files beside the database that come from elsewhere. The file
-/// need not exist.
+/// Rejects a location where processes might not see each other's changes.
+///
+/// This covers filesystems shared between machines, and auxiliary files that are links or separate
+/// mounts. The file need not exist.
 pub fn check_place(path: &Path) -> Result<(), Failure> {
     check_filesystem(path)?;
     refuse_private_copy(path)?;
@@ -177,7 +174,7 @@ fn check_file(path: &Path, found: &Facts) -> Result<(), Failure> {
         return Err(Failure::new(ErrorKind::Invalid, detail));
     }
     if found.links > 1 {
-        // SQLite keeps a log beside each name, and two logs of one file destroy it
+        // SQLite keeps one log per name, and two logs corrupt the file
         // (<https://www.sqlite.org/howtocorrupt.html>, section 2.5).
         return Err(Failure::new(
             ErrorKind::Invalid,
@@ -196,12 +193,12 @@ fn check_file(path: &Path, found: &Facts) -> Result<(), Failure> {
     Ok(())
 }
 
-/// Refuses a path that names a server, before the server is asked for anything.
+/// Rejects a path to a network share without contacting its server.
 pub fn refuse_share(path: &Path) -> Result<(), Failure> {
     filesystem::named_by(path).map_or(Ok(()), |share| accept(path, share))
 }
 
-/// Refuses a file that other programs do not see, because its locks would not exclude them.
+/// Rejects a file that other programs cannot see, because its locks would not exclude them.
 pub(super) fn refuse_private_copy(path: &Path) -> Result<(), Failure> {
     let Some(real) = filesystem::private_copy(path) else { return Ok(()) };
     let message = format!(

@@ -1,4 +1,4 @@
-//! The implementation of the contract.
+//! The `Store` implementation for SQLite.
 
 use std::num::NonZeroU32;
 use std::sync::{Arc, Weak};
@@ -23,28 +23,27 @@ use super::wire::operations::{Entered, Refusal};
 use super::wire::{OnDisk, Wire};
 use super::{GUARANTEES, POLL, Sqlite};
 
-/// A younger session does not bind a socket for messages about its holds.
+/// How old a session must be before it binds a socket for messages about its holds.
 const SETTLED: Duration = Duration::from_millis(100);
 
-/// How often the first in line asks without a message, because a wake-up may have been lost.
+/// How often the first waiter checks anyway, in case a wake-up was lost.
 const RECHECK: Duration = Duration::from_secs(1);
-/// How often the others in line ask without a message.
+/// The same interval for the other waiters.
 const SELDOM: Duration = Duration::from_secs(10);
 
-/// How often a handle opens a session with a sole claim like any other, and so clears the traces
-/// of dead processes. This takes too long for the thread of the caller.
+/// How often a single-claim session is opened the regular way, which also cleans up after dead
+/// processes but is too slow for the caller's thread.
 const TIDY: Duration = Duration::from_secs(1);
 
-/// A request with more claims takes too long for its caller's thread.
+/// The most claims in a request that runs on its caller's thread.
 const FEW: usize = 8;
 
 const ENTER: &str = "request the lock on";
 
-/// How long a waiter at most waits for a message before it asks again.
+/// The longest that a waiter waits for a wake-up before checking again.
 ///
-/// Each waiter waits for the claim ahead of it, and only the first in line waits for the holders.
-/// So the first in line asks often, and the others seldom. Therefore the total number of questions
-/// hardly grows with the number of waiters.
+/// Only the first waiter watches the holders, and every other waiter watches the claim ahead of it.
+/// The others can therefore check rarely, so the load barely grows with the number of waiters.
 const fn longest_wait(is_first: bool, told: bool) -> Duration {
     match (is_first, told) {
         (true, false) => POLL,
@@ -54,7 +53,6 @@ const fn longest_wait(is_first: bool, told: bool) -> Duration {
 }
 
 impl Sqlite {
-    /// Carries out one operation in a transaction.
     pub(super) async fn run<T: Send + 'static>(
         &self,
         manner: Manner,
@@ -82,8 +80,8 @@ impl Sqlite {
         Error::new(kind, ENTER, detail).about(&claim.key).at(self)
     }
 
-    /// Enters a line, and says whether this handle is told of changes. With `terms`, the session
-    /// begins in the same transaction.
+    /// Requests a lock, and also returns whether this handle will get wake-ups for it. With
+    /// `terms`, the same transaction opens the session.
     async fn ask_line(
         &self,
         session: &SessionId,
@@ -99,8 +97,7 @@ impl Sqlite {
                 None => wire.enter(now, &id, &asked, enter)?,
             };
             let waits = entered.as_ref().is_ok_and(|it| matches!(it.place, Place::Waiting(_)));
-            // This comes before the commit. Until the commit no other process knows the claim, so
-            // no wake-up is missed.
+            // Listen before the commit makes the claim visible, so that no wake-up is missed.
             let told = waits && wire.part.has(&id) && wire.listen();
             Ok(entered.map(|entered| (entered, told, Arc::clone(&wire.directory))))
         };
@@ -146,7 +143,7 @@ impl Store for Sqlite {
                 wire.open_session(now, &id, &terms, &peer)?;
                 Ok(Ok(wire.part.lifeline()))
             }
-            // Nothing was written, so the other commands of the transaction can continue.
+            // Nothing was written, so the transaction's other commands can continue.
             Err(failure) => Ok(Err(failure)),
         };
         let opened = self.run(Manner::LONG, attempt, None, work).await?;
@@ -169,7 +166,7 @@ impl Store for Sqlite {
     }
 
     async fn renew(&self, session: &SessionId, roll: &[Claim]) -> Result<Renewed> {
-        // Another request may be opening the new file, and this renewal would have to wait for it.
+        // Another request may be opening the new file, which would block this renewal.
         if self.file.is_over(session) {
             return Ok(Renewed::Ended);
         }
@@ -177,8 +174,8 @@ impl Store for Sqlite {
         let manner = Manner { brief: roll.len() <= FEW, ..Manner::RENEWAL };
         let work = move |wire: &mut Wire, now| wire.renew(now, &id, &roll);
         let renewed = self.run(manner, "renew the session", None, work).await;
-        // If files were removed or replaced, others may get the holds of this session. So the
-        // holders must be told, also if the file still has the session or cannot be opened again.
+        // If files were removed or replaced, others may acquire this session's locks. Report the
+        // loss even if the file still has the session or cannot be reopened.
         if self.file.is_over(session) { Ok(Renewed::Ended) } else { renewed }
     }
 
@@ -223,8 +220,7 @@ impl Store for Sqlite {
     }
 
     async fn disturbed(&self, session: &SessionId) {
-        // A program that locks only for a moment needs no socket, because it ends before
-        // anybody could revoke its claim.
+        // A short-lived program needs no socket, because it exits before its claim can be revoked.
         tokio::time::sleep(SETTLED).await;
         // Without a socket, the next renewal reports a revoked hold.
         let _ = self.file.writer.send(Manner::LONG, |wire, _| Ok(wire.listen())).await;
@@ -232,7 +228,7 @@ impl Store for Sqlite {
     }
 
     async fn lifeline(&self) -> Result<Option<Lifeline>> {
-        // This needs no transaction. A hold that was just granted must not depend on a busy file.
+        // Avoid a transaction, so that a newly granted hold does not depend on a busy file.
         let lock = self.file.lifelines.lock().values().find_map(Weak::upgrade);
         lock.map(|lock| lock.try_clone()).transpose().map_err(|error| {
             let failure = Failure::io("duplicate a file descriptor for", &self.file.path, error);

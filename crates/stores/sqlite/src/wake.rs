@@ -1,7 +1,7 @@
-//! Wake-ups between the processes of one machine, as messages of [`leasehold_system::wake`].
+//! Sends and receives wake-ups between processes, using [`leasehold_system::wake`].
 //!
-//! A wake-up is only a hint. It may be lost because of a full queue, a stopped process or a missing
-//! address. The waiter then asks again later by itself.
+//! A wake-up is only a hint. If it is lost because of a full queue, a stopped process or a missing
+//! address, the waiter checks again later on its own.
 
 use std::collections::BTreeMap;
 use std::io;
@@ -14,20 +14,18 @@ use leasehold_core::{ClaimId, Fence, Place, SessionId};
 use leasehold_store::mailbox::Mailbox;
 use leasehold_system::wake::{IS_PRIVATE, LONGEST, Receiver, Sender};
 
-/// A message for a claim or a session.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) enum WakeMessage {
-    /// A claim was granted.
     Granted(ClaimId, Fence),
-    /// A claim's place may have changed.
+    /// A claim's queue position may have changed.
     Moved(ClaimId),
-    /// A session should be renewed ahead of time.
+    /// A session should renew early.
     Disturbed(SessionId),
 }
 
 impl WakeMessage {
-    /// The message as far as it can be believed if any user may have sent it. Then only the
-    /// database can say that a claim is granted.
+    /// Downgrades a message that any user could have sent. Only the database can then confirm a
+    /// grant.
     fn as_hint(&self) -> Self {
         match self {
             Self::Granted(claim, _) => Self::Moved(*claim),
@@ -35,7 +33,6 @@ impl WakeMessage {
         }
     }
 
-    /// Puts the message into the mailbox of this process.
     fn deliver(&self, mailbox: &Mailbox) {
         match self {
             Self::Granted(claim, fence) => mailbox.tell(*claim, Some(Place::Held(*fence))),
@@ -45,7 +42,6 @@ impl WakeMessage {
     }
 }
 
-/// A message and the peer that must get it.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Letter {
     pub(super) peer: String,
@@ -53,7 +49,7 @@ pub(super) struct Letter {
 }
 
 impl Letter {
-    /// Whether the message tells a claim of its own place.
+    /// Whether the message is a grant or a position change for this claim.
     pub(super) fn is_about(&self, id: ClaimId) -> bool {
         match self.news {
             WakeMessage::Granted(claim, _) | WakeMessage::Moved(claim) => claim == id,
@@ -62,15 +58,14 @@ impl Letter {
     }
 }
 
-/// Sends the messages of a committed transaction. `own` is the name of this handle, and `address`
-/// finds the address of a peer.
+/// Sends a committed transaction's messages. `own` is this handle's peer name.
 pub(super) fn send(
     letters: Vec<Letter>,
     own: Option<&str>,
     address: impl Fn(&str) -> PathBuf,
     mailbox: &Mailbox,
 ) {
-    // One datagram for each peer, because the kernel queues only a few for a receiver.
+    // Send one datagram per peer, because the kernel only queues a few per receiver.
     let mut others: BTreeMap<String, Vec<WakeMessage>> = BTreeMap::new();
     for letter in letters {
         if own == Some(letter.peer.as_str()) {
@@ -86,19 +81,17 @@ pub(super) fn send(
         return;
     };
     for (peer, news) in others {
-        // This fails if the peer does not listen. Then it has no waiters, or its waiters ask again
-        // and again.
+        // This fails if the peer is not listening, in which case any waiters it has are polling.
         let _ = sender.send(encode(&news).as_bytes(), &address(&peer));
     }
 }
 
-/// How many bytes one read takes. This is more than a datagram has, and than a FIFO keeps.
+/// The read buffer's size, which exceeds both a datagram and a FIFO's capacity.
 const BUFFER: usize = 64 * 1024;
 
-/// Stands for messages that do not fit into a datagram. It cannot be read as a message.
+/// Replaces messages that do not fit in a datagram. It does not parse, so it wakes every waiter.
 const EVERYTHING: &str = "look at everything again";
 
-/// Writes each message into a line.
 fn encode(news: &[WakeMessage]) -> String {
     let line = |message: &WakeMessage| match message {
         WakeMessage::Granted(claim, fence) => format!("granted {} {fence}\n", claim.to_hex()),
@@ -109,7 +102,7 @@ fn encode(news: &[WakeMessage]) -> String {
     if text.len() > LONGEST { EVERYTHING.to_owned() } else { text }
 }
 
-/// Reads the messages of a datagram. `None` if one of them cannot be read.
+/// Returns `None` if any message in the datagram is invalid.
 fn decode(datagram: &[u8]) -> Option<Vec<WakeMessage>> {
     let read = |line: &str| match line.split_once(' ')? {
         ("granted", grant) => {
@@ -121,12 +114,12 @@ fn decode(datagram: &[u8]) -> Option<Vec<WakeMessage>> {
         ("disturbed", session) => Some(WakeMessage::Disturbed(SessionId::new(session))),
         _ => None,
     };
-    // The last line is complete.
+    // The last line must be complete.
     std::str::from_utf8(datagram).ok()?.strip_suffix('\n')?.split('\n').map(read).collect()
 }
 
-/// An address and the thread that reads it. This is a thread and not a task, because a runtime may
-/// end before the store does.
+/// An address and the thread that reads from it. A task would not do, because its runtime may shut
+/// down before the store.
 #[derive(Debug)]
 pub(super) struct WakeListener {
     address: PathBuf,
@@ -134,7 +127,6 @@ pub(super) struct WakeListener {
 }
 
 impl WakeListener {
-    /// Makes the address and begins to read from it.
     pub(super) fn start(address: PathBuf, mailbox: &Arc<Mailbox>) -> io::Result<Self> {
         let receiver = Receiver::bind(&address)?;
         let ended = Arc::new(AtomicBool::new(false));
@@ -150,8 +142,8 @@ impl WakeListener {
 impl Drop for WakeListener {
     fn drop(&mut self) {
         self.ended.store(true, Ordering::Release);
-        // The thread checks the flag after each message. If this message does not fit, the queue is
-        // full. The thread then reads another message and checks the flag.
+        // The thread checks the flag after each message. If this send fails because the queue is
+        // full, a queued message wakes the thread instead.
         if let Ok(sender) = Sender::new() {
             let _ = sender.send(EVERYTHING.as_bytes(), &self.address);
         }
@@ -169,7 +161,7 @@ fn listen(mut receiver: Receiver, ended: &AtomicBool, mailbox: &Mailbox) {
             Ok(length) => match decode(&buffer[..length]) {
                 Some(news) if IS_PRIVATE => news.iter().for_each(|it| it.deliver(mailbox)),
                 Some(news) => news.iter().for_each(|it| it.as_hint().deliver(mailbox)),
-                // Something happened, even if only a later version can say what.
+                // Something changed, even if only a newer version can parse the message.
                 None => mailbox.tell_all(),
             },
             Err(error) if error.kind() == io::ErrorKind::Interrupted => {}
@@ -224,7 +216,7 @@ mod tests {
         sender.send(EVERYTHING.as_bytes(), &address).unwrap();
         assert_eq!(mailbox.told(claim(2)).await, None);
         drop(listener);
-        // The thread drops the mailbox when it ends.
+        // The thread drops the mailbox when it exits.
         while Arc::strong_count(&mailbox) > 1 {
             tokio::task::yield_now().await;
         }

@@ -1,5 +1,5 @@
-//! Notices the end of the processes that a claim waits for. For each such process there is a
-//! thread, which sleeps until that process gives a sign, or until this handle is dropped.
+//! Wakes a waiter when a process that it waits for exits. Each such process gets a thread, which
+//! sleeps until the process signals its exit or this handle is dropped.
 
 use std::collections::{HashMap, HashSet};
 use std::io;
@@ -15,18 +15,18 @@ use parking_lot::Mutex;
 use super::keeper::refuse_fork;
 use super::peers::Directory;
 
-/// If there are more processes than this, the waiters of the others ask again by themselves.
+/// The most processes to watch. Waiters for any others fall back to periodic checks.
 const MOST: usize = 64;
 
-/// The first and the longest pause between two looks at a process that gives no sign. It is
-/// young, or of an earlier release, or its guardian is still ending its command. Only on Linux do
-/// processes give signs at all.
+/// The backoff range for polling a process that does not signal its exit, because it just started,
+/// runs an older release, or its guardian is still killing its command. Only Linux has such
+/// signals.
 const PAUSES: (Duration, Duration) = (Duration::from_micros(250), Duration::from_millis(16));
 
-/// The claims that wait for the end of each process.
+/// The claims waiting for each process to exit.
 type Waiting = Arc<Mutex<HashMap<String, HashSet<ClaimId>>>>;
 
-/// The threads of a handle. They end with this value.
+/// A handle's watcher threads, which stop when this is dropped.
 #[derive(Debug, Default)]
 pub(super) struct PeerWatches {
     waiting: Waiting,
@@ -34,7 +34,7 @@ pub(super) struct PeerWatches {
 }
 
 impl PeerWatches {
-    /// Tells `claim` when one of `peers` ends.
+    /// Wakes `claim` when one of `peers` exits.
     pub(super) fn watch(
         &self,
         claim: ClaimId,
@@ -75,7 +75,6 @@ impl PeerWatches {
         thread.spawn(tell).map(drop)
     }
 
-    /// Sends no more messages to a claim.
     pub(super) fn forget(&self, claim: ClaimId) {
         for claims in self.waiting.lock().values_mut() {
             claims.remove(&claim);
@@ -85,7 +84,7 @@ impl PeerWatches {
 
 impl Drop for PeerWatches {
     fn drop(&mut self) {
-        // A forked child shares the stop, and must not end the threads of its parent.
+        // A forked child shares the stop signal, and must not stop its parent's threads.
         if let Some(stop) = self.stop.get_mut()
             && refuse_fork().is_ok()
         {
@@ -94,7 +93,6 @@ impl Drop for PeerWatches {
     }
 }
 
-/// The work of one thread.
 struct PeerWatch {
     peer: String,
     end: PeerEnd,
@@ -103,7 +101,7 @@ struct PeerWatch {
 }
 
 impl PeerWatch {
-    /// Waits for the end of the peer, and returns the claims that must be told.
+    /// Waits for the peer to exit, and returns the claims to wake.
     fn run(self) -> HashSet<ClaimId> {
         let mut pause = PAUSES.0;
         loop {

@@ -1,18 +1,15 @@
-//! Sends commands to the file. A store handle has one connection, and one command uses it at a
-//! time.
+//! Schedules commands on a store handle's single connection.
 //!
-//! **Short commands** run on the thread of the caller if nobody uses the file, because a change to
-//! another thread and back costs more than the transaction. On the caller's thread a command never
-//! sleeps for a lock and does not sync. So it takes some tens of microseconds, like any small write
-//! to a file. There are two exceptions. The kernel may hold up a write longer if the disk is
-//! overloaded. And `SQLite` syncs the first commit of a new log. The checkpoint makes this commit
-//! itself, but a command can come some microseconds before it. At most one call a second pays for
-//! a slow disk ([`SLOW`]).
+//! **Short commands** run on the caller's thread if the file is idle, because switching threads
+//! costs more than the transaction. They never sleep for a lock or sync there, so they take tens of
+//! microseconds, with two exceptions. The kernel may stall a write if the disk is overloaded, and
+//! SQLite syncs the first commit to a new log. The checkpoint normally makes that commit, but a
+//! command can beat it by microseconds. At most one call per second pays for a slow disk
+//! ([`SLOW`]).
 //!
-//! **All other commands** run on a thread of the handle: long commands, commands that must be on
-//! the disk when they are answered, and commands that find the file in use. If commands arrive
-//! faster than the thread can commit, it carries out several in one transaction. Commands that keep
-//! or end a hold go before commands that want a new one.
+//! **All other commands** run on the handle's worker thread: long ones, those that must be synced,
+//! and those that find the file busy. If they arrive faster than the thread can commit, several
+//! share a transaction. Renewals and releases run before new lock requests.
 
 use std::collections::VecDeque;
 use std::path::PathBuf;
@@ -34,30 +31,29 @@ use super::failure::Failure;
 use super::keeper::{Done, Keeper, REST, refuse_fork};
 use super::wire::Wire;
 
-/// At most this many commands share a transaction, because other processes wait during it.
+/// The most commands per transaction, which blocks other processes while it runs.
 const BATCH: usize = 64;
 
-/// If a transaction on its caller's thread waits, and takes longer than this, the disk is slow. For
-/// the next second all commands then run on the thread of the handle.
+/// If a transaction on the caller's thread blocks and takes longer than this, the disk is
+/// considered slow, and all commands use the worker thread for the next second.
 const SLOW: Duration = Duration::from_millis(5);
 const SLOW_FOR: Duration = Duration::from_secs(1);
 
-/// For how long commands go before a log that should be copied into the database. A busy program
-/// may send commands without end. They all wait for the copy, renewals too, and the copy syncs the
-/// whole log. After a second of commits this takes 0.4 s, and seconds on a busy disk.
+/// How long commands may postpone a checkpoint that is due, since a busy program may never pause.
+/// The checkpoint syncs the whole log and blocks all commands, including renewals. After a second
+/// of commits, that takes 0.4 s, or several seconds on a busy disk.
 const LOG_WAITS: Duration = Duration::from_millis(100);
 
-/// Sends commands to the file. The thread starts with the first command that needs it. When this
-/// value is dropped, the thread carries out the remaining commands and ends.
+/// Runs commands against the file. The worker thread starts on demand. When this is dropped, the
+/// thread finishes the queued commands and exits.
 pub(super) struct Writer {
     thread: Mutex<Option<JoinHandle<()>>>,
     desk: Arc<Desk>,
 }
 
-/// The data that the callers share with the thread.
+/// The state that callers share with the worker thread.
 struct Desk {
     queue: Mutex<CommandQueue>,
-    /// Notified when the queue changes.
     called: Condvar,
     keeper: Mutex<Keeper>,
 }
@@ -66,13 +62,12 @@ struct Desk {
 struct CommandQueue {
     first: VecDeque<Box<dyn Command>>,
     others: VecDeque<Box<dyn Command>>,
-    /// Since when the log should be copied into the database.
+    /// When a checkpoint became due.
     log_is_long_since: Option<Moment>,
     /// Whether no more commands will arrive.
     ended: bool,
 }
 
-/// The next work of the thread.
 enum NextWork {
     Commands,
     BringInLog,
@@ -89,7 +84,7 @@ impl Writer {
         Self { thread: Mutex::new(None), desk: Arc::new(desk) }
     }
 
-    /// Sends a command at once. The answer comes when its transaction is committed.
+    /// Submits a command immediately. The future resolves once its transaction has committed.
     pub(super) fn send<T: Send + 'static>(
         &self,
         manner: Manner,
@@ -99,8 +94,7 @@ impl Writer {
         let sent = self.enqueue(Box::new(ClosureCommand { manner, work, outcome: None, reply }));
         async move {
             sent?;
-            // The command was dropped without an answer, because it or another command of its
-            // transaction panicked.
+            // The command was dropped, because it or another one in its transaction panicked.
             answer.await.unwrap_or_else(|_| {
                 Err(Failure::new(
                     ErrorKind::Unavailable,
@@ -114,14 +108,13 @@ impl Writer {
     }
 
     fn enqueue(&self, command: Box<dyn Command>) -> Result<(), Failure> {
-        // This comes before any lock is taken: in a forked child, the thread that held the lock may
-        // not exist.
+        // Check before taking any lock, whose owning thread may not exist in a forked child.
         refuse_fork()?;
         let Some(command) = self.desk.carry_out_here(command) else {
             return Ok(());
         };
         let mut thread = self.thread.lock();
-        // The thread ends early only if its own loop panicked.
+        // The thread only exits early if its own loop panicked.
         if thread.as_ref().is_none_or(JoinHandle::is_finished) {
             let desk = Arc::clone(&self.desk);
             let started = thread::Builder::new()
@@ -146,8 +139,7 @@ impl Drop for Writer {
 }
 
 impl Desk {
-    /// Carries out a short command on this thread if nobody uses the file. Otherwise returns the
-    /// command.
+    /// Runs a short command on this thread if the file is idle. Otherwise returns the command.
     fn carry_out_here(&self, command: Box<dyn Command>) -> Option<Box<dyn Command>> {
         let Manner { first, brief, on_disk } = command.manner();
         if !brief || !self.queue.lock().lets_pass(first) {
@@ -162,8 +154,8 @@ impl Desk {
         }
         let done = keeper.carry_out(vec![command], true);
         let ended = clock::now();
-        // Without a wait, the transaction took long because other threads had the processor. The
-        // thread of the handle would get it no sooner.
+        // If the thread never blocked, it was slow because it was preempted, and the worker thread
+        // would do no better.
         if ended.since(began) > SLOW && (waits_before.is_none() || waits() != waits_before) {
             keeper.slow_until = ended + SLOW_FOR;
         }
@@ -171,8 +163,8 @@ impl Desk {
         None
     }
 
-    /// Frees the keeper, and then answers the commands. A caller that gets its answer may send the
-    /// next command at once.
+    /// Unlocks the keeper before responding, because a caller may send its next command
+    /// immediately.
     fn answer(&self, keeper: MutexGuard<'_, Keeper>, done: impl IntoIterator<Item = Done>) {
         let log_is_long = keeper.log_is_long();
         drop(keeper);
@@ -206,8 +198,8 @@ impl Desk {
             match self.next(rested_at) {
                 NextWork::Commands => {
                     let mut keeper = self.keeper.lock();
-                    // The commands are taken only now, because no new command of their kind can
-                    // overtake them while they are in the queue.
+                    // Dequeue only after locking, because queued commands cannot be overtaken by
+                    // new ones of the same priority.
                     let batch = self.queue.lock().take();
                     if batch.is_empty() {
                         continue;
@@ -230,7 +222,6 @@ impl Desk {
         }
     }
 
-    /// Waits for work.
     fn next(&self, rested_at: Moment) -> NextWork {
         let mut queue = self.queue.lock();
         loop {
@@ -262,14 +253,12 @@ impl CommandQueue {
         self.first.is_empty() && self.others.is_empty()
     }
 
-    /// Whether no command in the queue goes before a new one. A new command that keeps or ends a
-    /// hold (`first`) goes before the others. The thread may copy the log, and a renewal must not
-    /// wait for the copy because of a long command in the queue.
+    /// Whether a new command may skip the queue. A renewal or release (`first`) may pass other
+    /// commands, so that a queued long command does not make it wait for a checkpoint.
     fn lets_pass(&self, first: bool) -> bool {
         self.first.is_empty() && (first || self.others.is_empty())
     }
 
-    /// The commands of the next transaction.
     fn take(&mut self) -> Vec<Box<dyn Command>> {
         let Self { first, others, .. } = self;
         let next = || next_wanted(first).or_else(|| next_wanted(others));
@@ -277,7 +266,6 @@ impl CommandQueue {
     }
 }
 
-/// Takes the next command that somebody still needs.
 fn next_wanted(commands: &mut VecDeque<Box<dyn Command>>) -> Option<Box<dyn Command>> {
     std::iter::from_fn(|| commands.pop_front()).find(|command| !command.is_abandoned())
 }

@@ -1,4 +1,4 @@
-//! Tests of the order of commands, and of panics.
+//! Tests for command ordering and panics.
 
 use std::sync::mpsc;
 
@@ -21,8 +21,7 @@ async fn a_panic_is_an_error_and_the_next_command_works() {
     let root = tempfile::tempdir().unwrap();
     let writer = writer(root.path());
     let panicked = writer.send(Manner::LONG, panic_on_purpose);
-    // This command is sent before the first one is answered. It must get an answer, whatever
-    // happens to the first one.
+    // Sent before the first command finishes. It must get a response regardless.
     let beside = writer.send(Manner::LONG, |_, _| Ok(1));
     let failure = panicked.await.unwrap_err();
     assert_eq!((failure.kind, failure.effect), (ErrorKind::Unavailable, Effect::Unknown));
@@ -30,7 +29,7 @@ async fn a_panic_is_an_error_and_the_next_command_works() {
     assert_eq!(writer.send(Manner::LONG, |_, _| Ok(2)).await.unwrap(), 2);
 }
 
-/// Opens the session `s`. Returns the peer of the handle, and the directory of the peers.
+/// Opens the session `s`, and returns the handle's peer and the peer directory.
 fn open_session(writer: &Writer) -> BoxFuture<'static, Result<(String, Arc<Directory>), Failure>> {
     let terms = Terms { ttl: Duration::from_mins(1), owner: Note::default(), detached: false };
     writer.send(Manner::LONG, move |wire, now| {
@@ -56,7 +55,7 @@ async fn a_handle_stays_alive_for_the_others_over_a_broken_connection() {
     assert!(directory.end_of(&peer).is_some(), "the file is there, so it is locked");
 }
 
-/// Once, the file of its peer was removed. Nobody saw it dead, and its holds lasted for their TTL.
+/// Without its peer file, the handle would not be seen as dead, and its holds would last a TTL.
 #[tokio::test]
 async fn a_handle_that_cannot_end_its_sessions_is_seen_dead() {
     let root = tempfile::tempdir().unwrap();
@@ -81,7 +80,7 @@ async fn the_log_of_replaced_files_is_not_brought_in() {
     assert_eq!(writer.desk.keeper.lock().count_anew(), None);
 }
 
-/// Opens a session in one batch with a command that fails. Returns how both ended.
+/// Opens a session in the same batch as a failing command, and returns both results.
 async fn open_beside_a_failure(writer: &Writer, kind: ErrorKind) -> (Result<(), Failure>, Failure) {
     let blocked = block(writer);
     let opened = open_session(writer);
@@ -100,14 +99,14 @@ async fn a_failure_undoes_the_whole_batch_and_says_so() {
     for failure in [opened.unwrap_err(), failed] {
         assert_eq!((failure.kind, failure.effect), (ErrorKind::Full, Effect::None));
     }
-    // Once, the handle remembered each session that a full disk had refused.
+    // The handle must forget sessions that could not be opened.
     writer.send(Manner::LONG, |_, _| Ok(())).await.unwrap();
     let peers = std::fs::read_dir(root.path().join("l.db-peers")).unwrap();
     assert_eq!(peers.count(), 0, "a handle without sessions has no peer");
     assert_eq!(renew_session(&writer).await, Renewed::Ended, "the session was not opened");
 }
 
-/// Once, a row that another program had written ended the waits for other keys with an error.
+/// One corrupt row must not fail the waiters for other keys.
 #[tokio::test]
 async fn a_row_that_cannot_be_read_fails_no_other_command() {
     let root = tempfile::tempdir().unwrap();
@@ -139,8 +138,7 @@ async fn commands_run_in_the_order_they_were_sent() {
     assert_eq!(order.lock().len(), 300);
 }
 
-/// Keeps the thread of a writer busy until the sender is used or dropped, so that the following
-/// commands are queued.
+/// Blocks the worker thread until the sender is used or dropped, so that later commands queue up.
 fn block(writer: &Writer) -> mpsc::Sender<()> {
     let (block, blocked) = mpsc::channel::<()>();
     let (started, start) = mpsc::channel::<()>();
@@ -152,7 +150,7 @@ fn block(writer: &Writer) -> mpsc::Sender<()> {
     block
 }
 
-/// If a renewal has to wait behind many requests for locks, it comes too late and the hold is lost.
+/// A renewal that waits behind many lock requests would be too late to keep the hold.
 #[tokio::test]
 async fn renewals_and_releases_go_before_other_commands() {
     let root = tempfile::tempdir().unwrap();
@@ -177,8 +175,7 @@ async fn renewals_and_releases_go_before_other_commands() {
     assert_eq!(order.lock().len(), 2 * BATCH + 1);
 }
 
-/// Keeps the thread busy after its transaction. The file is free meanwhile, as it is while the
-/// thread copies the log.
+/// Keeps the worker thread busy after its transaction while the file is free, as in a checkpoint.
 struct SlowAnswer(mpsc::Sender<()>, mpsc::Receiver<()>);
 
 impl Command for SlowAnswer {
@@ -199,7 +196,7 @@ impl Command for SlowAnswer {
     }
 }
 
-/// Once, one long command in the queue sent all renewals to the thread, behind a copy of the log.
+/// A queued long command must not make renewals wait for a checkpoint.
 #[tokio::test]
 async fn a_renewal_does_not_wait_for_the_thread_behind_others() {
     let root = tempfile::tempdir().unwrap();
@@ -217,8 +214,7 @@ async fn a_renewal_does_not_wait_for_the_thread_behind_others() {
     waiting.await.unwrap();
 }
 
-/// Sends a command that sends the next one, so that the queue is never empty. Ends when a long log
-/// was copied, and when the writer is dropped.
+/// Keeps the queue non-empty until a checkpoint has run or the writer is dropped.
 fn send_without_end(writer: &Arc<Writer>, was_long: bool, copied: mpsc::Sender<()>) {
     let writer_of_next = Arc::downgrade(writer);
     let sent = writer.send(Manner { first: true, ..Manner::LONG }, move |_, _| {
@@ -234,7 +230,7 @@ fn send_without_end(writer: &Arc<Writer>, was_long: bool, copied: mpsc::Sender<(
     drop(sent);
 }
 
-/// Once, the log of a busy program grew until the program had a pause.
+/// Otherwise a busy program's log would grow until the program paused.
 #[test]
 fn the_log_is_copied_although_commands_come_without_end() {
     let root = tempfile::tempdir().unwrap();
@@ -244,7 +240,7 @@ fn the_log_is_copied_although_commands_come_without_end() {
     copy.recv_timeout(Duration::from_secs(30)).expect("the log is copied");
 }
 
-/// Once, the renewals of a busy file were repeated faster than it could carry them out.
+/// Otherwise retried renewals could pile up faster than a busy file can run them.
 #[tokio::test]
 async fn abandoned_commands_are_left_out_unless_they_end_a_hold() {
     let root = tempfile::tempdir().unwrap();
@@ -270,7 +266,7 @@ async fn brief_commands_run_on_the_callers_thread_if_the_file_is_idle() {
     let writer = writer(root.path());
     let here = |_: &mut Wire, _| Ok(thread::current().id());
     let own = thread::current().id();
-    // The thread opens the file and reserves fences there.
+    // The worker thread opens the file and reserves fencing tokens.
     assert_ne!(writer.send(Manner::BRIEF, here).await.unwrap(), own);
     // The disk may be slow.
     writer.desk.keeper.lock().slow_until = Moment::ORIGIN;
@@ -285,7 +281,7 @@ async fn brief_commands_run_on_the_callers_thread_if_the_file_is_idle() {
     assert_ne!(waiting.await.unwrap(), own);
 }
 
-/// Once, all locks of a busy machine went to the thread, because some lost their processor.
+/// Being preempted must not send all later commands to the worker thread.
 #[tokio::test]
 async fn a_busy_processor_is_not_a_slow_disk() {
     let root = tempfile::tempdir().unwrap();

@@ -1,4 +1,4 @@
-//! The meaning of the driver's errors.
+//! Classifies the SQLite driver's errors.
 
 use std::path::Path;
 
@@ -9,26 +9,23 @@ use crate::failure::{Failure, REPAIR};
 
 pub(super) const NO_SPACE: &str = "no space is left on the file's filesystem. Free some disk space";
 
-/// `SQLITE_IOERR_SHMSIZE`: the shared memory of the processes could not grow. It is a file on the
-/// disk.
+/// The shared memory, which is a file on disk, could not grow.
 const NO_ROOM_FOR_SHARED_MEMORY: i32 = rusqlite::ffi::SQLITE_IOERR_SHMSIZE;
 
-/// `SQLITE_IOERR_SHMMAP`: the shared memory of the processes could not be mapped.
 const NO_SHARED_MEMORY: i32 = rusqlite::ffi::SQLITE_IOERR_SHMMAP;
 
-/// `SQLITE_IOERR_SHORT_READ`: the shared memory lists a page that is not in the log.
+/// The shared memory lists a page that is not in the log.
 const MISSING_IN_THE_LOG: i32 = rusqlite::ffi::SQLITE_IOERR_SHORT_READ;
 
-/// The refusal of a damaged file. With a new file in its place, jobs would run again and held keys
-/// would be granted.
+/// Reports a corrupt file. Replacing it would rerun finished jobs and grant keys that are held.
 pub(super) fn damaged(how: &str) -> Failure {
     Failure::new(ErrorKind::Corrupt, format!("the file is corrupt: {how}. {REPAIR}"))
 }
 
-/// The meaning of an error of the driver while the file is opened.
+/// Classifies an error from opening the file.
 ///
-/// Some FUSE filesystems cannot map the shared memory, so another try would not help. In an open
-/// file, the same error is a lack of memory that may end.
+/// Some FUSE filesystems cannot map shared memory, so retrying would not help. Once the file is
+/// open, the same error means a shortage of memory, which may be temporary.
 pub(super) fn failure_at_opening(error: rusqlite::Error) -> Failure {
     if error.sqlite_extended_error_code() != Some(NO_SHARED_MEMORY) {
         return failure_of(error);
@@ -38,7 +35,6 @@ pub(super) fn failure_at_opening(error: rusqlite::Error) -> Failure {
     Failure::new(ErrorKind::Unsupported, detail).because(error)
 }
 
-/// The meaning of an error of the driver.
 pub(super) fn failure_of(error: rusqlite::Error) -> Failure {
     let rusqlite::Error::SqliteFailure(refusal, said) = &error else {
         return damaged("it contains data that leasehold did not write").because(error);
@@ -83,7 +79,7 @@ pub(super) fn failure_of(error: rusqlite::Error) -> Failure {
         _ => (ErrorKind::Unavailable, "SQLite returned an error"),
     };
     let failure = Failure::new(kind, detail);
-    // A write that failed half-way may still be complete when the file is read again.
+    // A partly failed write may still turn out complete when the file is read again.
     let failure = if refusal.code == ErrorCode::SystemIoFailure && kind != ErrorKind::Full {
         failure.outcome_unknown()
     } else {
@@ -92,7 +88,7 @@ pub(super) fn failure_of(error: rusqlite::Error) -> Failure {
     failure.because(error)
 }
 
-/// The refusal of a database whose old files another connection of this process keeps.
+/// The error when another connection in this process still uses the database's old files.
 pub(super) fn kept_open(path: &Path) -> Failure {
     Failure::new(
         ErrorKind::Unavailable,
@@ -108,7 +104,7 @@ pub(super) fn kept_open(path: &Path) -> Failure {
 mod tests {
     use super::*;
 
-    /// Once, a client waited for ever on such a filesystem.
+    /// Otherwise a client would wait forever on such a filesystem.
     #[test]
     fn a_filesystem_without_shared_memory_ends_the_wait() {
         let error = |code| rusqlite::Error::SqliteFailure(rusqlite::ffi::Error::new(code), None);

@@ -1,22 +1,19 @@
-//! The source of fences, and how they survive a loss of power.
+//! Generates fencing tokens that keep increasing across a power failure.
 //!
-//! A fence is the time of the clock in microseconds, so a grant writes no counter. All processes of
-//! a machine read the same clock (which never falls back), and they read it while they
-//! have the write lock. The file has the number that belongs to the boot of the machine. If a
-//! transaction takes numbers faster than the clock counts, it writes the last number to the file.
+//! A token is a timestamp in microseconds, so a grant normally writes no counter. All processes
+//! read the same monotonic clock while holding the write lock, and add the boot's wall clock time,
+//! which the file stores. If a transaction takes tokens faster than the clock ticks, it writes the
+//! last one to the file. Because tokens follow the wall clock, they keep increasing after a reboot,
+//! and after the file is deleted or restored from a backup.
 //!
-//! The numbers follow the wall clock. Therefore they keep growing if the file is deleted or
-//! restored from a backup, and after a boot.
+//! Two things could still make them go backward. The machine may boot with its clock behind, and a
+//! power failure may undo the latest commits, which are not synced individually
+//! (`synchronous=NORMAL`). Tokens are therefore *reserved* by a synced commit before they are used.
+//! If the clock is behind the reservation after a reboot, tokens continue from the reservation's
+//! end. A reservation is shorter than most reboots, so with a correct clock there is no such jump,
+//! and tokens do not stay ahead of the clock for long.
 //!
-//! Two things could let them fall back. A machine may boot with a clock that is behind. And a loss
-//! of power may take back the last commits, because these are not synced one by one
-//! (`synchronous=NORMAL`). Therefore numbers are *reserved* by a synced commit before the first of
-//! them is used. If the clock after a boot is behind the end of the reservation, the numbers
-//! continue from that end. A reservation is shorter than most boots take. So with a correct clock
-//! there is no such jump, and the numbers are not ahead of the clock for long.
-//!
-//! One case cannot be detected on this machine: the file is lost, and the wall clock is set back at
-//! the same time.
+//! One case cannot be detected locally: losing the file while the wall clock is also set back.
 
 use std::num::NonZeroU32;
 
@@ -25,36 +22,35 @@ use leasehold_store::error::ErrorKind;
 use super::failure::damaged;
 use crate::failure::Failure;
 
-/// The length of a reservation: four seconds, in microseconds. So a file in use is synced for
-/// fences at most every two seconds, and many processes that open it share one sync.
+/// A reservation covers four seconds, in microseconds. A busy file is thus synced for tokens at
+/// most every two seconds, and processes that open it together share one sync.
 pub(super) const BLOCK: i64 = 4_000_000;
 
-/// The numbers follow the wall clock if it is ahead of them by more than this, in microseconds.
+/// Tokens catch up with the wall clock once it is this many microseconds ahead.
 const SLACK: i64 = 500_000;
 
-/// How far the spare fences of holds may be ahead of the clock, in microseconds. A new file begins
-/// at the clock, and making it takes longer than this.
+/// How many microseconds a hold's spare tokens may be ahead of the clock. A new file starts at the
+/// clock, and creating one takes longer than this.
 const AHEAD: i64 = 4096;
 
-/// The row of the file that turns the time of the clock into a fence. Times are microseconds since
-/// the boot of the machine.
+/// The stored row that maps the clock to fencing tokens. Times are microseconds since boot.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub(super) struct Counter {
-    /// The time of the wall clock when the machine booted.
+    /// The wall clock time at boot.
     pub(super) origin: i64,
-    /// The last number that was used ahead of the clock.
+    /// The last token that was issued ahead of the clock.
     pub(super) last: i64,
-    /// The greatest number that may be used without another synced commit.
+    /// The highest token that may be issued without another synced commit.
     pub(super) reserved: i64,
     /// The boot in which this row was written.
     pub(super) boot: String,
-    /// Whether `last` must have every number that was used, because processes of layout 2 may still
-    /// use the file. See `migration.rs`.
+    /// Whether `last` must track every token, because layout 2 processes may still be using the
+    /// file. See `migration.rs`.
     pub(super) exact: bool,
 }
 
 impl Counter {
-    /// No greater number than this was used before `now`.
+    /// An upper bound on the tokens issued before `now`.
     pub(super) fn reached(&self, now: i64) -> i64 {
         self.last.max(self.clock(now))
     }
@@ -63,14 +59,14 @@ impl Counter {
         self.origin.saturating_add(now)
     }
 
-    /// Whether at least half a block is left, and its numbers are not far behind the wall clock.
-    /// `origin` is the time of the wall clock when the machine booted.
+    /// Whether at least half a block is left and the tokens are not far behind the wall clock.
+    /// `origin` is the wall clock time at boot.
     pub(super) fn has_room(&self, now: i64, origin: i64, block: i64) -> bool {
         origin.saturating_sub(self.origin) <= SLACK
             && self.reserved.saturating_sub(self.reached(now)) >= block / 2
     }
 
-    /// Reserves a block. The caller must commit this with a sync before it uses [`Counter::next`].
+    /// Reserves a block. The caller must commit and sync this before calling [`Counter::next`].
     pub(super) fn reserve(
         &mut self,
         now: i64,
@@ -82,8 +78,8 @@ impl Counter {
             self.origin = self.origin.max(origin);
         } else {
             self.origin = origin;
-            // The numbers that were used after the last sync may be forgotten, but they are not
-            // greater than `reserved`. If the clock is past `reserved`, it is past all of them.
+            // Tokens issued after the last sync may be forgotten, but none exceeds `reserved`. A
+            // clock that is past `reserved` is past them all.
             if self.clock(now) < self.reserved {
                 self.last = self.last.max(self.reserved);
             }
@@ -95,11 +91,11 @@ impl Counter {
         Ok(())
     }
 
-    /// Takes the next `count` fences, for a transaction that began at `now`. Returns the first. All
-    /// of them are greater than all earlier fences.
+    /// Takes `count` tokens for a transaction that began at `now`, and returns the first. They are
+    /// greater than all earlier tokens.
     pub(super) fn next(&mut self, now: i64, count: u32) -> Result<i64, Failure> {
         let reached = self.reached(now);
-        // Another program may have written the greatest number.
+        // Another program may have stored the maximum value.
         let last = reached.checked_add(i64::from(count)).filter(|last| *last <= self.reserved);
         self.last = last.ok_or_else(|| {
             Failure::new(
@@ -110,15 +106,14 @@ impl Counter {
         Ok(reached + 1)
     }
 
-    /// How many of `wanted` spare fences a hold may take at `now`. It gets half of those that are
-    /// left, so that other holds get some too.
+    /// How many of the `wanted` spare tokens a hold may take. It gets at most half of those that
+    /// remain, to leave some for other holds.
     pub(super) fn spare(&self, now: i64, wanted: NonZeroU32) -> Option<NonZeroU32> {
         let left = self.clock(now).saturating_add(AHEAD).saturating_sub(self.reached(now));
         NonZeroU32::new(u32::try_from(left).ok()?.div_ceil(2).min(wanted.get()))
     }
 
-    /// Whether the last number must be written at `now`. Otherwise the clock is past all used
-    /// numbers.
+    /// Whether `last` must be written. If not, the clock has passed every issued token.
     pub(super) fn needs_last(&self, now: i64) -> bool {
         self.exact || self.last > self.clock(now)
     }
@@ -137,12 +132,11 @@ mod tests {
         assert_eq!(given[0], 1001);
         assert!(given.is_sorted_by(|a, b| a < b));
 
-        // The power fails. The data that was not synced is gone, and so is the time of the wall
-        // clock.
+        // A power failure loses the unsynced data and the wall clock time.
         let mut restored = synced;
         restored.reserve(0, 0, BLOCK, "b").unwrap();
         assert!(restored.next(0, 1).unwrap() > given[99]);
-        // In the same boot again, no numbers are skipped.
+        // Within one boot, no tokens are skipped.
         let last = restored.last;
         restored.reserve(0, 0, BLOCK, "b").unwrap();
         assert_eq!(restored.next(0, 1).unwrap(), last + 1);
@@ -170,7 +164,7 @@ mod tests {
         assert!(Counter { last, reserved, ..counter }.next(0, 1).is_err());
     }
 
-    /// The next transaction knows the clock, and of the earlier numbers only the written one.
+    /// The next transaction only knows the clock and the stored token.
     #[test]
     fn a_number_ahead_of_the_clock_has_to_be_written_down() {
         let mut counter = Counter::default();

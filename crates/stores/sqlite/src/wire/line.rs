@@ -1,8 +1,7 @@
-//! The lines: applies the one rule to the rows of a key, inside a transaction.
+//! Applies the queue rule to a key's rows, inside a transaction.
 //!
-//! A line is read from its head to the first waiting claim. The claims behind it have no effect on
-//! the claims ahead. So the cost of a grant and of a release does not depend on the number of
-//! waiting claims.
+//! A queue is only read up to its first waiter, because later claims cannot affect earlier ones.
+//! The cost of a grant or release is therefore independent of the number of waiters.
 
 use std::collections::HashMap;
 use std::time::Duration;
@@ -16,13 +15,13 @@ use super::{LongLines, Wire, failure_of};
 use crate::failure::Failure;
 use crate::wake::{Letter, WakeMessage};
 
-/// The count of the claims ahead stops here.
+/// The cap on counting the waiters ahead of a claim.
 const MOST_COUNTED: u32 = 1000;
 
-/// For how long the claims ahead are not counted again if there were so many, in nanoseconds.
+/// How long a count that hit the cap is cached, in nanoseconds.
 const COUNTED_FOR: i64 = 1_000_000_000;
 
-/// A claim in its line.
+/// A queued claim, joined with its session.
 #[derive(Debug, Clone)]
 pub(super) struct ClaimRow {
     pub(super) ticket: i64,
@@ -31,21 +30,21 @@ pub(super) struct ClaimRow {
     pub(super) share: Share,
     pub(super) note: Note,
     pub(super) entered: i64,
-    /// Set at the grant, and never changed afterwards.
+    /// Set when the claim is granted, and never changed.
     pub(super) fence: Option<i64>,
     pub(super) granted: Option<i64>,
-    /// When the session expires. 0 if the session does not exist any more.
+    /// When the session expires, or 0 if it no longer exists.
     pub(super) expires: i64,
     pub(super) owner: Note,
     pub(super) peer: String,
     pub(super) detached: bool,
 }
 
-/// The head of a line.
+/// The front of a queue.
 #[derive(Debug)]
 pub(super) struct Head {
     pub(super) holders: Vec<ClaimRow>,
-    /// The first waiting claim.
+    /// The first waiter.
     pub(super) next: Option<ClaimRow>,
 }
 
@@ -54,34 +53,31 @@ impl Head {
         self.holders.iter().find(|entry| entry.id == id)
     }
 
-    /// The limit in the line, if a new claim has another limit. All claims of a line agree on the
-    /// limit, because a claim that disagrees may not enter. So the claims further back need not be
-    /// read.
+    /// Returns the queue's limit if it conflicts with the new claim's. Checking the holders is
+    /// enough, because a claim with a conflicting limit never enters the queue.
     pub(super) fn other_limit(&self, claim: &Claim) -> Option<u32> {
         disagreement(self.holders.iter().map(|entry| entry.share), claim.limit())
     }
 
-    /// Whether a new claim would hold at once.
+    /// Whether a new claim would be granted immediately.
     pub(super) fn has_room(&self, claim: &Claim) -> bool {
         self.next.is_none() && self.fits(claim)
     }
 
-    /// Whether a claim would hold at once if no other claim waited.
+    /// Whether a claim would be granted immediately if there were no waiters.
     fn fits(&self, claim: &Claim) -> bool {
         let shares = self.holders.iter().map(|entry| entry.share);
         holders(shares.chain([Share::from(claim)])) > self.holders.len()
     }
 }
 
-/// The side of a ticket on which to look.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Side {
     Ahead,
     Behind,
 }
 
-/// Reads the claims of a line with their sessions. The caller adds the order and the place to
-/// begin.
+/// Selects a queue's claims with their sessions. The caller appends the start and the order.
 macro_rules! read_claims {
     ($rest:literal) => {
         concat!(
@@ -94,19 +90,17 @@ macro_rules! read_claims {
     };
 }
 
-/// Reads a line from its head.
 pub(super) const LINE: &str = read_claims!("ORDER BY c.ticket");
 
 impl Wire {
-    /// Deletes the dead claims at the head of a line, and grants the claims that fit now, in the
-    /// same step. It passes over any number of dead claims.
+    /// Deletes any number of dead claims from the front of a queue, and grants those that now fit.
     pub(super) fn settle(&mut self, now: i64, key: &Key) -> Result<Head, Failure> {
         let mut head = loop {
             let (head, lapsed) = self.read_head(now, key)?;
             for entry in &lapsed {
                 self.delete(key, entry.ticket)?;
             }
-            // This claim may now be the first in line, which watches the holders.
+            // This claim may now be the first waiter, which has to watch the holders.
             if let Some(next) = &head.next
                 && lapsed.iter().any(|entry| entry.fence.is_none())
             {
@@ -123,8 +117,8 @@ impl Wire {
             self.grant(now, key, entry)?;
             granted = true;
         }
-        // The first waiting claim watched only the claim directly ahead of it. That claim now holds
-        // beside others, so the first waiting claim must watch all holders.
+        // The first waiter only watched the claim directly ahead. That claim is now one of several
+        // holders, and the waiter must watch them all.
         if let Some(next) = &head.next
             && granted
             && head.holders.len() > 1
@@ -134,8 +128,8 @@ impl Wire {
         Ok(head)
     }
 
-    /// Settles the line that `claim` enters. A waiting claim of a dead process must not keep it
-    /// from free units.
+    /// Settles the queue for a new `claim`, so that a dead process's waiter cannot keep it from
+    /// free units.
     pub(super) fn settle_for(&mut self, now: i64, claim: &Claim) -> Result<Head, Failure> {
         loop {
             let head = self.settle(now, &claim.key)?;
@@ -146,14 +140,13 @@ impl Wire {
         }
     }
 
-    /// The peer of the first waiting claim, if the peer is dead and `claim` would fit without it.
+    /// Returns the first waiter's peer if it is dead and `claim` would fit without it.
     fn dead_in_the_way<'a>(&self, head: &'a Head, claim: &Claim) -> Option<&'a str> {
         let next = head.next.as_ref().filter(|_| head.fits(claim))?;
         self.is_orphan(next).then_some(next.peer.as_str())
     }
 
-    /// Whether a claim has to wait in its line, and [`Wire::settle_for`] would change nothing
-    /// there.
+    /// Whether the claim has to wait and [`Wire::settle_for`] would change nothing.
     pub(super) fn keeps_waiting(&self, now: i64, claim: &Claim) -> Result<bool, Failure> {
         let (head, lapsed) = self.read_head(now, &claim.key)?;
         let holds = |entry: &ClaimRow| entry.fence.is_some() && !self.is_orphan(entry);
@@ -161,7 +154,7 @@ impl Wire {
         Ok(stays && self.dead_in_the_way(&head, claim).is_none())
     }
 
-    /// The living claims at the head of a line, and the expired claims among them.
+    /// Returns the live claims at the front of a queue, and the expired ones found among them.
     fn read_head(&self, now: i64, key: &Key) -> Result<(Head, Vec<ClaimRow>), Failure> {
         let mut statement = self.conn.prepare_cached(LINE).map_err(failure_of)?;
         let mut rows = statement.query_map([key.as_str()], entry).map_err(failure_of)?;
@@ -188,8 +181,8 @@ impl Wire {
         Ok((Head { holders: living, next }, lapsed))
     }
 
-    /// Deletes the expired claims from a whole line. If a waiting claim is deleted, the claim
-    /// behind it is told, because it waited for the end of the deleted claim.
+    /// Deletes the expired claims from a whole queue. The claim behind a deleted waiter is woken,
+    /// because it was watching that waiter.
     pub(super) fn comb(&mut self, now: i64, key: &Key) -> Result<(), Failure> {
         let mut moved_up = false;
         for entry in self.rows(LINE, [key.as_str()], entry)? {
@@ -206,8 +199,8 @@ impl Wire {
         Ok(())
     }
 
-    /// The living claims of a line, up to the waiting claim with the number `most`, and how many
-    /// claims were read for this. Passes over claims of dead processes. This is for people.
+    /// Lists a queue's live claims up to its `most`th waiter, skipping those of dead processes.
+    /// Also returns the number of rows read. This serves operator commands.
     pub(super) fn first_claims(
         &mut self,
         now: i64,
@@ -253,7 +246,7 @@ impl Wire {
         Ok((living, read))
     }
 
-    /// The nearest living claim on one side of a ticket that `wanted` accepts.
+    /// Finds the nearest live claim on one side of `ticket` that `wanted` accepts.
     pub(super) fn nearest(
         &self,
         now: i64,
@@ -274,9 +267,8 @@ impl Wire {
             .map_err(failure_of)
     }
 
-    /// How many claims wait ahead of a ticket. Counts to 1,000, and only once a second for all
-    /// claims further back. Ten thousand claims that ask at the same moment would otherwise keep
-    /// the file busy for a minute.
+    /// Counts the waiters ahead of `ticket`, up to 1,000. For claims further back, the result is
+    /// cached for a second, or 10,000 simultaneous checks would keep the file busy for a minute.
     pub(super) fn waiters_ahead(
         &mut self,
         now: i64,
@@ -304,13 +296,13 @@ impl Wire {
         self.value("SELECT coalesce(max(ticket), 0) FROM claims WHERE key = ?1", [key.as_str()])
     }
 
-    /// Whether the process of a claim is known to be dead. This is never so for sessions of this
-    /// handle, or for detached sessions, which do not depend on their process.
+    /// Whether a claim's process is known to be dead. Always false for this handle's sessions, and
+    /// for detached sessions, which outlive their process.
     pub(super) fn is_orphan(&self, entry: &ClaimRow) -> bool {
         self.is_foreign(entry) && self.directory.is_dead(&entry.peer)
     }
 
-    /// Whether a claim ends with another process.
+    /// Whether the claim's lifetime is tied to another process.
     pub(super) fn is_foreign(&self, entry: &ClaimRow) -> bool {
         !entry.detached && self.part.name() != Some(entry.peer.as_str())
     }
@@ -320,7 +312,7 @@ impl Wire {
         self.run("DELETE FROM claims WHERE key = ?1 AND ticket = ?2", row)
     }
 
-    /// Writes a new claim. With a fence, it holds from the beginning.
+    /// Inserts a claim, which is already granted if it has a fencing token.
     pub(super) fn append(
         &mut self,
         now: i64,
@@ -345,7 +337,7 @@ impl Wire {
             ],
         )?;
         self.part.remember(session, claim, ticket);
-        // A late request may come after the leave of its claim, in the same transaction.
+        // A late request may follow its claim's release within the same transaction.
         self.after.left.retain(|(left_by, left)| (left_by, *left) != (session, claim.id));
         Ok(())
     }
@@ -380,20 +372,20 @@ impl ClaimRow {
     }
 }
 
-/// Fences begin at 1 and fit in an `i64`.
+/// Fencing tokens start at 1 and fit in an `i64`.
 pub(super) fn fence_of(number: i64) -> Fence {
     Fence::new(number.unsigned_abs())
 }
 
-/// The time between two moments. Zero if `to` comes before `from`.
+/// The time from `from` to `to`, or zero if that is negative.
 pub(super) fn span(from: i64, to: i64) -> Duration {
     Duration::from_nanos(u64::try_from(to.saturating_sub(from)).unwrap_or(0))
 }
 
 fn entry(row: &Row<'_>) -> rusqlite::Result<ClaimRow> {
-    // The text is borrowed from the row, so that most texts are copied only once.
+    // Borrow from the row, so that most strings are copied only once.
     let text = |column: usize| row.get_ref(column)?.as_str().map_err(rusqlite::Error::from);
-    // A text for people that cannot be read must not make the line unusable.
+    // An invalid note or owner must not make the queue unusable.
     let note = |column: usize| text(column).ok().and_then(|text| Note::new(text).ok());
     Ok(ClaimRow {
         ticket: row.get(0)?,
@@ -411,7 +403,6 @@ fn entry(row: &Row<'_>) -> rusqlite::Result<ClaimRow> {
     })
 }
 
-/// Reads a key from the file.
 pub(super) fn key_of(text: &str) -> Result<Key, Failure> {
     Key::new(text).map_err(|error| {
         Failure::new(ErrorKind::Corrupt, "the file contains a key that leasehold did not write")

@@ -1,10 +1,9 @@
-//! The log beside the file, and how it gets into the database.
+//! Checkpoints the write-ahead log into the database.
 //!
-//! A commit appends to the log and syncs nothing. A checkpoint copies the log into the database. It
-//! syncs twice, which takes milliseconds. A handle that is used for long does this on its thread,
-//! with a connection of its own. Commands wait for it only if they come without a pause. A program
-//! that locks for one short command ends too soon for such a thread. So a process that opens the
-//! file and finds a long log copies it first.
+//! A commit appends to the log without syncing, whereas a checkpoint syncs twice and takes
+//! milliseconds. A long-lived handle runs checkpoints on its worker thread with a separate
+//! connection, so commands only wait for them under continuous load. A short-lived program exits
+//! before that happens, so a process that opens the file and finds a long log checkpoints it first.
 
 use std::path::Path;
 use std::time::Duration;
@@ -16,19 +15,19 @@ use rusqlite::{Connection, OpenFlags};
 use super::failure::failure_of;
 use crate::failure::Failure;
 
-/// How long a writer waits for others before it gives up.
+/// How long a writer waits for the write lock.
 pub(super) const PATIENCE: Duration = Duration::from_secs(5);
 
-/// The settings of every connection. Commits go to the log without a sync, and a checkpoint syncs.
-/// The connection that begins a new log also cuts the file to its own `journal_size_limit`.
+/// Applied to every connection. Only checkpoints sync. The connection that restarts the log also
+/// truncates it to its own `journal_size_limit`.
 pub(super) const SETTINGS: &str = "
 PRAGMA synchronous = NORMAL;
 PRAGMA wal_autocheckpoint = 0;
 PRAGMA journal_size_limit = 1048576;
 ";
 
-/// Writes the first pages of a new log, and changes nothing. This syncs the header of the log.
-/// Otherwise the next lock would do it, on the thread of its caller.
+/// A no-op write that syncs a new log's header. Otherwise the next lock would do that on its
+/// caller's thread.
 const BEGIN_LOG: &str = "
 BEGIN IMMEDIATE;
 UPDATE counter SET last = last + 1;
@@ -36,15 +35,15 @@ UPDATE counter SET last = last - 1;
 COMMIT;
 ";
 
-/// How long a checkpoint waits for readers until it begins the log anew. All writers wait
-/// meanwhile, and somebody may have left a transaction open in a shell.
+/// How long a checkpoint waits for readers before restarting the log. It blocks all writers while
+/// it waits, and someone may have left a transaction open in a shell.
 const READERS: Duration = Duration::from_millis(20);
 
-/// How many pages the log may have when the file is opened. If no other process uses the file, the
-/// opener reads the whole log.
+/// The number of log pages that triggers a checkpoint on open. A process that opens an otherwise
+/// unused file reads the whole log.
 const LONG: i64 = 256;
 
-/// Makes a connection to the database at `path`, and reads nothing yet.
+/// Opens a connection without reading anything yet.
 pub(super) fn connect(path: &Path) -> Result<Connection, Failure> {
     let flags = OpenFlags::SQLITE_OPEN_READ_WRITE | OpenFlags::SQLITE_OPEN_NO_MUTEX;
     let conn = Connection::open_with_flags(sqlite::prepare(path), flags).map_err(failure_of)?;
@@ -52,7 +51,7 @@ pub(super) fn connect(path: &Path) -> Result<Connection, Failure> {
     Ok(conn)
 }
 
-/// Copies the log into the database if many of its pages are not there yet.
+/// Runs a checkpoint if many pages are still only in the log.
 pub(super) fn shorten(conn: &Connection) -> Result<(), Failure> {
     let (_, pages, done) = checkpoint(conn, "NOOP")?;
     if pages - done >= LONG {
@@ -61,9 +60,10 @@ pub(super) fn shorten(conn: &Connection) -> Result<(), Failure> {
     Ok(())
 }
 
-/// Copies the log into the database at `path`. Other processes can work meanwhile, except during
-/// the last pages. Then begins the log anew, which `SQLite` allows only if the whole log is in the
-/// database. Otherwise the log would outgrow the room that is kept for it on the disk.
+/// Checkpoints and restarts the log, so that it stays within its preallocated space.
+///
+/// Other processes are only blocked while the last pages are copied. SQLite only allows the restart
+/// once the whole log is in the database.
 pub(in super::super) fn bring_in(path: &Path) -> Result<(), Failure> {
     let conn = connect(path)?;
     conn.busy_timeout(READERS).map_err(failure_of)?;
@@ -74,8 +74,8 @@ pub(in super::super) fn bring_in(path: &Path) -> Result<(), Failure> {
     if is_blocked { Ok(()) } else { conn.execute_batch(BEGIN_LOG).map_err(failure_of) }
 }
 
-/// Whether other processes were in the way, how many pages the log has, and how many of them are
-/// now in the database.
+/// Returns whether the checkpoint was blocked, the log's page count, and how many of those pages
+/// are now in the database.
 fn checkpoint(conn: &Connection, mode: &str) -> Result<(bool, i64, i64), Failure> {
     let sql = format!("PRAGMA wal_checkpoint({mode})");
     conn.query_row(&sql, [], |row| Ok((row.get(0)?, row.get(1)?, row.get(2)?))).map_err(failure_of)

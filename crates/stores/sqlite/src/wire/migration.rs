@@ -1,30 +1,30 @@
-//! Migrates a file of an earlier layout. Only the table `counter` differs.
+//! Migrates a file from an earlier layout. Only the `counter` table differs.
 //!
 //! | layout | release | counter |
 //! |---|---|---|
-//! | 2 | 2145e984 | It has no `origin`. Each grant takes the number after `last`, and writes it. |
-//! | 1 | 22aa289d | It has no `exact_in`. |
-//! | 3 | none | It is the same as in layout 1. |
+//! | 2 | 2145e984 | Has no `origin`. Each grant increments and writes `last`. |
+//! | 1 | 22aa289d | Has no `exact_in`. |
+//! | 3 | none | Same as layout 1. |
 //!
-//! An earlier version refuses to open the migrated file. But its processes that have the file open
-//! go on, because they could not record the end of a running job otherwise. So all names that they
-//! use stay, and they follow the same rule in the same lines. For the processes of layout 2, each
-//! fence is written to `last` in the boot of the migration, which `exact_in` names. Their wake-ups
-//! have another format. A message that cannot be read makes all waiters of a process ask again.
+//! Older versions cannot open a migrated file, but processes that already have it open keep working
+//! so that they can record a running job's outcome. All names that they use therefore remain, and
+//! they share the same queues and queue rule. For layout 2 processes, every fencing token is
+//! written to `last` during the boot in which the migration ran, which `exact_in` records. Their
+//! wake-ups use a different format, but an unparsable message wakes all of a process's waiters.
 
 use rusqlite::Transaction;
 
-/// The layout whose processes know no other source of fences than `last`.
+/// The layout whose processes derive fencing tokens only from `last`.
 const COUNTING: i32 = 2;
 
-/// Brings the tables from the layout `earlier` to today's. `counter` makes today's table.
+/// Migrates from the `earlier` layout. `counter` is the SQL that creates the current table.
 pub(super) fn migrate(
     transaction: &Transaction<'_>,
     earlier: i32,
     counter: &str,
     boot: &str,
 ) -> rusqlite::Result<()> {
-    // With the origin 0, the next transaction reserves fences anew, from the clock.
+    // An origin of 0 makes the next transaction reserve new tokens from the clock.
     let (origin, exact_in) = if earlier == COUNTING { ("0", boot) } else { ("origin", "") };
     transaction.execute_batch(&format!("ALTER TABLE counter RENAME TO earlier; {counter}"))?;
     let copy =

@@ -1,7 +1,7 @@
-//! The file: transactions over sessions and claims. Only this folder uses the driver.
+//! The database connection and its transactions. No other module uses the driver.
 //!
-//! Every operation takes `now` as an argument. The clock is read inside the transaction, while it
-//! has the write lock. So the decisions of all transactions are in the order of their times.
+//! Every operation takes `now` as an argument. It is read while holding the write lock, so
+//! transactions make their decisions in timestamp order.
 
 mod failure;
 mod fence;
@@ -39,93 +39,90 @@ use super::peers::{Dead, Directory, OwnPeer};
 use super::place::DatabaseFile;
 use super::wake::Letter;
 
-/// Facts about a file, from `SQLite`.
 #[derive(Debug, Clone)]
 pub(super) struct FileFacts {
-    /// The journal mode: `wal`.
+    /// The journal mode, which should be `wal`.
     pub(super) journal: String,
-    /// `ok`, or the first damage that was found.
+    /// `ok`, or the first corruption found.
     pub(super) integrity: String,
     pub(super) pages: u64,
     pub(super) page_size: u64,
 }
 
-/// The longest pause between two tries to get the write lock, in microseconds. The short pause is
-/// for transactions that keep or end a hold, so that they also go before those of other processes.
+/// The longest delay between attempts to take the write lock, in microseconds. Renewals and
+/// releases use the short one, which gives them priority over other processes too.
 const PAUSE: u64 = 3200;
 const SHORT_PAUSE: u64 = 200;
 
-/// How much space must stay free on the disk when the database grows, in bytes. Other programs may
-/// write before the database has its new size.
+/// The bytes that must remain free when the database grows, because other programs may write before
+/// it reaches its new size.
 const SPARE: u64 = 128 << 10;
 
 const SYNCED: &str = "PRAGMA synchronous = FULL";
 const UNSYNCED: &str = "PRAGMA synchronous = NORMAL";
 
-/// The data of a transaction that must be on the disk. The rest gets there soon afterwards.
+/// What a transaction must make durable. Everything else reaches the disk soon afterwards.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum OnDisk {
     /// Nothing, so the transaction may be unable to grant. A renewal must not wait for the disk,
-    /// because the command under the lock may keep the disk busy for longer than the lease. And a
-    /// claim that waits for hours must not sync all the time.
+    /// which the command under the lock may keep busy for longer than the lease. A claim that waits
+    /// for hours must not keep syncing either.
     Nothing,
-    /// The reservation of the fences, before they are taken.
+    /// The fencing token reservation, before any token is taken.
     Fences,
-    /// Also the transaction itself, when it is answered.
+    /// The transaction itself as well, before the caller gets a response.
     All,
 }
 
-/// An open database, and the part of this handle in it.
+/// An open database and this handle's state in it.
 #[derive(Debug)]
 pub(super) struct Wire {
     conn: Connection,
     _files: FilesInUse,
-    /// The longest pause between two tries to get the write lock, in microseconds. 0 means a few
-    /// tries without a sleep.
+    /// The longest delay between attempts to take the write lock, in microseconds. 0 spins briefly
+    /// instead of sleeping.
     pause: Arc<AtomicU64>,
     pub(super) place: DatabaseFile,
     boot: Boot,
-    /// The time of the wall clock when the machine booted, in microseconds, calculated when the
-    /// file was opened.
+    /// The wall clock time at boot in microseconds, computed when the file was opened.
     origin: i64,
-    /// How many fences one synced commit reserves.
+    /// How many fencing tokens one synced commit reserves.
     block: i64,
-    /// Whether the file is known to be of this boot.
+    /// Whether the file is known to belong to this boot.
     adopted: bool,
-    /// Whether this transaction must be on the disk after its commit.
+    /// Whether this transaction's commit must be synced.
     lasting: bool,
-    /// When this transaction began, in microseconds since the boot.
+    /// When this transaction began, in microseconds since boot.
     began: i64,
     counter: Counter,
-    /// The last fence that is written in the file.
+    /// The last fencing token stored in the file.
     written: i64,
     /// Whether this transaction may grant claims.
     grants: bool,
     pub(super) directory: Arc<Directory>,
     pub(super) part: Part,
     mailbox: Arc<Mailbox>,
-    /// How many pages the database has at least on the disk, without its log.
+    /// A lower bound on the database's size on disk, in pages and excluding the log.
     pages: u64,
-    /// Until this moment no opener looks for dead sessions.
+    /// Until then, opening a session skips the sweep for dead ones.
     swept_until: i64,
     long_lines: LongLines,
     after: AfterCommit,
 }
 
-/// The lines in which a claim had `MOST_COUNTED` others ahead a moment ago.
+/// The queues in which a claim recently had `MOST_COUNTED` waiters ahead of it.
 #[derive(Debug, Default)]
 struct LongLines {
     since: i64,
-    /// The first ticket that has so many claims ahead.
+    /// The first ticket known to have that many ahead.
     tickets: HashMap<Key, i64>,
 }
 
-/// The work that is left for the time after the commit. A rollback forgets it.
+/// Work to do after the commit. A rollback discards it.
 #[derive(Debug, Default)]
 struct AfterCommit {
-    /// The messages to send.
     outbox: Vec<Letter>,
-    /// The sessions that the transaction opens. The flag says whether they are detached.
+    /// The opened sessions, and whether each is detached.
     opened: Vec<(SessionId, bool)>,
     ended: Vec<SessionId>,
     dead: Vec<Dead>,
@@ -133,7 +130,7 @@ struct AfterCommit {
 }
 
 impl Wire {
-    /// Opens the file at `place`. `wall` is the time of the wall clock, in microseconds.
+    /// Opens the file at `place`. `wall` is the wall clock time in microseconds.
     pub(super) fn open(
         mut place: DatabaseFile,
         boot: Boot,
@@ -143,8 +140,8 @@ impl Wire {
         Directory::refuse_strangers(&place, || Ok(true))?;
         let pause = Arc::new(AtomicU64::new(PAUSE));
         let conn = schema::open(&place, &boot, &pause)?;
-        // The log may be new. Either this is the first use of the database, or somebody has removed
-        // the log since the check.
+        // The log may be new, if this is the database's first use or the log was removed after the
+        // check above.
         place.adopt();
         Directory::refuse_strangers(&place, || {
             let sql = "SELECT exact_in <> '' FROM counter";
@@ -179,18 +176,17 @@ impl Wire {
         })
     }
 
-    /// Gives up the connection. Keeps the part if the file is still the same: as long as this
-    /// handle may believe that it holds, other processes must see it alive.
+    /// Closes the connection. Keeps the part unless the file was replaced, because this handle must
+    /// appear alive for as long as it may believe that it holds a lock.
     pub(super) fn into_part(self) -> Part {
         if self.place.is_still_there() { self.part } else { Part::default() }
     }
 
-    /// The present time on the clock of the machine.
     pub(super) fn now(&self) -> i64 {
         self.boot.now()
     }
 
-    /// Says whether the next transactions keep or end a hold. Such transactions go before others.
+    /// Sets whether the next transactions get the priority of renewals and releases.
     pub(super) fn hurry(&self, first: bool) {
         self.pause.store(if first { SHORT_PAUSE } else { PAUSE }, Ordering::Relaxed);
     }
@@ -205,8 +201,8 @@ impl Wire {
         ready
     }
 
-    /// Takes the write lock if it is free in a moment and nothing must be synced first. Returns
-    /// whether it did. After a failure, [`Wire::begin`] reports the same problem.
+    /// Takes the write lock if it becomes free almost immediately and nothing needs syncing first.
+    /// Returns whether it did. Errors are left for [`Wire::begin`] to report.
     pub(super) fn begin_at_once(&mut self, on_disk: OnDisk) -> bool {
         self.pause.store(0, Ordering::Relaxed);
         let ready = self
@@ -221,7 +217,7 @@ impl Wire {
         ready
     }
 
-    /// `SQLite` does not allow this change within a transaction.
+    /// SQLite does not allow this change within a transaction.
     fn set_lasting(&mut self, lasting: bool) -> Result<(), Failure> {
         if lasting != self.lasting {
             self.batch(if lasting { SYNCED } else { UNSYNCED })?;
@@ -230,8 +226,7 @@ impl Wire {
         Ok(())
     }
 
-    /// The file is checked after the lock was taken, because it may have been replaced during the
-    /// wait.
+    /// Checks the file after locking, because it may have been replaced during the wait.
     fn take_write_lock(&self) -> Result<(), Failure> {
         self.run("BEGIN IMMEDIATE", [])?;
         if self.place.is_still_there() {
@@ -244,11 +239,11 @@ impl Wire {
         ))
     }
 
-    /// Checks a transaction that makes the database larger. Returns whether it does.
+    /// Returns whether the transaction grows the database, and fails if the disk is too full for
+    /// that.
     ///
-    /// On a full disk such a transaction is refused. Its pages would fit into the log, but the log
-    /// could not be copied into the database any more. It would use up its room, and then renewals
-    /// would fail too.
+    /// The new pages would fit in the log, but could never be checkpointed. The log would then run
+    /// out of space, and renewals would fail too.
     pub(super) fn grows(&mut self) -> Result<bool, Failure> {
         let wanted = u64::from(self.value::<u32>("PRAGMA page_count", [])?);
         if wanted <= self.pages {
@@ -266,7 +261,6 @@ impl Wire {
         Ok(true)
     }
 
-    /// Commits the transaction, and sends its messages.
     pub(super) fn commit(&mut self) -> Result<(), Failure> {
         let committed = self.try_commit();
         if committed.is_err() {
@@ -295,15 +289,14 @@ impl Wire {
     }
 
     fn try_commit(&mut self) -> Result<(), Failure> {
-        // If the clock is already past the fences of this transaction, the next transaction takes
-        // greater ones anyway. Then the counter need not be written.
+        // Skip the write if the clock has already passed this transaction's tokens, because the
+        // next transaction takes greater ones anyway.
         if self.counter.last > self.written && self.counter.needs_last(self.boot.micros()) {
             self.write_counter(&self.counter)?;
         }
         self.run("COMMIT", [])
     }
 
-    /// Undoes all changes since [`Wire::begin`].
     pub(super) fn roll_back(&mut self) {
         self.after = AfterCommit::default();
         if !self.conn.is_autocommit()
@@ -313,18 +306,17 @@ impl Wire {
         }
     }
 
-    /// Whether the connection can still be used.
     pub(super) fn is_sound(&self) -> bool {
         self.conn.is_autocommit() && self.place.is_still_there()
     }
 
-    /// Lets other processes see this handle alive. Returns the name of its peer.
+    /// Registers this handle as a live peer if necessary, and returns the peer's name.
     pub(super) fn be_seen(&mut self) -> Result<String, Failure> {
         if let Some(peer) = &self.part.peer {
             return Ok(peer.name().to_owned());
         }
         let peer = match OwnPeer::new(&self.directory) {
-            // Somebody may have removed the directory.
+            // The directory may have been removed.
             Err(failure) if failure.kind == ErrorKind::Unavailable => {
                 self.directory = Directory::open(&self.place)?;
                 OwnPeer::new(&self.directory)?
@@ -334,8 +326,8 @@ impl Wire {
         Ok(self.part.peer.insert(peer).name().to_owned())
     }
 
-    /// Begins to receive wake-ups if a session may need them. Must be called before the commit
-    /// after which other processes may send them.
+    /// Starts receiving wake-ups if a session may need them. Must be called before the commit that
+    /// lets other processes send them.
     pub(super) fn listen(&mut self) -> bool {
         let Some(peer) = &mut self.part.peer else {
             return false;
@@ -347,7 +339,6 @@ impl Wire {
         listens.is_ok()
     }
 
-    /// The facts about the file, from `SQLite`.
     pub(super) fn facts(&self) -> Result<FileFacts, Failure> {
         Ok(FileFacts {
             journal: self.value("PRAGMA journal_mode", [])?,
@@ -357,12 +348,11 @@ impl Wire {
         })
     }
 
-    /// Runs one statement, which is prepared only once.
     fn run(&self, sql: &str, params: impl Params) -> Result<(), Failure> {
         self.change(sql, params).map(drop)
     }
 
-    /// Runs one statement. Returns how many rows it changed.
+    /// Runs a cached statement and returns the number of changed rows.
     fn change(&self, sql: &str, params: impl Params) -> Result<usize, Failure> {
         self.conn
             .prepare_cached(sql)
@@ -370,12 +360,11 @@ impl Wire {
             .map_err(failure_of)
     }
 
-    /// Reads the first column of the first row. Without a row, returns the default.
+    /// Returns the first column of the first row, or the default if there is no row.
     fn value<T: FromSql + Default>(&self, sql: &str, params: impl Params) -> Result<T, Failure> {
         self.row(sql, params, |row| row.get(0)).map(Option::unwrap_or_default)
     }
 
-    /// Reads the first row, if there is one.
     fn row<T>(
         &self,
         sql: &str,
@@ -388,7 +377,6 @@ impl Wire {
             .map_err(failure_of)
     }
 
-    /// Reads all rows.
     fn rows<T>(
         &self,
         sql: &str,

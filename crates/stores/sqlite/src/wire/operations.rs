@@ -1,5 +1,5 @@
-//! The operations on claims, each within one transaction. They take the same steps as
-//! [`leasehold_core::Table`]. The tests compare the two.
+//! Operations on claims, each within one transaction. They mirror [`leasehold_core::Table`], which
+//! the tests compare them against.
 
 use std::num::NonZeroU32;
 use std::time::Duration;
@@ -15,36 +15,34 @@ use super::{Wire, failure_of};
 use crate::failure::Failure;
 use crate::wake::WakeMessage;
 
-/// How many detached waiters a waiter passes over when it looks for the claim that it watches.
+/// The most detached waiters to skip when choosing the claim to watch.
 const MOST_PASSED: u32 = 16;
 
-/// The reason why a claim may not enter.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(in super::super) enum Refusal {
     /// The session has expired or was never opened.
     NoSession,
     /// Another session has a claim with this id on this key.
     NotYours,
-    /// A claim in line has another limit.
+    /// A queued claim has a different limit.
     Disagrees { limit: u32 },
-    /// The claim should stay, and has ended.
+    /// The claim no longer exists, although the request expected it to.
     NoClaim,
-    /// A claim is to be granted, and this transaction cannot do it.
+    /// A grant is needed, but this transaction has no reserved fencing tokens.
     NoFences,
 }
 
-/// A claim in the file.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct FoundClaim {
     ticket: i64,
     pub(super) held: bool,
 }
 
-/// The place of a claim. For a waiting claim, also the processes and leases that it must watch.
+/// A claim's position and, for a waiter, what it must watch.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(in super::super) struct Entered {
     pub(in super::super) place: Place,
-    /// The processes whose end may let the claim move up.
+    /// The processes whose exit may let the claim advance.
     pub(in super::super) watch: Vec<String>,
 }
 
@@ -72,7 +70,7 @@ impl Wire {
         let key = &claim.key;
         let found = self.find(id, key, claim.id)?;
         let head = self.settle_for(now, claim)?;
-        // The answer already contains this message.
+        // The response makes these wake-ups redundant.
         self.after.outbox.retain(|letter| !letter.is_about(claim.id));
         if let Some(entry) = head.holder(claim.id) {
             if entry.session != *id {
@@ -94,8 +92,8 @@ impl Wire {
                 Some(_) => self.last_ticket(key)?,
                 None => head.holders.last().map_or(0, |entry| entry.ticket),
             };
-            // If another program wrote the greatest ticket, no claim can follow. SQLite then
-            // refuses the same ticket. A smaller one would be ahead of the holders.
+            // If another program stored the maximum ticket, SQLite rejects the duplicate. Wrapping
+            // around would put this claim ahead of the holders.
             let ticket = last.saturating_add(1);
             if head.has_room(claim) {
                 let fence = self.next_fence()?;
@@ -107,7 +105,7 @@ impl Wire {
             }
             ticket
         };
-        // This comes before the count of the claims ahead, because it ends those of dead processes.
+        // Do this before counting the waiters ahead, because it expires those of dead processes.
         let waits = match enter {
             Enter::Wait | Enter::Stay => Some(self.look_out(now, claim, ticket, &head)?),
             Enter::Try => None,
@@ -127,12 +125,12 @@ impl Wire {
         Ok(Ok(Entered::at(Place::Refused(ahead))))
     }
 
-    /// The processes that a waiting claim watches, and the time until the first lease ends that it
-    /// waits for, unless it is renewed.
+    /// Returns the processes that a waiter watches, and the time until the first relevant lease
+    /// expires unless it is renewed.
     ///
-    /// Each waiter watches the nearest claim ahead of it, so that the end of a process wakes one
-    /// waiter and not all. The first in line watches all holders, because with a limit above 1 the
-    /// end of any hold may let it in.
+    /// Each waiter watches the nearest claim ahead of it, so that a process's exit wakes only one
+    /// waiter. The first waiter watches all holders, because with a limit above 1, any release may
+    /// let it in.
     fn look_out(
         &self,
         now: i64,
@@ -150,9 +148,8 @@ impl Wire {
                 return false;
             }
             lapse = lapse.min(entry.expires);
-            // The process of a detached claim may be dead. Then nobody watches the claims ahead of
-            // it. So this claim watches further ahead, but not over the whole of a long line: all
-            // processes wait while this reads.
+            // A detached claim's process may be dead, leaving the claims ahead of it unwatched.
+            // Look further ahead, but only so far, because this read blocks all processes.
             passed += 1;
             entry.fence.is_some() || !entry.detached || passed == MOST_PASSED
         })?;
@@ -160,7 +157,7 @@ impl Wire {
             self.condemn(peer)?;
         }
         let mut peers: Vec<String> = match ahead {
-            // If the waiter ahead is in this process, it watches for both.
+            // A waiter ahead in this process watches for both.
             Some(entry) if entry.fence.is_none() => {
                 self.is_foreign(&entry).then_some(entry.peer).into_iter().collect()
             }
@@ -175,15 +172,15 @@ impl Wire {
         Ok((peers, span(now, lapse)))
     }
 
-    /// Enters all claims or none. If a claim is refused, the claims that were granted before it are
-    /// released in the same transaction, so nobody sees them.
+    /// Grants all claims or none. If one is rejected, the earlier grants are released in the same
+    /// transaction and never become visible.
     pub(in super::super) fn enter_all(
         &mut self,
         now: i64,
         id: &SessionId,
         claims: &[Claim],
     ) -> Result<Result<Together, (usize, Refusal)>, Failure> {
-        // A hold from an earlier request has an older fence, and is kept.
+        // Holds from an earlier request have older tokens, and are kept.
         let before = fence_of(self.counter.reached(self.began));
         let (mut fences, mut fresh) = (Vec::with_capacity(claims.len()), Vec::new());
         for (at, claim) in claims.iter().enumerate() {
@@ -221,7 +218,7 @@ impl Wire {
         self.end_claim(now, id, &claim.key, claim.id)
     }
 
-    /// Ends a claim of the session, if the file has it.
+    /// Removes one of the session's claims, if it exists.
     pub(super) fn end_claim(
         &mut self,
         now: i64,
@@ -236,11 +233,11 @@ impl Wire {
         Ok(if held { Left::Released } else { Left::Withdrawn })
     }
 
-    /// Deletes a claim from its line, and grants the claims that then fit.
+    /// Deletes a claim from its queue, and grants the claims that then fit.
     fn drop_claim(&mut self, now: i64, key: &Key, ticket: i64, held: bool) -> Result<(), Failure> {
         self.delete(key, ticket)?;
         if !held && let Some(next) = self.nearest(now, key, Side::Behind, ticket, |_| true)? {
-            // This claim waited for the end of the deleted one.
+            // This claim was watching the deleted one.
             self.tell(&next.peer, WakeMessage::Moved(next.id));
         }
         self.settle(now, key).map(drop)
@@ -265,8 +262,8 @@ impl Wire {
         Ok(true)
     }
 
-    /// Reserves up to `count` fences for a hold. `None` if the claim does not hold, or if the
-    /// fences are too far ahead of the clock.
+    /// Reserves up to `count` fencing tokens for a hold. Returns `None` if the claim is not held,
+    /// or if the tokens are too far ahead of the clock.
     pub(in super::super) fn reserve(
         &mut self,
         now: i64,
@@ -282,7 +279,7 @@ impl Wire {
         Ok(Some(Fences { first, count }))
     }
 
-    /// The claim of the session, if it holds `key`.
+    /// Returns the session's claim if it holds `key`.
     pub(super) fn held(
         &mut self,
         now: i64,
@@ -336,8 +333,8 @@ impl Wire {
         Ok(self.head(now, key, usize::MAX)?.line)
     }
 
-    /// The first `most` holders of a key, its first `most` waiters, and how many others there are.
-    /// The other waiters are only counted, dead or alive.
+    /// Returns a key's first `most` holders and first `most` waiters, and counts the rest. The
+    /// count of remaining waiters includes dead ones.
     pub(in super::super) fn head(
         &mut self,
         now: i64,
@@ -351,14 +348,14 @@ impl Wire {
         Ok(head)
     }
 
-    /// Whether a claim waits for the key, dead or alive. The holders are the first claims of a
-    /// line. So the last claim waits if any claim does, and the others need not be read.
+    /// Whether the key has a waiter, dead or alive. Holders come first in a queue, so checking the
+    /// last claim is enough.
     pub(in super::super) fn is_awaited(&self, key: &Key) -> Result<bool, Failure> {
         let sql = "SELECT fence IS NULL FROM claims WHERE key = ?1 ORDER BY ticket DESC LIMIT 1";
         self.value(sql, [key.as_str()])
     }
 
-    /// The keys that are in use, or only those that a claim waits for.
+    /// Lists the keys that are in use or, with `awaited`, only those with waiters.
     pub(in super::super) fn keys(
         &mut self,
         now: i64,
@@ -377,7 +374,7 @@ impl Wire {
             .map_err(failure_of)?;
         let mut rows = statement.query(params![prefix, now, awaited]).map_err(failure_of)?;
         let mut keys = Vec::new();
-        // The keys with this prefix are adjacent, and come right after the prefix.
+        // Keys with this prefix are contiguous and sort right after it.
         while let Some(row) = rows.next().map_err(failure_of)? {
             let key: String = row.get(0).map_err(failure_of)?;
             if !key.starts_with(prefix) {
@@ -388,7 +385,6 @@ impl Wire {
         Ok(keys)
     }
 
-    /// The row of a claim of the session.
     pub(super) fn find(
         &self,
         id: &SessionId,
@@ -406,7 +402,6 @@ impl Wire {
     }
 }
 
-/// The claims of a line as other clients see them.
 fn shown(now: i64, line: &[ClaimRow]) -> Line {
     let parties = |holds: bool| {
         let side = line.iter().filter(|entry| entry.fence.is_some() == holds);

@@ -1,4 +1,4 @@
-//! Records, beside the lines.
+//! Reads, writes and expires records.
 
 use std::time::Duration;
 
@@ -9,12 +9,10 @@ use super::Wire;
 use super::line::key_of;
 use crate::failure::Failure;
 
-/// How many expired records are deleted when a new record is added. This is more than one, so that
-/// expired records become fewer.
+/// How many expired records each insert deletes. More than one makes the backlog shrink.
 const FEW: i64 = 4;
 
 impl Wire {
-    /// The record of `key`.
     pub(in super::super) fn read(&self, now: i64, key: &Key) -> Result<Option<Written>, Failure> {
         self.row(
             "SELECT value, version FROM records WHERE key = ?1 AND until > ?2",
@@ -27,7 +25,7 @@ impl Wire {
         )
     }
 
-    /// The keys that begin with `prefix` and have a record, each with the time that is left of it.
+    /// Lists the keys with `prefix` that have a record, with each record's remaining TTL.
     pub(in super::super) fn records(
         &self,
         now: i64,
@@ -41,8 +39,8 @@ impl Wire {
             .collect()
     }
 
-    /// Writes the record of `key` if the condition `provided` is true. Returns whether it was.
-    /// `wall` is the time since 1970.
+    /// Writes the record if the `provided` condition holds, and returns whether it did. `wall` is
+    /// the Unix time.
     pub(in super::super) fn write(
         &mut self,
         now: i64,
@@ -63,7 +61,7 @@ impl Wire {
         Ok(stands)
     }
 
-    /// Takes permits from the meter in the record of `key`.
+    /// Takes permits from the rate limiter stored in the key's record.
     pub(in super::super) fn take(
         &mut self,
         now: i64,
@@ -96,10 +94,8 @@ impl Wire {
         Ok(())
     }
 
-    /// Deletes a few expired records.
     pub(super) fn sweep_records(&self, now: i64, few: i64) -> Result<(), Failure> {
-        // Mostly no record has expired. `SQLite` makes a temporary table for the deletion, which
-        // takes longer than a look.
+        // Usually nothing has expired. Check first, because the deletion needs a temporary table.
         if self.value("SELECT EXISTS (SELECT 1 FROM records WHERE until <= ?1)", [now])? {
             self.run(
                 "DELETE FROM records WHERE rowid IN (
@@ -110,8 +106,8 @@ impl Wire {
         Ok(())
     }
 
-    /// Gives the records of an earlier boot times of this boot. A record outlives a boot, and only
-    /// the wall clock knows how long the boot took.
+    /// Converts the expiry of records from an earlier boot to this boot's clock. Only the wall
+    /// clock can tell how much time has passed.
     pub(super) fn carry_records_over(&self) -> Result<(), Failure> {
         self.run(
             "UPDATE records SET until = ?1 + max(0, lasts - ?2) * 1000",

@@ -1,4 +1,4 @@
-//! Reserves fences on the disk (`fence.rs` has the rule), and notices that the machine booted.
+//! Reserves fencing tokens on disk (see `fence.rs`), and handles reboots.
 
 use leasehold_store::error::ErrorKind;
 
@@ -8,7 +8,7 @@ use super::{OnDisk, Wire, schema};
 use crate::failure::Failure;
 
 impl Wire {
-    /// Reads the counter, and reserves fences if this transaction needs them.
+    /// Reads the counter, and reserves fencing tokens if this transaction needs them.
     pub(super) fn check_in(&mut self, on_disk: OnDisk) -> Result<(), Failure> {
         if !self.look_at_counter(on_disk)? {
             self.run("ROLLBACK", [])?;
@@ -20,8 +20,7 @@ impl Wire {
         Ok(())
     }
 
-    /// Reads the counter. Returns whether this transaction can do its work without a new
-    /// reservation.
+    /// Reads the counter. Returns whether this transaction can proceed without a new reservation.
     pub(super) fn look_at_counter(&mut self, on_disk: OnDisk) -> Result<bool, Failure> {
         self.began = self.boot.micros();
         self.counter = self.read_counter()?;
@@ -39,14 +38,13 @@ impl Wire {
         Ok(is_ours && (has_room || on_disk == OnDisk::Nothing))
     }
 
-    /// Reserves fences by a synced commit. After a boot, also clears the sessions of the earlier
-    /// boot.
+    /// Reserves tokens with a synced commit. After a reboot, also clears the old boot's sessions.
     pub(super) fn reserve_on_disk(&mut self) -> Result<(), Failure> {
         let lasting = self.lasting;
-        // If a later step fails, the next transaction changes this setting back.
+        // If a later step fails, the next transaction resets this.
         self.set_lasting(true)?;
         self.take_write_lock()?;
-        // Many processes may start at the same time. Only the first one syncs.
+        // When many processes start together, only the first needs to sync.
         if !self.look_at_counter(OnDisk::Fences)? {
             self.check_that_commits_are_synced()?;
             let mut counter = self.counter.clone();
@@ -63,13 +61,15 @@ impl Wire {
         self.set_lasting(lasting)
     }
 
-    /// Clears the sessions of an earlier boot. Their processes are dead, and their times mean
-    /// nothing. But a living process proves that there was no boot. Then only the id differs, as in
-    /// a container with a `boot_id` of its own. A session whose peer file was removed stays if its
-    /// times may be from this boot.
+    /// Clears the sessions of an earlier boot, whose processes are dead and whose times are
+    /// meaningless.
     ///
-    /// Detached sessions stay, because their clients may run on other machines. Their last renewal
-    /// was before this boot, so they end one TTL after it at the latest.
+    /// A live process proves that there was no reboot and only the id differs, as in a container
+    /// with its own `boot_id`. A session whose peer file was removed is kept if its times could be
+    /// from this boot.
+    ///
+    /// Detached sessions are kept, because their clients may run on other machines. They were last
+    /// renewed before this boot, so they expire at most one TTL after it.
     fn end_other_boot(&self) -> Result<(), Failure> {
         if let Some(living) = self.directory.find_living(self.part.name())? {
             return Err(Failure::new(
@@ -91,13 +91,13 @@ impl Wire {
         self.batch("DELETE FROM claims WHERE session NOT IN (SELECT id FROM sessions)")
     }
 
-    /// Takes the next fence. If no reserved fence is left, this transaction fails, and a later one
-    /// reserves more.
+    /// Takes the next fencing token. If the reservation is used up, this transaction fails and a
+    /// later one reserves more.
     pub(super) fn next_fence(&mut self) -> Result<i64, Failure> {
         self.next_fences(1)
     }
 
-    /// Takes the next `count` fences. Returns the first.
+    /// Takes `count` fencing tokens and returns the first.
     pub(super) fn next_fences(&mut self, count: u32) -> Result<i64, Failure> {
         let next = self.counter.next(self.began, count);
         if next.is_err() {
@@ -106,7 +106,7 @@ impl Wire {
         next
     }
 
-    /// `SQLite` may ignore the setting without an error.
+    /// SQLite may silently ignore the setting.
     fn check_that_commits_are_synced(&self) -> Result<(), Failure> {
         if self.value::<i64>("PRAGMA synchronous", [])? >= 2 {
             return Ok(());

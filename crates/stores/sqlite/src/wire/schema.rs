@@ -1,5 +1,5 @@
-//! The layout of the file, and how to open it. Opening takes as few statements as possible, because
-//! a program that locks for one short command pays for them each time.
+//! Defines the schema and opens the file. Opening uses as few statements as possible, because a
+//! short-lived program pays for them on every run.
 
 use std::path::Path;
 use std::sync::Arc;
@@ -21,21 +21,20 @@ use crate::boot::Boot;
 use crate::failure::Failure;
 use crate::place::DatabaseFile;
 
-/// The size of a page, in bytes. Rows are small, and a commit writes whole pages.
+/// The page size in bytes. Rows are small, and a commit writes whole pages.
 pub(super) const PAGE: u64 = 1024;
 
-/// For how long a transaction that must not sleep tries to get a lock. The transaction of another
-/// process ends sooner than a hop to another thread and a sleep there.
+/// How long a transaction that must not sleep spins for the lock. Another process's transaction
+/// finishes faster than a switch to a thread that can sleep.
 const SPIN: Duration = Duration::from_micros(250);
 
-/// Marks a database as one of leasehold: "lhld" as a number.
+/// The `application_id` of a leasehold database: "lhld" in ASCII.
 const APPLICATION: i32 = 0x6c68_6c64;
 
-/// The layout that this version reads and writes. `migration.rs` has the earlier layouts. A number
-/// is never used twice.
+/// The current layout version. Numbers are never reused. See `migration.rs` for earlier ones.
 const VERSION: i32 = 4;
 
-/// The times of the counter are microseconds, like fences.
+/// The counter's times are in microseconds, like fencing tokens.
 const COUNTER: &str = "
 CREATE TABLE counter (
     one INTEGER PRIMARY KEY CHECK (one = 1),
@@ -47,13 +46,12 @@ CREATE TABLE counter (
 );
 ";
 
-/// The claims are stored in the order of their keys and tickets, which is the order of the lines.
-/// There is no index by session, because each grant and each release would have to write to it.
-/// Only the end of a dead session, or of a session with many claims, needs such a search.
+/// Claims are stored by key and ticket, which is queue order. There is no index by session, because
+/// every grant and release would have to update it. Only closing a dead session, or one with many
+/// claims, needs such a search.
 ///
-/// Times are nanoseconds on the clock of the machine since its boot. The end of a record is stored
-/// twice: `until` is a time of this boot, and `lasts` is the same moment for the next boot, in
-/// microseconds since 1970.
+/// Times are nanoseconds since boot. A record's expiry is stored twice: `until` for this boot, and
+/// `lasts` as Unix time in microseconds for the next one.
 const LAYOUT: &str = "
 CREATE TABLE sessions (
     id TEXT PRIMARY KEY,
@@ -87,8 +85,8 @@ CREATE INDEX records_until ON records (until);
 INSERT INTO counter VALUES (1, 0, 0, 0, '', '');
 ";
 
-/// Opens the database. Makes its tables if it is empty, and migrates an earlier layout. `pause` is
-/// the longest pause between two tries to get a lock, in microseconds. 0 means a [`SPIN`].
+/// Opens the database, creating or migrating its tables if necessary. `pause` is the longest delay
+/// between attempts to take a lock, in microseconds. 0 spins for [`SPIN`] instead.
 pub(super) fn open(
     place: &DatabaseFile,
     boot: &Boot,
@@ -99,14 +97,14 @@ pub(super) fn open(
     let wait = move |calls| wait_for_others(calls, &mut since, pause.load(Ordering::Relaxed));
     conn.busy_handler(Some(wait)).map_err(failure_of)?;
     conn.set_prepared_statement_cache_capacity(64);
-    // Otherwise SQLite compiles some statements again for each use, because another value might
-    // make another plan better. This takes longer than the rest of a lock.
+    // Otherwise SQLite recompiles some statements on every use, in case other values allow a better
+    // plan. That takes longer than the rest of acquiring a lock.
     conn.set_db_config(DbConfig::SQLITE_DBCONFIG_ENABLE_QPSG, true).map_err(failure_of)?;
-    // Otherwise the last process to leave would sync, and the next process would begin a new log.
+    // Otherwise the last process to exit would sync, and the next would have to start a new log.
     conn.set_db_config(DbConfig::SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, true).map_err(failure_of)?;
     refuse_read_only(&conn, &place.path)?;
     let is_ready = layout_of(&conn, &place.path)? == (VERSION, true);
-    // The next steps may write to the log or copy it.
+    // The next steps may write to the log or checkpoint it.
     if FilesInUse::are_replaced_at(&place.path) {
         return Err(kept_open(&place.path));
     }
@@ -118,7 +116,7 @@ pub(super) fn open(
     Ok(conn)
 }
 
-/// `SQLite`'s own handler sleeps for up to 100 ms, but a transaction here takes microseconds.
+/// SQLite's default busy handler sleeps for up to 100 ms, but our transactions take microseconds.
 fn wait_for_others(calls: i32, since: &mut Moment, longest: u64) -> bool {
     if calls == 0 {
         *since = clock::now();
@@ -153,8 +151,8 @@ fn refuse_read_only(conn: &Connection, path: &Path) -> Result<(), Failure> {
     })
 }
 
-/// The layout of the file (0 for an empty file), and whether it has a WAL. Somebody may have
-/// changed the journal mode while nobody used the file. Refuses files that this version cannot use.
+/// Returns the layout version (0 for an empty file) and whether the file is in WAL mode, which
+/// someone may have changed while it was unused. Rejects files that this version cannot use.
 pub(super) fn layout_of(conn: &Connection, path: &Path) -> Result<(i32, bool), Failure> {
     let (application, version, tables, journal): (i32, i32, i64, String) = conn
         .query_row(
@@ -185,8 +183,8 @@ pub(super) fn layout_of(conn: &Connection, path: &Path) -> Result<(i32, bool), F
     }
 }
 
-/// Sets the journal mode, and makes or migrates the tables in one transaction. Several processes
-/// may do this at the same time. The first one changes the tables, and the others find them.
+/// Sets the journal mode, and creates or migrates the tables in one transaction. If several
+/// processes race, the first changes the tables and the others find them ready.
 fn lay_out(conn: &mut Connection, path: &Path, boot: &Boot) -> Result<(), Failure> {
     // SQLite does not always call the busy handler when the journal mode changes.
     let since = clock::now();
@@ -197,14 +195,13 @@ fn lay_out(conn: &mut Connection, path: &Path, boot: &Boot) -> Result<(), Failur
             }
             Err(error) => return Err(failure_at_opening(error)),
             Ok(Err(refused)) => return Err(refused),
-            // The database gets its full size now, so that it can be written to even on a full
-            // disk.
+            // Grow the database to its full size now, so that it stays writable on a full disk.
             Ok(Ok(())) => return conn.execute_batch("PRAGMA wal_checkpoint").map_err(failure_of),
         }
     }
 }
 
-/// The inner error is a refusal, which another try cannot help.
+/// The inner error is permanent.
 fn try_lay_out(
     conn: &mut Connection,
     path: &Path,

@@ -1,4 +1,4 @@
-//! The operations on sessions, each within one transaction.
+//! Operations on sessions, each within one transaction.
 
 use leasehold_core::waiter::LEASE;
 use leasehold_core::{Claim, Enter, Key, Left, Place, Renewed, SessionId, Terms};
@@ -9,14 +9,13 @@ use super::line::key_of;
 use super::operations::{Entered, Refusal};
 use crate::failure::Failure;
 
-/// How many dead sessions and how many expired records an opener deletes.
+/// The most dead sessions, and the most expired records, that opening a session deletes.
 const SWEEP: i64 = 64;
 
-/// For how long a handle does not look for dead sessions again, in nanoseconds. It reads all
-/// sessions for this.
+/// The time between sweeps in nanoseconds. A sweep reads all sessions.
 const SWEPT_FOR: i64 = 1_000_000_000;
 
-/// A session with more claims than this ends with one look at all claims of the file.
+/// Closing a session with more claims than this scans the claims table instead.
 const FEW: usize = 16;
 
 impl Wire {
@@ -34,8 +33,8 @@ impl Wire {
         self.add_session(now, id, terms, peer)
     }
 
-    /// Begins a session with its sole claim, and ends it if the claim is refused. The session needs
-    /// a peer only if the claim waits.
+    /// Opens a session with its only claim, and closes it if the claim is rejected. The session
+    /// only needs a peer if the claim waits.
     pub(in super::super) fn enter_sole(
         &mut self,
         now: i64,
@@ -45,12 +44,12 @@ impl Wire {
         enter: Enter,
     ) -> Result<Result<Entered, Refusal>, Failure> {
         self.add_session(now, id, terms, "")?;
-        // The part has to know the session before it can remember the claim.
+        // The session must be registered before its claim can be.
         self.part.open(id.clone(), true);
         let entered = self.enter(now, id, claim, enter)?;
         match entered.as_ref().map(|entered| &entered.place) {
             Ok(Place::Refused(_)) => self.end_session(now, id)?,
-            // Without a peer, the claim asks again and again.
+            // Without a peer, the waiter polls.
             Ok(Place::Waiting(_)) if let Ok(peer) = self.be_seen() => {
                 self.run("UPDATE sessions SET peer = ?2 WHERE id = ?1", [id.as_str(), &peer])?;
             }
@@ -59,7 +58,7 @@ impl Wire {
         Ok(entered)
     }
 
-    /// Ends a sole claim, and its session.
+    /// Releases a session's only claim and closes the session.
     pub(in super::super) fn leave_sole(
         &mut self,
         now: i64,
@@ -100,7 +99,7 @@ impl Wire {
         id: &SessionId,
         roll: &[Claim],
     ) -> Result<Renewed, Failure> {
-        // The decision is in the row: a session that was marked as dead is never revived.
+        // Only the row decides, so a session that was marked as dead is never revived.
         let alive = self.change(
             "UPDATE sessions SET expires = ?2 + ttl WHERE id = ?1 AND expires > ?2",
             params![id.as_str(), now],
@@ -109,7 +108,7 @@ impl Wire {
             if self.grants {
                 self.end_session(now, id)?;
             } else {
-                // The waiting claims find that the session has expired.
+                // The waiters will notice that the session has expired.
                 self.after.ended.push(id.clone());
             }
             return Ok(Renewed::Ended);
@@ -123,8 +122,8 @@ impl Wire {
         Ok(Renewed::Extended { lost })
     }
 
-    /// Gives the session of a waiting claim the short lease. The search for a hold reads all claims
-    /// of the file, but only the first heartbeat after a renewal needs it.
+    /// Shortens the lease of a waiter's session. Checking the session for holds scans all claims,
+    /// but only the first heartbeat after a renewal needs that.
     pub(in super::super) fn shorten(
         &self,
         now: i64,
@@ -143,7 +142,7 @@ impl Wire {
         Ok(changed > 0)
     }
 
-    /// Ends a session and all its claims, and grants the claims that waited for them.
+    /// Deletes a session and its claims, and grants the claims that were waiting for them.
     pub(in super::super) fn end_session(
         &mut self,
         now: i64,
@@ -163,18 +162,18 @@ impl Wire {
         Ok(())
     }
 
-    /// Deletes the claims of sessions that do not exist any more, and grants the claims that waited
-    /// for them. Reads all claims of the file.
+    /// Deletes the claims of deleted sessions, and grants the claims that were waiting for them.
+    /// This scans all claims.
     fn clear_claims(&mut self, now: i64) -> Result<(), Failure> {
         for key in self.keys_to_hand_over()? {
             self.comb(now, &key)?;
             self.settle(now, &key)?;
         }
-        // Claims without other claims on their key are deleted at once, in any number.
+        // Uncontended claims are deleted in bulk.
         self.run("DELETE FROM claims WHERE session NOT IN (SELECT id FROM sessions)", [])
     }
 
-    /// The keys on which sessions that still exist have claims, too.
+    /// The keys that have claims from both deleted and existing sessions.
     fn keys_to_hand_over(&self) -> Result<Vec<Key>, Failure> {
         let keys: Vec<String> = self.rows(
             "SELECT DISTINCT key FROM claims AS gone
@@ -188,7 +187,7 @@ impl Wire {
         keys.iter().map(|key| key_of(key)).collect()
     }
 
-    /// Ends the sessions of every process that is known to be dead.
+    /// Expires the sessions of every process that is known to be dead.
     pub(super) fn condemn_orphans(&self, now: i64) -> Result<(), Failure> {
         let sql = "SELECT DISTINCT peer FROM sessions WHERE detached = 0 AND expires > ?1";
         let peers: Vec<String> = self.rows(sql, [now], |row| row.get(0))?;
@@ -201,20 +200,19 @@ impl Wire {
         Ok(())
     }
 
-    /// Ends the sessions of a dead process for good: an expired session cannot be renewed.
+    /// Expires a dead process's sessions. This is final, because they can no longer be renewed.
     pub(super) fn condemn(&self, peer: &str) -> Result<(), Failure> {
         self.run("UPDATE sessions SET expires = 0 WHERE peer = ?1 AND detached = 0", [peer])
     }
 
-    /// Clears the traces of dead processes: first their sessions, and after the commit their files.
-    /// Also deletes a limited number of expired sessions.
+    /// Cleans up after dead processes: their sessions now, and their files after the commit. Also
+    /// deletes a limited number of expired sessions.
     fn sweep(&mut self, now: i64) -> Result<(), Failure> {
         self.after.dead = self.directory.dead();
         for dead in &self.after.dead {
             self.condemn(&dead.peer)?;
         }
-        // Most openers find no expired session. `SQLite` makes a temporary table for the deletion,
-        // which takes longer than a look.
+        // Usually nothing has expired. Check first, because the deletion needs a temporary table.
         let any = "SELECT EXISTS (SELECT 1 FROM sessions WHERE expires <= ?1)";
         let lapsed = if self.value(any, [now])? {
             self.change(
@@ -228,7 +226,7 @@ impl Wire {
         if lapsed > 0 {
             self.clear_claims(now)?;
         }
-        // If there are more, the next opener goes on.
+        // If more remain, the next session to open continues the sweep.
         let was_last = i64::try_from(lapsed).is_ok_and(|lapsed| lapsed < SWEEP);
         self.swept_until = if was_last { now.saturating_add(SWEPT_FOR) } else { now };
         Ok(())

@@ -1,4 +1,4 @@
-//! The file after a boot, after the loss of the last commits, and after a replacement.
+//! Tests for the file after a reboot, lost commits or replacement.
 
 mod cost;
 mod garbage;
@@ -36,7 +36,7 @@ fn step<T>(wire: &mut Wire, work: impl FnOnce(&mut Wire) -> Result<T, Failure>) 
 }
 
 fn terms(ttl: Duration) -> Terms {
-    // The session is detached, because the model knows no processes.
+    // Detached, because the model has no processes.
     Terms { ttl, owner: Note::new("o").unwrap(), detached: true }
 }
 
@@ -53,7 +53,7 @@ fn open_session(wire: &mut Wire, now: i64, name: &str, ttl: Duration) -> Session
     session
 }
 
-/// Enters and leaves a claim. Returns its fence.
+/// Acquires and releases a claim, and returns its fencing token.
 fn take(wire: &mut Wire, now: i64, session: &SessionId, claim: &Claim) -> u64 {
     let entered = step(wire, |wire| wire.enter(now, session, claim, Enter::Try)).unwrap();
     let Place::Held(fence) = entered.place else {
@@ -63,7 +63,7 @@ fn take(wire: &mut Wire, now: i64, session: &SessionId, claim: &Claim) -> u64 {
     fence.get()
 }
 
-/// Once, the handle did not find such a claim, which held its key as long as its session lived.
+/// If the handle lost track of the claim, it would hold its key as long as its session lived.
 #[test]
 fn a_claim_that_lands_in_the_transaction_of_its_leave_can_be_left() {
     let root = tempfile::tempdir().unwrap();
@@ -89,8 +89,7 @@ fn fences_grow_over_a_power_loss_that_took_the_last_commits() {
 
     let mut wire = open(&live, "first", 5_000);
     let session = open_session(&mut wire, 1, "s", TTL);
-    // The last synced commit reserved the block. After a loss of power the disk has at least this
-    // state.
+    // The last synced commit reserved the block, so at least this state survives a power failure.
     std::fs::copy(&live, &lost).unwrap();
     std::fs::copy(with_suffix(&live, "-wal"), with_suffix(&lost, "-wal")).unwrap();
     let given: Vec<u64> = (0..100).map(|_| take(&mut wire, 2, &session, &claim)).collect();
@@ -125,21 +124,20 @@ fn the_reservation_is_on_disk_before_a_fence_is_given() {
     assert_eq!(level, 1, "back to NORMAL");
 }
 
-/// Once, processes that started at the same time synced one after the other, and kept the rest
-/// waiting.
+/// Processes that start together must not each sync in turn while the rest wait.
 #[test]
 fn a_reservation_of_another_process_is_enough() {
     let root = tempfile::tempdir().unwrap();
     let file = root.path().join("l.db");
     let [mut first, mut second] = [(); 2].map(|()| open(&file, "boot", 0));
-    // Both have found that no fences are left.
+    // Both have found that no tokens are left.
     first.reserve_on_disk().unwrap();
     let reserved = first.read_counter().unwrap();
     second.reserve_on_disk().unwrap();
     assert_eq!(second.read_counter().unwrap(), reserved);
 }
 
-/// Once, the next locks were synced too, on the threads of their callers.
+/// Otherwise later locks would sync on their callers' threads.
 #[test]
 fn commits_are_not_synced_after_a_failed_reservation() {
     let root = tempfile::tempdir().unwrap();
@@ -149,7 +147,7 @@ fn commits_are_not_synced_after_a_failed_reservation() {
     let full = Counter { last: i64::MAX, reserved: i64::MAX, ..counter.clone() };
     wire.write_counter(&full).unwrap();
     assert!(wire.begin(OnDisk::Fences).is_err());
-    // Another process reserves fences.
+    // Another process reserves tokens.
     wire.write_counter(&counter).unwrap();
     step(&mut wire, |wire| {
         let level: i64 = wire.value("PRAGMA synchronous", [])?;
@@ -158,8 +156,8 @@ fn commits_are_not_synced_after_a_failed_reservation() {
     });
 }
 
-/// The numbers must follow the clock also across boots. Otherwise they would be ahead of it, and a
-/// new file, which begins at the clock, would fall back behind them.
+/// Tokens must follow the clock across reboots. If they ran ahead, a new file, which starts at the
+/// clock, would issue lower ones.
 #[test]
 fn fences_grow_over_a_boot_and_the_loss_of_the_file() {
     const HOUR: i64 = 3_600_000_000;
@@ -167,7 +165,7 @@ fn fences_grow_over_a_boot_and_the_loss_of_the_file() {
     let file = root.path().join("l.db");
     let claim = exclusive(1, "k");
     let mut given = Vec::new();
-    // The machine boots, and there is an hour between one use and the next.
+    // The machine reboots, and an hour passes between uses.
     for (number, boot) in ["first", "second", "third"].into_iter().enumerate() {
         let clock = 1_000 * HOUR + i64::try_from(number).unwrap() * HOUR;
         let mut wire = open(&file, boot, clock);
@@ -218,8 +216,7 @@ fn a_boot_ends_leases_that_are_over() {
     let session = open_session(&mut before, 1_000, "s", TTL);
     step(&mut before, |wire| wire.enter(1_000, &session, &claim, Enter::Wait)).unwrap();
 
-    // The clock of the second boot is still below the end of the lease that was written in the
-    // first boot.
+    // The second boot's clock has not yet reached the lease expiry from the first boot.
     drop(before);
     let mut after = open(&file, "second", 0);
     assert!(step(&mut after, |wire| wire.keys(10, "", false)).is_empty());
@@ -229,13 +226,13 @@ fn a_boot_ends_leases_that_are_over() {
     assert!(matches!(entered.place, Place::Held(_)));
 }
 
-/// Its client may run on another machine, which did not boot.
+/// Its client may run on another machine that did not reboot.
 #[test]
 fn a_detached_hold_outlasts_a_boot_until_its_ttl() {
     let root = tempfile::tempdir().unwrap();
     let file = root.path().join("l.db");
     let mut before = open(&file, "first", 0);
-    // In the first boot, the machine was up for an hour longer than it is up in the second one.
+    // The first boot's uptime was an hour longer than the second's.
     let now = before.now();
     let late = now + 3_600_000_000_000;
     let ttl = Duration::from_nanos(u64::try_from(late).unwrap());
@@ -269,16 +266,15 @@ fn two_machines_at_once_are_noticed_and_nothing_is_deleted() {
         step(&mut before, |wire| wire.renew(1_000, &session, std::slice::from_ref(&claim)));
     assert_eq!(renewed, Renewed::Extended { lost: Vec::new() });
 
-    // Nobody holds, so the second process may begin. The first one notices this when it comes
-    // back.
+    // With no holders, the second process may start. The first notices on its next transaction.
     step(&mut before, |wire| wire.end_session(1_000, &session));
     after.begin(OnDisk::Fences).unwrap();
     after.commit().unwrap();
     assert_eq!(before.begin(OnDisk::Fences).unwrap_err().kind, ErrorKind::Unsupported);
 }
 
-/// `SQLite` gives both connections the same shared memory. Once, the second one granted locks that
-/// other processes held.
+/// SQLite gives both connections the same shared memory, so the second would grant locks that other
+/// processes hold.
 #[test]
 fn a_file_is_not_opened_beside_a_connection_with_old_files() {
     let root = tempfile::tempdir().unwrap();
@@ -291,7 +287,7 @@ fn a_file_is_not_opened_beside_a_connection_with_old_files() {
     open(&file, "boot", 0);
 }
 
-/// Once, the second connection copied the wrong pages before it was refused.
+/// The second connection must be rejected before it checkpoints the wrong pages.
 #[test]
 fn a_new_log_is_not_copied_by_the_old_shared_memory() {
     let root = tempfile::tempdir().unwrap();
@@ -311,7 +307,7 @@ fn a_new_log_is_not_copied_by_the_old_shared_memory() {
     assert!(std::fs::read(&file).unwrap() == before, "the database is as it was");
 }
 
-/// Once, the process that was opening the file got the lock of a living holder.
+/// Otherwise the process that is opening the file could get a live holder's lock.
 #[test]
 fn a_log_removed_during_the_opening_lets_nobody_in() {
     let root = tempfile::tempdir().unwrap();
@@ -319,7 +315,7 @@ fn a_log_removed_during_the_opening_lets_nobody_in() {
     drop(open(&file, "boot", 0));
     let place = DatabaseFile::prepare(&file).unwrap();
     let parts = ["-wal", "-shm"].map(|suffix| with_suffix(&file, suffix));
-    // A holder has these files open, so their inode numbers are not used again.
+    // A holder has these files open, so their inode numbers are not reused.
     let _open = parts.each_ref().map(|part| std::fs::File::open(part).unwrap());
     let _holder = OwnPeer::new(&Directory::open(&place).unwrap()).unwrap();
     for part in &parts {
@@ -351,7 +347,7 @@ fn lasting_session(wire: &mut Wire, name: &str) -> SessionId {
     session
 }
 
-/// Each claim waits behind the one before it. Tests the watched processes and the messages.
+/// Checks the watched processes and the wake-ups.
 #[test]
 fn each_waiter_watches_the_claim_ahead_and_moves_up_after_it() {
     let root = tempfile::tempdir().unwrap();
@@ -372,8 +368,7 @@ fn each_waiter_watches_the_claim_ahead_and_moves_up_after_it() {
     assert_eq!(enter(&mut wires, 1), names[..1]);
     assert_eq!(enter(&mut wires, 2), names[1..2]);
 
-    // The claim in the middle gives up. The last one must watch the holder from now on, so it gets
-    // a message.
+    // The middle claim gives up, so the last one is woken to watch the holder instead.
     let told = step(&mut wires[1], |wire| {
         wire.leave(3, &sessions[1], &claims[1])?;
         Ok(wire.after.outbox.clone())
@@ -381,7 +376,7 @@ fn each_waiter_watches_the_claim_ahead_and_moves_up_after_it() {
     assert_eq!(told, [Letter { peer: names[2].clone(), news: WakeMessage::Moved(claims[2].id) }]);
     assert_eq!(enter(&mut wires, 2), names[..1]);
 
-    // The process of the holder dies. The last claim finds that it holds.
+    // The holder's process dies, and the last claim is granted.
     drop(wires.remove(0));
     let entered =
         step(&mut wires[1], |wire| wire.enter(4, &sessions[2], &claims[2], Enter::Wait)).unwrap();
@@ -411,7 +406,7 @@ fn later_openers_clear_away_a_crowd_of_dead_sessions() {
     assert_eq!((count("sessions"), count("claims")), (3, 0));
 }
 
-/// The claims of such a session are not looked up one by one.
+/// Such a session's claims are found by a scan rather than individually.
 #[test]
 fn the_end_of_a_session_with_many_holds_tells_the_next_claims() {
     let root = tempfile::tempdir().unwrap();
@@ -432,7 +427,7 @@ fn the_end_of_a_session_with_many_holds_tells_the_next_claims() {
     assert_eq!(granted.count(), 20);
 }
 
-/// Three handles of a file, with a session each.
+/// Three handles for one file, each with a session.
 fn three_processes(root: &Path) -> [(Wire, SessionId); 3] {
     ["a", "b", "c"].map(|name| {
         let mut wire = open(&root.join("l.db"), "boot", 0);
@@ -441,8 +436,7 @@ fn three_processes(root: &Path) -> [(Wire, SessionId); 3] {
     })
 }
 
-/// Otherwise the claim would wait for the end of a process that has already ended, and would not
-/// hear of the holder.
+/// Otherwise the claim would watch a process that has already exited, and miss the holder's exit.
 #[test]
 fn a_waiter_watches_the_claim_before_a_dead_waiter() {
     let root = tempfile::tempdir().unwrap();
@@ -463,7 +457,7 @@ fn a_waiter_watches_the_claim_before_a_dead_waiter() {
     );
 }
 
-/// Once, a writer that was killed while it waited kept all later readers out until its TTL.
+/// A writer that is killed while waiting must not block later readers until its TTL.
 #[test]
 fn a_dead_waiter_keeps_nobody_from_free_units() {
     let root = tempfile::tempdir().unwrap();
@@ -490,14 +484,14 @@ fn a_dead_waiter_keeps_nobody_from_free_units() {
     assert!(matches!(attempt(true), Ok(Place::Held(_))));
 }
 
-/// Once, the next lock synced the header of the new log, on the thread of its caller.
+/// Otherwise the next lock would sync the new log's header on its caller's thread.
 #[test]
 fn a_log_in_the_database_has_begun_anew() {
     let root = tempfile::tempdir().unwrap();
     let file = root.path().join("l.db");
     let mut wire = open(&file, "boot", 0);
     let session = open_session(&mut wire, 1, "s", TTL);
-    // Two numbers in the header, which each new log changes (section 4.1 of the file format).
+    // The header's two salts, which change for each new log (section 4.1 of the file format).
     let salt = || std::fs::read(with_suffix(&file, "-wal")).unwrap()[16..24].to_vec();
     let (before, counter) = (salt(), wire.read_counter().unwrap());
     bring_in(&file).unwrap();
@@ -506,7 +500,7 @@ fn a_log_in_the_database_has_begun_anew() {
     take(&mut wire, 2, &session, &exclusive(1, "k"));
 }
 
-/// Once, the log kept the size that it had reached while somebody was reading the file.
+/// The log must not keep the size that it reached during a long read.
 #[test]
 fn a_log_that_grew_is_cut_when_it_begins_anew() {
     let root = tempfile::tempdir().unwrap();
@@ -520,7 +514,7 @@ fn a_log_that_grew_is_cut_when_it_begins_anew() {
     assert_eq!(size(), 1 << 20);
 }
 
-/// Once, everybody waited for five seconds, again and again, while somebody was reading the file.
+/// A checkpoint must not block writers for five seconds whenever someone is reading the file.
 #[test]
 fn a_reader_does_not_keep_the_writers_waiting() {
     let root = tempfile::tempdir().unwrap();
@@ -531,12 +525,12 @@ fn a_reader_does_not_keep_the_writers_waiting() {
     reader.execute_batch("BEGIN; SELECT * FROM sessions").unwrap();
     take(&mut wire, 2, &session, &exclusive(1, "k"));
     let began = leasehold_store::clock::now();
-    // This has the write lock while it waits for the reader.
+    // This holds the write lock while it waits for the reader.
     bring_in(&file).unwrap();
     assert!(leasehold_store::clock::now().since(began) < log::PATIENCE);
 }
 
-/// Once, the statement that reads a line was compiled for each use, which took most of the time.
+/// Recompiling it on every use would dominate the cost of a lock.
 #[test]
 fn the_statement_that_reads_a_line_is_compiled_once() {
     let root = tempfile::tempdir().unwrap();
