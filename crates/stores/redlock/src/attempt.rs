@@ -1,4 +1,5 @@
-//! One try for a majority. It asks all servers at once, and leaves nothing behind if it fails.
+//! One attempt to acquire a lock on a majority. It asks all servers concurrently, and releases its
+//! votes if it fails.
 
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
@@ -20,15 +21,13 @@ use super::view::View;
 use super::votes::Vote;
 use super::wire::{self, Server, Tenure};
 
-/// The attempt, as errors name it.
 pub(super) const ENTER: &str = "request the lock on";
 
-/// The result of a try.
 #[derive(Debug)]
 pub(super) enum AttemptOutcome {
     Granted(Fence),
-    /// Other claims hold at so many servers that this claim cannot get a majority. Contains the
-    /// answers of the servers, and how many claims wait ahead of this claim.
+    /// Other claims have too many votes for this one to get a majority. Contains the servers'
+    /// responses and the number of waiters ahead.
     Contended(View, u32),
 }
 
@@ -38,22 +37,19 @@ enum Reply {
     Raised { to: u64, at: Option<u64> },
 }
 
-/// The answer of the server with this index.
 type ServerAnswer = (usize, Result<Reply, Failure>);
 
-/// Whether a try keeps its tokens: `true` keeps them, `false` gives them back. If the sender is
-/// dropped without a decision, the tokens are given back too.
+/// Whether an attempt keeps its votes. Dropping the sender without a decision releases them.
 type Keep = watch::Receiver<Option<bool>>;
 
-/// Tries to get a majority for a claim. Returns an error only if too few servers answered, or if
-/// the majority granted too late.
+/// Tries to get a majority for a claim. Fails only if too few servers responded or the majority
+/// granted the lock too late.
 ///
-/// Clients that try at the same moment may split the votes, so that none of them holds. A claim
-/// that waits asks again later. A claim that does not wait would be refused although the key is
-/// free. So its try is repeated, for the time-out of one request at most.
+/// Concurrent clients can split the vote so that none wins. A waiter retries later anyway, but a
+/// non-waiting claim would be rejected although the key is free. It is therefore retried here, for
+/// at most one request timeout.
 ///
-/// If the future is dropped, the try gives back the tokens that it has, and also those that arrive
-/// later.
+/// Dropping the future releases the attempt's votes, including any that arrive later.
 pub(super) async fn attempt(
     quorum: &Quorum,
     terms: &SessionTerms,
@@ -110,14 +106,14 @@ async fn attempt_once(
     Ok(AttemptOutcome::Contended(running.seen, running.before))
 }
 
-/// A running try.
+/// An attempt in progress.
 struct Try<'a> {
     quorum: &'a Quorum,
     claim: &'a Claim,
-    /// How long to wait for the answers of each round.
+    /// The timeout for each round of requests.
     patience: Duration,
     attempt: Attempt,
-    /// The tasks of the servers that may have given the token.
+    /// The tasks for the servers that may have granted a vote.
     asked: Vec<Option<JoinHandle<()>>>,
     tell: UnboundedSender<ServerAnswer>,
     answers: Answers<Reply>,
@@ -140,12 +136,12 @@ impl<'a> Try<'a> {
             let (tell, tenure, kept) = (tell.clone(), Arc::clone(tenure), kept.clone());
             let (id, inbox, unsettled) = (claim.id, Arc::clone(&quorum.inbox), unsettled.clone());
             Some(tokio::spawn(async move {
-                // The request counts from the moment at which it has a connection, until this task
-                // ends. So the end of a session does not wait for a server that is down.
+                // Count the request only once it has a connection, so that closing the session does
+                // not wait for a server that is down.
                 let counted = &OnceLock::<Option<watch::Receiver<bool>>>::new();
-                // While the client connects to a server again, the release waits like this request,
-                // and may arrive first. The server would then keep the token until its TTL ends, or
-                // the claim among those that it tells of a release.
+                // During a reconnect, the release waits alongside this request and may arrive
+                // first. The server would then keep the vote until its TTL expires, or keep the
+                // claim among its waiters.
                 let (decided, waits) = (kept.clone(), tenure.has_ticket());
                 let is_over = move || {
                     let closed =
@@ -177,7 +173,7 @@ impl<'a> Try<'a> {
         }
     }
 
-    /// The fence, if a majority grants the claim.
+    /// Returns the fencing token if a majority grants the claim.
     async fn decide(&mut self) -> Option<Fence> {
         loop {
             match self.attempt.step() {
@@ -213,8 +209,7 @@ impl<'a> Try<'a> {
         }
     }
 
-    /// Asks servers to raise their counters to the fence. This is another round trip, with a new
-    /// time limit.
+    /// Asks servers to raise their counters to `fence`. This round trip gets a new timeout.
     fn raise(&mut self, servers: &[usize], fence: u64) {
         for &index in servers {
             let (server, tell) = (Arc::clone(&self.quorum.servers[index]), self.tell.clone());
@@ -227,8 +222,8 @@ impl<'a> Try<'a> {
         self.answers.wait_longer(self.patience);
     }
 
-    /// Waits until the reason for the missing majority is clear: either other claims hold, or too
-    /// few servers answer. The try may fail before that is known.
+    /// Waits until it is clear whether the attempt failed because of contention or because too few
+    /// servers responded. It can fail before that is known.
     async fn hear_out(&mut self) {
         while self.answers.answered() < self.quorum.majority()
             && self.answers.heard().contains(&false)
@@ -241,8 +236,8 @@ impl<'a> Try<'a> {
         }
     }
 
-    /// Waits until the servers that answered have the token back. The others get it back when they
-    /// answer.
+    /// Waits until the votes are released on the servers that responded. The others release theirs
+    /// when they respond.
     async fn given_back(&mut self) {
         let answered = self.answers.heard();
         let asked = self.asked.iter_mut().zip(answered).filter(|(_, answered)| *answered);
@@ -251,8 +246,8 @@ impl<'a> Try<'a> {
     }
 }
 
-/// Ends the tenure that the try began at a server, unless the try became a hold. A request that
-/// `may_be_late` gets its tombstone in both cases.
+/// Releases the attempt's vote on one server, unless the attempt won. Either way, a request that
+/// `may_be_late` gets a tombstone.
 async fn give_back_unless(
     mut kept: Keep,
     server: &Arc<Server>,

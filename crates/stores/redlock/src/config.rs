@@ -1,4 +1,4 @@
-//! The URL and its options.
+//! Parses Redlock URLs and their options.
 
 use std::fmt;
 use std::time::Duration;
@@ -9,30 +9,28 @@ use leasehold_store::error::Result;
 use leasehold_store::url::{self, StoreUrl, invalid};
 
 const PORT: u16 = 6379;
-/// More servers would not make a lock safer, but each attempt slower.
+/// More servers would slow down each attempt without making a lock safer.
 const MOST: usize = 15;
-/// The options of a Redis server without `replicas`, because a quorum does not rely on the replicas
-/// of its servers.
+/// The Redis options without `replicas`, because a quorum does not rely on replication.
 pub(crate) const OPTIONS: &[&str] =
     &["timeout", "quarantine", "ca", "cert", "key", "password_file", "credentials_file"];
-/// The counter of a server may be 10 s ahead of its clock. A server that forgot the counter must
-/// not vote before its clock has passed it.
+/// A server's counter may be 10 s ahead of its clock. A server that lost the counter must not vote
+/// until its clock has passed it.
 const LEAST_QUARANTINE: Duration = Duration::from_secs(20);
 
-/// The addresses of the servers, and how to speak to them.
 #[derive(Debug)]
 pub(super) struct Config {
-    /// An odd number of different servers.
+    /// An odd number of distinct servers.
     pub(super) servers: Vec<Server>,
 }
 
 impl Config {
-    /// Reads a URL. Does no IO.
+    /// Parses a URL without doing any I/O.
     pub(super) fn parse(text: &str) -> Result<Self> {
         Self::parse_with(text, None)
     }
 
-    /// The same, with a provider in place of a password.
+    /// Like [`Self::parse`], but can take the credentials from a provider.
     pub(super) fn parse_with(text: &str, provider: Option<&CredentialsProvider>) -> Result<Self> {
         let url = StoreUrl::parse(text)?.secure_as("redlocks");
         if !matches!(url.scheme, "redlock" | "redlocks") {
@@ -52,13 +50,11 @@ impl Config {
         Ok(Self { servers })
     }
 
-    /// The configuration that all servers share.
     pub(super) fn common(&self) -> &Server {
         &self.servers[0]
     }
 }
 
-/// Refuses servers that cannot be a quorum.
 fn check(servers: &[Server]) -> Result<()> {
     let count = servers.len();
     if count == 1 {
@@ -92,12 +88,12 @@ fn check(servers: &[Server]) -> Result<()> {
 pub(super) fn name_of(server: &Server) -> String {
     match &server.place {
         Location::At(address) => address.to_string(),
-        // A server that votes always has an address.
+        // A Redlock server always has a fixed address.
         _ => String::new(),
     }
 }
 
-/// The host of a server, for comparison with the other hosts.
+/// A server's host, normalized for comparison.
 pub(super) fn host_of(server: &Server) -> Option<String> {
     match &server.place {
         Location::At(Address::Tcp(server)) => Some(server.host.to_ascii_lowercase()),
@@ -105,7 +101,7 @@ pub(super) fn host_of(server: &Server) -> Option<String> {
     }
 }
 
-/// The URL without its password.
+/// Displays the URL without its password.
 impl fmt::Display for Config {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Server { scheme, login, database, .. } = self.common();

@@ -1,4 +1,4 @@
-//! Examines each server, and judges them together as a quorum.
+//! The `leasehold doctor` checks for each server and for the quorum as a whole.
 
 use std::collections::HashMap;
 use std::time::Duration;
@@ -13,12 +13,11 @@ use leasehold_store::findings::{Examination, Examine, Examined, Finding, Severit
 use super::quorum::Quorum;
 use super::{Redlock, config};
 
-/// The findings about one server.
 #[derive(Debug)]
 struct ServerFindings {
     server: Examined,
     findings: Vec<Finding>,
-    /// The id that the server gave itself at its start.
+    /// The id that the server generated at startup.
     run_id: Option<String>,
 }
 
@@ -29,9 +28,8 @@ impl Examine for Redlock {
     }
 }
 
-/// Examines every server, and then all of them together.
 async fn examine(quorum: &Quorum) -> Result<Examination> {
-    // Each server gets a few dozen questions, one after the other.
+    // Each server gets a few dozen sequential requests.
     let patience = quorum.config.common().timeout * 4;
     let mut answers = quorum.ask(patience, |server| async move {
         let (live, config) = (server.live().await?, server.config());
@@ -64,7 +62,7 @@ async fn examine(quorum: &Quorum) -> Result<Examination> {
     Ok(all)
 }
 
-/// How many more servers may fail.
+/// Reports how many more servers can fail.
 fn margin(quorum: &Quorum, found: &[Option<ServerFindings>]) -> Finding {
     let (count, majority) = (found.len(), quorum.majority());
     let up = found.iter().flatten().count();
@@ -83,7 +81,6 @@ fn margin(quorum: &Quorum, found: &[Option<ServerFindings>]) -> Finding {
     if up < count { Finding::warning("quorum", says) } else { Finding::fine("quorum", says) }
 }
 
-/// Whether the votes are independent.
 fn independence(quorum: &Quorum, found: &[Option<ServerFindings>]) -> Vec<Finding> {
     let ids = quorum
         .servers
@@ -136,7 +133,7 @@ fn independence(quorum: &Quorum, found: &[Option<ServerFindings>]) -> Vec<Findin
     findings
 }
 
-/// The values that several servers share, and the names of these servers.
+/// Returns each value that several servers share, with those servers' names.
 fn repeated(each: impl Iterator<Item = (String, String)>) -> Vec<(String, Vec<String>)> {
     let mut by: HashMap<String, Vec<String>> = HashMap::new();
     for (common, name) in each {
@@ -147,7 +144,7 @@ fn repeated(each: impl Iterator<Item = (String, String)>) -> Vec<(String, Vec<St
     repeated
 }
 
-/// Whether the clocks of the servers are close enough for one round trip.
+/// Checks whether the servers' clocks are close enough to acquire a lock in one round trip.
 fn clocks(found: &[Option<ServerFindings>]) -> Option<Finding> {
     let offsets: Vec<_> = found.iter().flatten().filter_map(|one| one.server.clock).collect();
     let ahead = |clock: &&leasehold_store::findings::ClockOffset| clock.ahead_micros;
@@ -168,11 +165,11 @@ fn clocks(found: &[Option<ServerFindings>]) -> Option<Finding> {
     })
 }
 
-/// The meaning of a finding about a single server for a quorum.
+/// Reinterprets a single-server finding for a quorum.
 fn for_a_quorum(finding: Finding) -> Finding {
     match (finding.topic, finding.severity) {
         ("durability", Severity::Fine | Severity::Unknown) => finding,
-        // The option `quarantine` makes this a note about the locks that a single server forgets.
+        // With the `quarantine` option, the single-server check reports lost locks as a note.
         ("durability", Severity::Note) => {
             let says = "A restart may lose the server's votes, so it does not vote again until \
                         every lost lease has expired (`quarantine`).";

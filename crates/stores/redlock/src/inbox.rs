@@ -1,4 +1,4 @@
-//! The sessions and claims that this handle knows, and the receiver of the servers' messages.
+//! Tracks a store handle's sessions and claims, and dispatches pub/sub messages to them.
 
 use std::collections::{HashMap, HashSet};
 use std::num::NonZeroU32;
@@ -19,20 +19,20 @@ use parking_lot::Mutex;
 
 use super::view::View;
 
-/// The waits after a split vote. Perhaps no claim got the key, and then no release is announced.
+/// The backoff range after a split vote. If no claim won, no release will be announced.
 pub(super) const SPLIT: (Duration, Duration) =
     (Duration::from_millis(10), Duration::from_millis(500));
 
-/// The news for a waiting claim that it should ask again after this time.
+/// A notification that tells a waiter to retry after `recheck`.
 fn asks_in(recheck: Duration) -> Place {
     Place::Waiting(Waiting { ahead: Ahead::default(), recheck })
 }
 
-/// Sessions, claims and wake-ups of one store handle.
+/// One store handle's sessions, claims and pending notifications.
 #[derive(Debug)]
 pub(super) struct Inbox {
     pub(super) sessions: Sessions,
-    /// The sessions that do not listen to their channels yet.
+    /// The sessions that have not subscribed to their channels yet.
     pub(super) deaf: Mutex<HashSet<SessionId>>,
     servers: usize,
     state: Mutex<InboxState>,
@@ -44,28 +44,27 @@ struct InboxState {
     holds: HashMap<ClaimId, QuorumHold>,
 }
 
-/// A claim that waits, or that is being requested and will wait.
+/// A claim that is waiting, or is being requested and will wait.
 #[derive(Debug)]
 struct QuorumWait {
-    /// The place of the claim in the line, the same at all servers: the time of its first request.
+    /// The time of the claim's first request, which orders it identically on all servers.
     ticket: u64,
-    /// How many claims waited before this one at the last refusal.
+    /// The number of waiters ahead at the last rejection.
     before: u32,
-    /// Whether a request is under way.
+    /// Whether a request is in flight.
     asks: bool,
     splits: Backoff,
-    /// The hold whose release the servers announce, and the servers that have announced it.
+    /// The hold whose release is being announced. `told` has the servers that announced it.
     freed: Vec<u8>,
     told: HashSet<usize>,
 }
 
-/// A hold of this handle.
 #[derive(Debug, Clone)]
 pub(super) struct QuorumHold {
     pub(super) renewal: Renewal,
-    /// The attempt that got the grant.
+    /// The attempt that won the lock.
     pub(super) attempt: u64,
-    /// The greatest fence that the hold had or asked for.
+    /// The highest fencing token that the hold has had or tried to reserve.
     last: Fence,
 }
 
@@ -75,7 +74,6 @@ impl QuorumHold {
     }
 }
 
-/// The receiver of the messages of one server.
 #[derive(Debug)]
 pub(super) struct ServerInbox {
     pub(super) server: usize,
@@ -92,16 +90,15 @@ impl Inbox {
         }
     }
 
-    /// Notes a claim that this handle is about to request, or a hold of another process that it
-    /// renews. Forgets other claims, which ended without a release by this handle.
+    /// Registers a claim that is about to be requested, or another process's hold that this handle
+    /// renews. Also forgets stale claims that this handle never released.
     pub(super) fn expect(&self, session: &SessionId, claim: &Claim) {
         for ended in self.sessions.expect(session, claim) {
             self.forget(ended);
         }
     }
 
-    /// Notes that this attempt is about to request a claim that will wait. Returns the ticket of
-    /// the claim.
+    /// Records that `attempt` is about to request a waiting claim, and returns the claim's ticket.
     pub(super) fn asks(&self, claim: ClaimId, attempt: u64) -> u64 {
         let mut state = self.state.lock();
         let waiting = state.waits.entry(claim).or_insert_with(|| QuorumWait {
@@ -116,8 +113,8 @@ impl Inbox {
         waiting.ticket
     }
 
-    /// Notes the refusal of a waiting claim. Returns how long the claim waits for a message before
-    /// it asks again.
+    /// Records a waiter's rejection, and returns how long it waits for a notification before
+    /// retrying.
     pub(super) fn waits(&self, claim: ClaimId, view: &View, before: u32) -> Duration {
         let mut state = self.state.lock();
         let Some(waiting) = state.waits.get_mut(&claim) else { return Duration::ZERO };
@@ -132,9 +129,9 @@ impl Inbox {
         }
     }
 
-    /// A server announces to a claim that the hold before it was released there. Once a majority
-    /// has announced it, the key is free. If it is less than a majority, the servers do not agree
-    /// on the next claim, and this claim asks a little later.
+    /// Handles one server's announcement that the hold ahead of `claim` was released. Once a
+    /// majority has announced it, the key is free. With fewer, the servers may disagree about the
+    /// next waiter, so this one retries after a short delay.
     fn freed(&self, server: usize, claim: ClaimId, hold: &[u8]) {
         let mut state = self.state.lock();
         let Some(waiting) = state.waits.get_mut(&claim) else { return };
@@ -150,8 +147,8 @@ impl Inbox {
         self.sessions.mailbox.tell(claim, (!is_free).then(|| asks_in(STAGGER)));
     }
 
-    /// Lets all waiting claims ask soon, because earlier messages may be lost. They ask one after
-    /// the other, because all at once would split the vote.
+    /// Makes all waiters retry soon, because notifications may have been lost. The retries are
+    /// staggered to avoid splitting the vote.
     fn wake_each(&self) {
         let state = self.state.lock();
         for (claim, waiting) in state.waits.iter().filter(|(_, waiting)| !waiting.asks) {
@@ -162,7 +159,6 @@ impl Inbox {
         self.sessions.mailbox.disturb_all();
     }
 
-    /// Notes that a claim holds and waits no more.
     pub(super) fn holds(&self, claim: ClaimId, hold: QuorumHold) {
         let mut state = self.state.lock();
         state.waits.remove(&claim);
@@ -173,8 +169,8 @@ impl Inbox {
         self.state.lock().holds.get(&claim).cloned()
     }
 
-    /// The fences that a hold should reserve next. Each call returns other ones. `None` if this
-    /// handle has no such hold, or if the fences have run too far ahead of the clock.
+    /// Returns a new range of fencing tokens for a hold to reserve. Returns `None` if this handle
+    /// has no such hold, or if the tokens are too far ahead of the clock.
     pub(super) fn block(&self, claim: ClaimId, count: NonZeroU32) -> Option<Fences> {
         let mut state = self.state.lock();
         let hold = state.holds.get_mut(&claim)?;
@@ -183,7 +179,7 @@ impl Inbox {
         Some(fences)
     }
 
-    /// Notes the result of a renewal that was sent at `sent`, unless the hold ended meanwhile.
+    /// Records the result of a renewal sent at `sent`, unless the hold is gone by now.
     pub(super) fn goes_on(&self, claim: ClaimId, renewal: &Renewal, sent: Moment) {
         if let Some(hold) = self.state.lock().holds.get_mut(&claim) {
             hold.renewal = renewal.clone();
@@ -191,33 +187,32 @@ impl Inbox {
         self.sessions.renewed(claim, sent);
     }
 
-    /// Notes the counter of a server that answered after the decision.
+    /// Records the counter of a server that responded after the decision.
     pub(super) fn given(&self, claim: ClaimId, server: usize, counter: u64) {
         if let Some(hold) = self.state.lock().holds.get_mut(&claim) {
             hold.renewal.given(server, counter);
         }
     }
 
-    /// Notes that the hold was lost, so that requests that are still under way begin no new tenure.
+    /// Marks the hold as lost, so that requests in flight start no new tenure.
     pub(super) fn holds_no_more(&self, claim: ClaimId) {
         self.state.lock().holds.remove(&claim);
     }
 
-    /// Notes that the claim is being released or given up. Requests that are still under way then
-    /// begin no new tenure, and do not let it wait again.
+    /// Marks the claim as being released or withdrawn, so that requests in flight neither start a
+    /// new tenure nor register it as a waiter again.
     pub(super) fn leaves(&self, claim: ClaimId) {
         let mut state = self.state.lock();
         state.waits.remove(&claim);
         state.holds.remove(&claim);
     }
 
-    /// Whether the claim holds, or waits, or is being requested and will wait.
+    /// Whether the claim is held, is waiting, or is being requested and will wait.
     pub(super) fn wants(&self, claim: ClaimId) -> bool {
         let state = self.state.lock();
         state.waits.contains_key(&claim) || state.holds.contains_key(&claim)
     }
 
-    /// Forgets a claim that has ended.
     pub(super) fn forget(&self, claim: ClaimId) {
         self.leaves(claim);
         self.sessions.forget(claim);
@@ -247,8 +242,8 @@ impl Listener for ServerInbox {
         }
     }
 
-    /// The server may have lost tokens. The missing messages of one server do not matter, but all
-    /// servers may have been away at the same time.
+    /// The server may have lost votes. Missing one server's messages is harmless, but all servers
+    /// may have been unreachable at once.
     fn reconnected(&self) {
         self.inbox.wake_each();
     }
@@ -287,7 +282,7 @@ mod tests {
             tell(server, "1");
         }
         assert_eq!(news(), None, "late ones of a hold are not early ones of the next");
-        // The next release is announced before the answers that refused the claim were read.
+        // The next release is announced before the claim's rejections are read.
         inbox.asks(claim, 10);
         for server in 0..3 {
             tell(server, "2");
@@ -308,7 +303,7 @@ mod tests {
         assert!(store.quorum.inbox.sessions.channels().is_empty());
     }
 
-    /// Once, each hold stayed in the memory of every gateway that had renewed it.
+    /// Otherwise every gateway would leak each hold that it renewed.
     #[tokio::test]
     async fn a_renewed_hold_of_another_process_is_not_kept_for_ever() {
         let servers = leasehold_testbed::Redis::options().append_only().start_quorum(3);
@@ -324,13 +319,13 @@ mod tests {
         assert_eq!(renewed, Renewed::Extended { lost: Vec::new() });
         let inbox = &other.quorum.inbox;
         assert!(inbox.hold(id).is_some());
-        // The handle forgets the claims in this list after their end.
+        // The handle forgets the claims in this list once they are stale.
         assert_eq!(inbox.sessions.claims_of(&session), [(id, claim.key.clone())]);
         other.leave(&session, &claim).await.unwrap();
         assert!(inbox.sessions.claims_of(&session).is_empty());
     }
 
-    /// All claims at once would split the vote. A claim that is being requested gets an answer.
+    /// Simultaneous retries would split the vote. A claim in flight gets a response anyway.
     #[test]
     fn after_an_interruption_waiting_claims_ask_in_turn() {
         let inbox = Arc::new(Inbox::new(5));
@@ -345,7 +340,7 @@ mod tests {
         assert_eq!([waits, asks].map(news), [Some(Some(asks_in(STAGGER * 4))), None]);
     }
 
-    /// Nobody announces the end of such a hold.
+    /// Another library's release is not announced.
     #[test]
     fn a_claim_behind_a_foreign_hold_asks_often() {
         let (inbox, claim) = (Inbox::new(3), ClaimId::from_random([1; 16]));

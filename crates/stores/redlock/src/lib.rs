@@ -26,22 +26,22 @@ use self::config::Config;
 use self::quorum::Quorum;
 pub use votes::{Vote, Votes};
 
-/// The properties of this store. The page above has their conditions and the missing ones.
+/// The README explains the conditions for these properties.
 const PROPERTIES: Properties =
     Properties::of(&[Property::Processes, Property::Machines, Property::ForeignClients]);
 
 const GUARANTEES: Guarantees = {
-    // A part of the TTL must be enough for the slowest server of a majority.
+    // The slowest server of a majority must be able to respond within a fraction of the TTL.
     let mut guarantees = Guarantees::new(Duration::from_millis(250), LeaseScope::Claim);
     guarantees.properties = PROPERTIES;
-    // This takes about a millisecond on each server.
+    // Takes about a millisecond on each server.
     guarantees.renew_batch = 256;
     guarantees.reserves = true;
     guarantees.tells_time_left = true;
     guarantees
 };
 
-/// This kind of store: its URLs, and how to open them.
+/// Describes the Redlock store's URL schemes and options, and how to open it.
 pub const DESCRIPTOR: Descriptor = {
     let mut kind = Descriptor::new("Redlock", &["redlock", "redlocks"], |url| {
         Ok(Arc::new(Redlock::new(url)?))
@@ -56,8 +56,9 @@ pub const DESCRIPTOR: Descriptor = {
     kind
 };
 
-/// Independent Redis servers that vote. Clones are handles that share one connection to each
-/// server.
+/// A lock store that acquires each lock on a majority of independent Redis servers.
+///
+/// Clones share one connection to each server.
 ///
 /// ```no_run
 /// # async fn example() -> leasehold::Result<()> {
@@ -73,16 +74,19 @@ pub struct Redlock {
 }
 
 impl Redlock {
-    /// The servers at a URL. This only parses and checks; no IO happens before the store is used.
-    /// The documentation of this module describes the URLs.
+    /// Creates a store from a URL, without connecting to the servers.
     ///
-    /// Fails with [`ErrorKind::Invalid`](leasehold_store::ErrorKind::Invalid) for a URL that cannot
-    /// be read, or whose servers cannot be a quorum.
+    /// See the module documentation for the URL format. No I/O happens until the store is used.
+    ///
+    /// # Errors
+    ///
+    /// Returns [`ErrorKind::Invalid`](leasehold_store::ErrorKind::Invalid) if the URL is invalid or
+    /// its servers cannot form a quorum.
     pub fn new(url: &str) -> Result<Self> {
         Config::parse(url).map(Self::of)
     }
 
-    /// The same, with the credentials of a provider in place of a password in the URL.
+    /// Like [`Redlock::new`], but gets the credentials from `provider` instead of the URL.
     pub fn with_credentials(url: &str, provider: &CredentialsProvider) -> Result<Self> {
         Config::parse_with(url, Some(provider)).map(Self::of)
     }

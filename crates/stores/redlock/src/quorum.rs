@@ -1,4 +1,4 @@
-//! All servers together. Each request goes to all servers at once, in a task for each server.
+//! Sends each request to all servers concurrently, one task per server, and tallies the responses.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -23,13 +23,12 @@ use super::view::{Testimony, View};
 use super::votes::{NoVoteFor, Vote, Votes};
 use super::wire::{Ending, MissedRelease, Server};
 
-/// The waits between the requests of a repeated release.
 const RETRY: (Duration, Duration) = (Duration::from_millis(50), Duration::from_secs(1));
-/// How long a release is repeated. This is enough for a restart. Without the release, a server that
-/// comes back with its data has the token until the TTL ends.
+/// How long a release is retried, which is enough for a restart. Without the release, a server that
+/// comes back with its data keeps the vote until the TTL expires.
 const REPEATED_FOR: Duration = Duration::from_mins(1);
-/// How many releases are repeated at one server. Otherwise the releases of a busy client would fill
-/// its memory while a server is away.
+/// The most pending release retries per server, which bounds a busy client's memory while a server
+/// is down.
 const MOST_REPEATED: usize = 10_000;
 
 #[derive(Debug)]
@@ -61,8 +60,8 @@ impl Quorum {
         majority(self.servers.len())
     }
 
-    /// The number of the next attempt. It is greater than all earlier numbers, also than those of
-    /// other processes that request the same claim.
+    /// Returns a number greater than all earlier attempts', including those of other processes that
+    /// request the same claim.
     pub(super) fn next_attempt(&self) -> u64 {
         let clock = clock::wall_micros();
         let next = |last: u64| Some(clock.max(last + 1));
@@ -70,13 +69,13 @@ impl Quorum {
         before.map_or(clock, |last| clock.max(last + 1))
     }
 
-    /// How long to wait for a server: at most the TTL divided by `part`.
+    /// The timeout per server, capped at the TTL divided by `part`.
     pub(super) fn patience(&self, ttl: Duration, part: u32) -> Duration {
         self.config.common().timeout.min(ttl / part)
     }
 
-    /// Asks every server. If the answers are dropped, the requests still continue, so that no
-    /// request is cut off in the middle.
+    /// Sends a request to every server. Dropping the result does not cancel the requests, so none
+    /// is interrupted halfway.
     pub(super) fn ask<T, F>(
         &self,
         patience: Duration,
@@ -89,7 +88,7 @@ impl Quorum {
         let (told, answers) = unbounded_channel();
         for (index, server) in self.servers.iter().enumerate() {
             let (told, request) = (told.clone(), request(Arc::clone(server)));
-            // An async block would keep room for two copies of the request.
+            // An async block would reserve space for two copies of the request.
             tokio::spawn(request.map(move |answer| {
                 let _ = told.send((index, answer));
             }));
@@ -97,19 +96,18 @@ impl Quorum {
         Answers::new(self, answers, patience)
     }
 
-    /// Ends a claim on every server, and does not wait for slow servers, which are asked again in
-    /// the background. Returns whether a majority had the claim, or an error if too few servers
-    /// answered to know it.
+    /// Releases a claim on every server, and returns whether a majority had it. Fails if too few
+    /// servers responded to tell. Slow servers are not awaited, but retried in the background.
     ///
-    /// A server in quarantine may have forgotten the claim. An operator must not hear that the
-    /// claim was gone before. The owner hears that it was lost, because it cannot be proven.
+    /// A quarantined server may have lost the claim. An operator must not be told that it was
+    /// already gone, whereas its owner is told that it was lost, because the hold cannot be proven.
     pub(super) async fn end(
         &self,
         attempt: &'static str,
         ending: Ending,
         patience: Duration,
     ) -> Result<bool> {
-        // A busy client must not hurry all the time because of a minority.
+        // A failed minority must not make a busy client reconnect aggressively all the time.
         let speak = self.servers.iter().filter(|server| !server.is_silent()).count();
         let _hurry = (speak < self.majority()).then(|| self.inbox.sessions.pace.hurry());
         let ending = Arc::new(ending);
@@ -128,8 +126,8 @@ impl Quorum {
         self.decide(attempt, answers).await
     }
 
-    /// Reserves fences for a hold. Returns whether a majority did, or an error if too few servers
-    /// answered to know it.
+    /// Reserves fencing tokens for a hold, and returns whether a majority agreed. Fails if too few
+    /// servers responded to tell.
     pub(super) async fn reserve(
         &self,
         (key, claim): (&Key, ClaimId),
@@ -143,8 +141,8 @@ impl Quorum {
         self.decide("reserve fencing tokens for", answers).await
     }
 
-    /// Whether any server knows a claim that waits for the key. A majority is not enough for a no,
-    /// because only the servers that refused a claim remember it.
+    /// Whether any server knows of a waiter for the key. A majority cannot rule one out, because
+    /// only the servers that rejected a claim remember it.
     pub(super) async fn is_awaited(&self, key: &Key) -> Result<bool> {
         let mut answers = self.ask(self.config.common().timeout, |server| {
             let key = key.clone();
@@ -158,7 +156,7 @@ impl Quorum {
         answers.are_enough("inspect", self).map(|()| false)
     }
 
-    /// Waits until a majority has decided a question.
+    /// Waits until a majority has decided a yes-or-no question.
     async fn decide(&self, attempt: &'static str, mut answers: Answers<bool>) -> Result<bool> {
         let mut ballot = Ballot::new(self.servers.len());
         while let Some((server, answer)) = answers.next().await {
@@ -174,7 +172,7 @@ impl Quorum {
         Err(answers.too_few(attempt, self))
     }
 
-    /// The holder of each key, according to the servers that answer in time.
+    /// Reads each key's holder from the servers that respond in time.
     pub(super) async fn look(
         &self,
         attempt: &'static str,
@@ -198,7 +196,6 @@ impl Quorum {
         Ok(views)
     }
 
-    /// Stops listening to a channel, in the background.
     pub(super) fn listen_no_more(&self, channel: &str) {
         let channel: Arc<str> = channel.into();
         let _ = self.ask(Duration::ZERO, |server| {
@@ -208,7 +205,7 @@ impl Quorum {
     }
 }
 
-/// Ends a claim at one server. If the server does not answer, it is asked again in the background.
+/// Releases a claim on one server, and retries in the background after a transient failure.
 pub(super) async fn end_at(
     server: &Arc<Server>,
     ending: Arc<Ending>,
@@ -220,8 +217,8 @@ pub(super) async fn end_at(
     ended
 }
 
-/// Repeats a release that a server did not answer, in the background. One task does this for each
-/// server, because a busy client releases thousands of claims while a server is away.
+/// Queues a failed release for retry. Each server has a single task for this, because a busy client
+/// releases thousands of claims while a server is down.
 fn repeat(server: &Arc<Server>, ending: Arc<Ending>) {
     let release = MissedRelease { ending, until: clock::now() + REPEATED_FOR };
     let mut missed = server.missed.lock();
@@ -246,19 +243,20 @@ async fn repeat_each(
         }
         next = others.try_recv().ok();
         if next.is_none() {
-            // From now on, a missed release begins another task. One may have come just before.
+            // From now on, a failed release starts a new task. One may have been queued just
+            // before.
             others.close();
             next = others.recv().await;
         }
     }
 }
 
-/// The answers of the servers to one request, in the order of their arrival.
+/// The servers' responses to one request, in arrival order.
 #[derive(Debug)]
 pub(super) struct Answers<T> {
     told: UnboundedReceiver<(usize, Result<T, Failure>)>,
     until: Moment,
-    /// Before the first login, the time of the servers begins when the credentials are there.
+    /// Before the first login, the timeout only starts once the credentials are available.
     starting: Option<Box<(Authenticator, Duration)>>,
     votes: Vec<Vote>,
     failures: Vec<Failure>,
@@ -280,10 +278,10 @@ impl<T> Answers<T> {
         }
     }
 
-    /// The next answer. `None` once all answers have arrived, or the time is over.
+    /// Returns the next response, or `None` once all have arrived or the timeout has passed.
     pub(super) async fn next(&mut self) -> Option<(usize, Result<T, Failure>)> {
         if let Some((login, patience)) = self.starting.as_deref() {
-            // Each request reports a failure of the source.
+            // If the credential source fails, each request reports that itself.
             let _ = login.ready().await;
             (self.until, self.starting) = (clock::now() + *patience, None);
         }
@@ -307,7 +305,6 @@ impl<T> Answers<T> {
         self.votes.iter().filter(|vote| matches!(vote, Vote::Granted | Vote::Denied)).count()
     }
 
-    /// Waits until a majority has answered.
     pub(super) async fn of_majority(
         &mut self,
         attempt: &'static str,
@@ -317,7 +314,6 @@ impl<T> Answers<T> {
         self.are_enough(attempt, quorum)
     }
 
-    /// Fails if no majority has answered so far.
     pub(super) fn are_enough(&self, attempt: &'static str, quorum: &Quorum) -> Result<()> {
         if self.answered() < quorum.majority() {
             return Err(self.too_few(attempt, quorum));
@@ -325,17 +321,16 @@ impl<T> Answers<T> {
         Ok(())
     }
 
-    /// Which servers have answered or failed so far.
+    /// Which servers have responded or failed so far.
     pub(super) fn heard(&self) -> Vec<bool> {
         self.votes.iter().map(|vote| !matches!(vote, Vote::Silent(_))).collect()
     }
 
-    /// Begins a new time limit.
     pub(super) fn wait_longer(&mut self, patience: Duration) {
         self.until = clock::now() + patience;
     }
 
-    /// The error if too few servers answered to know the result of the request.
+    /// The error for a request whose result is unknown because too few servers responded.
     pub(super) fn too_few(&self, attempt: &'static str, quorum: &Quorum) -> Error {
         let names = quorum.servers.iter().map(|server| server.name.clone());
         let votes = Votes::new(names.zip(self.votes.iter().cloned()));
@@ -361,12 +356,12 @@ impl<T> Answers<T> {
 mod tests {
     use super::*;
 
-    /// Three servers that do not run.
+    /// Three servers that are not running.
     fn nobody() -> Quorum {
         Quorum::new(Config::parse("redlock://127.0.0.1:1,127.0.0.2:1,127.0.0.3:1").unwrap())
     }
 
-    /// A busy client releases thousands of claims while a server is away.
+    /// A busy client releases thousands of claims while a server is down.
     #[tokio::test]
     async fn releases_that_servers_miss_need_few_tasks() {
         let (quorum, key) = (nobody(), Key::new("k").unwrap());
@@ -378,7 +373,7 @@ mod tests {
         assert!(tasks < 100, "{tasks}");
     }
 
-    /// Otherwise the releases behind it would wait, and the server would keep their tokens.
+    /// Otherwise later releases would be stuck behind it, and the server would keep their votes.
     #[tokio::test]
     async fn a_release_that_was_answered_is_not_repeated() {
         let servers = leasehold_testbed::Redis::options().append_only().start_quorum(3);
@@ -390,8 +385,8 @@ mod tests {
         tokio::time::timeout(Duration::from_mins(1), repeating).await.expect("it was answered");
     }
 
-    /// The clock was set back. If the new attempt had the smaller number, a late release of an
-    /// earlier attempt would end its tokens.
+    /// The clock was set back. If the new attempt had a lower number, an earlier attempt's late
+    /// release would remove its votes.
     #[test]
     fn a_later_attempt_has_a_greater_number() {
         let quorum = nobody();
@@ -400,13 +395,13 @@ mod tests {
         assert_eq!([(); 2].map(|()| quorum.next_attempt()), [ahead + 1, ahead + 2]);
     }
 
-    /// There must be time for another request before the TTL ends.
+    /// There must be time for another request before the TTL expires.
     #[test]
     fn a_silent_server_costs_a_part_of_the_ttl() {
         assert_eq!(nobody().patience(Duration::from_secs(4), 4), Duration::from_secs(1));
     }
 
-    /// A wrong password at one server does not end a wait. The silent server may still vote.
+    /// One server's wrong password does not fail a waiter while the silent server may still vote.
     #[tokio::test]
     async fn a_refusal_is_not_final_while_a_server_is_silent() {
         let (quorum, (tell, told)) = (nobody(), unbounded_channel());
@@ -418,7 +413,7 @@ mod tests {
         assert_eq!(answers.too_few("ask", &quorum).kind(), ErrorKind::Unavailable);
     }
 
-    /// A slow first round must not end the second one.
+    /// A slow first round must not use up the second round's time.
     #[test]
     fn a_second_round_has_its_own_time_limit() {
         let (_tell, told) = unbounded_channel::<(usize, Result<(), Failure>)>();

@@ -1,4 +1,4 @@
-//! Renews holds: asks all servers about all claims of a roll, and repairs lost tokens.
+//! Renews a batch of holds on all servers, and restores votes that individual servers lost.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -14,10 +14,10 @@ use super::inbox::{Inbox, QuorumHold};
 use super::quorum::{Answers, Quorum, end_at};
 use super::wire::{ClaimVote, Server, Tenure};
 
-/// The waits before the next round, if a round did not decide all claims.
+/// The backoff range between rounds that leave claims undecided.
 const RETRY: (Duration, Duration) = (Duration::from_millis(5), Duration::from_millis(100));
 
-/// A claim of a roll that is being renewed.
+/// A claim that is being renewed.
 #[derive(Debug)]
 struct Going {
     claim: Claim,
@@ -30,16 +30,18 @@ impl Going {
     }
 }
 
-/// Renews the claims of a roll, and returns the claims that are certainly lost. If the state of a
-/// claim cannot be known, the renewal of the whole roll fails with an unknown outcome.
+/// Renews the claims in `roll` and returns the lost ones.
+///
+/// If some claims are still undecided at the timeout, they are also reported as lost, provided that
+/// another claim was renewed. Otherwise the whole call fails with an unknown outcome.
 pub(super) async fn renew(
     quorum: &Arc<Quorum>,
     terms: &SessionTerms,
     roll: &[Claim],
     doing: &'static str,
 ) -> Result<Vec<ClaimId>> {
-    // The session waits for this call for a sixth of the TTL. The requests get an eighth of the
-    // TTL, so that the session hears the result.
+    // The session waits a sixth of the TTL for this call. The requests get an eighth, so that the
+    // result arrives in time.
     let patience = quorum.patience(terms.ttl(), 8);
     let _hurry = quorum.inbox.sessions.pace.hurry();
     let sent = clock::now();
@@ -56,8 +58,8 @@ pub(super) async fn renew(
                     quorum.inbox.goes_on(going.claim.id, &going.hold.renewal, sent);
                     kept.push((index, going));
                 }
-                // A minority may still have the token. The token stays there until the holder hears
-                // of the loss and leaves.
+                // A minority may still have the vote. It stays until the holder learns of the loss
+                // and releases it.
                 Verdict::Lost => {
                     quorum.inbox.holds_no_more(going.claim.id);
                     lost.push(going.claim.id);
@@ -73,9 +75,9 @@ pub(super) async fn renew(
         }
         tokio::spawn(afterwards(Arc::clone(quorum), terms.clone(), kept, answers));
         if is_over {
-            // Enough servers answer, because other claims of the roll were renewed. The majority of
-            // *these* claims was interrupted, so they cannot be renewed. An error would end the
-            // other holds too. So these claims are reported as lost, and their tokens stay, too.
+            // Other claims were renewed, so enough servers are responding, but the majority for
+            // *these* claims is broken. An error would cost the other holds too, so report only
+            // these as lost. Their votes also stay.
             for Going { claim, .. } in std::mem::take(&mut undecided) {
                 quorum.inbox.holds_no_more(claim.id);
                 lost.push(claim.id);
@@ -88,8 +90,8 @@ pub(super) async fn renew(
     Ok(lost)
 }
 
-/// The state of each claim. If another process got the grant, the servers are asked for it. The
-/// second list has the claims that certainly do not hold.
+/// Returns the state of each held claim, and the claims that are certainly not held. Queries the
+/// servers for claims that another process acquired.
 async fn find(
     quorum: &Quorum,
     terms: &SessionTerms,
@@ -130,7 +132,7 @@ async fn find(
     Ok((found, lost))
 }
 
-/// Asks every server about all claims, until each claim is decided or cannot be decided in this
+/// Sends one renewal to every server, and waits until each claim is decided or cannot be in this
 /// round.
 async fn round(
     quorum: &Quorum,
@@ -172,8 +174,8 @@ async fn round(
     answers
 }
 
-/// Finishes the work for the claims that were kept, by their index in the roll. Reads the late
-/// answers, and gives the token to the servers that lost it.
+/// Processes late responses for the renewed claims, and restores their votes on servers that lost
+/// them. `kept` includes each claim's index in the batch.
 async fn afterwards(
     quorum: Arc<Quorum>,
     terms: SessionTerms,
@@ -210,7 +212,7 @@ async fn afterwards(
     }
 }
 
-/// Begins a tenure at a server that lost the token of a hold. Returns the counter of the server.
+/// Restores a hold's vote on a server that lost it, and returns that server's counter.
 async fn top_up(
     inbox: &Inbox,
     server: &Arc<Server>,
@@ -225,7 +227,7 @@ async fn top_up(
     let ending = match (inbox.hold(claim), counter) {
         (Some(_), Some(_)) => return counter,
         (Some(_), None) => tenure.bury(),
-        // The hold was released meanwhile, so its new token must be given back.
+        // The hold was released in the meantime, so release the new vote too.
         (None, _) => tenure.give_back(counter.is_none()),
     };
     let _ = end_at(server, Arc::new(ending)).await;
@@ -255,8 +257,8 @@ mod tests {
         Tenure::new(&terms(), claim, 1, proposal(clock::wall_micros()), None, tombstone)
     }
 
-    /// The first try got the token at this server and failed. The second try got the hold without
-    /// the server, and a renewal has counted the server since.
+    /// The first attempt got this server's vote but failed. The second won without this server, and
+    /// a renewal has counted its vote since.
     #[tokio::test]
     async fn a_failed_try_gives_back_no_token_that_was_renewed() {
         let servers = Redis::options().start_quorum(3);
@@ -270,8 +272,8 @@ mod tests {
         assert_eq!(servers[0].cli(&["GET", "k"]), held.id.to_hex());
     }
 
-    /// A server lost the token and gets it again, and its answer is lost. The hold was released
-    /// meanwhile. The server would otherwise keep the token until the TTL ends.
+    /// A lost vote is restored after the hold was released, and the response is dropped. The server
+    /// must not keep the vote until the TTL expires.
     #[tokio::test]
     async fn a_token_that_comes_after_the_release_is_given_back() {
         let servers = Redis::options().append_only().start_quorum(3);
@@ -283,7 +285,7 @@ mod tests {
         let gets_again = async |claim: &Claim| {
             top_up(&quorum.inbox, &quorum.servers[0], claim.id, &first_try(&quorum, claim)).await
         };
-        // The server learns the script, so the next request is a single one.
+        // Load the script, so that the next call takes a single request.
         assert_eq!(gets_again(&warm).await, None);
         proxy.drop_reply_to(late.id.to_hex().as_bytes());
         assert_eq!(gets_again(&late).await, None);

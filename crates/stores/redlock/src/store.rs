@@ -1,4 +1,4 @@
-//! The implementation of the contract.
+//! The `Store` implementation for Redlock.
 
 use std::collections::{BTreeSet, HashSet};
 use std::num::NonZeroU32;
@@ -25,30 +25,29 @@ use super::view::View;
 use super::wire::Ending;
 use super::{GUARANTEES, PROPERTIES, Redlock, renew};
 
-/// How many requests of one call run at the same time.
+/// The most concurrent requests per call.
 const AT_ONCE: usize = 64;
 
-/// How many keys one request may ask about.
+/// The most keys to inspect in one request.
 const BATCH: usize = 256;
 
-/// How long a server may take to list its keys. It gets many requests for this, and each of them
-/// has the time-out of the URL.
+/// How long a server may take to list its keys. This takes many requests, each with the URL's
+/// timeout.
 const SCAN: Duration = Duration::from_mins(10);
 
-/// How long a look at a key is repeated if silent or restarted servers may hide its holder, and
-/// the pause between two looks. A claim that comes or goes is at some servers only, but not for
-/// long.
+/// How long, and at what interval, to retry an inspection while unresponsive or restarted servers
+/// may be hiding the holder. A claim that is being acquired or released is only briefly on a subset
+/// of the servers.
 const PASSING: (Duration, Duration) = (Duration::from_millis(200), Duration::from_millis(20));
 
 impl Redlock {
-    /// The terms of a new session, if the store supports them.
     fn admit_terms(&self, terms: &Terms) -> Result<SessionTerms> {
         GUARANTEES.admit(terms.ttl).map_err(|error| error.at(self))?;
         self.quorum.config.common().admit(terms.ttl).map_err(|error| error.at(self))?;
         Ok(SessionTerms::new(random::token()?, terms))
     }
 
-    /// Listens to the channel of a session, at a majority at least.
+    /// Subscribes to a session's channel on at least a majority.
     async fn listen(&self, attempt: &'static str, terms: &SessionTerms) -> Result<()> {
         let channel = channel_name(terms.channel());
         let mut answers = self.quorum.ask(self.quorum.config.common().timeout, |server| {
@@ -58,7 +57,6 @@ impl Redlock {
         answers.of_majority(attempt, &self.quorum).await
     }
 
-    /// Refuses claims that this store does not support.
     fn admit(&self, claim: &Claim) -> Result<()> {
         if claim.limit() > 1 {
             let detail = "Redlock only supports a limit of 1, because servers that each admit \
@@ -70,7 +68,7 @@ impl Redlock {
         keys::admit(&claim.key, ENTER, self)
     }
 
-    /// Handles a request for a claim that is known to hold: the hold is renewed, or it is lost.
+    /// Renews the claim if it is known to be held. Returns `None` if it is unknown or was lost.
     async fn ask_again(&self, terms: &SessionTerms, claim: &Claim) -> Result<Option<Place>> {
         let Some(hold) = self.quorum.inbox.hold(claim.id) else { return Ok(None) };
         let roll = std::slice::from_ref(claim);
@@ -78,8 +76,8 @@ impl Redlock {
         Ok(lost.is_empty().then(|| Place::Held(hold.renewal.fence())))
     }
 
-    /// Renews a hold that another process may have released. There is no line, so a claim that
-    /// waits has no place to keep.
+    /// Renews a hold that another process may have released. There is no queue, so a waiter has no
+    /// position to keep.
     async fn stay(&self, terms: &SessionTerms, claim: &Claim) -> Result<Place> {
         let inbox = &self.quorum.inbox;
         let renewed = renew::renew(&self.quorum, terms, std::slice::from_ref(claim), ENTER).await;
@@ -98,7 +96,7 @@ impl Redlock {
         terms: Option<&SessionTerms>,
         patience: Duration,
     ) -> Result<bool> {
-        // This comes first, so that a running renewal does not give the token back to a server.
+        // Do this first, so that a concurrent renewal does not restore the vote.
         self.quorum.inbox.leaves(claim);
         let channel = terms.map(SessionTerms::channel).unwrap_or_default();
         let ending = Ending::leave(key, claim, channel);
@@ -109,19 +107,18 @@ impl Redlock {
     }
 }
 
-/// These methods keep their defaults:
+/// These methods keep their default implementations:
 ///
-/// - `enter_all`: The servers vote on each key, and a server does not know the votes of the others.
-///   Each of two callers might get all keys at some servers, so one step at each server is not one
-///   step for the quorum.
-/// - `amend`: The servers would tell different notes, and a quorum counts no units.
-/// - `read`, `write` and `take`: If a write reaches only a minority, it cannot be undone, and
-///   nobody knows that it failed.
+/// - `enter_all`: Servers vote independently, so two callers could each get all keys on some of
+///   them. A step that is atomic on each server is not atomic for the quorum.
+/// - `amend`: The servers could report different notes, and a quorum does not count units.
+/// - `read`, `write` and `take`: A write that only reaches a minority cannot be undone, and readers
+///   cannot tell that it failed.
 #[async_trait]
 impl Store for Redlock {
     fn guarantees(&self) -> Guarantees {
         let properties = match self.quorum.config.common().quarantine {
-            // A server that may have forgotten votes refuses claims of leasehold, and no others.
+            // Other libraries ignore the quarantine of a server that may have lost votes.
             Some(_) => PROPERTIES - Property::ForeignClients.into(),
             None => PROPERTIES,
         };
@@ -138,7 +135,7 @@ impl Store for Redlock {
         Ok(opening.done())
     }
 
-    /// The claim listens to the channel of the session only if it has to wait.
+    /// Subscribes to the session's channel only if the claim has to wait.
     async fn open_for(&self, terms: &Terms, _claim: &Claim) -> Result<SessionId> {
         let terms = self.admit_terms(terms)?;
         let session = self.quorum.inbox.sessions.begin(&terms).done();
@@ -206,7 +203,7 @@ impl Store for Redlock {
                     let heard = self.listen(ENTER, &terms).await;
                     heard.map_err(|error| error.about(&claim.key).outcome_unknown())?;
                     inbox.deaf.lock().remove(session);
-                    // The message about a release may have come before.
+                    // A release may have been announced before the subscription.
                     recheck = Duration::ZERO;
                 }
                 Ok(Place::Waiting(Waiting { ahead: view.ahead(), recheck }))
@@ -219,7 +216,7 @@ impl Store for Redlock {
     }
 
     async fn changed(&self, _session: &SessionId, claim: &Claim) -> Result<Option<Place>> {
-        // Only a majority can grant. So a message about a grant comes from somebody else.
+        // Only a majority can grant a lock, so a grant message must come from another client.
         let place = self.quorum.inbox.sessions.mailbox.told(claim.id).await;
         Ok(place.filter(|place| matches!(place, Place::Waiting(_))))
     }
@@ -232,14 +229,13 @@ impl Store for Redlock {
         keys::admit(&claim.key, "release", self)?;
         let terms = SessionTerms::of(session);
         let ttl = terms.as_ref().map_or(Duration::MAX, SessionTerms::ttl);
-        // A caller that gives up earlier does no harm, because the release continues in the
-        // background.
+        // The caller may safely give up earlier, because the release continues in the background.
         let patience = self.quorum.patience(ttl, 2);
         let held = self.ask_to_leave(&claim.key, claim.id, terms.as_ref(), patience).await?;
         Ok(if held { Left::Released } else { Left::Gone })
     }
 
-    /// Asks nothing. A hold may move to another majority while the servers are read.
+    /// Sends no request, because a hold can move to another majority while the servers are read.
     async fn forget_claim(&self, _session: &SessionId, claim: &Claim) -> Result<()> {
         self.quorum.inbox.forget(claim.id);
         Ok(())
@@ -318,7 +314,7 @@ impl Store for Redlock {
         Ok(held)
     }
 
-    /// There is no line, and nobody sees who waits.
+    /// There is no queue to list.
     async fn awaited(&self, _prefix: &str) -> Result<Vec<Key>> {
         Ok(Vec::new())
     }

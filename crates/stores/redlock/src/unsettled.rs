@@ -1,7 +1,7 @@
-//! The requests for a vote that were sent, and whose vote may still have to be given back.
+//! Tracks vote requests in flight, whose votes may still have to be released.
 //!
-//! A try does not wait for the slowest servers. If the process then ended at once, these servers
-//! would keep its vote for a TTL. So the end of a session waits a little for them.
+//! An attempt does not wait for the slowest servers. If the process exited right away, they would
+//! keep its vote for a TTL, so closing a session waits briefly for them.
 
 use std::collections::HashMap;
 use std::time::Duration;
@@ -10,11 +10,11 @@ use leasehold_redis::session::SessionTerms;
 use parking_lot::Mutex;
 use tokio::sync::watch::{Sender, channel};
 
-/// The longest wait, so that a server that hangs delays the end of a program only a little.
+/// Limits how long a hung server can delay a program's exit.
 const LONGEST: Duration = Duration::from_millis(250);
 
-/// Has a counter for each session that this handle opened. Its receivers stand for the requests,
-/// and its value says whether the session is closed.
+/// One watch channel per session that this handle opened. Each request in flight holds a receiver,
+/// and the value says whether the session is closed.
 #[derive(Debug, Default)]
 pub(super) struct Unsettled(Mutex<HashMap<String, Sender<bool>>>);
 
@@ -23,12 +23,12 @@ impl Unsettled {
         self.0.lock().insert(terms.channel().to_owned(), channel(false).0);
     }
 
-    /// A request subscribes to this counter before it is sent.
+    /// A request subscribes to this channel before it is sent.
     pub(super) fn counter(&self, terms: &SessionTerms) -> Option<Sender<bool>> {
         self.0.lock().get(terms.channel()).cloned()
     }
 
-    /// Forgets the session at once. The future waits for its requests.
+    /// Forgets the session immediately. The returned future waits for its requests.
     pub(super) fn close(&self, terms: &SessionTerms) -> impl Future<Output = ()> + Send + use<> {
         let counter = self.0.lock().remove(terms.channel());
         // The caller may have only a quarter of the TTL to close the session.

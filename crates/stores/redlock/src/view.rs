@@ -1,23 +1,23 @@
-//! The state of a key according to a majority of the servers.
+//! Combines the servers' responses to determine who holds a key.
 
 use std::time::Duration;
 
 use leasehold_core::quorum::{Ballot, majority};
 use leasehold_core::{Ahead, ClaimId, Fence, Party};
 
-/// The answer of a server about the tokens that it has.
+/// What one server reports about its votes.
 #[derive(Debug, Clone)]
 pub(super) struct Testimony<T> {
     pub(super) says: T,
-    /// The rest of the quarantine of the server. It may have forgotten other tokens.
+    /// The time left in the server's quarantine, during which it may be missing other votes.
     pub(super) quarantine: Option<Duration>,
 }
 
-/// The party that has the token at one server, or for which the key is kept. In the second case the
-/// party has no age.
+/// The party that has one server's vote, or for which it reserves the key. A reservation has no
+/// age.
 pub(super) type Sighting = Testimony<Option<Party>>;
 
-/// The state of a key at the servers that have answered so far.
+/// A key's state on the servers that have responded so far.
 #[derive(Debug, Clone)]
 pub(super) struct View {
     servers: usize,
@@ -33,7 +33,7 @@ impl View {
         self.seen.push(sighting);
     }
 
-    /// Adds a server that refused a claim because of this party.
+    /// Adds a server that rejected a claim because of `party`.
     pub(super) fn add_refusal(&mut self, party: Party) {
         self.add(Testimony { says: Some(party), quarantine: None });
     }
@@ -42,7 +42,7 @@ impl View {
         self.seen.iter().filter_map(|sighting| sighting.says.as_ref())
     }
 
-    /// Whether the missing answers cannot change the result.
+    /// Whether the missing responses cannot change the result.
     pub(super) fn is_certain(&self) -> bool {
         let free = self.seen.iter().filter(|it| it.says.is_none() && it.quarantine.is_none());
         self.seen.len() == self.servers
@@ -50,14 +50,14 @@ impl View {
             || self.holder().is_some_and(|holder| holder.claim.is_none() || holder.fence.is_some())
     }
 
-    /// The holder at a majority of the servers. All foreign holders count as one.
+    /// The holder on a majority of the servers. All holders from other libraries are treated as
+    /// one.
     pub(super) fn holder(&self) -> Option<Party> {
         let majority = majority(self.servers);
         let parties = self.parties().filter(|party| self.of(party.claim).count() >= majority);
-        // A server that only keeps the key for the holder does not know its name.
+        // A server that only reserves the key for the holder does not know its name.
         let mut holder = parties.max_by_key(|party| party.age)?.clone();
-        // The tokens end at a different time at each server. This is the time after which less than
-        // a majority of the servers has the token.
+        // Votes expire at different times. Report when fewer than a majority will remain.
         let mut lapses: Vec<Option<Duration>> =
             self.of(holder.claim).map(|party| party.left).collect();
         lapses.sort_unstable_by_key(|left| std::cmp::Reverse(left.unwrap_or(Duration::MAX)));
@@ -69,15 +69,15 @@ impl View {
         self.parties().filter(move |party| party.claim == claim)
     }
 
-    /// The fence: the counter that a majority has exactly. Other counters say nothing.
+    /// The fencing token is the exact counter value that a majority has. Other values mean nothing.
     fn fence(&self, claim: Option<ClaimId>) -> Option<Fence> {
         let at = |fence: Fence| self.of(claim).filter(|party| party.fence == Some(fence)).count();
         let mut fences = self.of(claim).filter_map(|party| party.fence);
         fences.find(|fence| at(*fence) >= majority(self.servers))
     }
 
-    /// Whether the claim holds at a majority, so that it can be renewed. `None` if too few servers
-    /// have answered to know it.
+    /// Whether the claim has a majority and can be renewed. `None` if too few servers have
+    /// responded to tell.
     pub(super) fn has(&self, claim: ClaimId) -> Option<bool> {
         let here = self.of(Some(claim)).count();
         let without = self.seen.len() - here;
@@ -90,8 +90,8 @@ impl View {
         }
     }
 
-    /// Whether a majority may have voted for a party, with the servers that have not answered or
-    /// may have forgotten their votes.
+    /// Whether a party could have a majority, counting servers that have not responded or may have
+    /// lost their votes.
     fn may_hold(&self, is_it: impl Fn(&Party) -> bool) -> bool {
         let mut ballot = Ballot::new(self.servers);
         for (server, Testimony { says, quarantine }) in self.seen.iter().enumerate() {
@@ -100,28 +100,28 @@ impl View {
         ballot.result() != Some(false)
     }
 
-    /// The parties in the answers that hold, or may hold.
+    /// The reported parties that hold or may hold the key.
     fn possible(&self) -> impl Iterator<Item = &Party> {
         self.parties().filter(|party| self.may_hold(|other| other.claim == party.claim))
     }
 
-    /// The rest of the longest quarantine, if a claim that no server shows may hold all the same.
+    /// The longest remaining quarantine, if a claim that no server reports could still hold the
+    /// key.
     pub(super) fn quarantine(&self) -> Option<Duration> {
         let longest = self.seen.iter().filter_map(|sighting| sighting.quarantine).max();
         longest.filter(|_| self.holder().is_none() && self.may_hold(|_| false))
     }
 
-    /// Whether a claim may hold at a majority although these answers do not show it.
+    /// Whether a claim may have a majority although the responses do not show one.
     pub(super) fn may_hide_a_holder(&self) -> bool {
         self.holder().is_none() && self.possible().next().is_some()
     }
 
-    /// Whether a claim of leasehold holds, or may hold.
+    /// Whether a leasehold claim holds or may hold the key.
     pub(super) fn may_be_ours(&self) -> bool {
         self.possible().any(|party| party.claim.is_some())
     }
 
-    /// The holder ahead of a claim.
     pub(super) fn ahead(&self) -> Ahead {
         let holder = self.holder().filter(|party| party.claim.is_none() || party.age.is_some());
         let foreign = holder.as_ref().is_some_and(|holder| holder.claim.is_none());
@@ -142,7 +142,7 @@ mod tests {
         party
     }
 
-    /// These parties are at one server each, and the key is free at `free` others.
+    /// Each party has one server's vote, and the key is free on `free` other servers.
     fn view(parties: &[Party], free: usize) -> View {
         let parties = parties.iter().cloned().map(Some);
         let says = parties.chain(std::iter::repeat_n(None, free));

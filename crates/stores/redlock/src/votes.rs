@@ -1,4 +1,4 @@
-//! The answer of each server if there was no majority.
+//! Each server's response to a request that did not reach a majority.
 
 use std::fmt;
 use std::time::Duration;
@@ -6,25 +6,27 @@ use std::time::Duration;
 use leasehold_redis::wire::Failure;
 use leasehold_store::error::ErrorKind;
 
-/// The answer of one server.
+/// One server's response to a request.
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Vote {
-    /// The server did what it was asked to do, or had the token of the claim.
+    /// The server performed the request, or had the claim's vote.
     Granted,
-    /// Another claim has the token, or this claim does not have it.
+    /// Another claim has the server's vote, or this claim does not have it.
     Denied,
-    /// The server could not be asked, or refused, for this reason.
+    /// The server was unreachable or returned an error. Contains the reason.
     Failed(String),
-    /// The server does not vote for a while, because it may have forgotten votes. Contains the
-    /// reason. Only with the option `quarantine`.
+    /// The server is abstaining temporarily, because it may have lost votes. Contains the reason,
+    /// and only occurs with the `quarantine` option.
     Quarantined(String),
-    /// The server had not answered after this time.
+    /// The server did not respond within this time.
     Silent(Duration),
 }
 
-/// The answers of all servers. This is the [`source`](std::error::Error::source) of an error of the
-/// store if too few servers answered.
+/// The responses from all servers.
+///
+/// If a request fails because too few servers responded, this is the error's
+/// [`source`](std::error::Error::source).
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Votes(Vec<(String, Vote)>);
 
@@ -34,19 +36,19 @@ impl Votes {
         Self(each.into_iter().collect())
     }
 
-    /// The address of each server, and its vote.
+    /// Returns each server's address and vote.
     #[must_use]
     pub fn each(&self) -> impl ExactSizeIterator<Item = (&str, &Vote)> {
         self.0.iter().map(|(server, vote)| (server.as_str(), vote))
     }
 
-    /// How many servers answered, with any vote.
+    /// Returns the number of servers whose vote is [`Vote::Granted`] or [`Vote::Denied`].
     #[must_use]
     pub fn answered(&self) -> usize {
         self.0.iter().filter(|(_, vote)| matches!(vote, Vote::Granted | Vote::Denied)).count()
     }
 
-    /// Whether votes are missing, and each of them only until the end of a quarantine.
+    /// Whether votes are missing, and only because of quarantines.
     #[doc(hidden)]
     #[must_use]
     pub fn wait_for_quarantine(&self) -> bool {
@@ -56,8 +58,7 @@ impl Votes {
     }
 }
 
-/// The source of the [`Failure`] of a server that does not vote for this time, because it may have
-/// forgotten votes.
+/// The source of a quarantined server's [`Failure`], with the time until it votes again.
 #[derive(Debug)]
 pub(super) struct NoVoteFor(pub(super) Duration);
 

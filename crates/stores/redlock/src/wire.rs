@@ -1,4 +1,6 @@
-//! The requests to one server, and the meaning of its answers.
+//! Requests to a single server, and parsing of its responses.
+//!
+//! A *tenure* is the period in which one server gives its vote for a key to one claim.
 
 use std::sync::{Arc, LazyLock};
 use std::time::Duration;
@@ -29,8 +31,8 @@ macro_rules! script {
     };
 }
 
-// The fast path comes before the functions that only contention needs, because defining functions
-// takes time on the server.
+// The fast path comes before the functions for contended locks, because defining functions takes
+// time on the server.
 static ACQUIRE: LazyLock<Script> = script!("acquire", "common", "acquire_contended");
 static RAISE: LazyLock<Script> = script!("common", "raise");
 static RESERVE: LazyLock<Script> = script!("common", "reserve");
@@ -39,30 +41,29 @@ static RELEASE: LazyLock<Script> = script!("release", "common", "release_contend
 static AWAITED: LazyLock<Script> = script!("awaited");
 static INSPECT: LazyLock<Script> = script!("common", "inspect");
 
-/// The number of bytes before the grant in the record of a vote.
+/// The offset of the grant in a vote's record.
 const BEFORE_GRANT: usize = 37;
 
-/// The value of a free key that is kept for a claim begins with this text. The claim follows.
+/// The value of a free key that is reserved for a waiter, followed by the waiter's claim id.
 const KEPT: &[u8] = b"leasehold:next ";
 
-/// The kind of the key that keeps the counter, beside the locked key.
+/// The kind of auxiliary key that stores the counter.
 const KIND: &str = "vote";
 
-/// The kind of the key that keeps the waiting claims, beside the locked key.
+/// The kind of auxiliary key that stores the waiters.
 const WAITERS: &str = "next";
 
-/// One server of the quorum.
 #[derive(Debug)]
 pub(super) struct Server {
     pub(super) name: String,
     connection: Arc<Connection>,
     /// The connections to all servers.
     fellows: Arc<[Arc<Connection>]>,
-    /// Leads to the task that repeats releases at this server. Closed if there is no such task.
+    /// The queue of this server's release retry task. Closed if no such task is running.
     pub(super) missed: Mutex<Sender<MissedRelease>>,
 }
 
-/// The keys and the arguments with which a tenure begins at each server.
+/// The script keys and arguments that start a tenure on each server.
 #[derive(Debug)]
 pub(super) struct Tenure {
     names: [String; 4],
@@ -70,7 +71,7 @@ pub(super) struct Tenure {
 }
 
 impl Tenure {
-    /// `ticket` is the place of a waiting claim among those that are told of a release.
+    /// `ticket` orders a waiter among those that are notified of a release.
     pub(super) fn new(
         terms: &SessionTerms,
         claim: &Claim,
@@ -79,7 +80,7 @@ impl Tenure {
         ticket: Option<u64>,
         tombstone: String,
     ) -> Self {
-        // The function `keep` of the scripts has the same rule.
+        // This must match the scripts' `keep` function.
         let expiry = Duration::from_micros(proposal) + terms.memory();
         let arguments = [
             claim.id.to_hex(),
@@ -94,44 +95,43 @@ impl Tenure {
         Self { names: [key, record, waiters, tombstone], arguments }
     }
 
-    /// Ends the tenure, because its attempt got no majority or its hold has ended. A request that
-    /// `may_be_late` also gets its tombstone.
+    /// Releases the vote, because the attempt got no majority or the hold is gone. A request that
+    /// `may_be_late` also gets a tombstone.
     pub(super) fn give_back(&self, may_be_late: bool) -> Ending {
         let [claim, _, _, attempt, ..] = &self.arguments;
         let names = self.names[..3 + usize::from(may_be_late)].to_vec();
         Ending { names, arguments: [claim.clone(), "give back".to_owned(), attempt.clone()] }
     }
 
-    /// Only writes the tombstone of the request. If the tenure has begun, a hold may rely on it.
+    /// Only writes the request's tombstone. If the tenure has started, a hold may rely on it.
     pub(super) fn bury(&self) -> Ending {
         let [claim, ..] = &self.arguments;
         let arguments = [claim.clone(), "bury".to_owned(), String::new()];
         Ending { names: self.names.to_vec(), arguments }
     }
 
-    /// Whether a server that refuses the claim will tell it of a release.
+    /// Whether a server that rejects the claim will notify it of a release.
     pub(super) fn has_ticket(&self) -> bool {
         let [.., ticket] = &self.arguments;
         !ticket.is_empty()
     }
 }
 
-/// The answer of a server to a claim.
 #[derive(Debug)]
 pub(super) enum ClaimVote {
     Granted(u64),
-    /// Also contains how many claims are told of the release before this one.
+    /// The party in the way, and the number of waiters ahead of this claim.
     Denied(Party, u32),
 }
 
-/// A release that a server did not answer, and until when it is repeated.
+/// A failed release, and when to stop retrying it.
 #[derive(Debug)]
 pub(super) struct MissedRelease {
     pub(super) ending: Arc<Ending>,
     pub(super) until: Moment,
 }
 
-/// The keys and the arguments with which a claim ends at each server.
+/// The script keys and arguments that release a claim on each server.
 #[derive(Debug)]
 pub(super) struct Ending {
     names: Vec<String>,
@@ -139,17 +139,16 @@ pub(super) struct Ending {
 }
 
 impl Ending {
-    /// The owner gives up the claim. `session` is the name of the owner's session.
+    /// A release by the owner. `session` is the channel of the owner's session.
     pub(super) fn leave(key: &Key, claim: ClaimId, session: &str) -> Self {
         Self::new(key, claim, "leave", session.to_owned())
     }
 
-    /// An operator ends the claim. The owner is told.
+    /// A forced release by an operator, which notifies the owner.
     pub(super) fn revoke(key: &Key, claim: ClaimId) -> Self {
         Self::new(key, claim, "revoke", String::new())
     }
 
-    /// Whether an operator ends the claim.
     pub(super) fn is_forced(&self) -> bool {
         self.arguments[1] == "revoke"
     }
@@ -163,8 +162,7 @@ impl Ending {
 }
 
 impl Server {
-    /// Connects to all servers. `inbox_of` makes the receiver of the messages of the server with
-    /// this index.
+    /// Creates the servers, which connect lazily. `inbox_of` returns the listener for an index.
     pub(super) fn each(
         configs: &[Config],
         inbox_of: impl Fn(usize) -> ServerInbox,
@@ -181,11 +179,11 @@ impl Server {
         configs.iter().zip(fellows.iter()).map(server).collect()
     }
 
-    /// Asks for the vote of this server. With the option `quarantine`, a server that may have
-    /// forgotten votes does not vote.
+    /// Requests this server's vote. With the `quarantine` option, a server that may have lost votes
+    /// abstains.
     ///
-    /// The request may have to wait for a connection, and a restarted server needs it twice. If the
-    /// claim `is_over` by then, the server is not asked.
+    /// The request may have to wait for a connection, or be sent twice after a restart. It is not
+    /// sent if the claim `is_over` by then.
     pub(super) async fn acquire(
         &self,
         tenure: &Tenure,
@@ -201,7 +199,7 @@ impl Server {
         .await
     }
 
-    /// Gives the token of a proven hold to a server that lost it.
+    /// Restores a proven hold's vote on a server that lost it.
     pub(super) async fn restore(&self, tenure: &Tenure) -> Result<ClaimVote, Failure> {
         self.begin(tenure, |_| Ok(())).await
     }
@@ -213,7 +211,7 @@ impl Server {
     ) -> Result<ClaimVote, Failure> {
         let begun = self.ask(async |live| {
             let Tenure { names, arguments } = tenure;
-            // Between two requests for this script, the server may have run the release.
+            // The server may process the release between two attempts to run this script.
             live.wire.run_if(&ACQUIRE, names, arguments, || may(&live)).await
         });
         let answer = begun.await?;
@@ -226,7 +224,7 @@ impl Server {
         Ok(ClaimVote::Denied(party_in(&record, now, left), before))
     }
 
-    /// Raises the counter. Returns it if the claim is there.
+    /// Raises the counter, and returns it if the claim has this server's vote.
     pub(super) async fn raise(
         &self,
         key: &Key,
@@ -238,7 +236,7 @@ impl Server {
         counter(&decode::<Vec<u8>>(answer)?)
     }
 
-    /// Reserves fences for a claim. Returns whether it did.
+    /// Reserves fencing tokens for a claim, and returns whether it succeeded.
     pub(super) async fn reserve(
         &self,
         key: &Key,
@@ -250,8 +248,8 @@ impl Server {
         decode(self.run(&RESERVE, &names(key), &arguments).await?)
     }
 
-    /// Renews the claims that are there. Returns the result for each claim, in their order. Each claim comes
-    /// with its fence, and with the attempt that got the grant.
+    /// Renews the claims that have this server's vote, and returns each claim's result in order.
+    /// `roll` has each claim with its fencing token and the attempt that won it.
     pub(super) async fn extend(
         &self,
         terms: &SessionTerms,
@@ -270,11 +268,11 @@ impl Server {
         counters.iter().map(beat).collect()
     }
 
-    /// Ends a claim at this server. Returns whether the claim was here.
+    /// Releases a claim, and returns whether this server had it.
     pub(super) async fn release(&self, ending: &Ending) -> Result<Testimony<bool>, Failure> {
         let Ending { names, arguments } = ending;
-        // Unlike `run`, this also asks a server that does not answer, because the server may have
-        // granted the claim before it stopped answering.
+        // Unlike `run`, also try an unresponsive server, which may have granted the claim before it
+        // stopped responding.
         let ended = self.connection.request(async |live| {
             let quarantine = quarantine_of(&live);
             let says = decode(live.wire.run(&RELEASE, names, arguments).await?)?;
@@ -283,13 +281,11 @@ impl Server {
         ended.await
     }
 
-    /// Whether this server knows a claim that waits for the key.
     pub(super) async fn is_awaited(&self, key: &Key) -> Result<bool, Failure> {
         let [.., waiters] = names_with_waiters(key);
         decode(self.run(&AWAITED, &[waiters], &[""; 0]).await?)
     }
 
-    /// The holder of each key at this server.
     pub(super) async fn inspect(&self, each: &[Key]) -> Result<Vec<Sighting>, Failure> {
         let keys: Vec<String> = each.iter().flat_map(names).collect();
         let asking = retry_read(|| {
@@ -309,7 +305,7 @@ impl Server {
         Ok(seen)
     }
 
-    /// The keys that this server has voted on.
+    /// Lists the keys that this server has voted on.
     pub(super) async fn keys(&self, prefix: &str) -> Result<Vec<Key>, Failure> {
         let (pattern, mut cursor, mut found) = (keys::pattern(KIND, prefix), 0, Vec::new());
         loop {
@@ -326,7 +322,6 @@ impl Server {
         }
     }
 
-    /// Listens to a channel.
     pub(super) async fn subscribe(&self, channel: String) -> Result<(), Failure> {
         self.ask(async |live| live.subscribe(&channel).await.map(drop)).await
     }
@@ -356,8 +351,8 @@ impl Server {
         self.ask(async |live| live.wire.run(script, keys, arguments).await).await
     }
 
-    /// If the server has not answered for a while, and the other servers can decide without it, the
-    /// request does not wait for it. The client connects to it again in the background.
+    /// Fails fast if this server has been unresponsive and the others can form a majority without
+    /// it. The client then reconnects in the background.
     async fn ask<T, F>(&self, request: impl FnOnce(Arc<Live>) -> F) -> Result<T, Failure>
     where
         F: Future<Output = Result<T, Failure>>,
@@ -372,7 +367,7 @@ impl Server {
     }
 }
 
-/// The rest of the quarantine of a server. Read it before a request, because it may end meanwhile.
+/// The time left in a server's quarantine. Read it before a request, during which it may run out.
 fn quarantine_of(live: &Live) -> Option<Duration> {
     live.wire.quarantine().map(|quarantine| quarantine.left())
 }
@@ -386,7 +381,7 @@ fn names_with_waiters(key: &Key) -> [String; 3] {
     [key_name, record_name, keys::name_beside(key, WAITERS)]
 }
 
-/// Sixteen digits, so that the scripts can compare the numbers as text.
+/// Pads to 16 digits, so that the scripts can compare numbers as strings.
 fn number(attempt: u64) -> String {
     format!("{attempt:016}")
 }
@@ -398,7 +393,7 @@ fn counter(text: &[u8]) -> Result<Option<u64>, Failure> {
     }
 }
 
-/// The party that has the token of a key, or for which the key is kept.
+/// Parses the party that has a key's vote, or for which the key is reserved.
 fn party_in(record: &[u8], now: u64, left: Option<Duration>) -> Party {
     if let Some(next) = record.strip_prefix(KEPT) {
         let mut party = Party::new(1, 1);
@@ -419,7 +414,7 @@ mod tests {
 
     use super::*;
 
-    /// Once, such a server was never sought again, even if the majority needed its vote.
+    /// Otherwise the client would never reconnect to this server, even if the majority needed it.
     #[test]
     fn a_server_is_sought_anew_when_the_runtime_of_a_search_ended() {
         let runtime = || Builder::new_current_thread().enable_all().build().unwrap();
