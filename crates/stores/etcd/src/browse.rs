@@ -1,4 +1,4 @@
-//! Shows who holds a key and who waits for it.
+//! Lists holders, waiters, keys and records.
 
 use std::collections::{BTreeSet, HashMap};
 use std::time::Duration;
@@ -14,19 +14,20 @@ use super::procedure::{RANGE, TIME_TO_LIVE};
 use super::proto::{KeyValue, LeaseRequest, RangeRequest};
 use super::{line, txn};
 
-/// How many keys one page of a listing has.
+/// The page size for listings.
 const KEYS: i64 = 1000;
-/// How many keys the question for waiters reads. A holder asks it in each quantum.
+/// How many keys the check for waiters reads. A holder runs it once per quantum.
 const FEW: i64 = 8;
-/// How many leases are asked for at once.
+/// The most concurrent lease lookups.
 const AT_ONCE: usize = 8;
 
 const INSPECT: &str = "inspect";
 
 impl EtcdCluster {
-    /// The first `most` holders of a key, its first `most` waiters, and how many others there are.
-    /// This reads the whole line, because the server would sort it in any case. But only the leases
-    /// of the first claims are looked at, since each of them costs a request.
+    /// Returns a key's first `most` holders and first `most` waiters, and counts the rest.
+    ///
+    /// This reads the whole queue, which the server would have to sort anyway. It only looks up the
+    /// returned claims' leases, because each costs a request.
     pub(super) async fn head(&self, key: &Key, most: usize) -> Result<LineHead> {
         let line = line::read(&self.wire, INSPECT, key).await?;
         let (held, waiting) = line.split_at(holders(line.iter().map(Contender::share)));
@@ -45,9 +46,8 @@ impl EtcdCluster {
         Ok(LineHead { line, more_holders, more_waiters })
     }
 
-    /// Whether a claim may wait for the key. With more than [`FEW`] keys below its name, the answer
-    /// is `true`, although all of them may hold, or may belong to other locks. The server counts
-    /// all these keys in its index, but reads and sends only a few.
+    /// Whether the key may have a waiter. Only [`FEW`] keys under its name are read, so the result
+    /// is `true` if there are more, even if they are all holders or belong to other locks.
     pub(super) async fn is_awaited(&self, key: &Key) -> Result<bool> {
         let few = RangeRequest { limit: FEW, ..txn::glance(&layout::below(key)) };
         let page = self.wire.call(INSPECT, &RANGE, few).await?.body;
@@ -55,7 +55,6 @@ impl EtcdCluster {
         Ok(page.more || holders(line.iter().map(Contender::share)) < line.len())
     }
 
-    /// The time that is left of these leases. See [`Self::time_left`].
     async fn times_left(
         &self,
         leases: BTreeSet<i64>,
@@ -66,8 +65,8 @@ impl EtcdCluster {
         stream::iter(asked).buffer_unordered(AT_ONCE).try_collect().await
     }
 
-    /// The time that is left of a lease, in whole seconds. It is zero if the lease is gone, and
-    /// `None` if there is no lease or if nobody counts its time yet.
+    /// A lease's remaining time in whole seconds. Returns zero if the lease is gone, and `None` if
+    /// there is no lease or a new leader has not started its countdown yet.
     pub(super) async fn time_left(&self, lease: LeaseId) -> Result<Option<Duration>> {
         if lease.0 == 0 {
             return Ok(None);
@@ -79,9 +78,8 @@ impl EtcdCluster {
         }
     }
 
-    /// The keys that begin with `prefix` and have claims of leasehold, if they have `at_least` so
-    /// many contenders. Other data below the same names are skipped, but the server has to list
-    /// them.
+    /// Lists the keys with `prefix` that have a leasehold claim and `at_least` this many
+    /// contenders. Unrelated data under the prefix is skipped, but the server still has to list it.
     pub(super) async fn keys(&self, prefix: &str, at_least: usize) -> Result<Vec<Key>> {
         let (mut first, end) = layout::beginning_with(prefix);
         let (mut keys, mut in_line) = (BTreeSet::new(), HashMap::<Vec<u8>, usize>::new());
@@ -107,12 +105,12 @@ impl EtcdCluster {
         Ok(keys.into_iter().filter(|key| all(key) >= at_least).collect())
     }
 
-    /// The keys that begin with `prefix` and have a record, each with the time left of its lease.
+    /// Lists the keys with `prefix` that have a record, with each lease's remaining time.
     pub(super) async fn records(&self, prefix: &str) -> Result<Vec<(Key, Duration)>> {
         let found =
             self.all_with_prefix("list the records", &layout::record_name(prefix), false).await?;
         let left = self.times_left(found.iter().map(|kv| kv.lease).collect()).await?;
-        // The time is rounded down to seconds.
+        // The server rounds down to seconds.
         let left =
             |lease| left[&LeaseId(lease)].map_or(Duration::MAX, |it| it + Duration::from_secs(1));
         Ok(found
@@ -121,7 +119,7 @@ impl EtcdCluster {
             .collect())
     }
 
-    /// All names of etcd that begin with `prefix`.
+    /// Reads all etcd keys with `prefix`, page by page.
     pub(super) async fn all_with_prefix(
         &self,
         attempt: &'static str,
@@ -142,9 +140,9 @@ impl EtcdCluster {
     }
 }
 
-/// Reads the remaining seconds in an answer. They are negative for a lease that is gone. A new
-/// leader begins to count the time of the leases a moment after its election. Until then it answers
-/// with the longest duration of Go (`Lease.Remaining` in etcd's `lessor.go`).
+/// Interprets a lease's remaining seconds, which are negative if it is gone. A new leader starts
+/// the countdown shortly after its election, and until then reports Go's maximum duration
+/// (`Lease.Remaining` in etcd's `lessor.go`).
 fn counted(seconds: i64) -> Option<Duration> {
     const UNCOUNTED: i64 = i64::MAX / 1_000_000_000;
     let left = Duration::from_secs(u64::try_from(seconds).unwrap_or_default());

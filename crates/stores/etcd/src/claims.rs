@@ -1,6 +1,6 @@
-//! The claims that this process must remember: they wait, were granted while they waited, have
-//! passed from task to task, were refused and have not certainly ended, or have a request that may
-//! still arrive.
+//! Tracks the claims that need client-side state. These are claims that are waiting or were granted
+//! after waiting, were handed between tasks, were rejected but may still exist, or have a request
+//! that may still arrive.
 
 use std::collections::HashMap;
 
@@ -12,19 +12,19 @@ use super::layout::LeaseId;
 use super::line::InTheWay;
 use super::watch::WatchHandle;
 
-/// The answer to one or more claims that are refused together: the index of the claim that has
-/// others ahead, and these others. The error says that a claim disagrees with its line.
+/// The result for claims that were rejected together: the blocked claim's index and what is ahead
+/// of it, or an error for a conflicting limit.
 pub(super) type Refusal = Result<(usize, Ahead)>;
 
 #[derive(Debug)]
 struct RememberedClaim {
     lease: LeaseId,
-    /// Whether an `enter` was sent of which a copy may still arrive.
+    /// Whether a copy of an `enter` request may still arrive.
     doubtful: bool,
     waiting: Option<WaitingClaim>,
-    /// See [`Claims::refuse`]. It is rare and large, so it is on the heap.
+    /// See [`Claims::refuse`]. Boxed because it is large and rare.
     refusal: Option<Box<Refusal>>,
-    /// Whether the tasks of this process have the spare fences of the grant.
+    /// Whether the grant's spare fencing tokens were handed to this process's tasks.
     passed: bool,
 }
 
@@ -36,37 +36,35 @@ impl RememberedClaim {
 
 #[derive(Debug, Default)]
 struct WaitingClaim {
-    /// When the claim's key was created.
+    /// The revision that created the claim's key.
     created: i64,
-    /// Set at the grant and never changed, so that the same request again gets the same fence.
+    /// Set once, so that a repeated request gets the same fencing token.
     fence: Option<Fence>,
     watch: Option<(InTheWay, Vec<WatchHandle>)>,
 }
 
-/// The claims of one store handle.
 #[derive(Debug, Default)]
 pub(super) struct Claims(Mutex<HashMap<ClaimId, RememberedClaim>>);
 
-/// The knowledge that ending a claim needs.
 #[derive(Debug, Default, Clone, Copy, PartialEq, Eq)]
 pub(super) struct Ending {
     /// See [`Claims::sending`].
     pub(super) doubtful: bool,
-    /// When the key of a waiting claim was created.
+    /// The revision that created a waiting claim's key.
     pub(super) created: Option<i64>,
     pub(super) fence: Option<Fence>,
 }
 
 impl Claims {
-    /// Call this before an `enter` is sent. The claim is doubtful until [`Claims::answered`].
-    /// Returns whether it was doubtful before.
+    /// Call this before sending an `enter`. It marks the claim as doubtful until
+    /// [`Claims::answered`], and returns whether it already was.
     pub(super) fn sending(&self, claim: ClaimId, lease: LeaseId) -> bool {
         let mut claims = self.0.lock();
         let memory = claims.entry(claim).or_insert(RememberedClaim::new(lease));
         std::mem::replace(&mut memory.doubtful, true)
     }
 
-    /// The `enter` was answered, and no copy of it can still arrive.
+    /// Records that the `enter` got a response and that no copy can still arrive.
     pub(super) fn answered(&self, claim: ClaimId) {
         let mut claims = self.0.lock();
         if let Some(memory) = claims.get_mut(&claim) {
@@ -77,30 +75,30 @@ impl Claims {
         }
     }
 
-    /// When the claim's key was created, if the claim waits or has waited.
+    /// The revision that created the claim's key, if the claim is or was waiting.
     pub(super) fn created(&self, claim: ClaimId) -> Option<i64> {
         self.0.lock().get(&claim)?.waiting.as_ref().map(|waiting| waiting.created)
     }
 
-    /// Records that a claim waits, or has waited until now.
+    /// Records that a claim is waiting, or was until now.
     pub(super) fn waits(&self, claim: ClaimId, lease: LeaseId, created: i64) {
         let mut claims = self.0.lock();
         let memory = claims.entry(claim).or_insert(RememberedClaim::new(lease));
-        // A key that was created again belongs to a new wait.
+        // A recreated key starts a new wait.
         if memory.waiting.as_ref().is_none_or(|waiting| waiting.created != created) {
             memory.waiting = Some(WaitingClaim { created, ..WaitingClaim::default() });
         }
     }
 
-    /// Forgets the wait of a claim whose key is gone, or was created again.
+    /// Forgets the wait of a claim whose key was deleted or recreated.
     pub(super) fn forget_wait(&self, claim: ClaimId) {
         if let Some(memory) = self.0.lock().get_mut(&claim) {
             memory.waiting = None;
         }
     }
 
-    /// Grants a waiting claim, unless it was granted before. Returns its fence, and whether this
-    /// call granted it. `None` if the claim does not wait any more, or has another key.
+    /// Grants a waiting claim unless it was already granted. Returns its fencing token and whether
+    /// this call set it, or `None` if the claim is no longer waiting or its key was recreated.
     pub(super) fn grant(
         &self,
         claim: ClaimId,
@@ -116,53 +114,50 @@ impl Claims {
         Some((*waiting.fence.get_or_insert(fence), first))
     }
 
-    /// Records the answer to a refused claim that the store has, or may still get. The answer stays
-    /// until the claim has certainly ended.
+    /// Remembers the rejection of a claim that etcd has or may still receive, until the claim is
+    /// certainly gone.
     pub(super) fn refuse(&self, claim: ClaimId, lease: LeaseId, refusal: Refusal) {
         let mut claims = self.0.lock();
         let memory = claims.entry(claim).or_insert(RememberedClaim::new(lease));
         memory.refusal = Some(Box::new(refusal));
     }
 
-    /// The answer to a refused claim that has not certainly ended.
     pub(super) fn refusal(&self, claim: ClaimId) -> Option<Refusal> {
         self.0.lock().get(&claim)?.refusal.as_deref().cloned()
     }
 
-    /// Whether the store has a refused claim, or may still get it.
+    /// Whether etcd has a rejected claim or may still receive it.
     pub(super) fn must_end(&self, claim: ClaimId) -> bool {
         let claims = self.0.lock();
         claims.get(&claim).is_some_and(|memory| memory.doubtful || memory.refusal.is_some())
     }
 
-    /// The fence of a claim that was granted while it waited.
+    /// The fencing token of a claim that was granted after waiting.
     pub(super) fn fence(&self, claim: ClaimId, created: i64) -> Option<Fence> {
         let claims = self.0.lock();
         let waiting = claims.get(&claim)?.waiting.as_ref()?;
         waiting.fence.filter(|_| waiting.created == created)
     }
 
-    /// Whether the tasks of this process already have the spare fences of the grant.
+    /// Whether the grant's spare fencing tokens were already handed out.
     pub(super) fn has_passed(&self, claim: ClaimId) -> bool {
         self.0.lock().get(&claim).is_some_and(|memory| memory.passed)
     }
 
-    /// Records that the tasks of this process get the spare fences of the grant. Returns `false` if
-    /// they already have them.
+    /// Marks the grant's spare fencing tokens as handed out. Returns `false` if they already were.
     pub(super) fn pass(&self, claim: ClaimId, lease: LeaseId) -> bool {
         let mut claims = self.0.lock();
         let memory = claims.entry(claim).or_insert(RememberedClaim::new(lease));
         !std::mem::replace(&mut memory.passed, true)
     }
 
-    /// Whether the claim already has this watch.
     pub(super) fn is_watching(&self, claim: ClaimId, watch: &InTheWay) -> bool {
         let claims = self.0.lock();
         let waiting = claims.get(&claim).and_then(|memory| memory.waiting.as_ref());
         waiting.and_then(|waiting| waiting.watch.as_ref()).is_some_and(|(now, _)| now == watch)
     }
 
-    /// Sets the watches of a waiting claim. Its old watches end.
+    /// Replaces a waiting claim's watches, which cancels the old ones.
     pub(super) fn watch(&self, claim: ClaimId, watch: Option<(InTheWay, Vec<WatchHandle>)>) {
         let mut claims = self.0.lock();
         if let Some(waiting) = claims.get_mut(&claim).and_then(|memory| memory.waiting.as_mut()) {
@@ -180,12 +175,10 @@ impl Claims {
         }
     }
 
-    /// Forgets a claim that ended.
     pub(super) fn forget(&self, claim: ClaimId) {
         self.0.lock().remove(&claim);
     }
 
-    /// Forgets all claims of a session that ended. Returns them.
     pub(super) fn forget_all(&self, lease: LeaseId) -> Vec<ClaimId> {
         let mut claims = self.0.lock();
         claims.extract_if(|_, memory| memory.lease == lease).map(|(claim, _)| claim).collect()
@@ -200,7 +193,7 @@ mod tests {
     fn the_spare_fences_of_a_grant_are_given_once() {
         let (claims, claim, lease) = (Claims::default(), ClaimId::from_random([1; 16]), LeaseId(1));
         assert!(!claims.has_passed(claim) && claims.pass(claim, lease));
-        // The holder asks again for its place.
+        // The holder repeats its request.
         claims.sending(claim, lease);
         claims.answered(claim);
         assert!(claims.has_passed(claim) && !claims.pass(claim, lease));
@@ -208,14 +201,14 @@ mod tests {
         assert!(!claims.has_passed(claim));
     }
 
-    /// The holder acts with the fence that it was told first.
+    /// The holder keeps using the first fencing token that it received.
     #[test]
     fn a_claim_keeps_its_fence_as_long_as_its_key() {
         let (claims, claim, lease) = (Claims::default(), ClaimId::from_random([1; 16]), LeaseId(1));
         let [first, later] = [7, 9].map(Fence::new);
         claims.waits(claim, lease, 5);
         assert_eq!(claims.grant(claim, 5, first), Some((first, true)));
-        // The claim asks again for its place.
+        // The claim repeats its request.
         claims.sending(claim, lease);
         claims.answered(claim);
         claims.waits(claim, lease, 5);
@@ -225,7 +218,7 @@ mod tests {
         assert_eq!(claims.grant(claim, 6, later), Some((later, true)));
     }
 
-    /// Otherwise the claim would not hear of the contender that is now ahead of it.
+    /// Otherwise the claim would miss events for the contender that is now ahead of it.
     #[test]
     fn a_claim_whose_line_changed_needs_another_watch() {
         let (claims, claim) = (Claims::default(), ClaimId::from_random([1; 16]));

@@ -1,5 +1,5 @@
-//! The state of a store handle. Most of its methods are in files that are named after a step of a
-//! claim, such as `steps/enter.rs` and `steps/leave.rs`.
+//! A store handle's shared state. Most of its methods are in files named after a step in a claim's
+//! life, such as `steps/enter.rs` and `steps/leave.rs`.
 
 use std::sync::Arc;
 
@@ -16,7 +16,7 @@ use super::shelves::Shelves;
 use super::watch::Watches;
 use super::wire::Wire;
 
-/// A cluster, and what this process knows about its own sessions and claims there.
+/// A cluster, and what this process knows about its own sessions and claims in it.
 #[derive(Debug)]
 pub(super) struct EtcdCluster {
     pub(super) wire: Arc<Wire>,
@@ -25,9 +25,8 @@ pub(super) struct EtcdCluster {
     pub(super) claims: Claims,
     pub(super) sessions: Sessions,
     pub(super) shelves: Shelves,
-    /// Whether the server's version was checked.
     pub(super) checked: OnceCell<()>,
-    /// Distinguishes this handle's own changes of a session's key from those of others.
+    /// Distinguishes this handle's writes to a session key from other clients' writes.
     nonce: String,
 }
 
@@ -45,31 +44,29 @@ impl EtcdCluster {
         })
     }
 
-    /// The value that this handle writes into a session's key.
+    /// The value that this handle writes to a session key.
     pub(super) fn signature(&self) -> Vec<u8> {
         format!(r#"{{"leasehold":1,"by":"{}"}}"#, self.nonce).into_bytes()
     }
 
     pub(super) fn is_ours(&self, value: &[u8]) -> bool {
-        // Without randomness, the changes of others could have the same signature.
+        // Without a nonce, other clients could have the same signature.
         !self.nonce.is_empty() && value == self.signature()
     }
 
-    /// Forgets a claim that ended.
     pub(super) fn forget(&self, claim: ClaimId) {
         self.claims.forget(claim);
         self.mailbox.forget(claim);
     }
 
-    /// Forgets a claim that the store does not have any more. If its request may still arrive, the
-    /// claim stays known until its release, which makes the request harmless.
+    /// Forgets a claim that etcd no longer has. If its request may still arrive, the claim is kept
+    /// until its release, which makes that request harmless.
     pub(super) fn forget_lost(&self, claim: ClaimId) {
         if !self.claims.ending(claim).doubtful {
             self.forget(claim);
         }
     }
 
-    /// Forgets a session that ended, with its claims.
     pub(super) fn forget_session(&self, lease: LeaseId) {
         let claims = self.claims.forget_all(lease);
         self.sessions.forget(lease);

@@ -1,4 +1,4 @@
-//! The URL and its options.
+//! Parses etcd URLs and their options.
 
 use std::fmt;
 use std::ops::RangeInclusive;
@@ -15,24 +15,23 @@ const TIMEOUTS: RangeInclusive<Duration> = Duration::from_millis(10)..=Duration:
 pub(crate) const OPTIONS: &[&str] =
     &["timeout", "ca", "cert", "key", "password_file", "credentials_file"];
 
-/// Where a cluster is, and how to speak to it.
 #[derive(Clone)]
 pub(super) struct Config {
-    /// At least one.
+    /// Never empty.
     pub(super) members: Vec<Member>,
     pub(super) login: Authenticator,
     pub(super) tls: Option<Tls>,
-    /// How long one request may take at one member.
+    /// The timeout for one request to one member.
     pub(super) timeout: Duration,
 }
 
 impl Config {
-    /// Reads a URL. Does no IO: the files are read at the first use.
+    /// Parses a URL without doing any I/O. Files are read on first use.
     pub(super) fn parse(text: &str) -> Result<Self> {
         Self::parse_with(text, None)
     }
 
-    /// The same, with a provider in place of a password.
+    /// Like [`Self::parse`], but can take the credentials from a provider.
     pub(super) fn parse_with(text: &str, provider: Option<&CredentialsProvider>) -> Result<Self> {
         let url = StoreUrl::parse(text)?.secure_as("etcds");
         if !matches!(url.scheme, "etcd" | "etcds") {
@@ -54,7 +53,7 @@ impl Config {
         if self.tls.is_some() { "etcds" } else { "etcd" }
     }
 
-    /// The address that the HTTP/2 client wants: without a zone, which HTTP does not have.
+    /// A member's URI for the HTTP/2 client, without the IPv6 zone that HTTP does not support.
     pub(super) fn uri(&self, member: usize) -> String {
         let scheme = if self.tls.is_some() { "https" } else { "http" };
         let Member { host, port } = &self.members[member];
@@ -62,7 +61,7 @@ impl Config {
     }
 }
 
-/// The URL without its password.
+/// Displays the URL without its password.
 impl fmt::Display for Config {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let user = self.login.user();

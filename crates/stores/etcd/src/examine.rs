@@ -1,4 +1,4 @@
-//! The state of the members of the cluster, and its meaning for locks.
+//! The `leasehold doctor` checks for each member and for the cluster as a whole.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -16,14 +16,13 @@ use super::session::version_numbers;
 use super::wire::{Failure, FailureExt as _, Wire};
 
 const EXAMINE: &str = "check the store";
-/// The default quota of a database.
+/// etcd's default database quota.
 const QUOTA: i64 = 2 << 30;
-/// A finding warns of the quota from this percentage on.
+/// Warn once this percentage of the quota is used.
 const NEAR: i64 = 80;
-/// An addition to the quota of a member that does not report it.
+/// Appended to the quota of a member that does not report one.
 const UNTOLD: &str = " (the default quota, because etcd before 3.6 does not report it)";
 
-/// A member of the URL, and its answer.
 struct MemberStatus {
     examined: Examined,
     answer: Result<StatusResponse, Failure>,
@@ -36,9 +35,8 @@ impl Examine for Etcd {
     }
 }
 
-/// Examines every member in the URL.
 async fn examine(wire: &Wire, ttl: Duration) -> Result<Examination> {
-    // This fails if no member serves. One member that serves knows all the others.
+    // This fails if no member is available. Any available member knows all the others.
     let members = wire.call(EXAMINE, &MEMBERS, ()).await?.body.members;
     let asked = join_all((0..wire.config().members.len()).map(|at| ask(wire, at))).await;
     let mut found = Examination::default();
@@ -128,9 +126,8 @@ fn judge_member(status: &StatusResponse) -> Vec<Finding> {
     found
 }
 
-/// The status contains alarms as text. The examination does not ask for them by name, because a
-/// list of alarms is a write, after which members of 3.5.0 to 3.5.4 may not start again
-/// (etcd#14429).
+/// Classifies an alarm from the status text. Listing alarms directly is a write, after which
+/// versions 3.5.0 to 3.5.4 may fail to restart (etcd#14429).
 fn judge_error(error: &str) -> Finding {
     if error.contains("NOSPACE") {
         let says = "The NOSPACE alarm is active because the database reached its quota, so no \
@@ -179,7 +176,6 @@ fn judge_version(version: &str) -> Finding {
     }
 }
 
-/// Judges the cluster as a whole.
 fn judge_cluster(
     members: &[MemberInfo],
     statuses: &[StatusResponse],
@@ -193,7 +189,7 @@ fn judge_cluster(
         .filter(|member| !heard.contains(&member.id))
         .map(|member| member.addresses.first().unwrap_or(&member.name).as_str())
         .collect();
-    // A member in the URL that does not answer has its own finding.
+    // An unresponsive member in the URL already has its own finding.
     let silent = named.saturating_sub(statuses.len());
     let mut found = vec![majority::judge_size(voters.len(), silent, "etcdctl member add")];
     if unheard.len() > silent {

@@ -1,48 +1,49 @@
-//! The fence of each grant. This is the only file that makes a revision of the cluster a fence.
+//! Derives fencing tokens from cluster revisions. No other file makes this conversion.
 //!
-//! Revisions grow with every write, through restarts and elections. A revision proves a grant if
-//! the key of the claim exists at this revision, and no claim ahead is in its way. The grant has
-//! the first of the [fences](block) of this revision.
+//! Revisions increase with every write, across restarts and elections. A revision *proves* a grant
+//! if, at that revision, the claim's key exists and no claim ahead blocks it. The grant gets the
+//! first token in that revision's [`block`].
 //!
-//! | grant | revision |
-//! |---|---|
-//! | The claim entered, and fitted at once. | the write of the claim's key |
-//! | The claim waited for some of the units. | another write of the claim's key, because one end can admit several claims |
-//! | The claim waited, and is detached. | another write of the claim's key, because several processes may ask for its fence |
-//! | The claim waited for all units, and a message said that the last contender ahead ended. | this end, if the claim's key is still there when the client looks after the message |
-//! | The claim waited for all units, and a look found nobody ahead. | the look |
+//! - If the claim fit immediately, the write of its key proves the grant.
+//! - If it waited for some of the units, another write of its key does, because one release can
+//!   admit several claims.
+//! - If it waited and is detached, another write of its key does too, because several processes may
+//!   request its token.
+//! - If it waited for all units and a watch reported the deletion of the last contender ahead, that
+//!   deletion does, provided that a read after the event still finds the claim's key.
+//! - If it waited for all units and a read found no contender ahead, that read does.
 //!
-//! Two conflicting grants never have the same fence:
+//! Two conflicting grants never get the same token:
 //!
-//! - The key of the earlier claim exists at the revision that proves its grant. The later claim can
-//!   only be granted once this key is deleted, or has fewer units. So a greater revision proves the
-//!   later grant.
-//! - The tasks that get the earlier hold afterwards have the other fences of its revision. All of
-//!   them are smaller than the fences of a greater revision.
-//! - After a loss, the client makes a new claim with a new key. This is a later grant like any
-//!   other.
+//! - The earlier claim's key exists at the revision that proves its grant. The later claim can only
+//!   be granted after that key is deleted or its units are reduced, so a greater revision proves
+//!   the later grant.
+//! - Tasks that inherit the earlier hold use the rest of its revision's block, which is below the
+//!   tokens of any greater revision.
+//! - After losing a lock, the client creates a new claim with a new key, which is an ordinary later
+//!   grant.
 //!
-//! The message alone proves no grant, because the claim may have ended before the contender ahead
-//! of it. Its client may hear of this later: etcd orders the events of each watch, but not the
-//! events of different watches. Without the look, this client and the next client in line would
-//! take their fences from the same end.
+//! A watch event alone proves no grant, because the claim may have been deleted before the
+//! contender ahead of it. Its client may learn that only later, since etcd orders events within a
+//! watch but not across watches. Without the read, this client and the next waiter would derive
+//! their tokens from the same deletion.
 
 use leasehold_core::Fence;
 use leasehold_store::block;
 use serde::{Deserialize, Serialize};
 
-/// The fence in the value of a holder's key.
+/// The fencing token as stored in a holder's value.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub(super) enum FenceMark {
-    /// The fence of the revision that wrote this value.
+    /// The token of the revision that wrote this value.
     Here,
-    /// This fence.
+    /// An explicit token.
     At(u64),
 }
 
 impl FenceMark {
-    /// The fence, in a value that was written at `revision`.
+    /// Resolves the token for a value that was written at `revision`.
     pub(super) fn read(self, revision: i64) -> Fence {
         match self {
             Self::Here => of(revision),
@@ -51,7 +52,7 @@ impl FenceMark {
     }
 }
 
-/// The fence of a grant that `revision` proves.
+/// The fencing token for a grant that `revision` proves.
 pub(super) fn of(revision: i64) -> Fence {
     block::first(revision)
 }

@@ -1,5 +1,5 @@
-//! Any data of a server can be read: the result is a value or an error. Everybody with access to
-//! the cluster can write below the name of a lock.
+//! Property tests: parsing any stored data returns a value or an error, and never panics. Anyone
+//! with access to the cluster can write under a lock's name.
 
 use leasehold_core::Key;
 use leasehold_core::line::Share;
@@ -11,13 +11,11 @@ use super::layout::{self, read_claim_key};
 use super::proto::{KeyValue, RangeResponse};
 use super::{line, txn};
 
-/// Mostly one of these texts.
 fn bytes(texts: Vec<&'static str>) -> impl Strategy<Value = Vec<u8>> {
     let text = select(texts).prop_map(|text| text.as_bytes().to_vec());
     prop_oneof![8 => text, 1 => any::<Vec<u8>>()]
 }
 
-/// Data below the key `k`.
 fn data() -> impl Strategy<Value = KeyValue> {
     let keys = vec![
         "k/694d-07070707070707070707070707070707",
@@ -73,7 +71,7 @@ proptest! {
         ..ProptestConfig::with_cases(2_000)
     })]
 
-    /// The second time, one byte of the answer is wrong.
+    /// The second read has one corrupt byte in the response.
     #[test]
     fn any_data_of_a_server_can_be_read(
         kvs in proptest::collection::vec(data(), 1..6),

@@ -1,18 +1,17 @@
-//! Notices a cluster that has gone back to older data.
+//! Detects a cluster that was rolled back to older data.
 //!
-//! Revisions only grow. So an answer that needed the consensus of the cluster has a revision that
-//! is at least as great as the revisions that were known when its request was sent. If it is
-//! smaller, the cluster was restored from a backup, or made anew. It may then have claims that
-//! this process has already released. A renewal would keep these claims as long as the session
-//! lives. So the sessions from before the restore are not renewed any more.
+//! Revisions only increase, so a response that needed consensus has at least the highest revision
+//! known when its request was sent. A lower one means that the cluster was restored from a backup
+//! or recreated. It may then contain claims that this process has already released, and renewals
+//! would keep those for as long as the session lives. Sessions from before the restore are
+//! therefore no longer renewed.
 
 use parking_lot::Mutex;
 
-/// The knowledge of a store handle about the cluster.
 #[derive(Debug, Default)]
 pub(super) struct Revisions(Mutex<KnownRevision>);
 
-/// The greatest known revision, and how often the cluster has gone back.
+/// The highest known revision, and the number of rollbacks detected.
 #[derive(Debug, Default, Clone, Copy, PartialEq, Eq)]
 pub(super) struct KnownRevision {
     pub(super) revision: i64,
@@ -24,12 +23,11 @@ impl Revisions {
         *self.0.lock()
     }
 
-    /// Takes note of the revision in an answer. `before` is what was known when the request was
-    /// sent.
+    /// Records a response's revision. `before` is what was known when the request was sent.
     pub(super) fn answered(&self, before: KnownRevision, revision: i64) {
         let mut seen = self.0.lock();
         if before.restores != seen.restores {
-            // The answer may come from before the restore.
+            // The response may predate the restore.
             return;
         }
         if revision < before.revision {
@@ -58,7 +56,7 @@ mod tests {
         let history = Revisions::default();
         let [first, second] = [history.seen(), history.seen()];
         history.answered(first, 9);
-        // The requests were on their way at the same time.
+        // The requests were in flight at the same time.
         history.answered(second, 7);
         assert_eq!(history.seen(), KnownRevision { revision: 9, restores: 0 });
         let [third, fourth] = [history.seen(), history.seen()];
@@ -71,8 +69,8 @@ mod tests {
         assert_eq!(history.seen(), KnownRevision { revision: 5, restores: 1 });
     }
 
-    /// The session was once closed before its holders heard of the loss. Until they did, they and
-    /// the next holders could both act.
+    /// Closing the session before its holders learn of the loss would let them act at the same time
+    /// as the next holders.
     #[tokio::test]
     async fn a_restore_frees_no_hold_before_its_holder_knows() {
         let etcd = Etcd::start();
@@ -90,7 +88,7 @@ mod tests {
         assert_eq!(found.kvs.len(), 1, "the holder still has the key");
     }
 
-    /// The answer to a renewal has the revision of a single member.
+    /// A renewal's response only carries one member's revision.
     #[tokio::test]
     async fn a_member_that_is_behind_does_not_end_a_session() {
         let etcd = Etcd::options().members(3).start();

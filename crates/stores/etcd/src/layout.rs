@@ -1,17 +1,20 @@
-//! The keys on the server and their values.
+//! The keys and values stored in etcd.
 //!
 //! | key | value | meaning |
 //! |---|---|---|
-//! | `K/<lease>-<claim>` | JSON | a claim of ours on key `K` |
-//! | `K/<anything without a slash>` | any | a contender by the ecosystem's own recipes |
-//! | `leasehold:session:<lease>` | JSON | a session of ours; contains no slash, so no contender |
-//! | `leasehold:record:<K>` | the record's bytes | the record of `K`, with `%2F` for slashes and `%25` for percent signs: no contender either |
+//! | `K/<lease>-<claim>` | JSON | a leasehold claim on key `K` |
+//! | `K/<anything without a slash>` | any | a contender that uses etcd's standard lock recipes |
+//! | `leasehold:session:<lease>` | JSON | a leasehold session |
+//! | `leasehold:record:<K>` | the record's bytes | the record for `K` |
 //!
-//! The key of a contender is the lock's key, a slash, and a part without a slash. The text before
-//! the last slash is the lock's key, so no two locks of leasehold share a contender. The other
-//! recipes look at *everything* below `K/`, also at `K/b/<lease>`, a contender of `K/b`. So they
-//! wait longer than necessary. leasehold does not, and exclusion still works, because both see the
-//! contenders of `K` itself.
+//! A *contender* is any holder or waiter. Its key is the lock's key, a slash and a segment without
+//! slashes, so no two leasehold locks share a contender. Other recipes consider *everything* under
+//! `K/`, including `K/b/<lease>`, which belongs to `K/b`. That makes them wait longer than
+//! necessary, but mutual exclusion still holds, because both sides see the contenders for `K`
+//! itself.
+//!
+//! Session and record keys contain no slash, so they are never contenders. In a record key, slashes
+//! are encoded as `%2F` and percent signs as `%25`.
 
 use std::time::Duration;
 
@@ -24,16 +27,16 @@ use serde::{Deserialize, Serialize};
 use super::fence::FenceMark;
 use super::proto::KeyValue;
 
-/// The version of the layout. A value with a newer version counts as a contender, but is not read.
+/// The layout version. A value with a newer version is treated as a contender, but not parsed.
 const VERSION: u32 = 1;
 
-/// A lease's id: the name of a session.
+/// An etcd lease id, which also identifies a session.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub(super) struct LeaseId(pub(super) i64);
 
 impl LeaseId {
-    /// Reads what [`LeaseId::session`] wrote. The name of another store's session gives 0. No lease
-    /// has this id, so the server answers as for a session that has ended.
+    /// The inverse of [`LeaseId::session`]. Another store's session id yields 0. No lease has that
+    /// id, so the server responds as for an expired session.
     pub(super) fn of(session: &SessionId) -> Self {
         Self(i64::from_str_radix(session.as_str(), 16).unwrap_or_default().max(0))
     }
@@ -42,23 +45,23 @@ impl LeaseId {
         SessionId::new(&format!("{:x}", self.0))
     }
 
-    /// Whether a server has probably chosen this id, as for the release 2145e984. Later releases
-    /// choose random ids. For each year since 2026, 3 in 100 of them look like this too.
+    /// Whether a server probably chose this id, as it did for release 2145e984. Later releases
+    /// choose random ids, of which 3% per year since 2026 are false positives.
     ///
-    /// Five bytes of a server's id are the time at which the server started, in milliseconds
-    /// (etcd's `pkg/idutil`). This takes a start in the year of that release or later as probable.
+    /// Five bytes of a server's id are its start time in milliseconds (etcd's `pkg/idutil`). A
+    /// start time in or after that release's year is considered plausible.
     fn may_be_of_a_server(self, now: Duration) -> bool {
         const YEAR_2026: u128 = 1_767_225_600_000;
         let started = u128::from(self.0.unsigned_abs() >> 8).wrapping_sub(YEAR_2026) % (1 << 40);
         YEAR_2026 + started <= (now + Duration::from_hours(24)).as_millis()
     }
 
-    /// The key that exists as long as the session.
+    /// The key that exists for as long as the session does.
     pub(super) fn session_key(self) -> Vec<u8> {
         format!("leasehold:session:{:x}", self.0).into_bytes()
     }
 
-    /// A key beside the session's claims on `key`. It is never written.
+    /// A key that is never written, next to the session's claims on `key`.
     pub(super) fn unused_key(self, key: &Key) -> Vec<u8> {
         format!("{key}/{:x}-", self.0).into_bytes()
     }
@@ -68,18 +71,17 @@ impl LeaseId {
     }
 }
 
-/// The key of a key's record. It contains no slash, so it is not a contender of any lock, and no
-/// two keys share it.
+/// The etcd key for a record. It is unique per key and has no slash, so it is never a contender.
 pub(super) fn record_key(key: &Key) -> Vec<u8> {
     record_name(key.as_str()).into_bytes()
 }
 
-/// The same for a key, or for a prefix of keys.
+/// Like [`record_key`], but also works for a key prefix.
 pub(super) fn record_name(key: &str) -> String {
     format!("{RECORDS}{}", key.replace('%', "%25").replace('/', "%2F"))
 }
 
-/// The key that a record belongs to.
+/// The inverse of [`record_key`].
 pub(super) fn key_of_record(name: &[u8]) -> Option<Key> {
     let own = str::from_utf8(name).ok().filter(|name| !name.starts_with(OFFSETS))?;
     Key::new(&own.strip_prefix(RECORDS)?.replace("%2F", "/").replace("%25", "%")).ok()
@@ -87,31 +89,31 @@ pub(super) fn key_of_record(name: &[u8]) -> Option<Key> {
 
 const RECORDS: &str = "leasehold:record:";
 
-/// The offset of the fencing tokens for a prefix of keys has this before the prefix. No record has
-/// such a name, and the right to all records covers it.
+/// The prefix of the keys that store fencing token offsets. It cannot collide with a record, but
+/// the permission for records covers it.
 pub(super) const OFFSETS: &str = "leasehold:record:%fences:";
 
-/// All keys below `K/`: the first key, and the end of the range.
+/// The range of all keys under `K/`.
 pub(super) fn below(key: &Key) -> (Vec<u8>, Vec<u8>) {
     (format!("{key}/").into_bytes(), format!("{key}0").into_bytes())
 }
 
-/// All keys that begin with `prefix`: the first key, and the end of the range.
+/// The range of all keys that start with `prefix`.
 pub(super) fn beginning_with(prefix: &str) -> (Vec<u8>, Vec<u8>) {
     if prefix.is_empty() {
-        // Two zero bytes mean "all" to etcd.
+        // In etcd, this range means all keys.
         return (vec![0], vec![0]);
     }
     let first = prefix.as_bytes().to_vec();
     let mut end = first.clone();
-    // UTF-8 has no byte 0xff, so the last byte can always grow by one.
+    // UTF-8 never contains 0xff, so this cannot overflow.
     if let Some(last) = end.last_mut() {
         *last += 1;
     }
     (first, end)
 }
 
-/// Reads the lock's key and the claim's id from the key of a claim.
+/// Parses the lock's key and the claim id from a claim's etcd key.
 pub(super) fn read_claim_key(key: &[u8]) -> Option<(Key, ClaimId)> {
     let text = std::str::from_utf8(key).ok()?;
     let (key, segment) = text.rsplit_once('/')?;
@@ -123,14 +125,14 @@ pub(super) fn read_claim_key(key: &[u8]) -> Option<(Key, ClaimId)> {
     Some((Key::new(key).ok()?, ClaimId::from_hex(claim)?))
 }
 
-/// Whether this is the name of a contender for `key`, and not of a key that is deeper.
+/// Whether `name` is a contender for `key` itself, rather than for a nested key.
 pub(super) fn is_contender(key: &Key, name: &[u8]) -> bool {
     let below = name.strip_prefix(key.as_str().as_bytes());
     let segment = below.and_then(|below| below.strip_prefix(b"/"));
     segment.is_some_and(|segment| !segment.contains(&b'/'))
 }
 
-/// The value of a claim's key, for others to read.
+/// The JSON value of a claim's key, which other clients read.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Label {
     leasehold: u32,
@@ -138,11 +140,11 @@ pub(super) struct Label {
     note: String,
     units: u32,
     limit: u32,
-    /// Absent while it waits.
+    /// Absent while the claim is waiting.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     granted: Option<FenceMark>,
-    /// How many fences a revision has. The releases 2145e984 (one) and 22aa289d (256) do not say
-    /// it, and ignore it.
+    /// The number of fencing tokens per revision. Releases 2145e984 (which uses one) and 22aa289d
+    /// (256) neither write nor read this field.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     fences: Option<u32>,
 }
@@ -160,12 +162,11 @@ impl Label {
         }
     }
 
-    /// The label of the same claim as a hold.
     pub(super) fn marked(&self, granted: FenceMark) -> Self {
         Self { granted: Some(granted), fences: Some(block::EACH), ..self.clone() }
     }
 
-    /// The label of the same hold, with the note of `claim`, and its units if they are fewer.
+    /// Returns this hold's label with the note from `claim`, and its units if they are fewer.
     pub(super) fn amended(&self, claim: &Claim, granted: FenceMark) -> Self {
         Self {
             note: claim.note.as_str().to_owned(),
@@ -175,7 +176,7 @@ impl Label {
     }
 
     pub(super) fn to_bytes(&self) -> Vec<u8> {
-        // Strings and numbers can always be written as JSON.
+        // Serializing strings and numbers cannot fail.
         serde_json::to_vec(self).unwrap_or_default()
     }
 
@@ -186,31 +187,29 @@ impl Label {
     }
 }
 
-/// Whether a value states a greater version of the layout than ours.
 fn is_newer(value: &[u8]) -> bool {
     let value: serde_json::Value = serde_json::from_slice(value).unwrap_or_default();
     value["leasehold"].as_u64().is_some_and(|version| version > u64::from(VERSION))
 }
 
-/// A client that holds `K` or waits for it.
+/// A holder of or waiter for `K`.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Contender {
     pub(super) key: Vec<u8>,
     pub(super) created: i64,
     pub(super) changed: i64,
     pub(super) lease: LeaseId,
-    /// The claim's id; `None` for a foreign contender.
+    /// `None` for another library's contender.
     pub(super) claim: Option<ClaimId>,
-    /// `None` if the value cannot be read, because a foreign client or a newer leasehold wrote it.
+    /// `None` if the value cannot be parsed, because another library or a newer leasehold wrote it.
     pub(super) label: Option<Label>,
-    /// Whether the value has the layout of a newer leasehold.
     pub(super) is_newer: bool,
-    /// The value of a foreign contender: the proposal of a candidate in an election.
+    /// Another library's value, which in an election is the candidate's proposal.
     proposal: Note,
 }
 
 impl Contender {
-    /// Reads a contender for `key`; `None` for a key that is deeper.
+    /// Parses a contender for `key`. Returns `None` for a nested key.
     pub(super) fn read(key: &Key, kv: KeyValue) -> Option<Self> {
         if !is_contender(key, &kv.key) {
             return None;
@@ -230,7 +229,7 @@ impl Contender {
         })
     }
 
-    /// A contender that cannot be read counts as the owner of all units.
+    /// A contender that cannot be parsed is assumed to hold all units.
     pub(super) fn share(&self) -> Share {
         self.label.as_ref().map_or(Share { units: 1, limit: 1 }, |label| Share {
             units: label.units,
@@ -238,18 +237,18 @@ impl Contender {
         })
     }
 
-    /// The name of the owner; empty if the value does not have it.
+    /// Empty if the value does not name an owner.
     pub(super) fn owner(&self) -> &str {
         self.label.as_ref().map_or("", |label| label.owner.as_str())
     }
 
-    /// The fence of the hold as this version counts, if the value has it.
+    /// The fencing token in this version's numbering, if the value has one.
     pub(super) fn fence(&self) -> Option<Fence> {
         Some(self.label.as_ref()?.granted?.read(self.changed))
     }
 
-    /// The fence of the hold, and the less likely fence if the value does not say how its writer
-    /// counts.
+    /// The hold's fencing token, and a less likely alternative if the value does not say which
+    /// numbering its writer uses.
     pub(super) fn fences(&self) -> (Option<Fence>, Option<Fence>) {
         let is_open = |it: &Label| it.granted == Some(FenceMark::Here) && it.fences.is_none();
         let plain = self.label.as_ref().is_some_and(is_open).then(|| block::plain(self.changed));
@@ -259,7 +258,7 @@ impl Contender {
         (self.fence(), plain)
     }
 
-    /// Whether the contender certainly was alone at the head of the line.
+    /// Whether the contender was certainly the only holder, at the front of the queue.
     pub(super) fn held_alone(&self) -> bool {
         let Share { units, limit } = self.share();
         units == limit && self.fence().is_some()
@@ -269,7 +268,7 @@ impl Contender {
         let Share { units, limit } = self.share();
         let text = |text: &str| Note::new(text).unwrap_or_default();
         let label = self.label.as_ref();
-        // The age stays unknown, because etcd does not show a clock.
+        // The age stays unknown, because etcd does not expose a clock.
         let mut party = Party::new(units, limit);
         party.claim = self.claim;
         party.owner = label.map(|label| text(&label.owner)).unwrap_or_default();
@@ -327,7 +326,7 @@ mod tests {
         for none in [&b""[..], b"\xff", b"a\0b", &[b'x'; 1025]] {
             assert_eq!(note(none), Note::default());
         }
-        // A key of leasehold with an unreadable value is not a proposal.
+        // A leasehold key's unparsable value is not a proposal.
         let newer = contender("k", "k/1-07070707070707070707070707070707", b"newer").unwrap();
         assert_eq!(newer.party().note, Note::default());
     }
@@ -350,7 +349,7 @@ mod tests {
     #[test]
     fn the_id_of_a_lease_tells_whether_a_server_chose_it() {
         let now = Duration::from_secs(1_798_238_011);
-        // A server that had just started chose the first id.
+        // The first id came from a server that had just started.
         let chosen = LeaseId(0x48f6_a2af_5679_415d);
         assert!(chosen.may_be_of_a_server(now));
         assert!(chosen.may_be_of_a_server(now + Duration::from_hours(24 * 3000)));

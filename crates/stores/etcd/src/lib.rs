@@ -40,7 +40,7 @@ use self::config::Config;
 use self::layout::LeaseId;
 use self::offsets::Offsets;
 
-/// The properties of this store. The page above has their conditions and the missing ones.
+/// The README explains the conditions for these properties.
 const PROPERTIES: Properties = Properties::of(&[
     Property::Processes,
     Property::Machines,
@@ -57,10 +57,10 @@ const PROPERTIES: Properties = Properties::of(&[
 ]);
 
 const GUARANTEES: Guarantees = {
-    // A server with default settings grants no shorter lease.
+    // The shortest lease that a server with default settings grants.
     let mut guarantees = Guarantees::new(Duration::from_secs(2), LeaseScope::Session);
     guarantees.properties = PROPERTIES;
-    // The server looks for lapsed leases twice a second.
+    // The server checks for expired leases twice a second.
     guarantees.lapse_delay = Duration::from_secs(1);
     guarantees.reserves = true;
     guarantees.enters_together = true;
@@ -69,7 +69,7 @@ const GUARANTEES: Guarantees = {
     guarantees
 };
 
-/// This kind of store: its URLs, and how to open them.
+/// Describes the etcd store's URL schemes and options, and how to open it.
 pub const DESCRIPTOR: Descriptor = {
     let mut kind = Descriptor::new("etcd", &["etcd", "etcds"], |url| Ok(Arc::new(Etcd::new(url)?)));
     kind.open_with_credentials =
@@ -82,23 +82,25 @@ pub const DESCRIPTOR: Descriptor = {
     kind
 };
 
-/// A handle to an etcd cluster. See the [module's documentation](self).
+/// A lock store backed by an etcd cluster. See the [module documentation](self).
 pub struct Etcd {
     cluster: Arc<EtcdCluster>,
     offsets: Offsets,
 }
 
 impl Etcd {
-    /// The cluster in `url`. This only parses and checks; no IO happens before the store is used.
+    /// Creates a store from a URL, without connecting to the cluster.
+    ///
+    /// No I/O happens until the store is used.
     ///
     /// # Errors
     ///
-    /// [`ErrorKind::Invalid`](leasehold_store::ErrorKind::Invalid) for a URL that cannot be read.
+    /// Returns [`ErrorKind::Invalid`](leasehold_store::ErrorKind::Invalid) if the URL is invalid.
     pub fn new(url: &str) -> Result<Self> {
         Config::parse(url).map(Self::of)
     }
 
-    /// The same, with the credentials of a provider in place of a password in the URL.
+    /// Like [`Etcd::new`], but gets the credentials from `provider` instead of the URL.
     pub fn with_credentials(url: &str, provider: &CredentialsProvider) -> Result<Self> {
         Config::parse_with(url, Some(provider)).map(Self::of)
     }
@@ -107,14 +109,15 @@ impl Etcd {
         Self { cluster: EtcdCluster::new(config), offsets: Offsets::default() }
     }
 
-    /// The fencing token of a grant of this handle, as it follows from the revision alone.
+    /// Removes the key's offset from a fencing token that this handle granted, which leaves the
+    /// value derived from the revision.
     #[doc(hidden)]
     #[must_use]
     pub fn without_offset(&self, claim: &Claim, fence: Fence) -> Fence {
         Fence::new(fence.get().saturating_sub(self.offsets.of(&claim.key)))
     }
 
-    /// The key of a claim, if its session belongs to this handle.
+    /// Returns a claim's etcd key, if this handle opened its session.
     #[doc(hidden)]
     #[must_use]
     pub fn key_of_claim(&self, session: &SessionId, claim: &Claim) -> Option<String> {

@@ -1,4 +1,4 @@
-//! The line of a key: who is in it, the place of a claim, and the contenders that it must watch.
+//! Reads a key's queue, finds a claim's position, and chooses the contenders that it must watch.
 
 use leasehold_core::line::{self, Share, holders};
 use leasehold_core::{Ahead, Fence, Key};
@@ -10,39 +10,34 @@ use super::proto::{Header, KeyValue, Operation};
 use super::wire::Wire;
 use super::{fence, layout, txn};
 
-/// If a claim would need more watches than this, it watches the whole line.
+/// A claim that would need more watches than this watches the whole queue.
 const WATCHED: usize = 16;
-/// How many names one request lists. The answer has about a megabyte.
+/// The page size for listing key names, which makes a response of about a megabyte.
 const NAMES: i64 = 10_000;
-/// How many contenders are read by their names. A server allows 128 operations in a transaction by
-/// default.
+/// The most contenders to fetch by name. By default, a transaction allows 128 operations.
 const NAMED: usize = 100;
 
-/// The place of a claim.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) enum Judgement {
-    /// The units fit: the claim holds, or may hold.
+    /// The units fit, so the claim holds or may hold the lock.
     Fits,
-    /// The claim has to wait.
     Behind(Ahead, InTheWay),
 }
 
-/// The contenders whose end, or whose amendment, may let the claim in.
+/// The contenders whose deletion or amendment may let the claim in.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) enum InTheWay {
     /// The contender directly ahead of an exclusive claim.
     Next {
         key: Vec<u8>,
-        /// Whether nobody is ahead of this contender. Its end is then the grant.
+        /// Whether this contender is first in the queue, so that its deletion grants the claim.
         first: bool,
     },
-    /// These contenders.
     Any(Vec<Vec<u8>>),
-    /// All contenders.
     Whole,
 }
 
-/// The contenders for `key`, the oldest first.
+/// Reads the contenders for `key`, oldest first.
 pub(super) async fn read(wire: &Wire, attempt: &'static str, key: &Key) -> Result<Vec<Contender>> {
     let page = wire.call(attempt, &RANGE, txn::glance(&layout::below(key))).await?.body;
     if !page.more {
@@ -52,12 +47,11 @@ pub(super) async fn read(wire: &Wire, attempt: &'static str, key: &Key) -> Resul
     Ok(contenders(key, kvs))
 }
 
-/// Reads a line that does not fit on its first `page`: the contenders that came up to the revision
-/// `until` (0: no bound). They are read up to the key `own`, if it is there.
+/// Reads a queue that does not fit on its first `page`. Includes the contenders created up to
+/// revision `until` (0 for no limit), and stops at the key `own` if it exists.
 ///
-/// Returns also the revision of the last answer. The answers have different revisions, and a claim
-/// may have held and ended between two of them. So only the last one proves a grant. The key `own`
-/// is always in this answer.
+/// Also returns the last response's revision. Only that one proves a grant, because another claim
+/// may have been granted and released between two pages. `own` is always in that response.
 pub(super) async fn read_whole(
     wire: &Wire,
     attempt: &'static str,
@@ -71,7 +65,7 @@ pub(super) async fn read_whole(
         return Ok(found);
     }
     let below = layout::below(key);
-    // No key has an earlier revision.
+    // Revisions start at 1.
     let (mut line, mut from) = (Vec::new(), 1);
     loop {
         let page = wire.call(attempt, &RANGE, txn::page(&below, from, until)).await?.body;
@@ -86,10 +80,9 @@ pub(super) async fn read_whole(
     }
 }
 
-/// Finds the contenders among many keys that are deeper, which are other locks or the data of an
-/// application. To leave out the values of these keys, the names of all keys are read first, and
-/// then the contenders, all at one revision. `None` if there are too many contenders for one
-/// request.
+/// Finds the contenders among many nested keys, which belong to other locks or an application. To
+/// avoid fetching their values, it lists all names and then reads only the contenders, at one
+/// revision. Returns `None` if there are too many contenders for one request.
 async fn sift(
     wire: &Wire,
     attempt: &'static str,
@@ -124,7 +117,7 @@ async fn sift(
     Ok(Some((reply.ranges().flat_map(|found| found.kvs).collect(), revision)))
 }
 
-/// The revision of an answer. It may prove a grant, so it must not be missing.
+/// A response's revision, which is required because it may prove a grant.
 pub(super) fn revision_of(
     wire: &Wire,
     attempt: &'static str,
@@ -135,7 +128,7 @@ pub(super) fn revision_of(
     header.map(|header| header.revision).ok_or_else(missing)
 }
 
-/// Finds the place of a claim of `own` behind the contenders `ahead`, the oldest first.
+/// Determines whether a claim for `own` fits behind the contenders `ahead`, oldest first.
 pub(super) fn judge(ahead: &[Contender], own: Share) -> Judgement {
     let shares = || ahead.iter().map(Contender::share);
     let holding = holders(shares().chain([own]));
@@ -150,9 +143,9 @@ pub(super) fn judge(ahead: &[Contender], own: Share) -> Judgement {
     Judgement::Behind(place, watch(ahead, own))
 }
 
-/// Few contenders `ahead` that are enough to keep a claim of `own` waiting. `None` if it holds.
+/// Returns a small subset of `ahead` that is enough to block `own`, or `None` if it is not blocked.
 pub(super) fn blockers(ahead: &[Contender], own: Share) -> Option<Vec<&Contender>> {
-    // The nearest ones stay longest, and one that needs all its units is enough.
+    // The nearest contenders stay longest, and a single exclusive one is enough.
     let mut candidates: Vec<_> = ahead.iter().rev().collect();
     candidates.sort_by_key(|contender| contender.share().units < contender.share().limit);
     let (mut units, mut limit) = (u64::from(own.units), own.limit);
@@ -165,15 +158,14 @@ pub(super) fn blockers(ahead: &[Contender], own: Share) -> Option<Vec<&Contender
     Some(candidates)
 }
 
-/// The limit of the line, if a new claim of `limit` disagrees with it. This is the limit of the
-/// first claim of leasehold. A claim that disagrees with it is about to withdraw. A foreign
-/// contender has no limit.
+/// Returns the queue's limit if it conflicts with `limit`. The first leasehold claim sets it,
+/// because other libraries have no limit and conflicting claims are about to withdraw.
 pub(super) fn disagreement(ahead: &[Contender], limit: u32) -> Option<u32> {
     let first = ahead.iter().find(|contender| contender.label.is_some());
     line::disagreement(first.map(Contender::share), limit)
 }
 
-/// Whether the new value of a contender claims something else, and not only another note.
+/// Whether an update changed a contender's share, rather than just its note.
 pub(super) fn amended(key: &Key, before: Option<KeyValue>, now: KeyValue) -> bool {
     let share = |kv| Contender::read(key, kv).map(|contender| contender.share());
     let new = now.create_revision == now.mod_revision;
@@ -184,10 +176,9 @@ fn watch(ahead: &[Contender], own: Share) -> InTheWay {
     if let (true, Some(next)) = (own.units == own.limit, ahead.last()) {
         return InTheWay::Next { key: next.key.clone(), first: ahead.len() == 1 };
     }
-    // The nearest contenders, together with our own units, exceed our limit. As long as all of them
-    // keep their units, our claim cannot fit. So it is enough to watch them. A claim that watches
-    // only the contender directly ahead would miss the end of another contender. In a simulation
-    // this happened in 28,511 of 60,000 random lines.
+    // Watch the nearest contenders that, together with our units, exceed our limit. We cannot fit
+    // until one of them gives up units. Watching only the contender directly ahead would miss other
+    // releases, as it did in 28,511 of 60,000 simulated queues.
     let mut units = u64::from(own.units);
     let mut nearest = Vec::new();
     for contender in ahead.iter().rev() {
@@ -200,16 +191,15 @@ fn watch(ahead: &[Contender], own: Share) -> InTheWay {
     if nearest.len() > WATCHED { InTheWay::Whole } else { InTheWay::Any(nearest) }
 }
 
-/// The meaning of the end of a watched contender, at `revision`, for an exclusive claim. If this
-/// contender was certainly the last one ahead, the claim is granted. Otherwise the claim must look.
+/// Handles a watched contender's deletion at `revision` for an exclusive claim. Returns a fencing
+/// token if it was certainly the last one ahead. Otherwise the claim must reread the queue.
 pub(super) fn ended(
     key: &Key,
     first: bool,
     revision: i64,
     before: Option<KeyValue>,
 ) -> Option<Fence> {
-    // A contender that held alone had nobody ahead, and new claims enter only at the end of the
-    // line.
+    // A sole holder had no contender ahead of it, and new claims only join at the back.
     let alone = || {
         before
             .and_then(|kv| Contender::read(key, kv))
@@ -218,7 +208,7 @@ pub(super) fn ended(
     (first || alone()).then(|| fence::of(revision))
 }
 
-/// The contenders among the keys below `K/`, the oldest first.
+/// Parses the contenders among the keys under `K/`, oldest first.
 pub(super) fn contenders(key: &Key, kvs: Vec<KeyValue>) -> Vec<Contender> {
     let mut line: Vec<Contender> =
         kvs.into_iter().filter_map(|kv| Contender::read(key, kv)).collect();
@@ -226,7 +216,7 @@ pub(super) fn contenders(key: &Key, kvs: Vec<KeyValue>) -> Vec<Contender> {
     line
 }
 
-/// Splits the keys below `K/` into the contenders ahead of the claim and the claim itself.
+/// Splits the keys under `K/` into the contenders ahead of the claim and the claim itself.
 pub(super) fn place(
     key: &Key,
     kvs: Vec<KeyValue>,
@@ -313,7 +303,7 @@ mod tests {
         assert_eq!(disagreement(&[contender(1, of(5))], 5), None);
         assert_eq!(disagreement(&[contender(1, of(5))], 1), Some(5));
         assert_eq!(disagreement(&[foreign(1), contender(2, of(5))], 7), Some(5));
-        // A claim that disagreed and has not withdrawn yet refuses nobody.
+        // A conflicting claim that has not withdrawn yet does not cause rejections.
         assert_eq!(disagreement(&[contender(1, of(5)), contender(2, of(7))], 5), None);
     }
 
@@ -338,7 +328,7 @@ mod tests {
         assert_eq!(ended(&key(), true, 9, Some(waiting)), granted);
         assert_eq!(ended(&key(), false, 9, Some(kv(2, MUTEX, Some(FenceMark::At(7))))), granted);
         assert_eq!(ended(&key(), false, 9, Some(kv(2, MUTEX, Some(FenceMark::Here)))), granted);
-        // The end of one reader does not tell whether other readers still hold.
+        // One reader's release does not say whether other readers remain.
         let reader = Share { units: 1, limit: 9 };
         assert_eq!(ended(&key(), false, 9, Some(kv(2, reader, Some(FenceMark::Here)))), None);
     }

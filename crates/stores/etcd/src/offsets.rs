@@ -1,8 +1,8 @@
-//! The numbers that are added to the fencing tokens of keys which have moved here.
+//! Offsets that are added to the fencing tokens of keys migrated to this store.
 //!
-//! A token follows from a revision, and no request can raise the revision of a cluster. So
-//! `Store::raise_fences` keeps an offset for a prefix of keys, under a name without a lease. A handle
-//! reads the offsets once, so the keys must have no clients while their offset is raised.
+//! Tokens are derived from revisions, and no request can make a cluster's revision jump.
+//! `Store::raise_fences` therefore stores an offset per key prefix, without a lease. A handle reads
+//! the offsets only once, so the keys must have no clients while their offset is raised.
 
 use std::sync::Arc;
 
@@ -17,15 +17,14 @@ use super::txn;
 
 const READ: &str = "read the fencing token offsets";
 
-/// Each prefix of keys with its offset.
 type Table = Arc<[(String, u64)]>;
 
-/// The offsets, once they were read.
+/// The cached offsets, or `None` until they are read.
 #[derive(Debug, Default)]
 pub(super) struct Offsets(Mutex<Option<Table>>);
 
 impl Offsets {
-    /// The offset of a key whose grant this handle has reported.
+    /// A key's offset. The offsets are loaded once this handle has reported a grant.
     pub(super) fn of(&self, key: &Key) -> u64 {
         let table = self.0.lock();
         let all = table.iter().flat_map(|table| table.iter());
@@ -33,7 +32,6 @@ impl Offsets {
         own.map(|(_, offset)| *offset).max().unwrap_or(0)
     }
 
-    /// Reads the offsets, unless they are known.
     pub(super) async fn load(&self, cluster: &EtcdCluster) -> Result<()> {
         if self.0.lock().is_none() {
             let table = read(cluster).await?;
@@ -42,7 +40,7 @@ impl Offsets {
         Ok(())
     }
 
-    /// Gives the tokens in an answer about `key` their offset.
+    /// Adds the offset for `key` to the fencing tokens in a response.
     pub(super) async fn add_to(
         &self,
         cluster: &EtcdCluster,
@@ -53,7 +51,7 @@ impl Offsets {
             return Ok(());
         }
         match self.load(cluster).await {
-            // The login works, because there is an answer. So this user has no right to records.
+            // The login just worked, so this user has no permission for records.
             Err(error) if error.kind() == ErrorKind::Denied => {
                 self.0.lock().get_or_insert_default();
             }
@@ -66,11 +64,12 @@ impl Offsets {
         Ok(())
     }
 
-    /// The key `PREFIX` + `leasehold:fences` for each offset below `outer`, for the list of records.
-    /// Nothing else tells a move of `outer` that these keys have greater tokens.
+    /// Returns the key `PREFIX` + `leasehold:fences` for each offset under `outer`, to be listed
+    /// with the records. A migration of `outer` has no other way to learn that these keys have
+    /// higher tokens.
     pub(super) async fn as_keys(cluster: &EtcdCluster, outer: &str) -> Result<Vec<Key>> {
         let table = match read(cluster).await {
-            // The tokens of this user have no offset.
+            // This user's tokens have no offset.
             Err(error) if error.kind() == ErrorKind::Denied => Table::default(),
             table => table?,
         };
@@ -80,7 +79,7 @@ impl Offsets {
             .collect())
     }
 
-    /// Makes the offset of `prefix` at least `above`.
+    /// Raises the offset for `prefix` to at least `above`.
     pub(super) async fn raise(
         &self,
         cluster: &EtcdCluster,

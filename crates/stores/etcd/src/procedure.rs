@@ -1,4 +1,4 @@
-//! The procedures of etcd's gRPC interface that this store calls.
+//! The etcd gRPC methods that this store calls.
 
 use std::marker::PhantomData;
 
@@ -9,14 +9,14 @@ use super::proto::{
     WatchResponse,
 };
 
-/// A procedure with a request `Q` and an answer `A`, or with streams of them. `()` is a message
-/// without fields.
+/// A method with request type `Q` and response type `A`, either of which may be streamed. `()` is
+/// an empty message.
 #[derive(Debug)]
 pub(super) struct Procedure<Q, A> {
     pub(super) path: &'static str,
-    /// Whether it may change something.
+    /// Whether it may modify data.
     pub(super) writes: bool,
-    /// Reads the revision in an answer that needed the consensus of the cluster.
+    /// Extracts the header if the response needed the cluster's consensus.
     pub(super) revision: fn(&A) -> Option<Header>,
     types: PhantomData<fn(Q) -> A>,
 }
@@ -49,8 +49,8 @@ pub(super) const GRANT: Procedure<GrantRequest, GrantResponse> =
     Procedure::writing("/etcdserverpb.Lease/LeaseGrant");
 pub(super) const REVOKE: Procedure<LeaseRequest, ()> =
     Procedure::writing("/etcdserverpb.Lease/LeaseRevoke");
-/// The protocol defines this as a stream. With one request and one answer on each stream, the
-/// answer certainly belongs to this request.
+/// The protocol defines this as a stream. Using one stream per request guarantees that the response
+/// belongs to that request.
 pub(super) const KEEP_ALIVE: Procedure<LeaseRequest, LeaseResponse> =
     Procedure::writing("/etcdserverpb.Lease/LeaseKeepAlive");
 pub(super) const TIME_TO_LIVE: Procedure<LeaseRequest, LeaseResponse> =

@@ -1,19 +1,18 @@
-//! The messages of etcd's gRPC interface that this store uses. They are written by hand, so that
-//! the build does not need `protoc`. Field numbers and types follow the protocol; the names are
-//! ours.
+//! The etcd gRPC messages that this store uses, written out so that the build does not need
+//! `protoc`.
 //!
-//! Unused fields are left out, because protobuf skips unknown fields.
+//! Field numbers and types follow the protocol, but the names are ours. Unused fields are omitted,
+//! because protobuf skips unknown fields.
 
 use prost::{Enumeration, Message, Oneof};
 
 #[derive(Clone, Copy, PartialEq, Eq, Message)]
 pub(super) struct Header {
-    /// The member that answered.
     #[prost(uint64, tag = "2")]
     pub(super) member: u64,
     #[prost(int64, tag = "3")]
     pub(super) revision: i64,
-    /// The term of Raft that the member knows. Each new leader has a greater one.
+    /// The Raft term that the member knows. It increases with each new leader.
     #[prost(uint64, tag = "4")]
     pub(super) term: u64,
 }
@@ -295,7 +294,7 @@ pub(super) struct GrantRequest {
     /// Seconds.
     #[prost(int64, tag = "1")]
     pub(super) ttl: i64,
-    /// With 0, the server chooses the id.
+    /// 0 lets the server choose.
     #[prost(int64, tag = "2")]
     pub(super) id: i64,
 }
@@ -304,19 +303,19 @@ pub(super) struct GrantRequest {
 pub(super) struct GrantResponse {
     #[prost(int64, tag = "2")]
     pub(super) id: i64,
-    /// In seconds. The server may grant more than the client asked for.
+    /// In seconds. The server may grant more than requested.
     #[prost(int64, tag = "3")]
     pub(super) ttl: i64,
 }
 
-/// The id of a lease: to revoke it, to keep it alive, or to read its remaining time.
+/// Identifies a lease to revoke, renew or query.
 #[derive(Clone, Copy, PartialEq, Eq, Message)]
 pub(super) struct LeaseRequest {
     #[prost(int64, tag = "1")]
     pub(super) id: i64,
 }
 
-/// The answer to a keep-alive and to a question for the remaining time.
+/// The response to a keep-alive or a time-to-live query.
 #[derive(Clone, Copy, PartialEq, Eq, Message)]
 pub(super) struct LeaseResponse {
     #[prost(message, optional, tag = "1")]
@@ -326,7 +325,7 @@ pub(super) struct LeaseResponse {
     pub(super) ttl: i64,
 }
 
-/// `Debug` is not derived: the password must not be shown.
+/// `Debug` is implemented manually to hide the password.
 #[derive(Clone, PartialEq, Eq, Message)]
 #[prost(skip_debug)]
 pub(super) struct AuthenticateRequest {
@@ -336,7 +335,7 @@ pub(super) struct AuthenticateRequest {
     pub(super) password: String,
 }
 
-/// `Debug` is not derived: the token must not be shown.
+/// `Debug` is implemented manually to hide the token.
 #[derive(Clone, PartialEq, Eq, Message)]
 #[prost(skip_debug)]
 pub(super) struct AuthenticateResponse {
@@ -355,12 +354,12 @@ pub(super) struct StatusResponse {
     /// The leader that this member follows; 0 for none.
     #[prost(uint64, tag = "4")]
     pub(super) leader: u64,
-    /// Alarms, among others.
+    /// Includes alarms.
     #[prost(string, repeated, tag = "8")]
     pub(super) errors: Vec<String>,
     #[prost(bool, tag = "10")]
     pub(super) learner: bool,
-    /// From version 3.6 on; 0 before.
+    /// Always 0 before version 3.6.
     #[prost(int64, tag = "12")]
     pub(super) quota: i64,
 }

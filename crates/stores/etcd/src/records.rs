@@ -1,4 +1,5 @@
-//! Records. Each has a key apart from every line, and the leases of records are separate.
+//! Reads and writes records. Their keys are outside every queue, and their leases are separate from
+//! the sessions' leases.
 
 use std::time::Duration;
 
@@ -17,11 +18,11 @@ use super::txn;
 use crate::steps::hold::ProvenHold;
 
 const READ: &str = "read the record of";
-/// How often a new lease is requested if the grant takes too long.
+/// How many times to request a new lease if granting it takes too long.
 const GRANTS: u32 = 4;
 const WRITE: &str = "write the record of";
-/// The keys of histories have this behind the prefix of their store. A short process reads such a
-/// record in the background, and waits for its write when it ends. So the read prepares the write.
+/// Marks a history's key, after the store's prefix. A short-lived process reads its history in the
+/// background and waits for the write on exit, so the read prepares that write.
 const HISTORY_OF: &str = "leasehold:history:";
 
 impl EtcdCluster {
@@ -29,7 +30,7 @@ impl EtcdCluster {
         let found = self.find_record(READ, key).await?;
         let prepares = key.as_str().contains(HISTORY_OF) && self.shelves.is_empty();
         if let Some(lease) = found.as_ref().filter(|_| prepares).map(|kv| LeaseId(kv.lease)) {
-            // The write would otherwise have to read the record again, and then ask this.
+            // Otherwise the write would have to reread the record and then query its lease.
             let from = clock::now();
             if let Ok(Some(left)) = self.time_left(lease).await {
                 self.shelves.see(lease, from, left);
@@ -39,7 +40,7 @@ impl EtcdCluster {
             version: Version::new(kv.mod_revision.unsigned_abs()),
             value: kv.value.into(),
         });
-        // etcd does not show a clock.
+        // etcd does not expose a clock.
         Ok(Reading { written, at: None })
     }
 
@@ -67,7 +68,7 @@ impl EtcdCluster {
         let revision = match version.map(|version| i64::try_from(version.get())) {
             None => 0,
             Some(Ok(revision)) if revision > 0 => revision,
-            // No write can have made this version.
+            // No write can have produced this version.
             Some(_) => return Ok(false),
         };
         let wanted = self.wanted_lease(record);
@@ -78,11 +79,11 @@ impl EtcdCluster {
         self.put_record(key, record, (vec![same], None), lease).await
     }
 
-    /// Writes over any record, but still compares the present one. A late copy of the request must
-    /// not overwrite a later write.
+    /// Overwrites any record under a hold. It still compares the current revision, so that a late
+    /// copy of the request cannot overwrite a later write.
     ///
-    /// The same step writes the fence into the key of the claim, if it is not there yet. So
-    /// everybody who sees the record of a new leader also sees its term.
+    /// The same transaction writes the fencing token to the claim's key if it is missing, so that
+    /// anyone who sees a new leader's record also sees its term.
     async fn write_under(
         &self,
         key: &Key,
@@ -113,8 +114,7 @@ impl EtcdCluster {
         Ok(self.wire.call(attempt, &RANGE, request).await?.body.first())
     }
 
-    /// Writes if `compare` is true, and then also carries out `other`. `now` is the lease of the
-    /// present record.
+    /// Writes the record and runs `other` if `compare` holds. `now` is the current record's lease.
     async fn put_record(
         &self,
         key: &Key,
@@ -130,8 +130,7 @@ impl EtcdCluster {
             let writes = other.clone().into_iter().chain([write]).collect();
             let request = txn::txn(compare.clone(), writes, Vec::new());
             match self.wire.call(WRITE, &TXN, request).await {
-                // An earlier copy of the request may have changed the record that this copy
-                // compared.
+                // An earlier copy of this request may be what made the comparison fail.
                 Ok(reply) if reply.copies && !reply.body.succeeded => {
                     let detail = "a member did not respond, so the write may have succeeded. Read \
                                   the record to find out";
@@ -157,13 +156,12 @@ impl EtcdCluster {
         }
     }
 
-    /// A lease that is long enough for a record which is written now. It is a lease of this handle,
-    /// the lease of the present record, or a new one. Using the present lease avoids a new lease
-    /// for each process that writes once.
+    /// Returns a lease that is long enough for a record written now: a cached one, the current
+    /// record's, or a new one. Reusing the record's lease saves creating one in every process that
+    /// writes once.
     async fn shelf(&self, wanted: WantedLease, now: Option<LeaseId>) -> Result<LeaseId> {
         for attempt in 0..GRANTS {
-            // This check also follows a grant, which may have taken so long that the lease is too
-            // short.
+            // This also rechecks a new lease, which is too short if granting it took too long.
             if let Some(lease) = self.shelves.find(wanted) {
                 return Ok(lease);
             }
@@ -178,7 +176,7 @@ impl EtcdCluster {
             }
             let from = clock::now();
             let ttl = i64::try_from(wanted.span.as_secs()).unwrap_or(i64::MAX);
-            // If the grant had an effect, there is only a lease without a record.
+            // Even if the grant succeeded, it only left a lease without a record.
             let lease = self.new_lease(WRITE, ttl).await;
             let lease = lease.map_err(|error| self.without_effect(error))?;
             self.shelves.put(wanted, lease, from, wanted.span);
@@ -192,8 +190,8 @@ impl EtcdCluster {
         self.wire.error(error.kind(), WRITE, detail).because(error)
     }
 
-    /// The requirements for a lease. No call takes longer than the slack: it goes to each member
-    /// once, to one of them twice, and once more with a new token.
+    /// The requirements for a record's lease. The slack must cover the longest call, and allows for
+    /// one request to each member, one retry, and one more with a new auth token.
     fn wanted_lease(&self, record: &Record) -> WantedLease {
         let config = self.wire.config();
         let members = u32::try_from(config.members.len()).unwrap_or(u32::MAX);
@@ -202,7 +200,7 @@ impl EtcdCluster {
     }
 }
 
-/// Whether a claim still holds and the record still has this revision.
+/// Conditions that the claim is still held and the record still has `revision`.
 fn unchanged(key: &Key, hold: &ProvenHold, revision: i64) -> Vec<Compare> {
     let own = &hold.contender;
     let there = txn::compare(&own.key, Relation::Equal, Create(own.created));
@@ -220,7 +218,7 @@ mod tests {
     use super::*;
     use crate::steps::enter::tests::Opened;
 
-    /// A claim that waited for the end of another one, and has not asked again since.
+    /// A claim whose predecessor was released, and that has not checked its position since.
     async fn next_claim(opened: &Opened) -> Claim {
         let [first, next] = [1, 2].map(|n| {
             Claim::exclusive(ClaimId::from_random([n; 16]), "k".parse().unwrap(), Note::default())
@@ -231,7 +229,7 @@ mod tests {
         next
     }
 
-    /// Without the fence, others would not see the leader who wrote the record.
+    /// Without the fencing token, others would not see the leader that wrote the record.
     #[tokio::test]
     async fn a_record_under_a_hold_also_shows_the_fence_of_the_hold() {
         let etcd = Etcd::start();
@@ -241,7 +239,7 @@ mod tests {
         let Ok(Place::Held(fence)) = opened.entering(&next).run().await else { panic!("it holds") };
         let shown = async || cluster.head(&key, 1).await.unwrap().line.holders[0].fence;
         while shown().await.is_none() {}
-        // This is the value of the key before the grant was recorded.
+        // Restore the key's value from before the grant was recorded.
         let waits = Label::new("", &next, None).to_bytes();
         let own = txn::rewrite(&lease.claim_key(&key, &next.id), waits);
         let unmark = txn::txn(Vec::new(), vec![own], Vec::new());
@@ -255,11 +253,11 @@ mod tests {
         assert_eq!(shown().await, Some(fence));
     }
 
-    /// Another process may have been told the fence, and may be about to record it.
+    /// Another process may have received the fencing token and be about to record it.
     #[tokio::test]
     async fn a_record_gives_no_fence_to_a_hold_without_one() {
         let etcd = Etcd::start();
-        // A message is no grant for a detached claim.
+        // A watch event does not grant a detached claim.
         let opened = Opened::open(&etcd, true).await;
         let (cluster, next) = (&opened.cluster, next_claim(&opened).await);
         let record = Record::new(b"early", Duration::from_mins(10)).unwrap();
@@ -269,7 +267,7 @@ mod tests {
         assert_eq!(cluster.head(&next.key, 1).await.unwrap().line.holders[0].fence, None);
     }
 
-    /// The hold ends, or the record changes, between the look and the write.
+    /// The hold is released, or the record changes, between the read and the write.
     #[tokio::test]
     async fn what_changed_since_the_look_is_compared_again() {
         let etcd = Etcd::start();
@@ -291,7 +289,7 @@ mod tests {
         let session = lease.session();
         let under = Provided::Held(&session, &claim);
         assert!(cluster.write(&key, under, &record(b"newer")).await.unwrap());
-        // This is like the copy of a request that a member carries out late.
+        // Simulates a copy of a request that a member executes late.
         assert!(!cluster.put_record(&key, &record(b"older"), (late, None), None).await.unwrap());
         let late = look().await;
         cluster.leave(lease, &claim).await.unwrap();

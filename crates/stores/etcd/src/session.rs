@@ -1,4 +1,6 @@
-//! Sessions: a lease of the server, and a key that exists as long as the lease.
+//! Opens, renews and closes sessions. A session is an etcd lease plus a key attached to it.
+//!
+//! A renewal also includes a *roll call*, which checks that the session's claims still exist.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -20,25 +22,24 @@ use super::txn;
 use super::watch::{Registration, WatchPurpose};
 use super::wire::{Reply, Sign};
 
-/// The oldest supported server. Older ones do not let the client choose the ids of watches.
+/// The oldest supported server. Older ones do not let the client choose watch ids.
 const OLDEST: (u32, u32) = (3, 4);
-/// How many claims one transaction of a roll call contains. A server allows 128 by default.
+/// The most claims per roll call transaction. By default, a server allows 128 operations.
 const ROLL: usize = 100;
-/// How many of these transactions run at once.
+/// The most concurrent roll call transactions.
 const AT_ONCE: usize = 8;
-/// With up to this many claims, each renewal calls the roll. With more claims, each third renewal
-/// does, unless another client touched the session or a message about it may be lost.
+/// Up to this many claims, every renewal has a roll call. With more, only every third does, unless
+/// another client touched the session or such an event may have been missed.
 const SHORT_ROLL: usize = 1000;
 const EACH: u32 = 3;
 
 const OPEN: &str = "open a session";
 const RENEW: &str = "renew the session";
 
-/// The answer to a keep-alive.
 struct KeptAlive {
-    /// The rest of the lease. None is left if the lease is gone.
+    /// The lease's remaining time, which is zero or less if it is gone.
     seconds: i64,
-    /// The term that the member knew before it asked the leader.
+    /// The term that the member knew before it contacted the leader.
     term: u64,
 }
 
@@ -48,19 +49,19 @@ impl EtcdCluster {
         let lease = LeaseId(random::positive()?);
         let epoch = self.make_session(lease, seconds(terms.ttl)).await?;
         self.add_session(lease, terms, epoch);
-        // The session has no claims yet, so it does not matter if an event came before.
+        // The session has no claims yet, so earlier events do not matter.
         self.watch_session(lease);
         Ok(lease)
     }
 
-    /// Makes only the lease of a session. Its first claim makes its key, in the epoch [`NO_KEY`].
+    /// Creates only the lease. The first claim creates the session key, in the epoch [`NO_KEY`].
     pub(super) async fn open_without_key(&self, terms: &Terms) -> Result<LeaseId> {
         self.wire.hurry(terms.ttl);
         let checking = self.checked.get_or_try_init(|| self.check_version());
         let request = GrantRequest { ttl: seconds(terms.ttl), id: random::positive()? };
         let ((), Reply { body: lease, copies }) =
             try_join(checking, self.make_lease(OPEN, request)).await?;
-        // Late copies of both requests could make the lease and the claim again after their end.
+        // Late copies of both requests could recreate the lease and the claim after their release.
         let epoch = if copies { self.put_session(lease).await? } else { NO_KEY };
         self.add_session(lease, terms, epoch);
         Ok(lease)
@@ -71,7 +72,7 @@ impl EtcdCluster {
         self.sessions.add(lease, terms, epoch, self.wire.history.seen().restores);
     }
 
-    /// Watches the key of a session of this handle, unless it is watched.
+    /// Starts watching one of this handle's session keys, unless it already is.
     pub(super) fn watch_session(self: &Arc<Self>, lease: LeaseId) {
         let Some(epoch) = self.sessions.unwatched(lease) else { return };
         let registration = Registration {
@@ -84,12 +85,12 @@ impl EtcdCluster {
         self.sessions.watched(lease, self.watches.watch(registration, &self.wire, self));
     }
 
-    /// Makes the lease and the key of a session. Returns the revision of the key.
+    /// Creates a session's lease and key, and returns the key's revision.
     ///
-    /// No transaction can make a lease, and the key must wait for the answer. If it overtook the
-    /// lease, the server would refuse it. But after a crash, etcd 3.4 may apply its log again to
-    /// data that already have the lease. It then accepts the key, all later revisions shift, and
-    /// the transactions of acknowledged holds fail.
+    /// Transactions cannot create leases, and the two requests must not be pipelined. If the key
+    /// arrived first, the server would reject it. But after a crash, etcd 3.4 may replay its log
+    /// onto data that already contains the lease. It would then accept the key, which shifts all
+    /// later revisions and makes the transactions of acknowledged holds fail.
     async fn make_session(&self, lease: LeaseId, ttl: i64) -> Result<i64> {
         let checking = self.checked.get_or_try_init(|| self.check_version());
         try_join(checking, self.make_lease(OPEN, GrantRequest { ttl, id: lease.0 })).await?;
@@ -107,17 +108,16 @@ impl EtcdCluster {
         Ok(header.map_or(0, |header| header.revision))
     }
 
-    /// Makes a lease that lasts for `ttl` seconds.
+    /// Creates a lease for `ttl` seconds, with a random id.
     ///
-    /// The ids that a server chooses follow one another. The token of a detached hold contains the
-    /// id of its lease, and a lease is renewed by its id. So a caller of the gateway could renew
-    /// the leases of strangers. Nobody can guess a random id.
+    /// Server-chosen ids are sequential. A detached hold's token contains its lease id, which is
+    /// enough to renew the lease, so a gateway client could guess and renew other clients' leases.
     pub(super) async fn new_lease(&self, attempt: &'static str, ttl: i64) -> Result<LeaseId> {
         Ok(self.make_lease(attempt, GrantRequest { ttl, id: random::positive()? }).await?.body)
     }
 
-    /// Makes the lease of `request`, unless a copy of the request has made it. A copy may also
-    /// arrive after the end of the lease. The lease is then made again, without keys, and lapses.
+    /// Creates the lease, unless a copy of the request already has. A copy that arrives after the
+    /// lease is gone recreates it without keys, and it simply expires.
     async fn make_lease(
         &self,
         attempt: &'static str,
@@ -155,20 +155,21 @@ impl EtcdCluster {
     }
 
     pub(super) async fn renew(self: &Arc<Self>, lease: LeaseId, roll: &[Claim]) -> Result<Renewed> {
-        // Clients on several runtimes may share the handle, and the task ends with one of them.
+        // Clients on several runtimes may share the handle, and the task stops with its runtime.
         self.watches.ensure_task(&self.wire, self);
         let (suspicions, number) = self.sessions.renewal(lease);
-        // This is read first, because another renewal may end the session meanwhile.
+        // Read this first, because a concurrent renewal may forget the session.
         let restores = self.sessions.restores(lease);
         let due = roll.len() <= SHORT_ROLL
             || number.is_multiple_of(EACH)
             || self.sessions.is_suspect(lease)
             || !self.watches.is_live();
         let calling = self.call_roll(lease, if due { roll } else { &[] });
-        // Both run at once, because each answer is true for a moment after this call began.
+        // These can run concurrently, because each result holds at some point after this call
+        // began.
         let (mut kept, (lost, term)) = futures::try_join!(self.keep_alive(lease), calling)?;
-        // A leader that was replaced acknowledges keep-alives until it notices, and its successor
-        // does not hear of them. A leader after `term` begins the lease anew, later than this call.
+        // A deposed leader acknowledges keep-alives until it notices, and its successor never sees
+        // them. Any leader after `term` restarts the lease later than this call began.
         if kept.term < term {
             kept = self.keep_alive(lease).await?;
             if kept.term < term {
@@ -180,7 +181,8 @@ impl EtcdCluster {
         let came_back =
             restores.is_some_and(|restores| restores != self.wire.history.seen().restores);
         if came_back {
-            // The lease is not revoked here. The holders act until they hear of the loss.
+            // Do not revoke the lease, because the holders keep acting until they learn of the
+            // loss.
             tracing::warn!(store = %self.wire.config(), "etcd restarted with older data");
         }
         if kept.seconds <= 0 || came_back {
@@ -196,17 +198,17 @@ impl EtcdCluster {
         Ok(Renewed::Extended { lost })
     }
 
-    /// Renews a lease. The leader answers alone, without the other members.
+    /// Renews a lease. The leader responds without consulting the other members.
     async fn keep_alive(&self, lease: LeaseId) -> Result<KeptAlive> {
         let answer = self.wire.call(RENEW, &KEEP_ALIVE, LeaseRequest { id: lease.0 }).await?.body;
         Ok(KeptAlive { seconds: answer.ttl, term: term_in(answer.header) })
     }
 
-    /// The claims of `roll` that do not exist any more, and a term that no leader before this call
-    /// exceeded.
+    /// Returns the claims in `roll` that no longer exist, and a term that no leader exceeded before
+    /// this call.
     ///
-    /// The answer needs a quorum, also for an empty roll. So a leader that has lost its quorum
-    /// renews nothing, and a cluster that has gone back to older data is noticed.
+    /// This needs a quorum even if `roll` is empty. A leader that has lost its quorum therefore
+    /// renews nothing, and a rollback to older data is detected.
     async fn call_roll(&self, lease: LeaseId, roll: &[Claim]) -> Result<(Vec<ClaimId>, u64)> {
         if roll.is_empty() {
             let read = self.wire.call(RENEW, &RANGE, txn::get(&lease.session_key())).await?;
@@ -249,8 +251,8 @@ fn term_in(header: Option<Header>) -> u64 {
     header.map_or(0, |header| header.term)
 }
 
-/// The version in the answer of a server. It is empty if the user may not know it: etcd 3.6.0 to
-/// 3.6.11 tell it only to administrators.
+/// The server's version, or an empty string if the user may not read it. etcd 3.6.0 to 3.6.11 only
+/// report it to administrators.
 fn version_in(answer: Result<Reply<StatusResponse>>) -> Result<String> {
     match answer {
         Err(error) if error.kind() == ErrorKind::Denied => Ok(String::new()),
@@ -264,7 +266,7 @@ fn seconds(ttl: Duration) -> i64 {
     i64::try_from(seconds).unwrap_or(i64::MAX)
 }
 
-/// The numbers of a version: 3, 5 and 0 for `3.5.0-rc.1`. They are 0 if it cannot be read.
+/// Parses `3.5.0-rc.1` as 3, 5 and 0. Unparsable parts are 0.
 pub(super) fn version_numbers(version: &str) -> [u32; 3] {
     let mut numbers = version.split(['.', '-']).map_while(|part| part.parse().ok());
     [(); 3].map(|()| numbers.next().unwrap_or(0))
@@ -272,7 +274,7 @@ pub(super) fn version_numbers(version: &str) -> [u32; 3] {
 
 fn is_old(version: &str) -> bool {
     let [major, minor, _] = version_numbers(version);
-    // A version that cannot be read is not known to be too old.
+    // An unparsable version is not known to be too old.
     major > 0 && (major, minor) < OLDEST
 }
 
@@ -285,13 +287,13 @@ mod tests {
     use super::*;
     use crate::steps::enter::tests::Opened;
 
-    /// Nobody closes the session of a detached hold, because the hold may outlive its client. Once,
-    /// the handle had a watch for each of these sessions for ever.
+    /// A detached hold may outlive its client, so its session is never closed. The handle must not
+    /// keep a watch for it forever.
     #[tokio::test]
     async fn a_detached_session_that_lapsed_is_forgotten() {
         let etcd = Etcd::start();
         let Opened { cluster, lease } = Opened::open(&etcd, true).await;
-        // As at the end of the TTL.
+        // Simulate the TTL expiring.
         cluster.end_session(lease).await.unwrap();
         let forgotten = async {
             while cluster.sessions.is_known(lease) {
@@ -301,8 +303,7 @@ mod tests {
         tokio::time::timeout(Duration::from_mins(1), forgotten).await.expect("nobody needs it");
     }
 
-    /// A caller of the gateway knows the id of its own session. Once, the next ids were those of
-    /// strangers, and the caller could renew their sessions.
+    /// A gateway client knows its own session id, and must not be able to guess and renew others.
     #[tokio::test]
     async fn the_id_of_a_session_does_not_tell_the_next_one() {
         let etcd = Etcd::start();
@@ -310,7 +311,7 @@ mod tests {
         assert!(own.0.abs_diff(next.0) > 1_u64 << 32, "{own:?} {next:?}");
     }
 
-    /// The first answer was lost.
+    /// The first response was lost.
     #[tokio::test]
     async fn a_lease_that_is_asked_for_twice_is_the_same_lease() {
         let etcd = Etcd::start();
@@ -329,8 +330,8 @@ mod tests {
         opened.cluster.new_lease(OPEN, i64::MAX).await.expect_err("it is too long");
     }
 
-    /// A client with many claims does not call the whole roll at each renewal, because the messages
-    /// of the server tell it of a revocation. Without messages, a lost hold would count for longer.
+    /// A client with many claims skips most roll calls, because watch events report revocations.
+    /// Without those events, it would take longer to notice a lost hold.
     #[tokio::test]
     async fn a_long_roll_is_called_while_no_messages_arrive() {
         let etcd = Etcd::start();
@@ -361,7 +362,7 @@ mod tests {
         assert_eq!(seconds(Duration::from_millis(2001)), 3);
     }
 
-    /// The permissions of a user are for the keys of the locks.
+    /// A user's permissions only cover the lock keys.
     #[test]
     fn a_server_that_hides_its_version_is_not_too_old() {
         let answer = |kind| Err(Error::new(kind, OPEN, "refused"));

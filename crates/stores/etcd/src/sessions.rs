@@ -1,4 +1,4 @@
-//! The sessions that this process opened.
+//! Client-side state for the sessions that this handle opened.
 
 use std::collections::HashMap;
 
@@ -8,24 +8,22 @@ use parking_lot::Mutex;
 use super::layout::LeaseId;
 use super::watch::WatchHandle;
 
-/// The epoch of a session whose key is not made yet. A key that does not exist has this revision.
+/// The epoch of a session whose key does not exist yet. Missing keys have revision 0.
 pub(super) const NO_KEY: i64 = 0;
 
-/// A session of this handle.
 #[derive(Debug)]
 struct OwnSessionState {
     owner: Note,
-    /// Whether other processes may go on with its claims.
+    /// Whether other processes may take over its claims.
     detached: bool,
-    /// The revision of the last change of the session's key. An `enter` is only valid for this
-    /// epoch.
+    /// The revision that last modified the session key. An `enter` is only valid in this epoch.
     epoch: i64,
-    /// How often the cluster had gone back to older data when the session was opened.
+    /// The number of rollbacks detected when the session was opened.
     restores: u32,
-    /// A session with a sole claim is watched only if the claim waits.
+    /// A single-claim session is only watched if its claim waits.
     watch: Option<WatchHandle>,
-    /// How often another client touched the session, and how many of these events a roll call has
-    /// covered.
+    /// How often another client touched the session. `allayed` counts how many of these events a
+    /// roll call has covered.
     suspicions: u64,
     allayed: u64,
     renewals: u32,
@@ -49,29 +47,27 @@ impl Sessions {
         self.0.lock().insert(lease, known);
     }
 
-    /// The epoch of a session whose key is not watched.
+    /// Returns the session's epoch if its key is not being watched.
     pub(super) fn unwatched(&self, lease: LeaseId) -> Option<i64> {
         self.0.lock().get(&lease).filter(|known| known.watch.is_none()).map(|known| known.epoch)
     }
 
-    /// Keeps the watch on the key of a session until the session is forgotten.
+    /// Keeps the session key's watch until the session is forgotten.
     pub(super) fn watched(&self, lease: LeaseId, watch: WatchHandle) {
         if let Some(known) = self.0.lock().get_mut(&lease) {
             known.watch = Some(watch);
         }
     }
 
-    /// Whether only this handle asks for the claims of the session.
+    /// Whether only this handle requests the session's claims.
     pub(super) fn is_alone(&self, lease: LeaseId) -> bool {
         self.0.lock().get(&lease).is_some_and(|known| !known.detached)
     }
 
-    /// How often the cluster had gone back to older data when the session was opened.
     pub(super) fn restores(&self, lease: LeaseId) -> Option<u32> {
         self.0.lock().get(&lease).map(|known| known.restores)
     }
 
-    /// Forgets a session that ended.
     pub(super) fn forget(&self, lease: LeaseId) {
         self.0.lock().remove(&lease);
     }
@@ -88,27 +84,27 @@ impl Sessions {
         self.0.lock().get(&lease).map(|known| known.epoch)
     }
 
-    /// Records a later change of the session's key.
+    /// Records a later change to the session key.
     pub(super) fn advance(&self, lease: LeaseId, epoch: i64) {
         if let Some(known) = self.0.lock().get_mut(&lease) {
             known.epoch = known.epoch.max(epoch);
         }
     }
 
-    /// Records that another client may have ended claims of the session.
+    /// Records that another client may have removed some of the session's claims.
     pub(super) fn suspect(&self, lease: LeaseId) {
         if let Some(known) = self.0.lock().get_mut(&lease) {
             known.suspicions += 1;
         }
     }
 
-    /// Whether another client may have ended claims of the session. This handle hears nothing about
-    /// a session that another handle opened.
+    /// Whether another client may have removed some of the session's claims. Always true for
+    /// another handle's session, which is not watched.
     pub(super) fn is_suspect(&self, lease: LeaseId) -> bool {
         self.0.lock().get(&lease).is_none_or(|known| known.suspicions != known.allayed)
     }
 
-    /// Begins a renewal. Returns the number of suspicions so far and the number of the renewal.
+    /// Starts a renewal, and returns the number of suspicions so far and the renewal's number.
     pub(super) fn renewal(&self, lease: LeaseId) -> (u64, u32) {
         let mut sessions = self.0.lock();
         let Some(known) = sessions.get_mut(&lease) else { return (0, 0) };
@@ -116,7 +112,7 @@ impl Sessions {
         (known.suspicions, known.renewals)
     }
 
-    /// A roll call was answered that began after `suspicions`.
+    /// Records a successful roll call that started after the first `suspicions` events.
     pub(super) fn allay(&self, lease: LeaseId, suspicions: u64) {
         if let Some(known) = self.0.lock().get_mut(&lease) {
             known.allayed = known.allayed.max(suspicions);

@@ -1,8 +1,9 @@
-//! The leases under which records are kept.
+//! Shares leases between records.
 //!
-//! A lease for each write would double the commits of a client that writes often. So records with
-//! about the same time to keep share a lease, while it is long enough. It is never extended: a
-//! record is kept at least for its time, and at most five times as long.
+//! A lease per write would double the commits of a client that writes often. Records with a similar
+//! retention therefore share a lease, called a *shelf*, for as long as enough of it remains. Leases
+//! are never extended, so a record is kept for at least its retention, and at most five times as
+//! long plus the slack for a slow request.
 
 use std::collections::HashMap;
 use std::time::Duration;
@@ -13,15 +14,15 @@ use parking_lot::Mutex;
 
 use super::layout::LeaseId;
 
-/// The leases of one store handle, by the class of their time to keep.
+/// One store handle's leases, by retention class.
 #[derive(Debug, Default)]
 pub(super) struct Shelves {
     by_class: Mutex<HashMap<u64, Shelf>>,
-    /// The lease of a record that was read, whose class is not known.
+    /// The lease of a record that was read, whose class is unknown.
     seen: Mutex<Option<Shelf>>,
 }
 
-/// A lease that lasts at least for `span` after `from`, by the server's clock.
+/// A lease that lasts at least `span` after `from`, by the server's clock.
 #[derive(Debug, Clone, Copy)]
 struct Shelf {
     lease: LeaseId,
@@ -29,20 +30,19 @@ struct Shelf {
     span: Duration,
 }
 
-/// The requirements for a lease.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct WantedLease {
-    /// The class of records that share the lease. Their time to keep is at most this many seconds,
-    /// and more than half of it.
+    /// The retention class. Its records are kept for at most this many seconds, and more than half
+    /// as many.
     class: u64,
-    /// The shortest time that the lease must last.
+    /// The minimum time that the lease must have left.
     pub(super) least: Duration,
-    /// The length of a new lease, in whole seconds.
+    /// The TTL for a new lease, in whole seconds.
     pub(super) span: Duration,
 }
 
 impl WantedLease {
-    /// The lease for a record that is kept for `keep`, if the request takes at most `slack`.
+    /// `keep` is the record's retention, and `slack` the longest that its write can take.
     pub(super) fn new(keep: Duration, slack: Duration) -> Self {
         let seconds = keep.as_secs() + u64::from(keep.subsec_nanos() > 0);
         let class = seconds.max(1).next_power_of_two();
@@ -50,14 +50,14 @@ impl WantedLease {
         Self { class, least: keep + slack, span }
     }
 
-    /// Whether a lease with this remaining time is long enough, and not much too long.
+    /// Whether a lease with this much time left is long enough, but not much too long.
     pub(super) fn is_met_by(self, left: Duration) -> bool {
         (self.least..=self.span).contains(&left)
     }
 }
 
 impl Shelves {
-    /// A lease that lasts long enough.
+    /// Returns a known lease that has enough time left.
     pub(super) fn find(&self, wanted: WantedLease) -> Option<LeaseId> {
         self.find_at(clock::now(), wanted)
     }
@@ -65,27 +65,25 @@ impl Shelves {
     fn find_at(&self, now: Moment, wanted: WantedLease) -> Option<LeaseId> {
         let own = self.by_class.lock().get(&wanted.class).copied();
         let seen = self.seen.lock().filter(|seen| wanted.is_met_by(seen.span));
-        // The server's clock may run faster than ours, by up to a tenth.
+        // The server's clock may run up to a tenth faster than ours.
         let lasts = |kept: &Shelf| now.since(kept.from) * 11 / 10 + wanted.least <= kept.span;
         own.into_iter().chain(seen).find(lasts).map(|kept| kept.lease)
     }
 
-    /// Whether this handle knows no lease yet.
     pub(super) fn is_empty(&self) -> bool {
         self.seen.lock().is_none() && self.by_class.lock().is_empty()
     }
 
-    /// Records the lease of a record that was read. It lasts for `span` after `from`.
+    /// Remembers the lease of a record that was read, which lasts `span` after `from`.
     pub(super) fn see(&self, lease: LeaseId, from: Moment, span: Duration) {
         *self.seen.lock() = Some(Shelf { lease, from, span });
     }
 
-    /// Records a lease that lasts for `span` after `from`.
+    /// Remembers a lease that lasts `span` after `from`.
     pub(super) fn put(&self, wanted: WantedLease, lease: LeaseId, from: Moment, span: Duration) {
         self.by_class.lock().insert(wanted.class, Shelf { lease, from, span });
     }
 
-    /// Forgets a lease that is gone.
     pub(super) fn forget(&self, gone: LeaseId) {
         self.by_class.lock().retain(|_, shelf| shelf.lease != gone);
         self.seen.lock().take_if(|shelf| shelf.lease == gone);
@@ -99,8 +97,8 @@ mod tests {
     use super::*;
 
     proptest! {
-        /// A record is kept for its time, even if the lease is used again at any time, the clock is
-        /// slow by up to a tenth, and the request is carried out late.
+        /// This must hold whenever the lease is reused, even if the clock is a tenth slow and the
+        /// request is executed late.
         #[test]
         fn a_record_is_kept_for_its_time(
             keep in 100_u64..1_000_000,

@@ -1,4 +1,4 @@
-//! The steps of a claim, as methods of the cluster.
+//! The steps in a claim's life, implemented as methods on the cluster.
 
 pub(crate) mod enter;
 mod grant;

@@ -1,4 +1,4 @@
-//! The implementation of the contract.
+//! The `Store` implementation for etcd.
 
 use std::num::NonZeroU32;
 use std::time::Duration;
@@ -15,13 +15,12 @@ use super::layout::LeaseId;
 use super::offsets::Offsets;
 use super::{Etcd, GUARANTEES};
 
-/// Says which key an error is about.
 fn about(key: &Key) -> impl FnOnce(Error) -> Error {
     move |error| error.about(key)
 }
 
 impl Etcd {
-    /// Adds the offset of the key to the tokens of a grant.
+    /// Adds the key's offset to a grant's fencing tokens.
     async fn granted(&self, key: &Key, fences: Vec<&mut Fence>) -> Result<()> {
         let added = self.offsets.add_to(&self.cluster, key, fences).await;
         added.map_err(|error| error.about(key).outcome_unknown())
@@ -37,7 +36,8 @@ impl Etcd {
         self.granted(key, fences).await.map(|()| place)
     }
 
-    /// Reads the offsets beside the request for a lease, so that the first grant need not wait.
+    /// Loads the offsets concurrently with the lease request, so that the first grant need not
+    /// wait.
     async fn with_offsets<T>(&self, opening: impl Future<Output = T>) -> T {
         futures::join!(opening, self.offsets.load(&self.cluster)).0
     }
@@ -50,7 +50,7 @@ fn fences_of<'a>(parties: impl IntoIterator<Item = &'a mut Party>) -> Vec<&'a mu
         .collect()
 }
 
-/// `take` keeps its default, because a transaction of etcd can compare and write, but not compute.
+/// `take` keeps its default implementation, because etcd transactions cannot do arithmetic.
 #[async_trait]
 impl Store for Etcd {
     fn guarantees(&self) -> Guarantees {
@@ -62,7 +62,8 @@ impl Store for Etcd {
         Ok(self.with_offsets(self.cluster.open(terms)).await?.session())
     }
 
-    /// No transaction can make or end a lease. So only the key of the session comes with the claim.
+    /// Transactions cannot create or revoke leases, so only the session key is created with the
+    /// claim.
     async fn open_for(&self, terms: &Terms, _claim: &Claim) -> Result<SessionId> {
         GUARANTEES.admit(terms.ttl).map_err(|error| error.at(self))?;
         Ok(self.with_offsets(self.cluster.open_without_key(terms)).await?.session())

@@ -1,4 +1,4 @@
-//! The transactions, as data: pure.
+//! Builders for etcd requests and transactions. This module does no I/O.
 
 use super::proto::{
     By, Compare, DeleteRequest, DeleteResponse, KeyValue, Operand, Operation, PutRequest,
@@ -6,13 +6,13 @@ use super::proto::{
     TxnRequest, TxnResponse,
 };
 
-/// How many keys the first page of a line has. Most lines are shorter.
+/// The size of a queue's first page. Most queues are shorter.
 pub(super) const PAGE: i64 = 128;
-/// How many keys each later page has. For each of these pages the server reads and sorts all keys
-/// below the name of the lock.
+/// The size of later pages, for each of which the server reads and sorts all keys under the lock's
+/// name.
 const LATER: i64 = 10_000;
 
-/// How often a transaction is repeated because other clients changed its keys meanwhile.
+/// The most attempts for a transaction that conflicts with other clients' writes.
 pub(super) const ROUNDS: u32 = 32;
 
 impl From<Operation> for RequestOp {
@@ -30,8 +30,8 @@ pub(super) fn txn(
     TxnRequest { compare, success: ops(success), failure: ops(failure) }
 }
 
-/// A transaction that does nothing if the session's key was changed since `epoch`, or if not all
-/// other conditions are true. So a change of this key makes every older request harmless.
+/// Runs `then` only if the session key is unchanged since `epoch` and the other conditions hold.
+/// Writing the session key therefore neutralizes every older request.
 pub(super) fn in_epoch(
     session: &[u8],
     epoch: i64,
@@ -44,8 +44,7 @@ pub(super) fn in_epoch(
     txn(compare, then, otherwise)
 }
 
-/// Compares the revision of a key's creation or last change with the operand. A key that does not
-/// exist has revision 0.
+/// Compares a key's creation or modification revision. A missing key has revision 0.
 pub(super) fn compare(key: &[u8], relation: Relation, operand: Operand) -> Compare {
     let target = match operand {
         Operand::Create(_) => Target::Create,
@@ -68,7 +67,7 @@ pub(super) fn present(key: &[u8]) -> Compare {
     compare(key, Relation::Greater, Operand::Create(0))
 }
 
-/// No key of the range was created after `revision`. After 0, the range is empty.
+/// The condition that no key in the range was created after `revision`. With 0, it must be empty.
 pub(super) fn none_after(range: &(Vec<u8>, Vec<u8>), revision: i64) -> Compare {
     Compare {
         range_end: range.1.clone(),
@@ -76,13 +75,13 @@ pub(super) fn none_after(range: &(Vec<u8>, Vec<u8>), revision: i64) -> Compare {
     }
 }
 
-/// The keys of a range by their names, as many as a page has. The server does not read the others.
+/// Reads one page of a range in key order, so that the server need not read the rest.
 pub(super) fn glance(range: &(Vec<u8>, Vec<u8>)) -> RangeRequest {
     let (key, range_end) = range.clone();
     RangeRequest { key, range_end, limit: PAGE, by: By::Key.into(), ..RangeRequest::default() }
 }
 
-/// The names of the first `most` keys of a range, without their values.
+/// Lists the first `most` keys in a range, without their values.
 pub(super) fn names(first: Vec<u8>, end: Vec<u8>, most: i64) -> RangeRequest {
     RangeRequest {
         key: first,
@@ -94,9 +93,9 @@ pub(super) fn names(first: Vec<u8>, end: Vec<u8>, most: i64) -> RangeRequest {
     }
 }
 
-/// A page of a line in the order of arrival: the contenders since the revision `from`, up to
-/// `until` (0: no bound). For the page after another one, `from` is the last revision of that page,
-/// because one revision may have created several keys: see [`add_page`].
+/// Reads a page of a queue in creation order, from revision `from` to `until` (0 for no limit). For
+/// a following page, `from` is the previous page's last revision, because one revision can create
+/// several keys. See [`add_page`].
 pub(super) fn page(range: &(Vec<u8>, Vec<u8>), from: i64, until: i64) -> RangeRequest {
     RangeRequest {
         key: range.0.clone(),
@@ -110,7 +109,7 @@ pub(super) fn page(range: &(Vec<u8>, Vec<u8>), from: i64, until: i64) -> RangeRe
     }
 }
 
-/// Adds a page to a line, without the keys that the page before had as well.
+/// Appends a page to a queue, skipping keys that overlap with the previous page.
 pub(super) fn add_page(line: &mut Vec<KeyValue>, page: Vec<KeyValue>) {
     let before = line.len();
     for kv in page {
@@ -125,7 +124,7 @@ pub(super) fn get(key: &[u8]) -> RangeRequest {
     RangeRequest { key: key.to_vec(), ..RangeRequest::default() }
 }
 
-/// Reads a key if it was created up to the revision `until` (0: no bound).
+/// Reads a key if it was created no later than revision `until` (0 for no limit).
 pub(super) fn get_until(key: &[u8], until: i64) -> RangeRequest {
     RangeRequest { max_create_revision: until, ..get(key) }
 }
@@ -134,8 +133,7 @@ pub(super) fn put(key: &[u8], value: Vec<u8>, lease: i64) -> Operation {
     Operation::Put(PutRequest { key: key.to_vec(), value, lease, ignore_lease: false })
 }
 
-/// Changes the value of a key if the key was last changed at `changed`. Otherwise carries out
-/// `otherwise`.
+/// Updates a key if it was last modified at `changed`, and runs `otherwise` if not.
 pub(super) fn replace(
     key: &[u8],
     changed: i64,
@@ -146,7 +144,7 @@ pub(super) fn replace(
     txn(vec![untouched], vec![rewrite(key, value)], otherwise)
 }
 
-/// Changes the value of an existing key and keeps its lease.
+/// Updates an existing key and keeps its lease.
 pub(super) fn rewrite(key: &[u8], value: Vec<u8>) -> Operation {
     Operation::Put(PutRequest { key: key.to_vec(), value, lease: 0, ignore_lease: true })
 }
@@ -155,7 +153,7 @@ pub(super) fn delete(key: &[u8]) -> DeleteRequest {
     DeleteRequest { key: key.to_vec(), prev_kv: false }
 }
 
-/// Deletes a key and returns it.
+/// Deletes a key and returns its previous value.
 pub(super) fn take(key: &[u8]) -> Operation {
     Operation::Delete(DeleteRequest { prev_kv: true, ..delete(key) })
 }
@@ -169,7 +167,6 @@ impl TxnResponse {
         self.responses.into_iter().filter_map(|ResponseOp { response }| response)
     }
 
-    /// The answer of the nested transaction.
     pub(super) fn inner(self) -> Option<TxnResponse> {
         self.each().find_map(|response| match response {
             Response::Txn(txn) => Some(txn),
@@ -184,7 +181,6 @@ impl TxnResponse {
         })
     }
 
-    /// The results of the only range and the only deletion.
     pub(super) fn range_and_deletion(self) -> (RangeResponse, DeleteResponse) {
         let (mut range, mut deletion) = (RangeResponse::default(), DeleteResponse::default());
         for response in self.each() {

@@ -1,4 +1,4 @@
-//! All watches of one store handle, on one stream that resumes after an interruption.
+//! Multiplexes a store handle's watches on one stream, and resumes them after an interruption.
 
 use std::collections::{HashMap, HashSet};
 use std::sync::atomic::{AtomicBool, AtomicI64, Ordering};
@@ -18,18 +18,17 @@ use super::proto::{
 };
 use super::wire::{Failure, Preferred, Sign, Wire, next};
 
-/// The waits between attempts to open the stream.
 const BACKOFF: (Duration, Duration) = (Duration::from_millis(20), Duration::from_secs(2));
 
-/// The id in the server's refusal of a watch.
+/// The watch id with which the server rejects a watch.
 const NO_WATCH: i64 = -1;
 
-/// The ids that a watch has on the stream. [`starts_now`] says why there are two.
+/// A watch's ids on the stream. [`starts_now`] explains why there are two.
 const fn ids(id: i64) -> [i64; 2] {
     [2 * id, 2 * id + 1]
 }
 
-/// A claim of this handle in a line.
+/// One of this handle's queued claims.
 #[derive(Debug, Clone)]
 pub(super) struct ClaimInLine {
     pub(super) lease: LeaseId,
@@ -38,32 +37,30 @@ pub(super) struct ClaimInLine {
     pub(super) created: i64,
 }
 
-/// The receiver of a watch's events.
+/// Who receives a watch's events.
 #[derive(Debug, Clone)]
 pub(super) enum WatchPurpose {
-    /// A waiting claim. The watch is for the end of a contender ahead of it. `first` is as in
-    /// [`super::line::InTheWay::Next`]. With `None` an end is only a hint, and so is an amendment
-    /// to fewer units.
+    /// A waiter that watches for the deletion of a contender ahead. `first` is as in
+    /// [`super::line::InTheWay::Next`]. If it is `None`, a deletion or a reduction in units is only
+    /// a hint.
     Turn { waiting: ClaimInLine, first: Option<bool> },
-    /// The session with this lease. The watch is for any change of the session's key.
+    /// A session that watches for any change to its key.
     Session(LeaseId),
 }
 
-/// One watch.
 #[derive(Debug, Clone)]
 pub(super) struct Registration {
     pub(super) key: Vec<u8>,
-    /// The end of the range. If it is empty, only `key` is watched.
+    /// The end of the range, or empty to watch only `key`.
     pub(super) end: Vec<u8>,
-    /// The first revision that was not seen yet.
+    /// The first revision that has not been seen yet.
     pub(super) from: i64,
-    /// Whether a server has begun the watch, on this stream or on an earlier one.
+    /// Whether a server has started the watch, on this stream or an earlier one.
     pub(super) begun: bool,
     pub(super) purpose: WatchPurpose,
 }
 
 impl Registration {
-    /// Whether the watch is for this key.
     fn covers(&self, key: &[u8]) -> bool {
         if self.end.is_empty() {
             return key == self.key;
@@ -72,7 +69,6 @@ impl Registration {
     }
 }
 
-/// An event of a watch.
 #[derive(Debug)]
 pub(super) enum WatchNews {
     Put {
@@ -83,11 +79,10 @@ pub(super) enum WatchNews {
         revision: i64,
         before: Option<KeyValue>,
     },
-    /// There may have been events that the watch did not see. The watch goes on.
+    /// Events may have been missed. The watch continues.
     Gap,
 }
 
-/// Receives the events of the watches.
 pub(super) trait WatchListener: Send + Sync + 'static {
     fn seen(self: Arc<Self>, purpose: &WatchPurpose, seen: WatchNews);
 }
@@ -96,12 +91,12 @@ pub(super) trait WatchListener: Send + Sync + 'static {
 pub(super) struct Watches {
     table: Mutex<HashMap<i64, Registration>>,
     last: AtomicI64,
-    /// Whether the stream is open, so that events arrive at once.
+    /// Whether the stream is open, so that events arrive promptly.
     live: AtomicBool,
     orders: Mutex<Option<UnboundedSender<StreamOrder>>>,
 }
 
-/// A watch, which ends when this is dropped.
+/// Cancels its watch when dropped.
 #[derive(Debug)]
 pub(super) struct WatchHandle {
     id: i64,
@@ -125,7 +120,6 @@ enum StreamOrder {
 }
 
 impl Watches {
-    /// Begins a watch.
     pub(super) fn watch<L: WatchListener>(
         self: &Arc<Self>,
         registration: Registration,
@@ -136,13 +130,13 @@ impl Watches {
         self.table.lock().insert(id, registration);
         self.ensure_task(wire, listener);
         if let Some(orders) = &*self.orders.lock() {
-            // If the task ended in between, the next task finds the watch in the table.
+            // If the task has just stopped, the next one finds the watch in the table.
             let _ = orders.unbounded_send(StreamOrder::Create(id));
         }
         WatchHandle { id, watches: Arc::clone(self) }
     }
 
-    /// Starts the task of the stream if there is none, or if it ended with its runtime.
+    /// Starts the stream's task if there is none or its runtime has shut down.
     pub(super) fn ensure_task<L: WatchListener>(
         self: &Arc<Self>,
         wire: &Arc<Wire>,
@@ -164,18 +158,15 @@ impl Watches {
         *orders = Some(sender);
     }
 
-    /// Whether events arrive at once.
     pub(super) fn is_live(&self) -> bool {
         self.live.load(Ordering::Acquire)
     }
 
-    /// Ends the task.
     pub(super) fn close(&self) {
         *self.orders.lock() = None;
     }
 }
 
-/// The reason why a stream ended.
 enum StreamEnd {
     /// The handle was dropped.
     Closed,
@@ -208,18 +199,18 @@ impl<L: WatchListener> WatchTask<L> {
             loop {
                 tokio::select! {
                     () = &mut pause => break,
-                    // The orders are also in the table.
+                    // Orders can be discarded, because the table has the same information.
                     order = self.orders.next() => if order.is_none() { return },
                 }
             }
         }
     }
 
-    /// Opens a stream at the preferred member with all watches, and listens until the stream ends.
+    /// Opens a stream to the preferred member, creates all watches, and runs until it stops.
     async fn stream(&mut self) -> StreamEnd {
         let (up, requests) = unbounded();
         let mut created = self.create_all(&up);
-        // The server does not answer a stream without a request.
+        // The server does not respond to a stream that has no request.
         while created.is_empty() {
             if self.orders.next().await.is_none() {
                 return StreamEnd::Closed;
@@ -248,7 +239,6 @@ impl<L: WatchListener> WatchTask<L> {
         }
     }
 
-    /// Requests all watches. Returns their ids.
     fn create_all(&self, up: &UnboundedSender<WatchRequest>) -> HashSet<i64> {
         let mut created = HashSet::new();
         for (id, registration) in self.watches.table.lock().iter() {
@@ -289,44 +279,41 @@ impl<L: WatchListener> WatchTask<L> {
                 new.map(|entry| create(id, entry)).unwrap_or_default()
             }
             StreamOrder::Cancel(id) if created.remove(&id) => {
-                // The server ignores an id that it does not know.
+                // The server ignores unknown ids.
                 let cancel = |watch_id| WatchOrder::Cancel(WatchCancel { watch_id });
                 ids(id).map(|id| WatchRequest { order: Some(cancel(id)) }).into()
             }
             StreamOrder::Cancel(_) => Vec::new(),
         };
         for request in requests {
-            // If the stream was closed meanwhile, the next stream starts with all watches of the
-            // table.
+            // If the stream has closed, the next one recreates all watches from the table.
             let _ = up.unbounded_send(request);
         }
     }
 
-    /// Passes on the events of a message. Returns the reason if the stream has to end.
+    /// Dispatches a message's events. Returns the reason if the stream must be closed.
     fn hear(&self, mut message: WatchResponse) -> Option<StreamEnd> {
         let (id, is_second) = (message.watch_id.div_euclid(2), message.watch_id % 2 == 1);
         let revision = message.header.map_or(0, |header| header.revision);
         if message.canceled && message.compact_revision > 0 {
             self.skip_to(message.compact_revision);
-            // The server remembers the ids of the watches that it has cancelled, and does not
-            // accept them again on this stream.
+            // The server does not accept a cancelled watch's id again on the same stream.
             return Some(StreamEnd::Broken);
         }
         let mut table = self.watches.table.lock();
         let registration = match table.get_mut(&id) {
             Some(registration) if !message.canceled => registration,
-            // This process cancelled the watch, but the server may not know it yet.
+            // This process cancelled the watch, but the server may not know yet.
             None if id != NO_WATCH => return None,
             _ => {
-                // The watch is not permitted. Its stream has an old token and is about to be
-                // replaced.
+                // The watch was denied. Replace the stream, which has an outdated auth token.
                 tracing::warn!(reason = message.cancel_reason, "etcd rejected a watch");
                 self.wire.forget_token();
                 return Some(StreamEnd::Failed);
             }
         };
-        // `etcd grpc-proxy` gives the watches ids of its own. The end of a hold on one key would
-        // otherwise be the grant of another key.
+        // `etcd grpc-proxy` assigns its own watch ids. Without this filter, a release on one key
+        // could grant another key.
         let is_meant =
             |event: &KeyEvent| event.kv.as_ref().is_some_and(|kv| registration.covers(&kv.key));
         message.events.retain(is_meant);
@@ -336,7 +323,7 @@ impl<L: WatchListener> WatchTask<L> {
         if late {
             registration.from = revision.saturating_add(1);
         }
-        // A member that is behind the others may send events that the claim has already seen.
+        // A lagging member may resend events that the claim has already seen.
         let from = registration.from;
         let last = message.events.iter().filter_map(|event| event.kv.as_ref());
         let last = last.map(|kv| kv.mod_revision).max();
@@ -358,8 +345,8 @@ impl<L: WatchListener> WatchTask<L> {
         None
     }
 
-    /// The server has forgotten the events before `revision`. The receivers that have not seen all
-    /// of them are told to look, and watch from there on.
+    /// Handles a compaction up to `revision`. Watches that missed events report a gap and resume
+    /// from there.
     fn skip_to(&self, revision: i64) {
         let mut behind = Vec::new();
         for registration in self.watches.table.lock().values_mut() {
@@ -390,8 +377,8 @@ impl<L: WatchListener> WatchTask<L> {
     }
 }
 
-/// Whether the receiver needs the events of a key. The watch of a whole line also covers the keys
-/// that are deeper, which are other locks or the data of an application.
+/// Whether the receiver needs a key's events. A watch on a whole queue also covers nested keys,
+/// which belong to other locks or an application.
 fn concerns(purpose: &WatchPurpose, key: &[u8]) -> bool {
     match purpose {
         WatchPurpose::Turn { waiting, .. } => layout::is_contender(&waiting.claim.key, key),
@@ -399,16 +386,16 @@ fn concerns(purpose: &WatchPurpose, key: &[u8]) -> bool {
     }
 }
 
-/// Whether a new watch starts at the present revision, and its receiver then looks once more.
+/// Whether a new watch starts at the current revision, with its receiver rereading the queue to
+/// cover the gap.
 ///
-/// A watch that starts in the past gets its events up to 100 ms late, because etcd serves such
-/// watches ten times a second (`syncWatchersLoop` in `mvcc/watchable_store.go`). Any write between
-/// the look at the line and the start of the watch would have this effect.
+/// etcd only serves watches that start in the past ten times a second (`syncWatchersLoop` in
+/// `mvcc/watchable_store.go`), so their events are up to 100 ms late. Starting from the revision of
+/// the queue read would cause that after any intervening write.
 ///
-/// The server reads the present revision first and begins the watch afterwards (`recvLoop` in
-/// `api/v3rpc/watch.go`). A write in between has the same effect. So the client asks for two equal
-/// watches, one right after the other. If the second one begins at a later revision, the claim
-/// looks once more.
+/// A write can also land between the server reading the current revision and starting the watch
+/// (`recvLoop` in `api/v3rpc/watch.go`). The client therefore requests two identical watches back
+/// to back, and rereads the queue if the second starts at a later revision.
 const fn starts_now(purpose: &WatchPurpose) -> bool {
     matches!(purpose, WatchPurpose::Turn { .. })
 }
@@ -416,15 +403,14 @@ const fn starts_now(purpose: &WatchPurpose) -> bool {
 fn create(id: i64, registration: &Registration) -> Vec<WatchRequest> {
     let turn = starts_now(&registration.purpose);
     let is_new = turn && !registration.begun;
-    // Only the end of a contender can admit an exclusive claim, so other events are not needed.
+    // Only a deletion can admit an exclusive claim, so other events are filtered out.
     let deaf = matches!(registration.purpose, WatchPurpose::Turn { first: Some(_), .. });
     let order = |watch_id| {
         WatchOrder::Create(WatchCreate {
             key: registration.key.clone(),
             range_end: registration.end.clone(),
             start_revision: if is_new { 0 } else { registration.from },
-            // The server then reports its revision from time to time, so that an idle watch does
-            // not fall behind the compaction.
+            // Periodic progress reports keep an idle watch from falling behind compaction.
             progress_notify: true,
             filters: if deaf { vec![Filter::NoPut.into()] } else { Vec::new() },
             prev_kv: turn,
@@ -466,13 +452,13 @@ mod tests {
         }
     }
 
-    /// The messages to a claim that looked at the line at the revision 9. Both of its watches begin
-    /// at `begins`, and then report these events.
+    /// The events for a claim that read the queue at revision 9. Both of its watches start at
+    /// `begins` and then report `events`.
     fn told(begins: i64, events: &[i64]) -> Vec<i64> {
         told_of((b"k/ahead".to_vec(), Vec::new()), "k/ahead", [begins; 2], events)
     }
 
-    /// The same if the claim watches these keys, and the events are about the key `about`.
+    /// Like `told`, but the claim watches this range and the events are for the key `about`.
     fn told_of(
         (key, end): (Vec<u8>, Vec<u8>),
         about: &str,
@@ -517,7 +503,7 @@ mod tests {
         assert!(told(i64::MAX, &[i64::MAX]).contains(&i64::MAX), "there is no greater revision");
     }
 
-    /// The first watch may have begun in the past then, and would report the event late.
+    /// The first watch may then have started in the past, and would report the event late.
     #[test]
     fn a_write_between_both_watches_lets_the_claim_look_again() {
         let told = |begins| {
@@ -528,7 +514,7 @@ mod tests {
         assert_eq!(told([12, 12]), [0, 13], "one look is enough");
     }
 
-    /// The server does not tell which watch begins now, so it gets two requests for it.
+    /// The server does not say whether a watch really starts now, so it is requested twice.
     #[test]
     fn a_claim_watches_twice_and_a_session_once() {
         let of = |begun, purpose| {
@@ -550,22 +536,22 @@ mod tests {
         assert_eq!(told(5, &[7, 9, 10]), [10]);
     }
 
-    /// `etcd grpc-proxy` sends the events of one watch under the id of another one.
+    /// `etcd grpc-proxy` sends one watch's events under another's id.
     #[test]
     fn the_end_of_a_hold_on_another_key_is_no_grant() {
         let ahead = (b"k/ahead".to_vec(), Vec::new());
         assert!(told_of(ahead, "other/ahead", [9; 2], &[10]).is_empty());
     }
 
-    /// The last watch can end just before its stream opens. The next watch then waited for the time
-    /// limit of the stream.
+    /// The last watch can be cancelled just before its stream opens. The next watch must not have
+    /// to wait for that stream to time out.
     #[tokio::test]
     async fn no_stream_is_opened_without_a_watch() {
         let mut task = task(Arc::default(), &Arc::default());
         assert!(matches!(task.stream().await, StreamEnd::Closed));
     }
 
-    /// The claim would read the whole line again.
+    /// Otherwise the claim would reread the whole queue.
     #[test]
     fn the_end_of_a_hold_on_a_deeper_key_wakes_no_claim() {
         let line = || layout::below(&Key::new("k").unwrap());

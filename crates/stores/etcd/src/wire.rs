@@ -1,4 +1,4 @@
-//! Sends requests to a cluster, to any member that answers.
+//! Sends requests to the cluster, and fails over between its members.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -38,21 +38,20 @@ mod login;
 use connector::Connector;
 pub(super) use failure::{Failure, FailureExt, Sign};
 
-/// The events of the watch stream.
 pub(super) type Incoming = Streaming<WatchResponse>;
 
-/// How often a connection with a pending request is probed, and how long the answer may take. A
-/// server closes connections that probe more often than every 5 s (`grpc-keepalive-min-time`).
+/// The HTTP/2 keep-alive interval while a request is pending, and its timeout. A server closes
+/// connections that ping more often than every 5 s (`grpc-keepalive-min-time`).
 const PROBE: Duration = Duration::from_secs(6);
 const PROBE_ANSWER: Duration = Duration::from_secs(4);
-/// If a caller drops a request after this time, the member counts as slow.
+/// A member is considered slow if a caller drops a request after this long.
 const SLOW: Duration = Duration::from_millis(200);
-/// How often one request logs in again. Each change of a role or a user ends all tokens.
+/// The most logins per request. Every change to a role or user invalidates all auth tokens.
 const LOGINS: u32 = 8;
-/// The largest answer that the client reads. A page of a line is much smaller.
+/// The maximum response size. A queue page is much smaller.
 const ANSWER: usize = 64 << 20;
 
-/// An answer, and whether an earlier copy of the request may still arrive.
+/// A response, and whether an earlier copy of the request may still arrive.
 #[derive(Debug)]
 pub(super) struct Reply<T> {
     pub(super) body: T,
@@ -72,22 +71,22 @@ enum LoginToken {
 pub(super) struct Wire {
     config: Config,
     channels: Vec<Mutex<Option<Channel>>>,
-    /// For each member: how often a new connection is made. All of them hurry together.
+    /// Each member's reconnect backoff. They are all shortened together.
     paces: Vec<Pace>,
-    /// For each member: the time, in nanoseconds, since which it owes an answer. 0 if it owes none.
+    /// Since when each member has owed a response, in nanoseconds, or 0 if it owes none.
     silent_since: Vec<AtomicU64>,
     preferred: Mutex<Preferred>,
-    /// Notified when the client turns to another member or connection.
+    /// Notified when the client switches to another member or connection.
     turned: Notify,
-    /// How long one request may take at one member, in milliseconds.
+    /// The timeout for one request to one member, in milliseconds.
     patience: AtomicU64,
     token: Mutex<LoginToken>,
-    /// The logins, by the member and the number of its connection.
+    /// The logins in flight, by member and connection number.
     logins: Flights<(usize, u64), LoginToken, Failure>,
     pub(super) history: Revisions,
 }
 
-/// The member that requests go to, and how many connections were given up before.
+/// The member that gets the requests, and how many connections were abandoned before.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct Preferred {
     pub(super) member: usize,
@@ -96,8 +95,7 @@ pub(super) struct Preferred {
 
 impl Wire {
     pub(super) fn new(config: Config) -> Self {
-        // Each client begins with a random member. Otherwise all clients of a fleet would use the
-        // first member in the URL.
+        // Start at a random member, so that a fleet of clients does not all use the first one.
         let first = random::below(config.members.len());
         let token =
             if config.login.has_password() { LoginToken::Unknown } else { LoginToken::Unneeded };
@@ -120,13 +118,13 @@ impl Wire {
         &self.config
     }
 
-    /// Limits the time for an answer to a third of `ttl`. A dead connection must be noticed and
-    /// replaced while there is time for another renewal.
+    /// Caps the request timeout at a third of `ttl`, so that a dead connection is replaced in time
+    /// for another renewal.
     pub(super) fn hurry(&self, ttl: Duration) {
         self.patience.fetch_min(millis(ttl / 3), Ordering::Relaxed);
     }
 
-    /// Connects without long pauses until the result is dropped, because a hold depends on it.
+    /// Shortens the reconnect backoff until the result is dropped, because a hold depends on it.
     pub(super) fn for_a_hold(&self) -> Hurry<'_> {
         self.paces[0].hurry()
     }
@@ -135,9 +133,9 @@ impl Wire {
         Duration::from_millis(self.patience.load(Ordering::Relaxed))
     }
 
-    /// Calls a procedure at the preferred member, and at the others if members fail.
+    /// Calls the preferred member, and fails over to the others.
     ///
-    /// The request may be carried out more than once. `attempt` is a verb phrase for errors.
+    /// The request may be executed more than once. `attempt` completes "could not …" in errors.
     pub(super) async fn call<Q, A>(
         &self,
         attempt: &'static str,
@@ -152,7 +150,7 @@ impl Wire {
         answer.map_err(|failure| failure.during(attempt, &self.config, None))
     }
 
-    /// Does the same as [`Wire::call`]. The failure has a sign.
+    /// Like [`Wire::call`], but returns the raw failure with its [`Sign`].
     pub(super) async fn send<Q, A>(
         &self,
         procedure: &Procedure<Q, A>,
@@ -162,8 +160,7 @@ impl Wire {
         Q: Message + Clone + 'static,
         A: Message + Default + 'static,
     {
-        // There is one more try than there are members, because a connection may be dead without
-        // notice.
+        // Allow one extra attempt, because a connection may have died silently.
         let mut tries = self.channels.len() + 1;
         let mut logins = if self.config.login.has_password() { LOGINS } else { 0 };
         let (mut copies, mut stayed) = (false, false);
@@ -203,7 +200,7 @@ impl Wire {
         }
     }
 
-    /// Calls a procedure at one member, and at no other.
+    /// Calls one specific member, without failover.
     pub(super) async fn ask<Q, A>(
         &self,
         at: usize,
@@ -224,7 +221,7 @@ impl Wire {
         }
     }
 
-    /// The failure for a caller when the last member that was tried does not serve.
+    /// The failure to report when the last member tried is also unavailable.
     async fn unavailable(&self, at: usize, failure: Failure) -> Failure {
         if failure.kind != ErrorKind::Unavailable {
             return Failure { effect: Effect::None, ..failure };
@@ -233,8 +230,8 @@ impl Wire {
         let Member { host, port } = &members[at];
         let port =
             Port { scheme: self.config.scheme(), secure: Some("etcds"), host, number: *port };
-        // A cluster that has answered before speaks the right protocol. The caller may then have a
-        // lease to renew, so it does not wait for the answer of the port.
+        // A cluster that has responded before speaks the right protocol. Skip probing the port,
+        // because the caller may have a lease to renew.
         let is_known = self.history.seen().revision > 0;
         if !is_known && let Some(mismatch) = port.mismatch().await {
             return mismatch;
@@ -261,8 +258,8 @@ impl Wire {
         Error::new(kind, attempt, detail).at(&self.config)
     }
 
-    /// Opens the stream of watches at `at`, with `requests` as its upward stream. It resolves with
-    /// the first event, so `requests` must already contain a request.
+    /// Opens the watch stream to `at`. This resolves on the first response, so `requests` must
+    /// already contain a request.
     pub(super) async fn watch(
         &self,
         at: Preferred,
@@ -279,7 +276,7 @@ impl Wire {
         opened.unwrap_or_else(|_| Err(too_slow(patience))).map(tonic::Response::into_inner)
     }
 
-    /// One attempt at one member, within the time limit.
+    /// Makes one attempt on one member, within the timeout.
     async fn once<Q, A>(
         &self,
         at: Preferred,
@@ -319,7 +316,7 @@ impl Wire {
         Err(if is_replaced { failure.with(Sign::Token) } else { failure })
     }
 
-    /// One request, one answer, also for procedures that allow streams of them.
+    /// Sends one request and reads one response, even for streaming methods.
     async fn exchange<Q, A>(
         grpc: &mut Grpc<Channel>,
         procedure: &Procedure<Q, A>,
@@ -334,7 +331,7 @@ impl Wire {
         answer.map(tonic::Response::into_inner).map_err(|status| failure::read(&status))
     }
 
-    /// `used` gets the account whose token the request has.
+    /// Sets `used` to the account whose auth token the request carries.
     async fn prepare<T>(
         &self,
         at: usize,
@@ -343,7 +340,7 @@ impl Wire {
     ) -> Result<(Grpc<Channel>, Request<T>), Failure> {
         let mut request = Request::new(message);
         let metadata = request.metadata_mut();
-        // Otherwise a member that is cut off from the others would keep a stream open.
+        // Otherwise a member that is cut off from the others would keep streams open.
         metadata.insert("hasleader", MetadataValue::from_static("true"));
         if let LoginToken::Known(token, account) = self.token(at).await? {
             *used = Some(account);
@@ -355,7 +352,7 @@ impl Wire {
     async fn connection(&self, at: usize) -> Result<Grpc<Channel>, Failure> {
         let mut grpc = Grpc::new(self.channel(at)?).max_decoding_message_size(ANSWER);
         let ready = grpc.ready().await;
-        // A channel fails here only if its runtime was shut down. Then nothing was sent.
+        // This only fails if the channel's runtime has shut down, in which case nothing was sent.
         ready.map_err(|error| Failure::of_member(in_full(&error)))?;
         Ok(grpc)
     }
@@ -389,8 +386,8 @@ impl Wire {
         *self.preferred.lock()
     }
 
-    /// Gives up the connection `at`, and prefers another member if there is one. Does nothing if
-    /// another caller has already done so.
+    /// Abandons the connection `at` and switches to the next member, unless another caller already
+    /// has.
     pub(super) fn turn_from(&self, at: Preferred) {
         let mut preferred = self.preferred.lock();
         if preferred.turn != at.turn {
@@ -405,12 +402,12 @@ impl Wire {
         }
     }
 
-    /// Resolves when the connection `at` is given up. A stream on it may never end by itself.
+    /// Resolves when the connection `at` is abandoned. A stream on it may never close by itself.
     pub(super) async fn turned_from(&self, at: Preferred) {
         loop {
             let turned = self.turned.notified();
             tokio::pin!(turned);
-            // The waiter registers before it looks. Otherwise it could miss a change in between.
+            // Register before checking, so that no change in between is missed.
             turned.as_mut().enable();
             if self.preferred() != at {
                 return;
@@ -420,7 +417,6 @@ impl Wire {
     }
 }
 
-/// Reads the certificates for a new connection.
 fn certificates(files: &Tls) -> Result<(ClientTlsConfig, Arc<dyn ServerCertVerifier>), Failure> {
     let verifier = tls::verifier(files.ca.as_deref(), "ca", &tls::provider())?;
     let mut config = ClientTlsConfig::new();
@@ -438,7 +434,7 @@ fn millis(time: Duration) -> u64 {
     u64::try_from(time.as_millis()).unwrap_or(u64::MAX)
 }
 
-/// Turns away from a member when a caller stops waiting for its answer.
+/// Switches away from a slow member when a caller stops waiting for its response.
 struct Impatience<'a> {
     wire: &'a Wire,
     at: Preferred,
@@ -450,7 +446,7 @@ impl<'a> Impatience<'a> {
     fn new(wire: &'a Wire, at: Preferred) -> Self {
         let since = clock::now();
         let order = Ordering::Relaxed;
-        // The time is already set if the member owes an answer to an earlier request.
+        // Keep the earlier time if the member already owes a response.
         let _ = wire.silent_since[at.member].compare_exchange(0, since.as_nanos(), order, order);
         Self { wire, at, since, answered: false }
     }
@@ -460,8 +456,8 @@ impl<'a> Impatience<'a> {
         self.wire.silent_since[self.at.member].store(0, Ordering::Relaxed);
     }
 
-    /// The time since which the member owes an answer. Callers that give up early and ask again
-    /// must not keep a dead connection in use.
+    /// Since when the member has owed a response. This spans requests, so that callers that give up
+    /// early and retry do not keep a dead connection in use.
     fn silent_since(&self) -> Moment {
         match self.wire.silent_since[self.at.member].load(Ordering::Relaxed) {
             0 => self.since,
@@ -479,7 +475,6 @@ impl Drop for Impatience<'_> {
     }
 }
 
-/// The next message of the watch stream.
 pub(super) async fn next(down: &mut Incoming) -> Result<WatchResponse, Failure> {
     match down.message().await {
         Ok(Some(message)) => Ok(message),

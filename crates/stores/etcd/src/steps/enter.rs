@@ -1,4 +1,4 @@
-//! How a claim enters a line and gets its grant.
+//! Lock acquisition: adds a claim to a key's queue and determines whether it is granted.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -19,15 +19,15 @@ use crate::sessions::NO_KEY;
 use crate::txn::{self, absent, none_after};
 use crate::watch::{ClaimInLine, Registration, WatchPurpose};
 
-/// The time limit of a request whose answer is only for people to read.
+/// The timeout for a request whose result is only informational.
 const HINT: Duration = Duration::from_secs(1);
-/// How often a waiting claim asks without an event, although a watch loses none. The server reads
-/// the whole line for each question.
+/// How often a waiter checks anyway, although watches lose no events. Each check makes the server
+/// read the whole queue.
 const RECHECK: Duration = Duration::from_secs(30);
 pub(crate) const ATTEMPT: &str = "request the lock on";
 pub(crate) const SEVERAL: &str = "request several locks";
 
-/// A claim that enters.
+/// One lock request in progress.
 pub(crate) struct Entering<'a> {
     pub(crate) cluster: &'a Arc<EtcdCluster>,
     pub(crate) lease: LeaseId,
@@ -35,18 +35,17 @@ pub(crate) struct Entering<'a> {
     pub(crate) enter: Enter,
 }
 
-/// The place of a claim in a line that was read.
+/// A claim's position after reading its queue.
 pub(crate) enum FoundPlace {
-    /// The claim has this place. If it is in line, its key was created at this revision.
+    /// The claim has this position. If it is queued, `created` is its key's creation revision.
     At { place: Place, created: i64 },
-    /// The claim is not in line, and would fit.
+    /// The claim is not queued, but would fit.
     Fits,
-    /// The claim ended meanwhile, so the client must look again.
+    /// The claim was deleted in the meantime, so the queue must be reread.
     Again,
 }
 
 impl EtcdCluster {
-    /// See [`Store::enter`](leasehold_store::store::Store::enter).
     pub(crate) async fn enter(
         self: &Arc<Self>,
         lease: LeaseId,
@@ -56,9 +55,9 @@ impl EtcdCluster {
         Entering { cluster: self, lease, claim, enter }.run().await
     }
 
-    /// Sends a request that may create the claims' keys. The claims are doubtful until the request
-    /// is answered, and also if it is dropped or fails. Ending a doubtful claim must also stop
-    /// requests that arrive later.
+    /// Sends a request that may create the claims' keys. The claims are doubtful until the response
+    /// arrives, and stay so if the request is dropped or may have taken effect. Releasing a
+    /// doubtful claim must also neutralize late requests.
     pub(crate) async fn send_entering(
         &self,
         lease: LeaseId,
@@ -81,12 +80,11 @@ impl EtcdCluster {
         Ok(answer?.body)
     }
 
-    /// Ends refused claims, because nobody calls `leave` for them. A claim may be in line. Or a
-    /// copy of its request may still arrive, and would get a grant that nobody releases.
+    /// Removes rejected claims, for which no caller calls `leave`. Such a claim may be queued, or a
+    /// late copy of its request could get a grant that is never released.
     ///
-    /// If the answer of the store is lost, the caller asks again with the same claims, and must get
-    /// the same refusal. A member that stood still may end the claims late, and would then end a
-    /// new hold.
+    /// If the response is lost, the caller retries with the same claims and must get the same
+    /// rejection. Otherwise a stalled member could execute the removal late and delete a new hold.
     pub(crate) async fn leave_refused(
         &self,
         lease: LeaseId,
@@ -129,8 +127,8 @@ impl Entering<'_> {
         place
     }
 
-    /// Enters the line, or finds the claim's place in it. A claim that [stays](Enter::Stay) must
-    /// not enter, and uses [`Self::find`] instead.
+    /// Joins the queue, or finds the claim's position in it. [`Enter::Stay`] must not join, and
+    /// uses [`Self::find`] instead.
     async fn rounds(&self) -> Result<Place> {
         if let Some(place) = self.look_again().await? {
             return Ok(place);
@@ -156,7 +154,7 @@ impl Entering<'_> {
                 Enter::Wait => alone.inner().and_then(|joined| joined.ranges().next()),
             };
             let page = page.ok_or_else(|| self.strange_answer())?;
-            // From here on the claim may be in line, even if a later step fails.
+            // From here on, the claim may be queued even if a later step fails.
             match self.look(page, revision).await.map_err(unless_refused)? {
                 FoundPlace::At { place, .. } => return Ok(place),
                 FoundPlace::Fits => {
@@ -171,15 +169,15 @@ impl Entering<'_> {
         Err(self.overtaken())
     }
 
-    /// The place of a claim that [stays](Enter::Stay). This writes the key of the claim only if the
-    /// key is there, so a claim that another process ended does not come back.
+    /// Finds the position for [`Enter::Stay`]. This only writes the claim's key if it exists, so a
+    /// claim that another process released does not come back.
     async fn find(&self) -> Result<Place> {
         for _ in 0..txn::ROUNDS {
             if let Some(place) = self.look_again().await? {
                 return Ok(place);
             }
-            // The claim has ended, or its key was changed during the look. Or only other handles
-            // have seen the claim until now.
+            // The claim is gone, its key changed during the read, or only other handles have seen
+            // it so far.
             let request = txn::get(&self.own());
             let found = self.cluster.wire.call(ATTEMPT, &RANGE, request).await?.body.first();
             let Some(own) = found else {
@@ -192,15 +190,15 @@ impl Entering<'_> {
         Err(self.overtaken())
     }
 
-    /// The place of a claim that this handle has seen in line. `None` if the handle has not seen
-    /// the claim there, if the claim has ended or changed since, or if it only [tries](Enter::Try).
+    /// Rereads the position of a claim that this handle has seen queued. Returns `None` if it has
+    /// not, if the claim has since changed or been deleted, or for [`Enter::Try`].
     ///
-    /// This only reads. A transaction that may write waits for the disks of the servers, and a full
-    /// database refuses it.
+    /// This uses a plain read, because a transaction that may write waits for the servers' disks
+    /// and is rejected by a full database.
     async fn look_again(&self) -> Result<Option<Place>> {
         let created = self.cluster.claims.created(self.claim.id);
         let Some(created) = created.filter(|_| self.enter != Enter::Try) else { return Ok(None) };
-        // Later keys do not matter for the place of the claim.
+        // Later keys do not affect the claim's position.
         let request = txn::page(&layout::below(&self.claim.key), 0, created);
         let page = self.cluster.wire.call(ATTEMPT, &RANGE, request).await?.body;
         let revision = line::revision_of(&self.cluster.wire, ATTEMPT, page.header)?;
@@ -210,14 +208,14 @@ impl Entering<'_> {
         })
     }
 
-    /// One transaction. If the line is empty, the claim enters and holds. Otherwise it joins the
-    /// line, or only looks.
+    /// Builds the transaction that grants the claim if the queue is empty. Otherwise it joins the
+    /// queue or only reads it.
     fn request(&self, epoch: i64) -> TxnRequest {
         let own = self.own();
         let below = layout::below(&self.claim.key);
         let look = Operation::Range(txn::glance(&below));
         let otherwise = match self.enter {
-            // If the claim has ended, it may only enter beside all claims in line.
+            // Without waiting, the claim may only enter if it fits alongside all queued claims.
             Enter::Try | Enter::Stay => look,
             Enter::Wait => {
                 let again = Operation::Range(txn::page(&below, 0, 0));
@@ -228,8 +226,8 @@ impl Entering<'_> {
         let alone =
             txn::txn(vec![none_after(&below, 0)], vec![self.put_granted()], vec![otherwise]);
         let session = self.lease.session_key();
-        // This deletes a key that never exists. The server does not check the permissions of nested
-        // transactions, and a user who may enter but not leave must not enter.
+        // Delete a key that never exists, to check that the user can also release the lock. The
+        // server does not check permissions in nested transactions.
         let probe = txn::take(&self.lease.unused_key(&self.claim.key));
         let otherwise = vec![Operation::Range(txn::get(&session)), probe];
         let mut then = vec![Operation::Txn(alone)];
@@ -239,7 +237,6 @@ impl Entering<'_> {
         txn::in_epoch(&session, epoch, Vec::new(), then, otherwise)
     }
 
-    /// Writes the claim as a holder.
     pub(crate) fn put_granted(&self) -> Operation {
         self.put(Some(FenceMark::Here))
     }
@@ -262,7 +259,7 @@ impl Entering<'_> {
         self.cluster.send_entering(self.lease, self.claims(), request).await
     }
 
-    /// Finds the claim's place in the line at `revision`. `page` is the first page of the line.
+    /// Finds the claim's position at `revision`, given the queue's first `page`.
     pub(crate) async fn look(&self, page: RangeResponse, revision: i64) -> Result<FoundPlace> {
         let (kvs, last) = self.complete(page, revision).await?;
         let (ahead, own) = line::place(&self.claim.key, kvs, &self.own());
@@ -271,7 +268,7 @@ impl Entering<'_> {
         let created = own.as_ref().map_or(0, |own| own.created);
         let place = match (own, line::judge(&ahead, Share::from(self.claim))) {
             (Some(own), standing) => self.stand_at(own, standing, revision, last).await?,
-            // The claim was ended a moment ago, or has entered again since it was last seen.
+            // The claim was just deleted, or has rejoined since it was last seen.
             (None, _) if self.enter != Enter::Try => {
                 self.cluster.claims.forget_wait(self.claim.id);
                 None
@@ -286,8 +283,8 @@ impl Entering<'_> {
         Ok(FoundPlace::At { place, created })
     }
 
-    /// Refuses a claim that disagrees with the limit of the line. The claim was created before the
-    /// client could look. Of two claims that enter at the same moment, one sees the other.
+    /// Rejects a claim whose limit conflicts with the queue's. The claim is created before the
+    /// queue is read, so of two concurrent claims, one sees the other.
     fn agree(&self, ahead: &[Contender], own: Option<&Contender>) -> Result<()> {
         let Some(limit) = line::disagreement(ahead, self.claim.limit()) else { return Ok(()) };
         if let Some(own) = own {
@@ -303,8 +300,8 @@ impl Entering<'_> {
         Err(refusal)
     }
 
-    /// The place of a claim in a line whose first page was read at `revision`, and whose last page
-    /// at `last`.
+    /// Resolves a queued claim's position. The queue's first page was read at `revision`, and its
+    /// last page at `last`.
     async fn stand_at(
         &self,
         own: Contender,
@@ -312,13 +309,12 @@ impl Entering<'_> {
         revision: i64,
         last: i64,
     ) -> Result<Option<Place>> {
-        // The first fence that the client was told counts. The mark with this fence may still be on
-        // its way.
+        // Keep the first fencing token that the client received, even if it is not stored yet.
         let told = self.cluster.claims.fence(self.claim.id, own.created);
         if let Some(fence) = told.or(own.fence()) {
             return Ok(Some(Place::Held(fence)));
         }
-        // An exclusive claim has nobody ahead. Another claim fitted when it was created.
+        // An exclusive claim has nothing ahead of it. Any other claim must have fit when created.
         let is_proven = self.claim.is_exclusive() || own.created == last;
         match standing {
             Judgement::Fits if is_proven && self.cluster.sessions.is_alone(self.lease) => {
@@ -331,7 +327,7 @@ impl Entering<'_> {
             }
             Judgement::Behind(ahead, watch) => {
                 self.watch(&own, watch, revision);
-                // An event may have granted the claim before this answer came.
+                // A watch event may have granted the claim before this response arrived.
                 let told = self.cluster.claims.fence(self.claim.id, own.created);
                 let waiting = Waiting { ahead, recheck: RECHECK };
                 Ok(Some(told.map_or(Place::Waiting(waiting), Place::Held)))
@@ -339,8 +335,8 @@ impl Entering<'_> {
         }
     }
 
-    /// Adds the time until the holder's lease ends, for the caller to read. This is not worth an
-    /// error or a long wait.
+    /// Adds the holder's remaining lease time. It is informational, so errors and slow responses
+    /// are ignored.
     async fn add_time_left(&self, ahead: &mut Ahead, holder: Option<LeaseId>) {
         if let (Some(party), Some(holder)) = (&mut ahead.holder, holder)
             && let Ok(Ok(left)) = tokio::time::timeout(HINT, self.cluster.time_left(holder)).await
@@ -349,8 +345,7 @@ impl Entering<'_> {
         }
     }
 
-    /// Grants a claim that has nobody in its way. A claim that already got its fence from an event
-    /// keeps that fence.
+    /// Grants an unblocked claim. If a watch event already gave it a fencing token, it keeps that.
     fn grant(&self, own: &Contender, fence: Fence) -> Fence {
         let claims = &self.cluster.claims;
         claims.waits(self.claim.id, self.lease, own.created);
@@ -368,9 +363,9 @@ impl Entering<'_> {
         ClaimInLine { lease: self.lease, claim, created: own.created }
     }
 
-    /// Grants a claim by another write of its key, and takes the revision of this write as its
-    /// fence. One end can admit several counting claims at the same revision. And several processes
-    /// may ask for a detached claim, and must get the same fence.
+    /// Grants a claim by rewriting its key, and derives the fencing token from that write. This is
+    /// needed because one release can admit several counting claims at the same revision, and
+    /// because all processes that request a detached claim must get the same token.
     async fn mark(&self, own: &Contender) -> Result<Option<Place>> {
         let label = Label::new(own.owner(), self.claim, Some(FenceMark::Here)).to_bytes();
         let request = txn::replace(&own.key, own.changed, label, Vec::new());
@@ -379,7 +374,7 @@ impl Entering<'_> {
         Ok(marked.succeeded.then_some(Place::Held(fence)))
     }
 
-    /// Enters a try that fits into the line as it was at `revision`, if no claim came since.
+    /// Adds a non-waiting claim that fit at `revision`, provided that no claim has joined since.
     async fn enter_beside(&self, revision: i64, epoch: i64) -> Result<Option<Fence>> {
         let unchanged = none_after(&layout::below(&self.claim.key), revision);
         let (session, put) = (self.lease.session_key(), self.put_granted());
@@ -388,11 +383,10 @@ impl Entering<'_> {
         Ok(reply.succeeded.then(|| fence::of(reply.revision())))
     }
 
-    /// Reads the whole line if it does not fit on its first page. Returns also the revision that
-    /// proves a grant.
+    /// Reads the rest of the queue, if any, and returns it with the revision that proves a grant.
     ///
-    /// No new claim can appear ahead after the first page. A watch from there covers the claims
-    /// that ended since.
+    /// No new claim can appear ahead after the first page, and a watch from that revision covers
+    /// later deletions.
     async fn complete(&self, page: RangeResponse, revision: i64) -> Result<(Vec<KeyValue>, i64)> {
         if !page.more {
             return Ok((page.kvs, revision));
@@ -425,7 +419,7 @@ impl Entering<'_> {
         claims.watch(self.claim.id, Some((watch, watches)));
     }
 
-    /// The revision of the last change of the session's key.
+    /// The revision that last modified the session key.
     pub(crate) async fn epoch(&self) -> Result<i64> {
         if let Some(epoch) = self.cluster.sessions.epoch(self.lease) {
             return Ok(epoch);
@@ -435,7 +429,6 @@ impl Entering<'_> {
         self.epoch_in(Some(self.cluster.wire.call(ATTEMPT, &RANGE, request).await?.body))
     }
 
-    /// The same, from a reading of the session's key.
     pub(crate) fn epoch_in(&self, session: Option<RangeResponse>) -> Result<i64> {
         let epoch = session.and_then(RangeResponse::first).map(|kv| kv.mod_revision);
         let epoch = epoch.ok_or_else(|| {
@@ -458,7 +451,7 @@ impl Entering<'_> {
     }
 }
 
-/// An error after the claim may have entered, unless the claim was withdrawn.
+/// Marks an error's outcome as unknown because the claim may be queued, unless it was rejected.
 pub(crate) fn unless_refused(error: Error) -> Error {
     if error.kind() == ErrorKind::Disagrees { error } else { error.outcome_unknown() }
 }

@@ -1,4 +1,4 @@
-//! Entries that arrive late, or whose caller gave up.
+//! Tests for lock requests that arrive late or are abandoned.
 
 use std::num::NonZeroU32;
 use std::time::Duration;
@@ -34,8 +34,8 @@ impl Opened {
         Entering { cluster: &self.cluster, lease: self.lease, claim, enter: Enter::Wait }
     }
 
-    /// Runs `entering` until it has asked the server to end the refused `claim`, and drops it
-    /// before the answer.
+    /// Polls `entering` until it asks the server to remove the rejected `claim`, and drops it
+    /// before the response.
     pub(crate) async fn until_refused(&self, claim: ClaimId, entering: impl Future) {
         let mut entering = std::pin::pin!(entering);
         std::future::poll_fn(|context| {
@@ -61,15 +61,14 @@ fn slot(n: u8) -> Claim {
     Claim::counting(id, key, Note::default(), units, limit).unwrap()
 }
 
-/// Under the lease of a session, a claim that arrives after its caller gave up would never
-/// lapse.
+/// A claim that arrives after its caller gave up would never expire under the session's lease.
 #[tokio::test]
 async fn an_enter_that_arrives_after_the_leave_leaves_no_ghost() {
     let etcd = Etcd::start();
     let opened = Opened::new(&etcd).await;
     let abandoned = claim(1);
     let entering = opened.entering(&abandoned);
-    // The late request still has the old epoch. A stopped member could deliver it like this.
+    // The late request has the old epoch, as it would if a stalled member delivered it.
     let late = entering.request(opened.cluster.sessions.epoch(opened.lease).unwrap());
     opened.cluster.claims.sending(abandoned.id, opened.lease);
     opened.cluster.leave(opened.lease, &abandoned).await.unwrap();
@@ -78,14 +77,13 @@ async fn an_enter_that_arrives_after_the_leave_leaves_no_ghost() {
     assert!(!reply.succeeded, "the session's key has changed since");
     let line = line::read(&opened.cluster.wire, ATTEMPT, &abandoned.key).await.unwrap();
     assert_eq!(line, vec![]);
-    // Another claim uses the present epoch of the session and is not affected.
+    // Another claim uses the session's current epoch and is unaffected.
     let next = claim(2);
     assert!(matches!(opened.entering(&next).run().await, Ok(Place::Held(_))));
 }
 
-/// A try goes to a second member, because the first does not answer, and is refused. When the
-/// first member wakes up, the lock is free. Its copy of the try must not hold, because nobody
-/// would release it.
+/// The first member stalls, so the request is retried on a second one and rejected. When the first
+/// member resumes, the lock is free, but its copy must not get a grant that is never released.
 #[tokio::test]
 async fn a_copy_of_a_refused_try_is_not_granted_later() {
     let etcd = Etcd::start();
@@ -103,8 +101,8 @@ async fn a_copy_of_a_refused_try_is_not_granted_later() {
     assert_eq!(line::read(&opened.cluster.wire, ATTEMPT, &refused.key).await.unwrap(), vec![]);
 }
 
-/// The caller does not get the refusal, and asks again. A member that stood still may carry out the
-/// request that ends the refused claim later. So the claim must not hold, although the key is free.
+/// The caller misses the rejection and retries. A stalled member may still execute the removal of
+/// the rejected claim, so the claim must not be granted even though the key is free.
 #[tokio::test]
 async fn a_claim_whose_refusal_was_lost_is_refused_again() {
     let etcd = Etcd::start();
@@ -112,7 +110,7 @@ async fn a_claim_whose_refusal_was_lost_is_refused_again() {
     let [hold, behind, disagrees] = [claim(1), claim(2), slot(3)];
     assert!(matches!(opened.entering(&hold).run().await, Ok(Place::Held(_))));
     let trying = || Entering { enter: Enter::Try, ..opened.entering(&behind) };
-    // A copy of the try may still arrive.
+    // A copy of the request may still arrive.
     opened.cluster.claims.sending(behind.id, opened.lease);
     opened.until_refused(behind.id, trying().run()).await;
     opened.until_refused(disagrees.id, opened.entering(&disagrees).run()).await;
@@ -147,7 +145,7 @@ async fn an_enter_that_was_dropped_is_doubtful_until_its_leave() {
     assert!(!opened.cluster.claims.ending(dropped.id).doubtful);
 }
 
-/// The member may carry out the request later. So the release of the claim must stop this request.
+/// The member may execute the request later, so releasing the claim must neutralize it.
 #[tokio::test]
 async fn an_enter_without_an_answer_is_doubtful() {
     let etcd = Etcd::start();
@@ -159,11 +157,11 @@ async fn an_enter_without_an_answer_is_doubtful() {
     let error = opened.entering(&asked).run().await.unwrap_err();
     assert_eq!(error.effect(), Effect::Unknown);
     assert!(opened.cluster.claims.ending(asked.id).doubtful);
-    // The caller can ask again, and the claim may hold then.
+    // The caller can retry, and the claim may be granted then.
     assert!(opened.cluster.claims.refusal(asked.id).is_none());
 }
 
-/// Once the known epoch of a session is too great, each claim costs another request.
+/// If the cached epoch were too high, every claim would cost an extra request.
 #[tokio::test]
 async fn a_waiter_that_leaves_keeps_the_epoch_of_its_session() {
     let etcd = Etcd::start();
@@ -176,8 +174,8 @@ async fn a_waiter_that_leaves_keeps_the_epoch_of_its_session() {
     assert_eq!((left, opened.cluster.sessions.epoch(opened.lease)), (Left::Withdrawn, before));
 }
 
-/// The server then refuses to change the key of a session. The claims would otherwise block others
-/// as long as their session lives.
+/// A full database rejects writes to the session key. The claims must not block others for as long
+/// as their session lives.
 #[tokio::test]
 async fn claims_can_be_ended_while_the_database_is_full() {
     let etcd = Etcd::options().arg("--quota-backend-bytes=65536").start();
@@ -202,8 +200,8 @@ async fn a_plain_hold_leaves_nothing_in_memory() {
     assert_eq!(opened.cluster.claims.ending(plain.id), crate::claims::Ending::default());
 }
 
-/// Data below the name of the lock fill the first page of its line. Another claim holds and ends
-/// between the first page and the second. The grant must have a greater fence than that claim.
+/// Nested keys fill the queue's first page, and another claim is granted and released between the
+/// two pages. The later grant must have the greater fencing token.
 #[tokio::test]
 async fn a_hold_between_two_pages_has_a_smaller_fence() {
     let etcd = Etcd::start();
@@ -214,7 +212,7 @@ async fn a_hold_between_two_pages_has_a_smaller_fence() {
     let [first, brief, last] = [claim(1), claim(2), claim(3)];
     assert!(matches!(opened.entering(&first).run().await, Ok(Place::Held(_))));
     let epoch = opened.cluster.sessions.epoch(opened.lease).unwrap();
-    // These claims get in line without a watch, so that no message grants them.
+    // Queue these claims without a watch, so that no event grants them.
     for waiting in [&brief, &last] {
         assert!(call(opened.entering(waiting).request(epoch)).await.succeeded);
     }
@@ -232,8 +230,8 @@ async fn a_hold_between_two_pages_has_a_smaller_fence() {
     assert!(later > earlier, "{later} after {earlier}");
 }
 
-/// One step creates several keys at the same revision. A page of the line may end between them, and
-/// the next page must begin with the rest.
+/// One transaction creates several keys at the same revision. If a page stops among them, the next
+/// page must start with the rest.
 #[tokio::test]
 async fn contenders_behind_ten_thousand_keys_are_seen() {
     const STEPS: usize = 95;
@@ -256,7 +254,7 @@ async fn contenders_behind_ten_thousand_keys_are_seen() {
     }
 }
 
-/// The line is longer than a transaction can read, and other locks are below the name of the lock.
+/// The queue is too long for one transaction, and other locks are nested under its name.
 #[tokio::test]
 async fn a_long_line_above_other_locks_is_read_whole() {
     const KEYS: usize = 110;
@@ -272,8 +270,8 @@ async fn a_long_line_above_other_locks_is_read_whole() {
     assert_eq!(line.len(), 2 * KEYS);
 }
 
-/// Otherwise another process that asks for the claim, before the grant is recorded, would get
-/// another fence.
+/// Otherwise another process that requests the claim before the grant is recorded would get a
+/// different fencing token.
 #[tokio::test]
 async fn a_detached_claim_is_granted_by_a_write_of_its_key() {
     let etcd = Etcd::start();
@@ -288,8 +286,8 @@ async fn a_detached_claim_is_granted_by_a_write_of_its_key() {
     assert_eq!([line[0].fence(), Some(fence::of(line[0].changed))], [Some(told); 2]);
 }
 
-/// A process sent a request to two members, and got the answer of one. Another process released the
-/// claim. The copy would hold until the end of the lease.
+/// One process sent a request to two members and got one response, and another process released the
+/// claim. The late copy must not hold the lock until the lease expires.
 #[tokio::test]
 async fn a_late_copy_enters_nothing_after_a_release_elsewhere() {
     let etcd = Etcd::start();
@@ -307,7 +305,7 @@ async fn a_late_copy_enters_nothing_after_a_release_elsewhere() {
     assert_eq!(line::read(&elsewhere.wire, ATTEMPT, &hold.key).await.unwrap(), vec![]);
 }
 
-/// Once, the handle remembered such a claim until the end of its session.
+/// The handle must not keep such a claim until its session closes.
 #[tokio::test]
 async fn a_claim_that_ended_elsewhere_leaves_nothing_in_memory() {
     let etcd = Etcd::start();
@@ -323,7 +321,7 @@ async fn a_claim_that_ended_elsewhere_leaves_nothing_in_memory() {
     assert!(opened.cluster.claims.forget_all(opened.lease).is_empty());
 }
 
-/// The grant is recorded a moment later. If others wrote meanwhile, the claim got another fence.
+/// The grant is recorded a moment later, and other writes in between must not change its token.
 #[tokio::test]
 async fn a_claim_of_a_semaphore_keeps_the_fence_that_it_got() {
     let etcd = Etcd::start();
@@ -336,7 +334,7 @@ async fn a_claim_of_a_semaphore_keeps_the_fence_that_it_got() {
     let recorded =
         async || line::read(wire, ATTEMPT, &beside.key).await.unwrap()[1].fence().is_some();
     while !recorded().await {}
-    // This is the value of the key before the grant was recorded.
+    // Restore the key's value from before the grant was recorded.
     let own = opened.lease.claim_key(&beside.key, &beside.id);
     let unmark = txn::rewrite(&own, Label::new("", &beside, None).to_bytes());
     wire.call(ATTEMPT, &TXN, txn::txn(Vec::new(), vec![unmark], Vec::new())).await.unwrap();

@@ -1,4 +1,4 @@
-//! The grant of a claim that waited: an event of a watch grants it, or a look at the line.
+//! Handles watch events: grants a waiter directly, or makes it reread the queue.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -13,13 +13,14 @@ use crate::proto::{Operation, RangeResponse};
 use crate::watch::{ClaimInLine, WatchListener, WatchNews, WatchPurpose};
 use crate::{line, txn};
 
-/// How often the client tries to record a grant, and the pause in between. Nobody waits for it.
+/// The number of background attempts to record a grant, and the delay between them.
 const MARKS: u32 = 5;
 const MARK_PAUSE: Duration = Duration::from_millis(200);
 
 impl EtcdCluster {
-    /// Grants a claim after a message that the last contender ahead has ended, if the claim still
-    /// exists. Otherwise, or if this cannot be seen, the claim must look. See [`crate::fence`].
+    /// Grants a claim after a watch reported the deletion of the last contender ahead, provided
+    /// that the claim still exists. If that cannot be confirmed, the claim rereads the queue. See
+    /// [`crate::fence`].
     async fn grant(self: Arc<Self>, waiting: ClaimInLine, fence: Fence) {
         let ClaimInLine { lease, claim, created } = &waiting;
         let own = lease.claim_key(&claim.key, &claim.id);
@@ -28,7 +29,8 @@ impl EtcdCluster {
                 self.claims.grant(claim.id, *created, fence)
             }
             answer => {
-                // The claim seems to be gone. If its owner did not release it, another client did.
+                // The claim appears to be gone. If its owner did not release it, another client
+                // did.
                 if answer.is_ok() && self.claims.created(claim.id) == Some(*created) {
                     self.suspect(*lease);
                 }
@@ -41,8 +43,8 @@ impl EtcdCluster {
         }
     }
 
-    /// Records the fence of a claim after its grant, so that others can see it and the next waiter
-    /// need not look.
+    /// Stores a granted claim's fencing token in the background, so that others can see it and the
+    /// next waiter need not reread the queue.
     pub(crate) fn mark_later(self: &Arc<Self>, granted: ClaimInLine, fence: Fence) {
         let cluster = Arc::clone(self);
         tokio::spawn(async move {
@@ -57,7 +59,7 @@ impl EtcdCluster {
         });
     }
 
-    /// Tries once to record the grant; `false` if the outcome is unknown.
+    /// Tries once to record the grant. Returns `false` if the outcome is unknown.
     async fn mark(&self, granted: &ClaimInLine, fence: Fence) -> bool {
         let ClaimInLine { lease, claim, created } = granted;
         let own = lease.claim_key(&claim.key, &claim.id);
@@ -73,22 +75,21 @@ impl EtcdCluster {
                 .body
                 .ranges()
                 .any(|found| found.kvs.first().is_some_and(|kv| kv.create_revision == *created));
-        // The claim is gone. If its owner did not release it, another client ended it.
+        // The claim is gone. If its owner did not release it, another client did.
         if !marked && self.claims.fence(claim.id, *created).is_some() {
             self.suspect(*lease);
         }
         true
     }
 
-    /// Lets a session renew early, because another client may have ended claims of it.
+    /// Makes a session renew early, because another client may have removed some of its claims.
     pub(crate) fn suspect(&self, lease: LeaseId) {
         self.sessions.suspect(lease);
         self.mailbox.disturb(&lease.session());
     }
 
-    /// Handles the end of a contender, or its amendment. `fence` is that of the claim which was
-    /// `waiting`, if nobody is ahead of it any more. A detached claim looks, and is granted by a
-    /// write.
+    /// Handles a contender's deletion or amendment. `fence` is the waiter's token if nothing is
+    /// ahead of it now. A detached claim instead rereads the queue and is granted by a write.
     fn let_in(self: &Arc<Self>, waiting: &ClaimInLine, fence: Option<Fence>) {
         let claim = waiting.claim.id;
         self.claims.watch(claim, None);
@@ -99,10 +100,11 @@ impl EtcdCluster {
     }
 }
 
-/// Whether the claim still existed when the last contender ahead ended, at the revision of `fence`.
+/// Whether the claim still existed when the last contender ahead was deleted, at the revision of
+/// `fence`.
 ///
-/// A member that stood still may answer with older data (etcd#20418, fixed in 3.4.42, 3.5.28 and
-/// 3.6.9). The claim may have ended since, and the next claim would get the same fence.
+/// A stalled member may return stale data (etcd#20418, fixed in 3.4.42, 3.5.28 and 3.6.9). The
+/// claim may have been deleted since, in which case the next claim would get the same token.
 fn proves(found: &RangeResponse, created: i64, fence: Fence) -> bool {
     let is_new = found.header.is_some_and(|header| fence::of(header.revision) >= fence);
     is_new && found.kvs.first().is_some_and(|kv| kv.create_revision == created)
@@ -120,11 +122,11 @@ impl WatchListener for EtcdCluster {
             (WatchPurpose::Session(lease), seen) => {
                 self.suspect(*lease);
                 if matches!(seen, WatchNews::Deleted { .. }) && !self.sessions.is_alone(*lease) {
-                    // Nobody closes the session of a detached hold, which may outlive its client.
+                    // A detached hold may outlive its client, so its session is never closed.
                     self.forget_session(*lease);
                 }
             }
-            // The claim looks once more, and keeps its watch.
+            // The claim rereads the queue and keeps its watch.
             (WatchPurpose::Turn { waiting, .. }, WatchNews::Gap) => {
                 self.mailbox.tell(waiting.claim.id, None);
             }
@@ -163,7 +165,7 @@ mod tests {
         ClaimInLine { lease: opened.lease, claim: Arc::new(waits), created }
     }
 
-    /// The answer is older than the end of the hold ahead, here because the hold has not ended yet.
+    /// The response predates the holder's release, which in this test has not happened yet.
     #[tokio::test]
     async fn an_answer_with_older_data_grants_nothing() {
         let etcd = Etcd::start();
@@ -174,7 +176,7 @@ mod tests {
         assert_eq!(cluster.claims.fence(claim, created), None);
     }
 
-    /// A suspect session renews early, and its holder then hears of the loss.
+    /// A suspect session renews early, which tells its holder of the loss.
     #[tokio::test]
     async fn a_session_is_suspect_once_a_granted_claim_is_gone() {
         let etcd = Etcd::start();
@@ -194,8 +196,8 @@ mod tests {
         assert!(cluster.sessions.is_suspect(lease));
     }
 
-    /// Nobody closes a detached session. The client closes its other sessions when it has heard of
-    /// their end.
+    /// A detached session is never closed. The client closes other sessions once it learns that
+    /// they have expired.
     #[tokio::test]
     async fn only_a_detached_session_is_forgotten_at_its_end() {
         let etcd = Etcd::start();

@@ -1,4 +1,4 @@
-//! Changes a hold in place, and proves a hold.
+//! Verifies holds, amends them, and hands out their spare fencing tokens.
 
 use leasehold_core::{Claim, Fence, Fences};
 use leasehold_store::block;
@@ -15,15 +15,15 @@ use crate::txn;
 const AMEND: &str = "modify the hold on";
 const RESERVE: &str = "reserve fencing tokens for";
 
-/// The key of a claim that holds. The claim holds until the key is deleted.
+/// The key of a granted claim, which holds the lock until the key is deleted.
 pub(crate) struct ProvenHold {
     pub(crate) contender: Contender,
     granted: FenceMark,
 }
 
 impl ProvenHold {
-    /// Writes the fence into the key of the claim, unless the key was changed meanwhile. `None` if
-    /// the key already has the fence, or if this process does not know the fence.
+    /// Returns an operation that stores the fencing token in the claim's key, unless the key has
+    /// changed. Returns `None` if the token is already stored or this process does not know it.
     pub(crate) fn mark(&self) -> Option<Operation> {
         let Contender { key, changed, label, .. } = &self.contender;
         let is_known = matches!(self.granted, FenceMark::At(_));
@@ -34,10 +34,10 @@ impl ProvenHold {
 }
 
 impl EtcdCluster {
-    /// Gives a hold another note and fewer units. Claims that wait for units watch the key.
+    /// Changes a hold's note and reduces its units, which waiters see through their watches.
     ///
-    /// Writes the key of the hold if it differs from `claim`. Returns `false` if the claim does not
-    /// hold.
+    /// The key is only written if it differs from `claim`. Returns `false` if the claim is not
+    /// held.
     pub(crate) async fn amend(&self, lease: LeaseId, claim: &Claim) -> Result<bool> {
         for _ in 0..txn::ROUNDS {
             let Some(ProvenHold { contender, granted }) =
@@ -68,16 +68,15 @@ impl EtcdCluster {
         Err(self.wire.error(ErrorKind::Unavailable, AMEND, detail).outcome_unknown())
     }
 
-    /// Gives the spare fences of a grant to the tasks of this process, all at once.
+    /// Hands all of a grant's spare fencing tokens to this process's tasks at once.
     pub(crate) async fn reserve(&self, lease: LeaseId, claim: &Claim) -> Result<Option<Fences>> {
-        // Several handles may use a session. Only the handle that opened it gives these fences
-        // away.
+        // Several handles may use a session, but only the one that opened it hands these out.
         if !self.sessions.is_known(lease) || self.claims.has_passed(claim.id) {
             return Ok(None);
         }
-        // The claim may have been revoked, and the event may be on its way.
+        // The claim may have been revoked, with the event still in flight.
         let found = self.find_hold(RESERVE, lease, claim).await?;
-        // If nobody was told of the grant, it has no fence yet.
+        // A grant that has not been reported yet has no fencing token.
         let Some(ProvenHold { granted: FenceMark::At(granted), .. }) = found else {
             return Ok(None);
         };
@@ -85,7 +84,7 @@ impl EtcdCluster {
         Ok(spare.filter(|_| self.claims.pass(claim.id, lease)))
     }
 
-    /// The hold of a session's claim; `None` if the claim does not hold.
+    /// Returns the claim's hold, or `None` if it is not held.
     pub(crate) async fn find_hold(
         &self,
         attempt: &'static str,
@@ -101,7 +100,7 @@ impl EtcdCluster {
         if let Some(fence) = told.or(contender.fences().0) {
             return Ok(Some(ProvenHold { contender, granted: FenceMark::At(fence.get()) }));
         }
-        // The claim may hold by now, although no request has noticed it.
+        // The claim may fit by now, although no request has noticed.
         let line = line::read(&self.wire, attempt, &claim.key).await?;
         let before = |other: &Contender| other.created < contender.created;
         let ahead: Vec<Contender> = line.into_iter().filter(before).collect();

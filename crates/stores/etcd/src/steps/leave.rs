@@ -1,4 +1,4 @@
-//! The end of a claim: its owner leaves, or an operator revokes it.
+//! Removes a claim, either for its owner or by force for an operator.
 
 use leasehold_core::line::Share;
 use leasehold_core::{Claim, ClaimId, Key, Left};
@@ -17,11 +17,10 @@ use crate::wire::Reply;
 const LEAVE: &str = "release";
 const REVOKE: &str = "break the lock on";
 const END_WAITER: &str = "remove a waiter for";
-/// A server allows 128 conditions in a transaction by default, together with the nested ones.
+/// By default, a transaction allows 128 conditions, including nested ones.
 const MOST_BLOCKERS: usize = 120;
 
 impl EtcdCluster {
-    /// See [`Store::leave`](leasehold_store::store::Store::leave).
     pub(crate) async fn leave(&self, lease: LeaseId, claim: &Claim) -> Result<Left> {
         let left = self.end_claim(lease, claim).await?;
         if left.copies && left.body == Left::Gone {
@@ -30,13 +29,13 @@ impl EtcdCluster {
         Ok(left.body)
     }
 
-    /// Ends a claim that is refused. It does not matter what was found.
+    /// Removes a rejected claim, whatever its state.
     pub(crate) async fn withdraw(&self, lease: LeaseId, claim: &Claim) -> Result<()> {
         self.end_claim(lease, claim).await.map(drop)
     }
 
-    /// The error for a claim that is gone after its request was sent twice. The first answer was
-    /// lost or late, and the first request has probably ended the claim.
+    /// The error for a claim that is gone after a retry. The first response was lost or late, and
+    /// the first request probably removed the claim.
     fn ended_by_a_copy(&self, attempt: &'static str) -> Error {
         let detail = "the lock is gone, but the first response was lost or late. The first \
                       request probably released it";
@@ -45,7 +44,7 @@ impl EtcdCluster {
 
     async fn end_claim(&self, lease: LeaseId, claim: &Claim) -> Result<Reply<Left>> {
         let mut ending = self.claims.ending(claim.id);
-        // The process that opened the session may have sent a request that has not arrived yet.
+        // The process that opened the session may have a request in flight.
         ending.doubtful |= !self.sessions.is_known(lease);
         let waiting = ending.created.is_some() && ending.fence.is_none();
         let left = if ending.doubtful || waiting {
@@ -57,17 +56,16 @@ impl EtcdCluster {
         Ok(left)
     }
 
-    /// Ends a claim that holds or is already gone. It does not wait in line, and no request of it
-    /// can still arrive. The key belongs to this claim alone, so deleting it ends no other claim.
+    /// Removes a claim that is held or already gone, and has no request in flight. The key is
+    /// unique to this claim, so deleting it cannot affect another.
     async fn end_held(&self, lease: LeaseId, claim: &Claim) -> Result<Reply<Left>> {
         let own = lease.claim_key(&claim.key, &claim.id);
         let Reply { body, copies } = self.wire.call(LEAVE, &DELETE, txn::delete(&own)).await?;
         Ok(Reply { body: if body.deleted > 0 { Left::Released } else { Left::Gone }, copies })
     }
 
-    /// Ends a claim that may hold or wait, or whose request may still arrive. Changing the
-    /// session's key makes late requests harmless. Under the session's lease such a claim would
-    /// never lapse.
+    /// Removes a claim that may be waiting or have a request in flight. Writing the session key
+    /// neutralizes late requests, whose claims would never expire under the session's lease.
     async fn end_looking(
         &self,
         lease: LeaseId,
@@ -77,8 +75,8 @@ impl EtcdCluster {
         let own = lease.claim_key(&claim.key, &claim.id);
         let mut answer = self.wire.call(LEAVE, &TXN, self.leaving(lease, claim, ending)).await;
         if ending.doubtful && is_full(&answer) {
-            // Then the claim ends alone. This does not stop its late requests, which are rare. But
-            // otherwise the claim would block others until there is space.
+            // Delete only the claim. This does not stop late requests, but those are rare, and the
+            // claim would otherwise block others until there is space.
             ending.doubtful = false;
             answer = self.wire.call(LEAVE, &TXN, self.leaving(lease, claim, ending)).await;
         }
@@ -103,7 +101,6 @@ impl EtcdCluster {
         txn::txn(vec![txn::present(&session)], bump, end)
     }
 
-    /// See [`Store::revoke`](leasehold_store::store::Store::revoke).
     pub(crate) async fn revoke(&self, key: &Key, claim: ClaimId) -> Result<bool> {
         let line = line::read(&self.wire, REVOKE, key).await?;
         let Some(found) = line.iter().find(|contender| contender.claim == Some(claim)) else {
@@ -112,8 +109,8 @@ impl EtcdCluster {
         self.end_by_force(REVOKE, found, &[]).await
     }
 
-    /// A claim holds as soon as it fits, and no key says so. So it is ended only while the
-    /// contenders that keep it out are unchanged. Each repetition follows a change of the line.
+    /// A claim is granted as soon as it fits, without any write. It is therefore only removed if
+    /// its blockers are unchanged, and each retry follows a change to the queue.
     pub(crate) async fn revoke_waiter(&self, key: &Key, claim: ClaimId) -> Result<bool> {
         loop {
             let line = line::read(&self.wire, END_WAITER, key).await?;
@@ -136,8 +133,8 @@ impl EtcdCluster {
         }
     }
 
-    /// Ends another client's claim and changes the key of its session in the same step. This tells
-    /// the session, and keeps its late requests from entering again.
+    /// Deletes another client's claim and writes its session key in the same transaction. The write
+    /// notifies the session and keeps its late requests from recreating the claim.
     async fn end_by_force(
         &self,
         attempt: &'static str,
@@ -158,13 +155,12 @@ impl EtcdCluster {
         let told = txn::txn(there, vec![Operation::Txn(told)], Vec::new());
         let mut answer = self.wire.call(attempt, &TXN, told).await;
         if is_full(&answer) {
-            // Then the claim ends alone, and its session hears of this by a later renewal.
+            // Delete only the claim. Its session finds out at a later renewal.
             answer = self.wire.call(attempt, &TXN, alone).await;
         }
         let Reply { body, copies } = answer?;
         if self.sessions.is_known(found.lease) {
-            // The watch does not report our own change of the session's key, so this session is
-            // marked here.
+            // The watch ignores this handle's own writes, so mark the session here.
             self.suspect(found.lease);
         }
         if copies && !body.succeeded {
@@ -174,13 +170,13 @@ impl EtcdCluster {
     }
 }
 
-/// Whether the database is full, so that the server refuses to change the key of a session. It
-/// never refuses a deletion.
+/// Whether the database is full. The server then rejects writes to a session key, but never
+/// deletions.
 fn is_full(answer: &Result<Reply<TxnResponse>>) -> bool {
     answer.as_ref().is_err_and(|error| error.kind() == ErrorKind::Full)
 }
 
-/// Reads the answer to [`EtcdCluster::leaving`].
+/// Interprets the response to [`EtcdCluster::leaving`].
 fn found(claim: &Claim, own: &[u8], ending: Ending, reply: TxnResponse) -> Left {
     let (page, deletion) = reply.range_and_deletion();
     let Some(before) = deletion.prev_kvs.into_iter().next() else { return Left::Gone };
@@ -190,9 +186,9 @@ fn found(claim: &Claim, own: &[u8], ending: Ending, reply: TxnResponse) -> Left 
         return Left::Released;
     }
     let (ahead, own) = line::place(&claim.key, page.kvs, own);
-    // A claim that is not on the first page counts as waiting. Usually a whole page of others is
-    // ahead. But deeper keys can also fill the page, and then the claim may hold. Its fence is not
-    // known, so nobody works under this hold, and it is not worth another request.
+    // A claim that is not on the first page is treated as waiting, which it usually is. If nested
+    // keys filled the page, it may in fact be held. But its fencing token is unknown, so no work
+    // runs under it, and finding out is not worth another request.
     let fits = own.is_some() && line::judge(&ahead, Share::from(claim)) == Judgement::Fits;
     if fits { Left::Released } else { Left::Withdrawn }
 }
@@ -205,8 +201,8 @@ mod tests {
     use crate::layout::Label;
     use crate::proto::{DeleteResponse, KeyValue, RangeResponse, Response, ResponseOp};
 
-    /// The client was told of the grant. The answer does not show it, because the grant is not
-    /// recorded yet, and the keys of other locks fill the first page of the line.
+    /// The client knows of the grant, but the response does not show it: the grant is not recorded
+    /// yet, and other locks' keys fill the queue's first page.
     #[test]
     fn a_release_counts_the_grant_that_the_client_was_told_of() {
         let (id, key) = (ClaimId::from_random([1; 16]), Key::new("k").unwrap());

@@ -1,4 +1,4 @@
-//! Enters several lines in one step, or none of them.
+//! Acquires several locks atomically: all of them or none.
 
 use std::sync::Arc;
 
@@ -13,11 +13,11 @@ use crate::proto::{Operation, RangeResponse, Relation, TxnRequest};
 use crate::steps::enter::{Entering, FoundPlace, unless_refused};
 use crate::txn::{self, none_after};
 
-/// How many keys one transaction can contain. It has one comparison and one operation for each key,
-/// and one for the session. A server allows 128 by default.
+/// The most keys per transaction. Each key and the session need one comparison and one operation,
+/// and the server allows 128 by default.
 const TOGETHER: usize = 100;
 
-/// Several claims that enter, each as a try.
+/// A request for several claims, none of which waits.
 struct EnteringAll<'a> {
     cluster: &'a Arc<EtcdCluster>,
     lease: LeaseId,
@@ -25,17 +25,15 @@ struct EnteringAll<'a> {
     each: Vec<Entering<'a>>,
 }
 
-/// The result of a look at the lines.
 enum FoundLines {
-    /// Each claim holds, or would fit.
+    /// Every claim is held or would fit.
     All(Vec<FoundPlace>),
     Refused(Together),
-    /// A claim ended meanwhile, so the client must look again.
+    /// A claim was deleted in the meantime, so the queues must be reread.
     Again,
 }
 
 impl EtcdCluster {
-    /// See [`Store::enter_all`](leasehold_store::store::Store::enter_all).
     pub(crate) async fn enter_all(
         self: &Arc<Self>,
         lease: LeaseId,
@@ -87,7 +85,7 @@ impl<'a> EnteringAll<'a> {
                 epoch = now;
                 continue;
             }
-            // From here on the claims may hold, even if a later step fails.
+            // From here on, the claims may be held even if a later step fails.
             match self.look(found, revision).await.map_err(unless_refused)? {
                 FoundLines::Refused(together) => return Ok(together),
                 FoundLines::Again => {}
@@ -102,7 +100,8 @@ impl<'a> EnteringAll<'a> {
         Err(first.overtaken())
     }
 
-    /// Enters all lines if they are empty. Otherwise reads them.
+    /// Builds the transaction that grants all claims if their queues are empty, and otherwise reads
+    /// the queues.
     fn if_alone(&self, epoch: i64) -> TxnRequest {
         let below: Vec<_> = self.claims.iter().map(|claim| layout::below(&claim.key)).collect();
         let puts = self.each.iter().map(Entering::put_granted).collect();
@@ -113,7 +112,7 @@ impl<'a> EnteringAll<'a> {
         txn::in_epoch(&session, epoch, alone, puts, look)
     }
 
-    /// Finds the place of each claim at `revision`.
+    /// Finds each claim's position at `revision`.
     async fn look(
         &self,
         mut pages: impl Iterator<Item = RangeResponse>,
@@ -134,7 +133,8 @@ impl<'a> EnteringAll<'a> {
         Ok(FoundLines::All(seen))
     }
 
-    /// Enters beside the contenders that were `seen` at `revision`, if no claim came since.
+    /// Adds the claims alongside the contenders `seen` at `revision`, provided that none has joined
+    /// since.
     async fn enter_beside(
         &self,
         seen: &[FoundPlace],
@@ -204,9 +204,9 @@ mod tests {
         }
     }
 
-    /// A try goes to a second member, because the first does not answer, and is refused. When the
-    /// first member wakes up, the keys are free. Its copy of the try must not hold, because nobody
-    /// would release it.
+    /// The first member stalls, so the request is retried on a second one and rejected. When the
+    /// first member resumes, the keys are free, but its copy must not get grants that are never
+    /// released.
     #[tokio::test]
     async fn a_copy_of_refused_claims_is_not_granted_later() {
         let etcd = Etcd::start();
@@ -228,8 +228,8 @@ mod tests {
         }
     }
 
-    /// The caller does not get the refusal, and asks again. A member that stood still may carry out
-    /// the request that ends a refused claim later.
+    /// The caller misses the rejection and retries. A stalled member may still execute the removal
+    /// of a rejected claim.
     #[tokio::test]
     async fn claims_whose_refusal_was_lost_are_refused_again() {
         let etcd = Etcd::start();
@@ -266,8 +266,8 @@ mod tests {
         assert_free(&opened, &abandoned).await;
     }
 
-    /// Between the look at the lines and the entering step, another claim comes or a hold ends. The
-    /// client must look again.
+    /// If another claim joins or a hold is released between the read and the write, the client must
+    /// read again.
     #[tokio::test]
     async fn what_fitted_at_the_look_enters_only_if_all_is_as_it_was() {
         let etcd = Etcd::start();
@@ -282,17 +282,17 @@ mod tests {
         let revision = block::commit(since);
         let held = || FoundPlace::At { place: Place::Held(since), created: revision };
         let seen = || [held(), FoundPlace::Fits];
-        // Another claim came to the free key.
+        // Another claim took the free key.
         assert!(matches!(opened.entering(&other).run().await, Ok(Place::Held(_))));
         let entered = entering.enter_beside(&seen(), revision, epoch).await.unwrap();
         assert_eq!(entered, None);
         cluster.leave(opened.lease, &other).await.unwrap();
         assert_free(&opened, &wanted[1..]).await;
-        // The key is free again. A claim that has gone does no harm.
+        // The key is free again, and a claim that came and went is harmless.
         let entered = entering.enter_beside(&seen(), revision, epoch).await.unwrap();
         assert!(entered.is_some_and(|fences| fences[0] == since && fences[1] > since));
         cluster.leave(opened.lease, &wanted[1]).await.unwrap();
-        // The claim that held has ended.
+        // The held claim was released.
         cluster.leave(opened.lease, &wanted[0]).await.unwrap();
         let entered = entering.enter_beside(&seen(), revision, epoch).await.unwrap();
         assert_eq!(entered, None);

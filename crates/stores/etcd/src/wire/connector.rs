@@ -1,4 +1,4 @@
-//! Connects to one member.
+//! Opens TCP connections to one member.
 
 use std::io;
 use std::task::{Context, Poll};
@@ -13,13 +13,13 @@ use leasehold_store::url::Member;
 use tokio::net::TcpStream;
 use tower_service::Service;
 
-/// Connects to an address of a member that answers. A URI is not enough for this, because it cannot
-/// contain a zone.
+/// Connects to whichever of a member's addresses responds. The URI is not used, because it cannot
+/// contain an IPv6 zone.
 #[derive(Debug, Clone)]
 pub(super) struct Connector {
     pub(super) member: Member,
     pub(super) pace: Pace,
-    /// How long a connection may wait for its turn.
+    /// The longest backoff to wait for.
     pub(super) patience: Duration,
 }
 
@@ -40,7 +40,7 @@ impl Service<Uri> for Connector {
             }
             let stream = reach::tcp(&host, port).await;
             if stream.as_ref().is_err_and(|it| it.kind() == io::ErrorKind::ConnectionRefused) {
-                // Such attempts cost nobody anything, and a restart is seen at once.
+                // These attempts are cheap, so skip the backoff to detect a restart immediately.
                 pace.reset();
             }
             stream.map(TokioIo::new)

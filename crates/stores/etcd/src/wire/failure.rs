@@ -1,4 +1,4 @@
-//! The meaning of errors of the gRPC client and of the server.
+//! Classifies errors from the gRPC client and the server.
 
 use std::error::Error as _;
 
@@ -7,24 +7,25 @@ use leasehold_store::failure;
 use leasehold_store::tls;
 use tonic::{Code, ConnectError, Status};
 
-/// Why one attempt at one member failed.
+/// Why one attempt on one member failed.
 pub(crate) type Failure = failure::Failure<Sign>;
 
-/// The way to deal with a failure.
+/// How to handle a failure.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub(crate) enum Sign {
-    /// Report it: the cluster refused the request, or the URL is wrong. The request had no effect.
+    /// Report it, because the cluster rejected the request or the URL is wrong. The request had no
+    /// effect.
     #[default]
     Refused,
-    /// Ask another member, because this member cannot serve.
+    /// Try another member, because this one is unavailable.
     Member,
-    /// Ask this member once more, and then another member, because an existing connection broke.
+    /// An existing connection broke, so retry this member once before trying another.
     Break,
     /// Authenticate again, because the token is no longer valid.
     Token,
     /// Do not authenticate, because the server has no users.
     NoUsers,
-    /// Use the lease, because a copy of the request has made it.
+    /// Use the lease, because a copy of the request already created it.
     Exists,
 }
 
@@ -32,29 +33,29 @@ impl failure::Sign for Sign {}
 
 #[easy_ext::ext(FailureExt)]
 pub(crate) impl Failure {
-    /// This member cannot serve. The request had no effect.
+    /// This member is unavailable, and the request had no effect.
     fn of_member(detail: impl Into<String>) -> Self {
         Self::new(ErrorKind::Unavailable, detail).with(Sign::Member)
     }
 
-    /// Whether another member may serve.
+    /// Whether another member may succeed.
     fn is_of_member(&self) -> bool {
         matches!(self.sign, Sign::Member | Sign::Break)
     }
 }
 
-/// Reads an error. One code stands for several errors of etcd, so this compares their texts. The
-/// texts are the same since version 3.0 (`api/v3rpc/rpctypes/error.go`).
+/// Classifies a gRPC status. etcd uses one code for several errors, so this also matches on the
+/// messages, which have not changed since version 3.0 (`api/v3rpc/rpctypes/error.go`).
 pub(super) fn read(status: &Status) -> Failure {
     let text = status.message();
     let says = |part: &str| text.contains(part);
     let (kind, detail) = match status.code() {
-        // A proxy answered with HTTP, perhaps because the member behind it restarts.
+        // A proxy returned an HTTP error, perhaps because the member behind it is restarting.
         _ if says("mapped from HTTP status code") => return of_connection(status),
         Code::Unauthenticated => return of_token(status),
-        // The users or roles were changed since the token was made.
+        // Users or roles have changed since the token was issued.
         Code::InvalidArgument if says("revision of auth store is old") => return of_token(status),
-        // If the URL has a user, the authentication was turned on after the first login.
+        // If the URL has a user, authentication was enabled after the first login.
         Code::InvalidArgument if says("user name is empty") => {
             let detail = "the cluster requires a user. Use etcd://user:password@host";
             return Failure::new(ErrorKind::Denied, detail).because(text).with(Sign::Token);
@@ -81,7 +82,7 @@ pub(super) fn read(status: &Status) -> Failure {
             ErrorKind::Unsupported,
             "the server does not support this request. Check that it runs etcd 3.4 or newer",
         ),
-        // An imitation of etcd may have no code for this. A broken connection has a cause.
+        // An etcd-compatible server may lack a code for this. A broken connection has a source.
         Code::Unknown if status.source().is_none() && failure::names_missing_feature(text) => (
             ErrorKind::Unsupported,
             "the server only implements part of the etcd API. Connect to etcd directly",
@@ -93,8 +94,7 @@ pub(super) fn read(status: &Status) -> Failure {
         Code::FailedPrecondition if says("lease already exists") => {
             return Failure::new(ErrorKind::Invalid, text).with(Sign::Exists);
         }
-        // The member is new and has not caught up with the others. Before etcd 3.6 the code of
-        // this answer was `Unavailable`.
+        // A new member has not caught up yet. Before etcd 3.6, the code was `Unavailable`.
         Code::FailedPrecondition if says("not supported for learner") => {
             return Failure::of_member(text);
         }
@@ -114,7 +114,7 @@ fn of_token(status: &Status) -> Failure {
     Failure::new(ErrorKind::Denied, detail).because(status.message()).with(Sign::Token)
 }
 
-/// The member does not serve, or the way to it is broken.
+/// The member is unavailable or unreachable.
 fn of_connection(status: &Status) -> Failure {
     let (mut first, mut connected) = (None, true);
     let mut source = status.source();
@@ -123,19 +123,19 @@ fn of_connection(status: &Status) -> Failure {
         first = Some(error);
         source = error.source();
     }
-    // The errors of the client are dumps of their fields. The first cause says what went wrong.
+    // The client's own errors are debug dumps, so report the root cause.
     let words = first.map_or_else(|| status.message().to_owned(), ToString::to_string);
     let failure = match tls::refused_certificate(status, "ca") {
         Some(detail) => Failure::new(ErrorKind::Denied, detail).because(words),
-        // In TLS 1.3 the server refuses the client's certificate after the handshake. The HTTP/2
-        // client then keeps only the text of the error.
+        // In TLS 1.3, the server rejects a client certificate after the handshake, and the HTTP/2
+        // client only keeps the message.
         None if connected && words.contains("received fatal alert") => {
             let detail = "the server rejected the client certificate. Set `?cert=` and `?key=`";
             Failure::new(ErrorKind::Denied, detail).because(words)
         }
         None => Failure::new(ErrorKind::Unavailable, words),
     };
-    // Errors that the member itself reports have no cause.
+    // Errors from the member itself have no source.
     let broke = first.is_some() && connected;
     let failure = failure.with(if broke { Sign::Break } else { Sign::Member });
     if connected { failure.outcome_unknown() } else { failure }

@@ -1,4 +1,4 @@
-//! The token of the user.
+//! Logs in and caches the user's auth token.
 
 use std::time::Duration;
 
@@ -13,11 +13,10 @@ use super::{Failure, LoginToken, Sign, Wire};
 use crate::procedure::AUTHENTICATE;
 use crate::proto::AuthenticateRequest;
 
-/// How long a login may take.
 const LOGIN: Duration = Duration::from_secs(10);
 
 impl Wire {
-    /// The user's token. Authenticates if there is none yet.
+    /// Returns the cached auth token, or logs in if there is none.
     pub(super) async fn token(&self, at: usize) -> Result<LoginToken, Failure> {
         let known = self.token.lock().clone();
         if !matches!(known, LoginToken::Unknown) {
@@ -33,7 +32,7 @@ impl Wire {
         };
         let token = self.logins.join(&(at, self.preferred().turn), attempt).await?;
         *self.token.lock() = token.clone();
-        // Another request may have forgotten the shared token again.
+        // Return our own copy, because another request may already have cleared the shared one.
         Ok(token)
     }
 
@@ -45,8 +44,8 @@ impl Wire {
     }
 }
 
-/// The server hashes the password, which takes a tenth of a second. Many clients may log in at the
-/// same time.
+/// Has a long timeout, because hashing the password takes the server a tenth of a second and many
+/// clients may log in at once.
 async fn log_in(
     mut grpc: Grpc<Channel>,
     account: Account,
@@ -54,7 +53,7 @@ async fn log_in(
 ) -> Result<LoginToken, Failure> {
     let password = account.expose_password().to_owned();
     let request = AuthenticateRequest { name: account.user.clone().unwrap_or_default(), password };
-    // A clone of a channel is not ready, even if the original is.
+    // A cloned channel is not ready, even if the original is.
     grpc.ready().await.map_err(|error| Failure::of_member(in_full(&error)))?;
     let exchange = Wire::exchange(&mut grpc, &AUTHENTICATE, Request::new(request));
     let Ok(answer) = tokio::time::timeout(LOGIN, exchange).await else {
