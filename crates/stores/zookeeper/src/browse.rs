@@ -1,4 +1,4 @@
-//! Requests that need no session of their own: reading lines, listing keys, revoking claims.
+//! Operations that work on any session: reading queues, listing keys and revoking claims.
 
 use futures::future::try_join_all;
 use leasehold_core::{ClaimId, Key, Line, LineHead};
@@ -11,17 +11,15 @@ use super::nodes::{line_in, line_path, read_line, read_node};
 use super::paths::{key_of, text_of};
 use super::wire::{ANY, Code, EnsembleLink, Failure, FailureExt as _, Request, Sign, Stat};
 
-/// The greatest number of nodes that a listing reads. An ensemble may have millions of nodes
-/// without any locks.
+/// The most nodes that a listing reads. An ensemble may have millions that are not locks.
 const NODES_MAX: usize = 200_000;
-/// The greatest number of nodes whose names the question for waiters reads. A holder asks it in
-/// each quantum.
+/// The most children that the check for waiters lists. A holder runs it once per quantum.
 const FEW: i32 = 16;
-/// How many requests run at once.
+/// The most concurrent requests.
 const BATCH: usize = 512;
 
-/// The first `most` holders of a key, its first `most` waiters, and how many others there are. This
-/// reads the names of all nodes, and the data of the holders and of the first waiters.
+/// Returns a key's first `most` holders and first `most` waiters, and counts the rest. This lists
+/// all nodes, but only reads the data of the holders and the first waiters.
 pub(super) async fn head(
     link: &EnsembleLink,
     config: &Config,
@@ -32,7 +30,7 @@ pub(super) async fn head(
     let mut lineup = read_line(link, &parent).await?;
     let mut nodes: Vec<Option<(Vec<u8>, Stat)>> = Vec::new();
     loop {
-        // A claim that left after the names were read has no node.
+        // A claim that was released after the listing has no node.
         let gone = nodes.iter().skip(lineup.holders).filter(|node| node.is_none()).count();
         let wanted = lineup.holders.saturating_add(most).saturating_add(gone);
         let (known, wanted) = (nodes.len(), wanted.min(lineup.contenders.len()));
@@ -43,7 +41,7 @@ pub(super) async fn head(
             .iter()
             .map(|contender| read_node(link, format!("{parent}/{}", contender.name)));
         nodes.extend(try_join_all(reading).await?);
-        // With fewer units than their names state, the holders leave room for others.
+        // Holders with fewer units than their names say leave room for others.
         lineup.amend(nodes.iter().enumerate().skip(known).map(|(position, node)| {
             (position, node.as_ref().map_or(0, |(data, _)| label::units(data)))
         }));
@@ -63,12 +61,13 @@ pub(super) async fn head(
     Ok(head)
 }
 
-/// Whether a claim may wait for the key. With more than [`FEW`] nodes below its path, the answer
-/// is `true`, although all of them may hold, or may belong to other keys. Otherwise the names of
-/// the nodes decide. After an amendment, a claim that holds may count as waiting.
+/// Whether the key may have a waiter, judged by node names alone.
 ///
-/// A member may be behind the leader for seconds. If it said that nobody waits, the holder would go
-/// on for so long. So the member is synchronised first.
+/// With more than [`FEW`] children, the result is `true` even if they are all holders or belong to
+/// other keys. After an amendment, a holder may also be mistaken for a waiter.
+///
+/// The member is synced first. It can lag the leader by seconds, and a stale `false` would let the
+/// holder keep the lock for that long.
 pub(super) async fn is_awaited(
     link: &EnsembleLink,
     config: &Config,
@@ -90,7 +89,7 @@ pub(super) async fn is_awaited(
     Ok(lineup.holders < lineup.contenders.len())
 }
 
-/// Ends a claim of leasehold by force. `false` if it does not exist.
+/// Forcibly removes a leasehold claim. Returns `false` if it does not exist.
 pub(super) async fn revoke(
     link: &EnsembleLink,
     config: &Config,
@@ -115,10 +114,8 @@ pub(super) async fn revoke(
     Ok(revoked)
 }
 
-/// The keys that begin with `prefix` and have a claim of leasehold, and at least `least`
-/// contenders.
-///
-/// Reads the nodes below the chroot, as far as they can lead to such a key.
+/// Lists the keys with `prefix` that have a leasehold claim and at least `least` contenders. This
+/// only walks the parts of the chroot that can contain such a key.
 pub(super) async fn keys(
     link: &EnsembleLink,
     config: &Config,
@@ -127,7 +124,7 @@ pub(super) async fn keys(
 ) -> Result<Vec<Key>, Failure> {
     link.ask(Request::sync("/".to_owned())).await?;
     let (mut found, mut seen) = (Vec::new(), 0);
-    // Paths below the chroot.
+    // These paths are relative to the chroot.
     let mut level = vec![String::new()];
     while !level.is_empty() {
         seen += level.len();
@@ -138,7 +135,7 @@ pub(super) async fn keys(
         }
         let mut next = Vec::new();
         for batch in level.chunks(BATCH) {
-            // One after the other, the requests of a large ensemble would take minutes.
+            // Sequential requests would take minutes on a large ensemble.
             let looks = batch.iter().map(|path| look_at(link, config, path, prefix, least));
             for (key, below) in try_join_all(looks).await? {
                 found.extend(key);
@@ -151,8 +148,8 @@ pub(super) async fn keys(
     Ok(found)
 }
 
-/// Looks at a node for [`keys`]. Returns its key if the list has to contain it, and the paths below
-/// the node that can lead to such keys.
+/// Visits one node for [`keys`]. Returns its key if that should be listed, and the children that
+/// may lead to other matching keys.
 async fn look_at(
     link: &EnsembleLink,
     config: &Config,
@@ -182,7 +179,6 @@ async fn look_at(
     Ok((key.filter(|_| is_listed), below))
 }
 
-/// Whether a claim of leasehold is in the line at this path.
 async fn has_ours(
     link: &EnsembleLink,
     config: &Config,
@@ -199,7 +195,7 @@ async fn has_ours(
     Ok(false)
 }
 
-/// Whether this node, or one below it, can belong to a key that begins with `prefix`.
+/// Whether this node or a descendant can belong to a key that starts with `prefix`.
 fn leads_to(path: &str, prefix: &str) -> bool {
     let Some(text) = text_of(path) else { return false };
     text.starts_with(prefix) || prefix.starts_with(&format!("{text}/"))

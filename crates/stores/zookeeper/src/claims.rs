@@ -1,4 +1,4 @@
-//! The claims of a session, with their nodes and watches.
+//! Tracks a session's claims, nodes and watches, and turns watch events into wake-ups.
 
 use std::collections::{HashMap, HashSet};
 use std::sync::{Arc, OnceLock};
@@ -10,40 +10,40 @@ use parking_lot::Mutex;
 use super::label;
 use super::wire::LinkEvent;
 
-/// How many bytes the paths of a session's nodes may have together. The end of the session is one
-/// transaction with all these paths. If it is longer than 2,097,150 bytes (with the default
-/// `jute.maxbuffer`), the servers write it, but cannot read it. They then neither go on nor start
-/// again (ZOOKEEPER-4306).
+/// The maximum total size of a session's node paths, in bytes.
+///
+/// Closing the session is one transaction that contains them all. If it exceeds 2,097,150 bytes
+/// (with the default `jute.maxbuffer`), the servers write it but cannot read it back, and can then
+/// neither continue nor restart (ZOOKEEPER-4306).
 const PATHS_MAX: usize = 2_000_000;
 
-/// The node of a claim.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct ClaimNode {
     pub(super) path: String,
-    /// The [first fence](leasehold_store::block::first) of the transaction that created the node
-    /// (`czxid`). The numbers of transactions grow through restarts and elections. The number in
-    /// the name of the node can start again.
+    /// The [first fencing token](leasehold_store::block::first) of the transaction that created the
+    /// node (`czxid`). Transaction ids increase across restarts and elections, whereas the sequence
+    /// number in the node's name can restart.
     pub(super) fence: Fence,
-    /// The other fences of this transaction, for the next tasks of this process, if this handle
-    /// created the node. These tasks cannot have the number of a new transaction: the next claim in
-    /// line has drawn its fence already, and its fence must be greater.
+    /// That transaction's other tokens, for local tasks that inherit the hold, if this handle
+    /// created the node. They cannot use a new transaction id, because the next waiter already has
+    /// its token, which must be greater.
     pub(super) spare: Option<Fences>,
 }
 
-/// The knowledge about a claim.
+/// What is known about a claim's node.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) enum ClaimSeat {
-    /// A node was requested, or another handle may have made it. So it may exist.
+    /// A node may exist, because one was requested or another handle may have created it.
     Doubtful,
-    /// The claim has this node. `holds` is true if it is known to hold.
+    /// The claim has this node. `holds` is true if it is known to be granted.
     Known { node: ClaimNode, holds: bool },
 }
 
 #[derive(Debug)]
 pub(super) struct SessionClaims {
-    /// Set when the session is open. There are no claims before.
+    /// Set once the session is open, before it has any claims.
     pub(super) session: OnceLock<SessionId>,
-    /// Whether another handle opened the session, and may have made nodes in it.
+    /// Whether another handle opened the session, and may have created nodes in it.
     is_resumed: bool,
     mailbox: Arc<Mailbox>,
     state: Mutex<ClaimsState>,
@@ -52,35 +52,33 @@ pub(super) struct SessionClaims {
 #[derive(Debug, Default)]
 struct ClaimsState {
     seats: HashMap<ClaimId, ClaimSeat>,
-    /// The bytes of the path of each requested node, and their sum. See [`PATHS_MAX`].
+    /// The size of each requested node's path, and the total. See [`PATHS_MAX`].
     paths: HashMap<ClaimId, usize>,
     length: usize,
-    /// The claims that were left and may still exist.
+    /// The claims that are being released and may still exist.
     leaving: HashSet<ClaimId>,
-    /// For each watched path, the claims that need to know of its end. A watch fires once, and ends
-    /// with its connection.
+    /// The claims that watch each path. A watch fires once, and is lost with its connection.
     watches: HashMap<String, HashMap<ClaimId, NodeWatch>>,
     /// The watched paths of each claim.
     watching: HashMap<ClaimId, HashSet<String>>,
-    /// For each waiting claim, the nodes whose end grants it. Only these nodes are in its way, and
-    /// no node can come ahead of it any more.
+    /// For each waiter, the nodes whose deletion grants it the lock. Nothing else blocks it, and no
+    /// new node can get ahead of it.
     deciding: HashMap<ClaimId, HashSet<String>>,
 }
 
-/// The interest of a claim in a node.
 #[derive(Debug, Clone, Copy)]
 struct NodeWatch {
     server: WatchProgress,
-    /// The greatest number of units that the node can claim, if it is smaller than in its name.
+    /// An upper bound on the node's units, if that is lower than in its name.
     units: u32,
 }
 
-/// The server's knowledge of a watch.
+/// The watch's state on the server.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum WatchProgress {
-    /// The server was asked to watch, or will be.
+    /// The watch has been or is about to be requested.
     Asked,
-    /// The server reported new data and was asked to watch again.
+    /// The server reported new data, and the watch was requested again.
     Told,
     Watches,
 }
@@ -142,11 +140,11 @@ impl SessionClaims {
         self.state.lock().seats.get(&claim).cloned()
     }
 
-    /// Call this before a node is requested whose path has this `length`. Returns `false`, without
-    /// an effect, if the session has too many nodes for another one.
+    /// Call this before requesting a node whose path has this `length`. Returns `false` and changes
+    /// nothing if the session has no room for another node.
     pub(super) fn doubt(&self, claim: ClaimId, length: usize) -> bool {
         let mut state = self.state.lock();
-        // The length of each path is written before it.
+        // Each path has a length prefix.
         let length = length + 4;
         if state.length + length > PATHS_MAX {
             return false;
@@ -157,8 +155,8 @@ impl SessionClaims {
         true
     }
 
-    /// Records the node of a claim. A node that is known keeps its spare fences, because tasks may
-    /// have some of them.
+    /// Records a claim's node. A known node keeps its spare fencing tokens, because tasks may
+    /// already have some of them.
     pub(super) fn seated(&self, claim: ClaimId, node: ClaimNode) {
         let mut state = self.state.lock();
         match state.seats.get(&claim) {
@@ -167,7 +165,7 @@ impl SessionClaims {
         }
     }
 
-    /// Takes the fences for the next tasks of a hold.
+    /// Takes a hold's spare fencing tokens.
     pub(super) fn reserve(&self, claim: ClaimId) -> Option<Fences> {
         match self.state.lock().seats.get_mut(&claim)? {
             ClaimSeat::Known { node, holds: true } => node.spare.take(),
@@ -175,34 +173,35 @@ impl SessionClaims {
         }
     }
 
-    /// Records that the claim holds.
     pub(super) fn holds(&self, claim: ClaimId) {
         if let Some(ClaimSeat::Known { holds, .. }) = self.state.lock().seats.get_mut(&claim) {
             *holds = true;
         }
     }
 
-    /// Records that the claim is being released, so that the end of its node is not reported as a
-    /// loss. The request may fail, and its caller then repeats it.
+    /// Marks the claim as being released, so that its node's deletion is not reported as a loss. If
+    /// the request fails, the caller retries it.
     pub(super) fn leaving(&self, claim: ClaimId) {
         let mut state = self.state.lock();
         state.leaving.insert(claim);
         state.unwatch(claim);
     }
 
-    /// Whether this handle made a node for the claim, or may have made one, and did not delete it.
+    /// Whether this handle has or may have created a node for the claim, and has not deleted it.
     pub(super) fn is_seated(&self, claim: ClaimId) -> bool {
         self.state.lock().seats.contains_key(&claim)
     }
 
-    /// Whether another handle opened the session, and this handle knows no claim in it.
+    /// Whether another handle opened the session and this one knows of no claims in it.
     pub(super) fn is_idle_guest(&self) -> bool {
         self.is_resumed && self.state.lock().seats.is_empty()
     }
 
-    /// Records that the claim enters. If the answer to its release was lost, its node may be gone,
-    /// although a member that is behind the leader still lists the node. If another handle made the
-    /// node, a second node would stand behind the first one, and would wait for it.
+    /// Marks the claim's node as doubtful if it has to be looked up before entering.
+    ///
+    /// After a release without a response, the node may be gone although a lagging member still
+    /// lists it. In a resumed session, another handle may have created a node, and a second one
+    /// would wait behind it.
     pub(super) fn entering(&self, claim: ClaimId) {
         let mut state = self.state.lock();
         if self.is_resumed {
@@ -220,8 +219,8 @@ impl SessionClaims {
         self.state.lock().forget(claim);
     }
 
-    /// Records that the end of `path` concerns `claim`. Returns `false` if the server already
-    /// watches the path. Call this before the watch is requested.
+    /// Registers `claim` for the deletion of `path`. Call this before requesting the watch. Returns
+    /// `false` if the server is already watching.
     pub(super) fn watch(&self, path: &str, claim: ClaimId) -> bool {
         let mut state = self.state.lock();
         state.watching.entry(claim).or_default().insert(path.to_owned());
@@ -229,17 +228,16 @@ impl SessionClaims {
         claims.entry(claim).or_default().server != WatchProgress::Watches
     }
 
-    /// The same for a watch whose answer nobody reads. The watch counts as set as soon as it is
-    /// requested.
+    /// Like [`Self::watch`], for a request whose response is not read. The watch is treated as set
+    /// as soon as it is requested.
     pub(super) fn watch_unheard(&self, path: &str, claim: ClaimId) -> bool {
         let news = self.watch(path, claim);
         self.watched(path, claim, u32::MAX);
         news
     }
 
-    /// Records that the server watches the node, which claims at most these units. This does not
-    /// apply if the server has reported meanwhile that the node is gone or has other data, or if
-    /// the connection broke.
+    /// Records that the server is watching the node, which has at most `units`. The watch is not
+    /// marked as set if the node has since been deleted or changed, or the connection broke.
     pub(super) fn watched(&self, path: &str, claim: ClaimId, units: u32) {
         if let Some(claims) = self.state.lock().watches.get_mut(path)
             && let Some(watch) = claims.get_mut(&claim)
@@ -247,18 +245,18 @@ impl SessionClaims {
             if watch.server == WatchProgress::Asked {
                 watch.server = WatchProgress::Watches;
             }
-            // Units only ever decrease, so the smallest number is the latest.
+            // Units only decrease, so the lowest value is the latest.
             watch.units = watch.units.min(units);
         }
     }
 
-    /// The greatest number of units that a node can claim, if it is watched for the claim. A
-    /// decrease will be reported.
+    /// An upper bound on a node's units, if the claim is watching it. Any decrease will be
+    /// reported.
     pub(super) fn units(&self, path: &str, claim: ClaimId) -> Option<u32> {
         self.state.lock().units(path, claim)
     }
 
-    /// Records that the node does not exist, so there is no watch on it.
+    /// Records that the node does not exist, and so is not watched.
     pub(super) fn unwatched(&self, path: &str, claim: ClaimId) {
         let mut state = self.state.lock();
         state.unlink(path, claim);
@@ -267,20 +265,20 @@ impl SessionClaims {
         }
     }
 
-    /// Records that the end of any of these nodes grants the claim, while they and its own node are
-    /// watched.
+    /// Records that deleting any of these nodes grants the claim, as long as they and its own node
+    /// are watched.
     pub(super) fn decided_by(&self, claim: ClaimId, paths: HashSet<String>) {
         let mut state = self.state.lock();
         let Some(ClaimSeat::Known { node, .. }) = state.seats.get(&claim) else { return };
-        // A watch that fired meanwhile was already reported. The connection may also have broken.
+        // A watch may have fired and been reported by now, or the connection may have broken.
         let is_watched = |path: &String| state.units(path, claim).is_some();
         if is_watched(&node.path) && paths.iter().all(is_watched) {
             state.deciding.insert(claim, paths);
         }
     }
 
-    /// Handles an event of the link. The events are in the order of the server's transactions, so
-    /// the end of our own node is reported before later changes.
+    /// Handles a link event. Events arrive in transaction order, so the deletion of our own node is
+    /// reported before any later change.
     pub(super) fn told(&self, event: LinkEvent) {
         match event {
             LinkEvent::Deleted(path) => self.deleted(&path),
@@ -289,7 +287,7 @@ impl SessionClaims {
             LinkEvent::Unwatched(path) => self.refused(&path),
             LinkEvent::Broken => self.state.lock().unwatch_all(),
             LinkEvent::Mended => {
-                // Requests in between may never have been sent, so all claims must look again.
+                // Requests may have been lost while disconnected, so all claims must recheck.
                 self.state.lock().unwatch_all();
                 self.tell_all();
             }
@@ -304,7 +302,7 @@ impl SessionClaims {
         self.disturb();
     }
 
-    /// The end of the node may be reported late until it is watched again.
+    /// Until the node is watched again, its deletion may be reported late.
     fn changed(&self, path: &str) {
         let mut guard = self.state.lock();
         let state = &mut *guard;
@@ -314,7 +312,7 @@ impl SessionClaims {
         }
     }
 
-    /// Wakes the claims that may fit because there are fewer units. Another note wakes nobody.
+    /// Wakes the claims that may fit because a node has fewer units. A changed note wakes none.
     fn seen(&self, path: &str, units: u32) {
         let mut guard = self.state.lock();
         let state = &mut *guard;
@@ -329,7 +327,7 @@ impl SessionClaims {
         }
     }
 
-    /// Lets the claims ask again that need to know of the end of the node.
+    /// Makes the claims that needed this watch check again.
     fn refused(&self, path: &str) {
         let mut state = self.state.lock();
         for claim in state.watches.remove(path).unwrap_or_default().into_keys() {
@@ -372,7 +370,7 @@ mod tests {
     use super::*;
 
     impl SessionClaims {
-        /// How many bytes the paths of the claims have together.
+        /// The total size of the claims' paths.
         pub(in super::super) fn length(&self) -> usize {
             self.state.lock().length
         }
@@ -385,13 +383,13 @@ mod tests {
         }
     }
 
-    /// The node that the seventh transaction created.
+    /// A node created by transaction 7.
     fn node(path: &str) -> ClaimNode {
         let fence = block::first(7);
         ClaimNode { path: path.to_owned(), fence, spare: block::spare(fence) }
     }
 
-    /// A refused claim leaves, and the connection breaks. The caller asks again.
+    /// The connection breaks while a rejected claim is being removed, and the caller retries.
     #[test]
     fn a_claim_that_was_left_looks_for_its_node_again() {
         let claims = SessionClaims::new(Arc::default(), false);
@@ -406,7 +404,7 @@ mod tests {
         assert_eq!(claims.seat(claim), Some(ClaimSeat::Doubtful));
     }
 
-    /// A gateway has thousands of claims in a minute.
+    /// A gateway handles thousands of claims per minute.
     #[test]
     fn a_claim_that_ended_leaves_nothing_in_memory() {
         let claims = SessionClaims::new(Arc::default(), false);
@@ -421,7 +419,7 @@ mod tests {
         assert!(claims.is_empty(), "{claims:?}");
     }
 
-    /// The servers would not start any more if a session with longer paths ended.
+    /// Closing a larger session would keep the servers from ever restarting.
     #[test]
     fn a_session_has_no_more_paths_than_its_servers_can_read() {
         const LENGTH: usize = 46;
@@ -429,14 +427,14 @@ mod tests {
         let claims = SessionClaims::new(Arc::default(), false);
         let id = |n: usize| ClaimId::from_random((n as u128).to_be_bytes());
         let doubt = |n: usize| claims.doubt(id(n), LENGTH);
-        // The answer to the first request was lost. The claim still counts once.
+        // The first response was lost, but the claim is only counted once.
         assert!(doubt(0) && (0..MOST).all(doubt));
         assert!(!doubt(MOST));
         claims.forget(id(0));
         assert!(doubt(MOST));
     }
 
-    /// Otherwise two tasks could get the same fence.
+    /// Otherwise two tasks could get the same fencing token.
     #[test]
     fn a_node_that_is_found_again_has_no_new_fences() {
         let claims = SessionClaims::new(Arc::default(), false);
@@ -448,7 +446,7 @@ mod tests {
         }
     }
 
-    /// If its own node is not watched, the claim may have ended before the claim ahead of it.
+    /// If its own node is not watched, the claim may have been deleted before the one ahead of it.
     #[test]
     fn an_end_is_a_grant_only_if_both_nodes_are_watched() {
         let (own, ahead) = ("/k/own", "/k/ahead");

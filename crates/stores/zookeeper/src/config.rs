@@ -1,4 +1,4 @@
-//! The URL and its options.
+//! Parses ZooKeeper URLs and their options.
 
 use std::fmt;
 use std::ops::RangeInclusive;
@@ -18,27 +18,26 @@ const TICKS: RangeInclusive<Duration> = Duration::from_millis(1)..=Duration::fro
 pub(crate) const OPTIONS: &[&str] =
     &["dialect", "tick", "ca", "cert", "key", "password_file", "credentials_file"];
 
-/// Where an ensemble is, and how to speak to it.
 #[derive(Clone)]
 pub(super) struct Config {
-    /// At least one.
+    /// Never empty.
     pub(super) members: Vec<Member>,
-    /// The path below which everything happens, without a slash at its end; empty for the root.
+    /// The prefix of all paths, without a trailing slash. Empty for the root.
     pub(super) chroot: String,
     pub(super) dialect: Dialect,
     pub(super) login: Authenticator,
     pub(super) tls: Option<Tls>,
-    /// The servers' `tickTime`, if the URL says it.
+    /// The servers' `tickTime`, if the URL sets it.
     pub(super) tick: Option<Duration>,
 }
 
 impl Config {
-    /// Reads a URL. Does no IO.
+    /// Parses a URL without doing any I/O.
     pub(super) fn parse(text: &str) -> Result<Self> {
         Self::parse_with(text, None)
     }
 
-    /// The same, with a provider in place of a password.
+    /// Like [`Self::parse`], but can take the credentials from a provider.
     pub(super) fn parse_with(text: &str, provider: Option<&CredentialsProvider>) -> Result<Self> {
         let url = StoreUrl::parse(text)?.secure_as("zookeepers");
         let port = match url.scheme {
@@ -71,10 +70,10 @@ impl Config {
         if self.tls.is_some() { "zookeepers" } else { "zookeeper" }
     }
 
-    /// The text that digest authentication sends.
+    /// The credentials for digest authentication.
     pub(super) fn digest(&self, account: &Account) -> Option<String> {
         let user = account.user.as_ref()?;
-        // The server refuses no password: a wrong one is another identity.
+        // The server accepts any password, and treats a wrong one as a different identity.
         if let Some(doubt) = self.login.doubt(account) {
             tracing::warn!("{doubt}");
         }
@@ -104,7 +103,7 @@ fn dialect(text: &str) -> Option<Dialect> {
     }
 }
 
-/// The URL without its password.
+/// Displays the URL without its password.
 impl fmt::Display for Config {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let user = self.login.user();

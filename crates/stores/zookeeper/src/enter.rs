@@ -1,4 +1,4 @@
-//! How a claim joins a line, waits in it and leaves it.
+//! Lock acquisition and release: how a claim joins a queue, waits in it and leaves it.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -19,37 +19,35 @@ use super::nodes::{
 use super::session::Session;
 use super::wire::{ANY, Code, Failure, FailureExt as _, Request, Sign};
 
-/// How often a waiting claim asks without an event, although a watch loses none.
+/// How often a waiter checks anyway, although watches lose no events.
 const RECHECK: Duration = Duration::from_secs(30);
-/// The length of the number that the servers add to the path of a node.
+/// The length of the sequence number that the servers append to a path.
 const NUMBER: usize = 10;
 
-/// The result of entering a line.
 pub(super) enum Entered {
     At(Place),
-    /// The claim did not enter. The line has this limit, and the claim another.
+    /// The claim was rejected, because the queue has this different limit.
     Disagrees {
         limit: u32,
     },
-    /// The claim should stay, and has ended.
+    /// The claim no longer exists, although the request expected it to.
     Gone,
 }
 
-/// The result of joining a line.
 enum Joined {
     There(ClaimNode, Lineup),
     Nowhere(Entered),
 }
 
 impl Session {
-    /// See [`Store::enter`](leasehold_store::store::Store::enter).
     pub(super) async fn enter(&self, claim: &Claim, enter: Enter) -> LinkResult<Entered> {
         self.claims.entering(claim.id);
-        // Each turn means that the line has changed. This ends, because no claim can come ahead.
+        // Each iteration follows a change to the queue. The loop terminates, because no claim can
+        // get ahead.
         loop {
             let found = match (enter, self.claims.seat(claim.id)) {
-                // Another process may have deleted the node, and a member that is behind the leader
-                // still lists it. So this does more than a look.
+                // Another process may have deleted the node while a lagging member still lists it,
+                // so a plain listing is not enough.
                 (Enter::Stay, _) | (_, Some(ClaimSeat::Doubtful)) => self.find(claim).await?,
                 (_, Some(ClaimSeat::Known { node, .. })) => self.look(claim, node).await?,
                 (_, None) => match self.join(claim, enter).await? {
@@ -62,7 +60,7 @@ impl Session {
                 if enter == Enter::Stay {
                     return Ok(Entered::Gone);
                 }
-                // The node is gone, so this is like the first request.
+                // The node is gone, so start over.
                 continue;
             };
             let Some(position) = lineup.position(name_of(&node.path)) else { continue };
@@ -78,7 +76,7 @@ impl Session {
             if self.judge(claim, &mut lineup, position, enter).await? {
                 self.claims.holds(claim.id);
                 if self.claims.watch_unheard(&node.path, claim.id) {
-                    // The watch reports a revocation. Nobody waits for its answer.
+                    // Watch our own node to detect a revocation, without waiting for the response.
                     let (claims, id) = (Arc::clone(&self.claims), claim.id);
                     let wanted = move |path: &str| claims.units(path, id).is_some();
                     self.link.watch_later(node.path, wanted);
@@ -96,11 +94,10 @@ impl Session {
         }
     }
 
-    /// See [`Store::leave`](leasehold_store::store::Store::leave).
     pub(super) async fn leave(&self, claim: &Claim) -> LinkResult<Left> {
         self.claims.leaving(claim.id);
         let found = match self.node_of(claim).await {
-            // We may not read the line, or the data of a claim ahead. The node must not stay.
+            // We may not read the queue or a claim ahead, but the node must still be deleted.
             Err(failure) if failure.is(Code::NO_AUTH) => {
                 self.own_node(claim).await?.map(|path| (path, false))
             }
@@ -120,12 +117,12 @@ impl Session {
         Ok(left)
     }
 
-    /// Lets the servers count the nodes of a line from 0 again. This deletes the node of the key,
-    /// which has to be empty: it may have other children, or the data of an application.
+    /// Resets a queue's sequence numbers by deleting the key's node. This only works if the node
+    /// has no children and no application data.
     async fn count_anew(&self, claim: &Claim) -> LinkResult<()> {
         let path = line_path(&self.config, &claim.key);
         let Some((data, _)) = read_node(&self.link, path.clone()).await? else { return Ok(()) };
-        // Data that were written since have another version.
+        // Version 0 makes this fail if data was written in the meantime.
         let delete = Request::delete(path.clone(), 0);
         if data.is_empty() && self.link.ask(delete).await.is_ok() {
             return Ok(());
@@ -137,12 +134,11 @@ impl Session {
         Err(Failure::new(ErrorKind::Full, detail))
     }
 
-    /// Joins the line at its end.
     async fn join(&self, claim: &Claim, enter: Enter) -> LinkResult<Joined> {
         let parent = line_path(&self.config, &claim.key);
         if enter == Enter::Try {
-            // The look costs a round trip. But it avoids a node that would block other claims until
-            // it is deleted again.
+            // Reading first costs a round trip, but avoids creating a node that would block others
+            // until it is deleted.
             let lineup = read_line(&self.link, &parent).await?;
             let position = lineup.contenders.len();
             if let Some(limit) = self.disagreement(claim, &lineup, position).await? {
@@ -161,19 +157,18 @@ impl Session {
         let lineup = Lineup::of(&children);
         let first = lineup.contenders.iter().find(|one| one.claim == Some(claim.id));
         if first.is_some_and(|first| first.name != name_of(&node.path)) {
-            // Another handle entered the same claim at the same time. The first place counts.
+            // Another handle entered the same claim concurrently, and the first node wins.
             return self.join_earlier(claim, node, lineup).await;
         }
         Ok(Joined::There(node, lineup))
     }
 
-    /// Makes sure that an error without an effect has no effect.
+    /// Cleans up after a failed create, so that an error that claims to have no effect has none.
     async fn not_created(&self, claim: &Claim, failure: Failure) -> Failure {
         if failure.sign == Sign::Cut {
             return failure;
         }
-        // The server did nothing or was never asked. Or it created the node and does not allow us
-        // to read the line.
+        // Either nothing was created, or the node exists but we may not read the queue.
         if matches!(self.claims.seat(claim.id), Some(ClaimSeat::Known { .. })) {
             return self.leave(claim).await.err().map_or(failure, |_| Failure::cut());
         }
@@ -193,7 +188,7 @@ impl Session {
                 let parent = line_path(&self.config, &claim.key);
                 Ok(Joined::There(earlier, read_line(&self.link, &parent).await?))
             }
-            // This is the node of another session, with a copied name.
+            // The earlier node belongs to another session and only has a copied name.
             _ => {
                 self.claims.seated(claim.id, node.clone());
                 Ok(Joined::There(node, lineup))
@@ -201,7 +196,7 @@ impl Session {
         }
     }
 
-    /// Creates the node and reads the line, in one round trip unless the servers deleted a parent.
+    /// Creates the node and lists the queue, in one round trip unless a parent was deleted.
     async fn create(&self, claim: &Claim, parent: &str) -> LinkResult<(ClaimNode, Vec<String>)> {
         let path = format!("{parent}/{}", self.config.dialect.prefix(claim));
         if !self.claims.doubt(claim.id, path.len() + NUMBER) {
@@ -224,8 +219,7 @@ impl Session {
                 };
                 let fence = block::first(created);
                 let node = ClaimNode { path, fence, spare: block::spare(fence) };
-                // The node is recorded at once, in case the connection breaks between the two
-                // answers.
+                // Record the node now, in case the connection breaks between the two responses.
                 self.claims.seated(claim.id, node.clone());
                 Ok(Some((node, children.await?)))
             }
@@ -233,7 +227,7 @@ impl Session {
         with_parents(&self.link, missing, parents, join).await
     }
 
-    /// Reads the line of a known node.
+    /// Lists the queue, and returns it if the node is still there.
     async fn look(
         &self,
         claim: &Claim,
@@ -245,9 +239,9 @@ impl Session {
         Ok(there.then_some((node, lineup)))
     }
 
-    /// Finds the node of a claim by its id. This is necessary after an answer was lost, and if
-    /// another handle may have made or deleted the node. Only nodes of this session count, because
-    /// a new session must not adopt a node that the end of the old one will delete (CURATOR-604).
+    /// Finds a claim's node by its id, after a lost response or if another handle may have created
+    /// or deleted it. Only this session's nodes qualify, because a new session must not adopt a
+    /// node that will be deleted with the old one (CURATOR-604).
     pub(super) async fn find(&self, claim: &Claim) -> LinkResult<Option<(ClaimNode, Lineup)>> {
         let parent = line_path(&self.config, &claim.key);
         let lineup = read_line(&self.link, &parent).await?;
@@ -256,8 +250,8 @@ impl Session {
             let path = format!("{parent}/{}", contender.name);
             match read_node(&self.link, path.clone()).await? {
                 Some((_, stat)) if stat.owner == self.credentials.id => {
-                    // If this handle created the node, it knows the spare fences already. Otherwise
-                    // another handle may have given them to its tasks.
+                    // If this handle created the node, it already knows the spare tokens. Otherwise
+                    // another handle may have handed them out.
                     let node = ClaimNode { path, fence: block::first(stat.created), spare: None };
                     self.claims.seated(claim.id, node.clone());
                     return Ok(Some((node, lineup)));
@@ -268,9 +262,8 @@ impl Session {
         Ok(None)
     }
 
-    /// The path of a claim's node, from the list of the session's own nodes. The servers show this
-    /// list whatever the permissions are. Call this after a look at the line, which synchronises
-    /// the member.
+    /// Finds a claim's path among the session's ephemeral nodes, which needs no permissions. Call
+    /// this after reading the queue, which syncs the member.
     async fn own_node(&self, claim: &Claim) -> LinkResult<Option<String>> {
         let nodes = self.link.ask(Request::ephemerals()).await?;
         let parent = format!("{}/", line_path(&self.config, &claim.key));
@@ -281,8 +274,8 @@ impl Session {
         Ok(nodes.into_iter().find(is_own))
     }
 
-    /// Watches the contenders in the way, and the claim's own node. `None` if the line changed
-    /// meanwhile.
+    /// Watches the blocking contenders and the claim's own node. Returns `None` if the queue has
+    /// changed.
     async fn wait(
         &self,
         claim: &Claim,
@@ -301,11 +294,11 @@ impl Session {
                 watches.push(async move { LinkResult::Ok((watch.await?, units)) });
             }
         }
-        // All requests are sent together, and the answers come together.
+        // Pipeline all requests.
         let ahead = self.ahead(claim, lineup, position);
         let (answers, ahead) = futures::future::join(join_all(watches), ahead).await;
         for answer in answers {
-            // The node is gone or was amended since it was judged.
+            // The node may have been deleted or amended since the queue was evaluated.
             let (found, judged) = answer?;
             if found.is_none_or(|units| units < judged) {
                 return Ok(None);
@@ -316,7 +309,7 @@ impl Session {
         ahead.map(Some)
     }
 
-    /// The [`Ahead`] of a claim at `position`.
+    /// Describes what is ahead of the claim at `position`.
     async fn ahead(&self, claim: &Claim, lineup: &Lineup, position: usize) -> LinkResult<Ahead> {
         let rank = u32::try_from(position.saturating_sub(lineup.holders)).ok();
         let Some(head) = lineup.contenders.first() else {
@@ -359,7 +352,7 @@ pub(super) mod tests {
         (store, session)
     }
 
-    /// The path of the claim's node.
+    /// Enters the claim and returns its node's path.
     pub(in super::super) async fn enters(session: &Session, claim: &Claim) -> String {
         session.enter(claim, Enter::Wait).await.unwrap();
         let seat = session.claims.seat(claim.id);
@@ -367,8 +360,8 @@ pub(super) mod tests {
         node.path
     }
 
-    /// A holder that changes its note ends the watches of its node. A server that has too much to
-    /// do, or new permissions, may refuse the next watch.
+    /// Changing a holder's note fires the watches on its node. An overloaded server or new
+    /// permissions may then reject the next watch.
     #[tokio::test]
     async fn a_claim_asks_again_if_a_watch_is_refused() {
         let server = leasehold_testbed::ZooKeeper::start();
@@ -383,8 +376,8 @@ pub(super) mod tests {
         assert_eq!(told.expect("the claim is woken"), None);
     }
 
-    /// The servers number 2^31 nodes below a parent, and then give the last number again. Two
-    /// claims with one number could both hold.
+    /// After 2^31 nodes under a parent, the servers repeat the last sequence number. Two claims
+    /// with the same number could both be granted.
     #[tokio::test]
     async fn a_claim_without_a_number_of_its_own_never_holds() {
         let server = leasehold_testbed::ZooKeeper::start();
@@ -398,7 +391,7 @@ pub(super) mod tests {
             session.link.ask(Request::create(path.clone(), Vec::new())).await.unwrap();
             let node = ClaimNode { path: path.clone(), fence: block::first(1), spare: None };
             session.claims.seated(late.id, node);
-            // The node is not of this session, so it stays.
+            // The node does not belong to this session, so it stays.
             let Err(refused) = session.enter(&late, Enter::Wait).await else { panic!("{number}") };
             assert_eq!(refused.kind, ErrorKind::Full);
             session.link.ask(Request::delete(path, ANY)).await.unwrap();
@@ -410,21 +403,21 @@ pub(super) mod tests {
         assert!(enters(&session, &hold).await.ends_with("-0000000000"));
     }
 
-    /// Once, a renewal deleted the nodes of all claims that were being released, and waited for the
-    /// answers. They came behind those to thousands of other requests, and the holds were lost.
+    /// If a renewal deleted the nodes of claims being released, it could wait behind thousands of
+    /// other requests and lose the holds.
     #[tokio::test]
     async fn a_renewal_leaves_releases_to_their_callers() {
         let server = leasehold_testbed::ZooKeeper::start();
         let (_store, session) = session(&server.url()).await;
         let [released, revived] = [claim(1), claim(2)];
         let path = enters(&session, &released).await;
-        // As after a lost answer. So the release first looks for the node.
+        // Simulate a lost response, so that the release first searches for the node.
         assert!(session.claims.doubt(released.id, path.len()));
-        // As after the end of this claim, if the ensemble then came back with older data.
+        // Simulate a released claim that came back with older data.
         let path = format!("/k/{}", session.config.dialect.prefix(&revived));
         session.link.ask(Request::join(path, Vec::new())).await.unwrap();
 
-        // The answers come in the order of the requests.
+        // Responses arrive in request order.
         let answered = async || session.link.ask(Request::touch()).await.unwrap();
         let mut renewing = Box::pin(session.renew(Moment::ORIGIN, &[]));
         assert!(futures::poll!(&mut renewing).is_pending(), "the member hears it");
@@ -440,8 +433,8 @@ pub(super) mod tests {
         assert!(left.is_empty(), "{left:?}");
     }
 
-    /// Once, another handle made a second node and deleted it again. If its caller gave up in
-    /// between, the claim waited for its own first node, and nobody got the lock.
+    /// If another handle created a second node and its caller gave up before deleting it, the claim
+    /// would wait for its own first node forever.
     #[tokio::test]
     async fn a_claim_that_goes_on_at_another_handle_has_one_node() {
         let server = leasehold_testbed::ZooKeeper::start();
@@ -451,12 +444,12 @@ pub(super) mod tests {
         let (first, opened) = session(&server.url()).await;
         let path = enters(&opened, &waiter).await;
         let id = opened.claims.session.get().unwrap().clone();
-        // Otherwise both handles would take the session from each other.
+        // Otherwise the handles would steal the session from each other.
         drop((first, opened));
 
         let other = ZooKeeper::new(&server.url()).unwrap();
         let resumed = other.session(&id).await.unwrap();
-        // The answers come in the order of the requests.
+        // Responses arrive in request order.
         let answered = async || resumed.link.ask(Request::touch()).await.unwrap();
         for answers in 1..12 {
             let mut entering = Box::pin(resumed.enter(&waiter, Enter::Wait));
@@ -473,8 +466,8 @@ pub(super) mod tests {
         assert_eq!(enters(&resumed, &waiter).await, path);
     }
 
-    /// Each claim ahead ends after the look that finds it, and before the watch of its node is set.
-    /// Then nobody is left who could wake the claim.
+    /// Each claim ahead is deleted between the listing and the watch, so no event is left to wake
+    /// the claim.
     #[tokio::test]
     async fn a_claim_holds_however_often_its_line_has_changed() {
         const AHEAD: u8 = 20;
@@ -486,7 +479,7 @@ pub(super) mod tests {
         }
         let last = claim(AHEAD);
         let mut entering = Box::pin(session.enter(&last, Enter::Wait));
-        // The answers come in the order of the requests.
+        // Responses arrive in request order.
         let answered = async || session.link.ask(Request::touch()).await.unwrap();
         for path in ahead.into_iter().rev() {
             assert!(futures::poll!(&mut entering).is_pending(), "it looks at the line");
@@ -498,14 +491,14 @@ pub(super) mod tests {
         assert!(matches!(entering.await, Ok(Entered::At(Place::Held(_)))));
     }
 
-    /// Another handle entered the same claim at the same time. The second node would wait for the
-    /// first one, and nobody would get the lock.
+    /// Another handle entered the same claim concurrently. The second node would wait for the first
+    /// forever.
     #[tokio::test]
     async fn a_claim_with_two_nodes_keeps_the_first_one() {
         let server = leasehold_testbed::ZooKeeper::start();
         let (_store, session) = session(&server.url()).await;
         let [other, twice] = [claim(1), claim(2)];
-        // This creates the node of the key.
+        // This creates the key's node.
         enters(&session, &other).await;
         session.leave(&other).await.unwrap();
         let path = format!("/k/{}", session.config.dialect.prefix(&twice));
@@ -516,8 +509,8 @@ pub(super) mod tests {
         assert_eq!(session.leave(&twice).await.unwrap(), Left::Released);
     }
 
-    /// This includes the number that the server adds. Without it, a session could have more claims
-    /// than its servers can end.
+    /// The sequence number must be included, or a session could have more claims than its servers
+    /// can clean up.
     #[tokio::test]
     async fn the_whole_path_of_a_claim_counts() {
         let server = leasehold_testbed::ZooKeeper::start();
@@ -526,14 +519,14 @@ pub(super) mod tests {
         assert_eq!(session.claims.length(), path.len() + 4);
     }
 
-    /// After an error, the caller asks again. Otherwise the node could stay as long as the session.
+    /// An error makes the caller retry. Otherwise the node could stay as long as the session.
     #[tokio::test]
     async fn a_release_without_an_answer_finds_no_loss() {
         let server = leasehold_testbed::ZooKeeper::start();
         let proxy = leasehold_testbed::Proxy::before(server.port(0));
         let (_store, session) = session(&server.url_on(proxy.port())).await;
         let [lost, held] = [claim(1), claim(2)];
-        // The node is gone, and the message about this is on its way.
+        // The node is gone, and the event is still in flight.
         let node = ClaimNode { path: "/k/gone".to_owned(), fence: block::first(1), spare: None };
         session.claims.seated(lost.id, node);
         session.claims.holds(lost.id);
@@ -543,7 +536,7 @@ pub(super) mod tests {
         session.leave(&held).await.expect_err("the answer is lost");
     }
 
-    /// Most claims of a program that tries again and again are refused.
+    /// A program that keeps trying a lock gets mostly rejections.
     #[tokio::test]
     async fn a_refused_claim_leaves_nothing_in_memory() {
         let server = leasehold_testbed::ZooKeeper::start();

@@ -1,4 +1,4 @@
-//! The state of the members of the ensemble, and its meaning for locks.
+//! The `leasehold doctor` checks for each member and for the ensemble as a whole.
 
 use std::cmp::Ordering;
 use std::sync::Arc;
@@ -15,9 +15,9 @@ use super::config::Config;
 use super::wire::{self, Code, EnsembleLink, Failure, LinkTimes, Request, Sign};
 use super::{TICKS_MIN, VISIT, ZooKeeper, patience};
 
-/// The node with the ensemble's list of its members.
+/// The node that lists the ensemble's members.
 const CONFIGURATION: &str = "/zookeeper/config";
-/// The configuration that the examination needs.
+/// The server setting that these checks need.
 const WHITELIST: &str = "4lw.commands.whitelist=srvr, conf   # in zoo.cfg, on each member";
 
 #[async_trait]
@@ -28,10 +28,9 @@ impl Examine for ZooKeeper {
     }
 }
 
-/// Examines every member in the URL, for sessions of this TTL.
 async fn examine(store: &ZooKeeper, ttl: Duration) -> Result<Examination, Failure> {
     let config = store.config();
-    // This fails if no member serves.
+    // This fails if no member is available.
     let tick = store.tick(ttl).await?;
     let (link, granted) = store.passing_link(ttl, patience(ttl)).await?;
     let ensemble = ensemble(&link).await;
@@ -68,8 +67,8 @@ async fn examine(store: &ZooKeeper, ttl: Duration) -> Result<Examination, Failur
     Ok(found)
 }
 
-/// The lines `server.N=…` of the ensemble's list of its members; `None` without permission to read
-/// it. A single server has no such lines.
+/// Returns the `server.N=…` lines of the member list, or `None` if it cannot be read. A standalone
+/// server has no such lines.
 async fn ensemble(link: &EnsembleLink) -> Result<Option<Vec<String>>, Failure> {
     let path = CONFIGURATION.to_owned();
     match link.ask(Request::data(path)).await {
@@ -83,12 +82,10 @@ async fn ensemble(link: &EnsembleLink) -> Result<Option<Vec<String>>, Failure> {
     }
 }
 
-/// A member and its answers.
 struct MemberAnswers {
     examined: Examined,
-    /// The reason why the member accepts no session.
+    /// Why the member does not accept a session.
     failure: Option<Failure>,
-    /// The member's `tickTime`.
     tick: Option<Duration>,
 }
 
@@ -108,7 +105,7 @@ async fn ask(config: &Config, member: &Member) -> MemberAnswers {
     MemberAnswers { examined, failure, tick: conf.as_deref().and_then(tick_of) }
 }
 
-/// Opens a session at one member, which may be cut off from the others.
+/// Opens a session on one specific member, which may be cut off from the others.
 async fn visit(config: &Config, member: &Member, examined: Examined) -> Result<Examined, Failure> {
     let alone = Arc::new(Config { members: vec![member.clone()], ..config.clone() });
     let pace = LinkTimes { timeout: VISIT, patience: patience(VISIT), detached: false };
@@ -120,7 +117,7 @@ async fn visit(config: &Config, member: &Member, examined: Examined) -> Result<E
     measured
 }
 
-/// The answer of a member to a four-letter word; `None` if the word is not allowed.
+/// Sends a four-letter command. Returns `None` if it fails or is not allowed.
 async fn say(config: &Config, member: &Member, word: &str) -> Option<String> {
     let answer = tokio::time::timeout(patience(VISIT), wire::say(config, member, word)).await;
     let answer = answer.ok()?.ok()?;
@@ -134,7 +131,7 @@ fn tick_of(conf: &str) -> Option<Duration> {
 }
 
 impl MemberAnswers {
-    /// Judges the member. `tick` is the value that the store assumes.
+    /// `tick` is the value that the store assumes.
     fn judge(&self, tick: Duration, config: &Config) -> Vec<Finding> {
         if let Some(failure) = &self.failure {
             let error = failure.clone().into_error("open a session");
@@ -168,8 +165,8 @@ impl MemberAnswers {
     }
 }
 
-/// A renewal waits for half a tick, so that the leader has learned of the session from the member.
-/// With an assumed tick that is too short, a renewal would prove nothing.
+/// A renewal waits half a tick for the member to report the session to the leader. If the assumed
+/// tick is too short, the renewal proves nothing.
 fn judge_tick(real: Option<Duration>, taken: Duration, configured: bool) -> Finding {
     const CUT_OFF: &str = "a member that is cut off may confirm a session that the others have \
                            expired, and two clients may hold the same lock.";
@@ -198,7 +195,7 @@ fn judge_tick(real: Option<Duration>, taken: Duration, configured: bool) -> Find
     }
 }
 
-/// Whether the servers grant sessions of the TTL.
+/// Checks whether the servers grant sessions with this TTL.
 fn judge_session(ttl: Duration, granted: Duration, tick: Duration) -> Vec<Finding> {
     let mut found = vec![judge_timeout(ttl, granted, tick)];
     let least = tick * TICKS_MIN;
@@ -250,7 +247,7 @@ fn judge_timeout(ttl: Duration, granted: Duration, tick: Duration) -> Finding {
     }
 }
 
-/// Judges the ensemble as a whole. `members` are the lines of its list.
+/// `members` are the lines of the ensemble's member list.
 fn judge_ensemble(
     members: Option<&[String]>,
     modes: &[Option<String>],

@@ -1,4 +1,4 @@
-//! Changes a hold in place, and proves a hold.
+//! Verifies holds, amends them, and hands out their spare fencing tokens.
 
 use leasehold_core::{Claim, Enter, Fences};
 use leasehold_store::error::ErrorKind;
@@ -13,9 +13,9 @@ use super::wire::{Code, Failure, FailureExt as _, Request};
 impl Session {
     /// See [`Store::amend`](leasehold_store::store::Store::amend).
     ///
-    /// The name of a node cannot change. So the node's data have the smaller number of units, and
-    /// leasehold's waiters read the data. Waiters of other libraries do not read the data. They may
-    /// wait longer than necessary, but they never hold too early.
+    /// A node cannot be renamed, so the reduced units go in its data, which leasehold's waiters
+    /// read. Other libraries do not, so they may wait longer than necessary but are never granted
+    /// too early.
     pub(super) async fn amend(&self, claim: &Claim) -> LinkResult<bool> {
         let Some(path) = self.hold(claim).await? else { return Ok(false) };
         let named = Contender::parse(name_of(&path)).map_or(1, |named| named.share.units);
@@ -44,23 +44,21 @@ impl Session {
         Err(Failure::new(ErrorKind::Unavailable, detail))
     }
 
-    /// See [`Store::reserve`](leasehold_store::store::Store::reserve).
     pub(super) async fn reserve(&self, claim: &Claim) -> LinkResult<Option<Fences>> {
         let Some(path) = self.hold(claim).await? else { return Ok(None) };
         let Some(fences) = self.claims.reserve(claim.id) else { return Ok(None) };
-        // The claim may have been revoked, and the event may be on its way.
+        // The claim may have been revoked, with the event still in flight.
         let there = read_fresh(&self.link, &path).await?.is_some();
         Ok(there.then_some(fences))
     }
 
-    /// The path of a claim that holds; `None` if the claim does not hold. The claim holds until the
-    /// node is gone.
+    /// Returns the claim's path if it is held. It stays held until the node is deleted.
     pub(super) async fn hold(&self, claim: &Claim) -> LinkResult<Option<String>> {
         let node = self.node_of(claim).await?;
         Ok(node.filter(|(_, holds)| *holds).map(|(node, _)| node.path))
     }
 
-    /// The node of a claim, and whether the claim holds; `None` if it has no node.
+    /// Returns the claim's node, if it has one, and whether it is held.
     pub(super) async fn node_of(&self, claim: &Claim) -> LinkResult<Option<(ClaimNode, bool)>> {
         let parent = format!("{}/", line_path(&self.config, &claim.key));
         if let Some(ClaimSeat::Known { node, holds: true }) = self.claims.seat(claim.id)
@@ -68,7 +66,7 @@ impl Session {
         {
             return Ok(Some((node, true)));
         }
-        // The claim may hold by now, although no request has noticed it.
+        // The claim may fit by now, although no request has noticed.
         let Some((node, mut lineup)) = self.find(claim).await? else { return Ok(None) };
         let holds = match lineup.position(name_of(&node.path)) {
             Some(position) => self.judge(claim, &mut lineup, position, Enter::Try).await?,
@@ -91,15 +89,14 @@ mod tests {
     use super::super::wire::ANY;
     use super::*;
 
-    /// Between the look at the node and the write, another process writes the node, or it is
-    /// deleted.
+    /// Another process writes or deletes the node between the read and the write.
     #[tokio::test]
     async fn an_amendment_outlasts_another_write_but_not_the_node() {
         let server = leasehold_testbed::ZooKeeper::start();
         let (_store, session) = session(&server.url()).await;
         let hold = claim(1);
         let path = enters(&session, &hold).await;
-        // The answers come in the order of the requests.
+        // Responses arrive in request order.
         let answered = async || session.link.ask(Request::touch()).await.unwrap();
         let noted = |note: &str| hold.amended(Note::new(note).unwrap(), NonZeroU32::MIN);
         let [first, second] = ["first", "second"].map(noted);

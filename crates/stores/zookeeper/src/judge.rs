@@ -1,5 +1,5 @@
-//! Decides whether a claim holds, and whether it may be in the line. The names of the nodes are
-//! enough in most cases. Otherwise it reads their data.
+//! Decides whether a claim is granted and whether its limit matches the queue's. Node names are
+//! usually enough, and otherwise the nodes' data is read.
 
 use std::collections::HashSet;
 
@@ -16,12 +16,11 @@ use super::wire::{Code, Request};
 use crate::wire::FailureExt as _;
 
 impl Session {
-    /// Whether the claim at `position` holds. The names decide, unless a name may state more units
-    /// than its claim still has. Then this reads the data of the nodes in the way. A claim that
-    /// waits watches these nodes at once.
+    /// Whether the claim at `position` is granted. If a blocking node's name may overstate its
+    /// units, this reads the node's data, and a waiter watches it at the same time.
     ///
-    /// The data are read at different moments. This is safe, because no claim can appear ahead of
-    /// another, and the units of a claim never grow.
+    /// The nodes are read at different times. That is safe, because no claim can get ahead of
+    /// another and a claim's units never increase.
     pub(super) async fn judge(
         &self,
         claim: &Claim,
@@ -31,7 +30,7 @@ impl Session {
     ) -> LinkResult<bool> {
         let parent = line_path(&self.config, &claim.key);
         let mut asked = HashSet::new();
-        // An exclusive claim holds alone, however few units the others have.
+        // An exclusive claim must be alone, however few units the others have.
         while !lineup.holds(position) && !claim.is_exclusive() {
             let obstacles = lineup.obstacles_at(position);
             let unknown: Vec<usize> = obstacles
@@ -53,8 +52,7 @@ impl Session {
         Ok(lineup.holds(position))
     }
 
-    /// The greatest number of units that a node can claim; none if it is gone. A claim that waits
-    /// watches the node.
+    /// An upper bound on a node's units, or 0 if it is gone. A waiter also watches the node.
     async fn units(&self, claim: ClaimId, path: String, enter: Enter) -> LinkResult<u32> {
         if let Some(known) = self.claims.units(&path, claim) {
             return Ok(known);
@@ -67,8 +65,7 @@ impl Session {
         Ok(units.unwrap_or_default())
     }
 
-    /// Watches a node for a claim. Returns the greatest number of units that the node can claim;
-    /// `None` if it does not exist.
+    /// Watches a node for a claim. Returns an upper bound on its units, or `None` if it is gone.
     pub(super) async fn watch(&self, claim: ClaimId, path: String) -> LinkResult<Option<u32>> {
         let asked = self.link.ask(Request::watched_data(path.clone()));
         let units = units_in(asked.await);
@@ -79,9 +76,9 @@ impl Session {
         units
     }
 
-    /// The limit of the line, if a new claim at `position` disagrees with it. This is the limit of
-    /// the first claim of leasehold. A claim that disagrees with it is about to withdraw. The nodes
-    /// of other libraries have no limit.
+    /// Returns the queue's limit if it conflicts with the new claim at `position`. The first
+    /// leasehold claim sets it, because other libraries have no limit and conflicting claims are
+    /// about to withdraw.
     pub(super) async fn disagreement(
         &self,
         claim: &Claim,
@@ -96,8 +93,7 @@ impl Session {
             return Ok(None);
         }
         for one in ahead.iter().filter(|one| one.claim.is_some()) {
-            // A mutex of leasehold has the same name as one of Curator or kazoo. The data
-            // distinguish them.
+            // A leasehold mutex is named like a Curator or kazoo one, so check the data.
             let ours = one.share.limit > 1 || {
                 let path = format!("{}/{}", line_path(&self.config, &claim.key), one.name);
                 match read_node(&self.link, path).await {

@@ -1,9 +1,9 @@
-//! The data of a claim's node, for people and for `inspect`: a line that `zkCli get` can show, such
-//! as `leasehold=2&owner=host%3A42&note=nightly&ttl=30000`.
+//! Encodes the data in a claim's node, which serves `inspect` and is readable with `zkCli get`:
+//! `leasehold=2&owner=host%3A42&note=nightly&ttl=30000`.
 //!
-//! Format 1 has the same fields, and does not say what the fence is: the releases 2145e984 and
-//! 22aa289d count differently. Both releases read format 2. A claim with a newer or a damaged
-//! format has all units of its name, and no known fence.
+//! Format 1 has the same fields but leaves the fencing token ambiguous, because releases 2145e984
+//! and 22aa289d derive it differently. Both can read format 2. A claim with a newer or corrupt
+//! format has all the units in its name, and no known token.
 
 use std::time::Duration;
 
@@ -17,10 +17,9 @@ use super::wire::Stat;
 /// The format that this version writes.
 const FORMAT: u32 = 2;
 
-/// `leasehold acquire` of 22aa289d begins its default note with this, unlike that of 2145e984.
+/// The prefix of the default note from `leasehold acquire` in 22aa289d, but not in 2145e984.
 const ACQUIRE: &str = "acquire for process ";
 
-/// The data of a claim's node.
 pub(super) fn write(owner: &Note, note: &Note, ttl: Duration) -> Vec<u8> {
     let mut label = form_urlencoded::Serializer::new(String::new());
     label.append_pair("leasehold", &FORMAT.to_string());
@@ -33,8 +32,8 @@ pub(super) fn write(owner: &Note, note: &Note, ttl: Duration) -> Vec<u8> {
     label.finish().into_bytes()
 }
 
-/// The data of a claim's node after an amendment. `named` is the number of units in its name, which
-/// cannot change. The data have the smaller number.
+/// Returns a node's data after an amendment. `named` is the number of units in its name, which
+/// cannot change, so the data records any lower number.
 pub(super) fn amended(data: &[u8], note: &Note, named: u32, wanted: u32) -> Vec<u8> {
     let units = units(data).min(wanted);
     let mut label = form_urlencoded::Serializer::new(String::new());
@@ -52,7 +51,7 @@ pub(super) fn amended(data: &[u8], note: &Note, named: u32, wanted: u32) -> Vec<
     label.finish().into_bytes()
 }
 
-/// The claim has at most this many units, and at most as many as the node's name states.
+/// An upper bound on the claim's units, in addition to the one in the node's name.
 pub(super) fn units(data: &[u8]) -> u32 {
     let mut said = form_urlencoded::parse(data).filter(|(name, _)| name == "units");
     let units =
@@ -60,7 +59,6 @@ pub(super) fn units(data: &[u8]) -> u32 {
     units.filter(|units| *units > 0).unwrap_or(u32::MAX)
 }
 
-/// Whether leasehold wrote these data.
 pub(super) fn is_ours(data: &[u8]) -> bool {
     data.starts_with(b"leasehold=")
 }
@@ -70,7 +68,7 @@ fn format_of(data: &[u8]) -> Option<u32> {
     number.parse().ok()
 }
 
-/// Why this version cannot read or change the data of a claim. `None` if it can.
+/// Why this version cannot read or modify a claim's data, or `None` if it can.
 pub(super) fn refusal(data: &[u8]) -> Option<&'static str> {
     match format_of(data) {
         Some(1..=FORMAT) => None,
@@ -81,13 +79,13 @@ pub(super) fn refusal(data: &[u8]) -> Option<&'static str> {
     }
 }
 
-/// A contender that holds, as others see it.
+/// Describes a holder, including its fencing token.
 pub(super) fn holder(contender: &Contender, data: &[u8], stat: &Stat) -> Party {
     let mut party = party(contender, data, stat);
     let (fence, plain) = (Some(block::first(stat.created)), Some(block::plain(stat.created)));
     (party.fence, party.other_fence) = match format_of(data) {
         Some(1) if party.note.as_str().starts_with(ACQUIRE) => (fence, plain),
-        // The smaller fence comes first, because it lets no stale writer in.
+        // List the lower token first, because it lets no stale writer in.
         Some(1) => (plain, fence),
         Some(FORMAT) => (fence, None),
         _ if is_ours(data) => (None, None),
@@ -96,8 +94,8 @@ pub(super) fn holder(contender: &Contender, data: &[u8], stat: &Stat) -> Party {
     party
 }
 
-/// A contender as others see it, without its fence. The time that is left stays unknown: the
-/// servers do not tell when a session was renewed, and a node only shows that its session lives.
+/// Describes a contender without its fencing token. The remaining time is unknown, because the
+/// servers do not report when a session was last renewed.
 pub(super) fn party(contender: &Contender, data: &[u8], stat: &Stat) -> Party {
     let mut party = Party::new(contender.share.units, contender.share.limit);
     party.age = age(stat.created_at);
@@ -114,14 +112,14 @@ pub(super) fn party(contender: &Contender, data: &[u8], stat: &Stat) -> Party {
         }
     } else if let Some(owner) = std::str::from_utf8(data).ok().and_then(|text| Note::new(text).ok())
     {
-        // The identifier of a kazoo client, or the address of a Curator client.
+        // A kazoo client's identifier or a Curator client's address.
         party.owner = owner;
     }
     party
 }
 
-/// The age by this machine's clock. The server wrote the time of the creation, but does not tell
-/// its present time.
+/// Uses this machine's clock, because the server reports the creation time but not its current
+/// time.
 fn age(created_at_millis: i64) -> Option<Duration> {
     let created = u64::try_from(created_at_millis).ok()?;
     Some(Duration::from_millis((clock::wall_micros() / 1000).saturating_sub(created)))

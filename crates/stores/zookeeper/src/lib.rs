@@ -41,7 +41,7 @@ use self::wire::{
     Credentials, EnsembleLink, Failure, FailureExt as _, LinkEvent, LinkTimes, Opened, Preferred,
 };
 
-/// The properties of this store. The page above has their conditions and the missing ones.
+/// The README explains the conditions for these properties.
 const PROPERTIES: Properties = Properties::of(&[
     Property::Processes,
     Property::Machines,
@@ -58,12 +58,12 @@ const PROPERTIES: Properties = Properties::of(&[
     Property::FencesSurviveFailover,
 ]);
 
-/// The default `tickTime` of a server.
+/// ZooKeeper's default `tickTime`.
 const USUAL_TICK: Duration = Duration::from_secs(2);
 
 const GUARANTEES: Guarantees = {
-    // The shortest TTL that any ensemble supports. Most need five ticks of their servers, which is
-    // 10 s with the usual `tickTime=2000`.
+    // The shortest TTL for any ensemble. Most need five server ticks, which is 10 s with the
+    // default `tickTime=2000`.
     let mut guarantees = Guarantees::new(Duration::from_millis(500), LeaseScope::Session);
     guarantees.properties = PROPERTIES;
     guarantees.lapse_delay = USUAL_TICK;
@@ -72,7 +72,7 @@ const GUARANTEES: Guarantees = {
     guarantees
 };
 
-/// This kind of store: its URLs, and how to open them.
+/// Describes the ZooKeeper store's URL schemes and options, and how to open it.
 pub const DESCRIPTOR: Descriptor = {
     let mut kind = Descriptor::new("ZooKeeper", &["zookeeper", "zookeepers"], |url| {
         Ok(Arc::new(ZooKeeper::new(url)?))
@@ -88,11 +88,10 @@ pub const DESCRIPTOR: Descriptor = {
     kind
 };
 
-/// A TTL must have at least this many ticks. A renewal waits for half a tick, and there must be
-/// time for another renewal.
+/// The minimum TTL in ticks. A renewal waits for half a tick, and there must be time to retry it.
 const TICKS_MIN: u32 = 5;
 
-/// A handle to an ensemble. Clones are the same handle.
+/// A lock store backed by a ZooKeeper ensemble. Clones share the same sessions.
 #[derive(Clone)]
 pub struct ZooKeeper {
     shared: Arc<Ensemble>,
@@ -100,13 +99,12 @@ pub struct ZooKeeper {
 
 struct Ensemble {
     config: Arc<Config>,
-    /// The member that is tried first.
     preferred: Arc<Preferred>,
     mailbox: Arc<Mailbox>,
-    /// All sessions share this. The gateway has a session for each claim.
+    /// Shared by all sessions, because the gateway has one session per claim.
     parents: Arc<UsedParents>,
     sessions: Mutex<Sessions>,
-    /// The sessions that are being resumed. Two connections would take a session from each other.
+    /// Deduplicates resumptions, because two connections would steal a session from each other.
     resuming: Flights<SessionId, Arc<Session>, Failure>,
     tick: OnceCell<Duration>,
 }
@@ -116,16 +114,18 @@ impl ZooKeeper {
     #[deprecated(note = "use `min_ttl` of `Store::guarantees`")]
     pub const MIN_TTL: Duration = GUARANTEES.min_ttl;
 
-    /// The ensemble in `url`. This only parses and checks; no IO happens before the store is used.
+    /// Creates a store from a URL, without connecting to the ensemble.
+    ///
+    /// No I/O happens until the store is used.
     ///
     /// # Errors
     ///
-    /// [`ErrorKind::Invalid`] for a URL that cannot be read.
+    /// Returns [`ErrorKind::Invalid`] if the URL is invalid.
     pub fn new(url: &str) -> Result<Self> {
         Config::parse(url).map(Self::of)
     }
 
-    /// The same, with the credentials of a provider in place of a password in the URL.
+    /// Like [`ZooKeeper::new`], but gets the credentials from `provider` instead of the URL.
     pub fn with_credentials(url: &str, provider: &CredentialsProvider) -> Result<Self> {
         Config::parse_with(url, Some(provider)).map(Self::of)
     }
@@ -144,7 +144,7 @@ impl ZooKeeper {
         }
     }
 
-    /// The path of a claim's node, if this handle created it.
+    /// Returns the path of a claim's node, if this handle created it.
     #[doc(hidden)]
     #[must_use]
     pub fn node_of_claim(&self, session: &SessionId, claim: &Claim) -> Option<String> {
@@ -188,7 +188,7 @@ impl ZooKeeper {
         let unfit = self.known_tick().and_then(|tick| too_short(ttl, tick)).or_else(too_long);
         if let Some(detail) = unfit {
             self.forget(&id);
-            // The session would also lapse by itself.
+            // If this fails, the session simply expires.
             let _ = session.close().await;
             return refused(detail);
         }
@@ -196,7 +196,7 @@ impl ZooKeeper {
         Ok(id)
     }
 
-    /// The session with this id. If this handle does not have it, it is resumed from the id.
+    /// Returns the session, and resumes it from its id if this handle does not have it.
     async fn session(&self, id: &SessionId) -> Result<Arc<Session>, Failure> {
         if let Some(session) = self.carried(id) {
             return Ok(session);
@@ -204,7 +204,7 @@ impl ZooKeeper {
         let resume = || {
             let (store, id) = (self.clone(), id.clone());
             async move {
-                // All callers may have given up. Nobody would then remove the error.
+                // Clear the error here, because all callers may have given up.
                 store.resume(&id).await.inspect_err(|_| store.shared.resuming.forget(&id))
             }
         };
@@ -216,7 +216,7 @@ impl ZooKeeper {
             return Ok(session);
         }
         let (credentials, ttl) = credentials(id).ok_or(Failure::ended())?;
-        // The process that opened the session gave it away.
+        // The process that opened the session has handed it over.
         let terms = Terms { ttl, owner: Note::default(), detached: true };
         let (session, _) = self.link(Some(credentials), &terms).await?;
         let session = Arc::new(session);
@@ -238,7 +238,7 @@ impl ZooKeeper {
         self.mailbox().forget_session(id);
     }
 
-    /// Opens or resumes a session. Also returns the timeout that the servers granted.
+    /// Opens or resumes a session, and also returns the timeout that the servers granted.
     async fn link(
         &self,
         resumed: Option<Credentials>,
@@ -249,7 +249,7 @@ impl ZooKeeper {
         let claims = Arc::new(SessionClaims::new(Arc::clone(&self.shared.mailbox), is_resumed));
         let (listening, ensemble) = (Arc::clone(&claims), Arc::downgrade(&self.shared));
         let listener = Box::new(move |event: LinkEvent| {
-            // Another process may end the session. Until then, the next request resumes it again.
+            // Another process may close the session, so forget it. The next request resumes it.
             if is_resumed
                 && event == LinkEvent::Idle
                 && let (Some(shared), Some(id)) = (ensemble.upgrade(), listening.session.get())
@@ -267,8 +267,8 @@ impl ZooKeeper {
         let id = session_id(&credentials, ttl);
         self.mailbox().expect_session(&id);
         let _ = claims.session.set(id);
-        // Twice in a tick, the leader asks each member for the sessions that it heard. An eighth of
-        // a tick is for the way.
+        // The leader collects each member's active sessions twice per tick. Add an eighth of a tick
+        // for network delay.
         let relay = tick * 5 / 8;
         let parents = Arc::clone(&self.shared.parents);
         let session =
@@ -280,8 +280,8 @@ impl ZooKeeper {
         self.config().tick.or_else(|| self.shared.tick.get().copied())
     }
 
-    /// The servers' `tickTime`. It comes from the URL, or is half of the shortest session timeout
-    /// that the servers grant. That is right unless their configuration differs.
+    /// The servers' `tickTime`, from the URL or as half of the shortest session timeout that they
+    /// grant. The latter is correct unless their minimum timeout was reconfigured.
     async fn tick(&self, ttl: Duration) -> Result<Duration, Failure> {
         if let Some(tick) = self.config().tick {
             return Ok(tick);
@@ -289,20 +289,19 @@ impl ZooKeeper {
         let asking = async {
             let shortest = Duration::from_millis(1);
             let (link, granted) = self.passing_link(shortest, patience(ttl)).await?;
-            // Nobody waits for this, because the session also lapses within two ticks.
+            // Do not wait for this, because the session expires within two ticks anyway.
             tokio::spawn(async move { link.ask(wire::Request::close()).await });
             Ok(granted / 2)
         };
         self.shared.tick.get_or_try_init(|| asking).await.copied()
     }
 
-    /// Runs a request that needs a connection but not a certain session.
+    /// Runs a request that needs a connection, but no particular session.
     async fn visit<T>(
         &self,
         errand: impl AsyncFnOnce(&EnsembleLink) -> Result<T, Failure>,
     ) -> Result<T, Failure> {
-        // A link that has to reconnect may find that its session is over. This request does not
-        // depend on that.
+        // Avoid a link that has to reconnect, because it may find that its session has expired.
         let lends = |session: &&Arc<Session>| !session.detached && session.link.is_connected();
         let carried = self.shared.sessions.lock().values().find(lends).cloned();
         if let Some(session) = carried {
@@ -327,7 +326,7 @@ impl ZooKeeper {
     }
 }
 
-/// The reason why servers with this `tick` cannot keep a session with this TTL.
+/// Returns an error message if the TTL is too short for servers with this `tick`.
 fn too_short(ttl: Duration, tick: Duration) -> Option<String> {
     let min = tick * TICKS_MIN;
     (ttl < min).then(|| {
@@ -338,11 +337,11 @@ fn too_short(ttl: Duration, tick: Duration) -> Option<String> {
     })
 }
 
-/// The timeout of a session for a single request.
+/// The timeout of a temporary session for one request.
 const VISIT: Duration = Duration::from_secs(30);
 
-/// How long to wait for an answer of one member before another is tried. Several members must be
-/// possible within a TTL, and a garbage collection must not count as a failure.
+/// How long to wait for one member before trying another. Several attempts must fit in a TTL, but a
+/// GC pause must not be treated as a failure.
 fn patience(ttl: Duration) -> Duration {
     (ttl / 8).clamp(Duration::from_millis(500), Duration::from_secs(5))
 }
@@ -367,7 +366,7 @@ mod tests {
 
     use super::*;
 
-    /// Once, each try with such a TTL took some memory for ever.
+    /// Otherwise every attempt with such a TTL would leak memory.
     #[tokio::test]
     async fn a_session_with_a_refused_ttl_is_forgotten() {
         let options = leasehold_testbed::ZooKeeper::options();
@@ -378,7 +377,7 @@ mod tests {
         assert!(store.mailbox().is_empty());
     }
 
-    /// Once, the handle remembered a claim for ever that was left during a long outage.
+    /// A claim that is released during a long outage must not leak.
     #[tokio::test]
     async fn a_claim_that_is_left_is_forgotten_without_an_answer() {
         let store = ZooKeeper::new("zookeeper://127.0.0.1:1").unwrap();
@@ -386,7 +385,7 @@ mod tests {
         let session = session_id(&credentials, Duration::from_secs(10));
         let (id, key) = (ClaimId::from_random([1; 16]), Key::new("k").unwrap());
         let claim = Claim::exclusive(id, key, Note::default());
-        // As while the claim waits.
+        // Simulate a waiting claim.
         store.mailbox().expect(id);
         let mut leaving = store.leave(&session, &claim);
         assert!(futures::poll!(&mut leaving).is_pending());
@@ -396,13 +395,13 @@ mod tests {
         assert!(store.mailbox().is_empty());
     }
 
-    /// Once, each hold of another gateway that was renewed during an outage left an error for ever.
+    /// Renewing another gateway's hold during an outage must not leak an error.
     #[tokio::test]
     async fn a_session_that_could_not_be_resumed_is_forgotten() {
         let store = ZooKeeper::new("zookeeper://127.0.0.1:1?tick=200ms").unwrap();
         let credentials = Credentials { id: 1, password: vec![0; 16] };
         let session = session_id(&credentials, Duration::from_secs(10));
-        // The caller gives up before the attempt ends.
+        // The caller gives up before the attempt finishes.
         assert!(futures::poll!(store.renew(&session, &[])).is_pending());
         let forgotten = async {
             while !store.shared.resuming.is_empty() {
@@ -412,7 +411,8 @@ mod tests {
         tokio::time::timeout(Duration::from_mins(1), forgotten).await.expect("nobody needs it");
     }
 
-    /// Behind a load balancer, each hold left a task at every gateway that renewed or released it.
+    /// Behind a load balancer, a hold must not leak a task in every gateway that renews or releases
+    /// it.
     #[tokio::test]
     async fn a_session_of_another_process_is_forgotten_after_its_end() {
         let server = leasehold_testbed::ZooKeeper::start();
@@ -434,7 +434,7 @@ mod tests {
         tokio::time::timeout(Duration::from_mins(1), forgotten).await.expect("nobody needs it");
     }
 
-    /// Once, each release kept a connection for a TTL, and the servers allow 60 from one address.
+    /// Otherwise each release would keep a connection for a TTL, and servers allow 60 per address.
     #[tokio::test]
     async fn a_session_of_another_process_is_forgotten_after_a_release() {
         let server = leasehold_testbed::ZooKeeper::start();
@@ -446,17 +446,17 @@ mod tests {
         assert!(other.shared.sessions.lock().is_empty() && other.mailbox().is_empty());
     }
 
-    /// Once, the handle kept such a session for ever, because nobody closes it.
+    /// Such a session is never closed, so it would otherwise leak.
     #[tokio::test]
     async fn a_session_that_the_servers_ended_is_forgotten() {
         let server = leasehold_testbed::ZooKeeper::start();
         let [opener, other] = [(); 2].map(|()| ZooKeeper::new(&server.url()).unwrap());
-        // The opener does not take a detached session back by itself.
+        // The opener does not reconnect a detached session by itself.
         let terms = Terms { ttl: Duration::from_hours(1), owner: Note::default(), detached: true };
         let session = opener.open(&terms).await.unwrap();
         other.close(&session).await.unwrap();
         let renewed = loop {
-            // The end of the connection may be noticed only now.
+            // The closed connection may only be noticed now.
             if let Ok(renewed) = opener.renew(&session, &[]).await {
                 break renewed;
             }
@@ -465,7 +465,7 @@ mod tests {
         assert!(opener.shared.sessions.lock().is_empty() && opener.mailbox().is_empty());
     }
 
-    /// Once, the handle kept such a session and its task for ever.
+    /// Otherwise the session and its task would leak.
     #[tokio::test]
     async fn a_session_whose_callers_gave_up_is_forgotten() {
         let server = leasehold_testbed::ZooKeeper::start();

@@ -1,4 +1,4 @@
-//! The line, read from a list of names: its holders, and the nodes that a waiter must watch.
+//! Derives a queue from node names: who holds the lock, and which nodes a waiter must watch.
 
 use std::ops::Range;
 
@@ -6,26 +6,26 @@ use leasehold_core::line::{Share, holders};
 
 use super::names::{Contender, Recipe};
 
-/// The greatest number of obstacles that are checked one by one.
+/// The most obstacles to evaluate individually.
 const FEW: usize = 32;
 
-/// The contenders for a key, in the order of their arrival.
+/// A key's holders and waiters, called *contenders*, in arrival order.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub(super) struct Lineup {
     pub(super) contenders: Vec<Contender>,
-    /// The number of holders. They are the first contenders.
+    /// The number of holders, which come first.
     pub(super) holders: usize,
 }
 
 impl Lineup {
-    /// Reads the line from the names of the children of a key's node.
+    /// Builds the queue from the names of a key's child nodes.
     pub(super) fn of(children: &[String]) -> Self {
         let mut contenders: Vec<Contender> =
             children.iter().filter_map(|name| Contender::parse(name)).collect();
-        // Numbers may wrap, so only distances count. All contenders of a line arrived within half
-        // of the range, so any of them can be the reference point.
+        // Sequence numbers may wrap, so sort by distance. All contenders are within half the range
+        // of each other, so any of them can be the origin.
         if let Some(origin) = contenders.first().map(|first| first.sequence) {
-            // A writer of Curator that begins to read has two nodes with one number.
+            // A Curator writer that also takes the read lock has two nodes with the same number.
             contenders.sort_by_key(|contender| {
                 (contender.sequence.wrapping_sub(origin), is_foreign_reader(contender))
             });
@@ -35,12 +35,10 @@ impl Lineup {
         lineup
     }
 
-    /// The position of the node with this name.
     pub(super) fn position(&self, name: &str) -> Option<usize> {
         self.contenders.iter().position(|contender| contender.name == name)
     }
 
-    /// The line with another claim at its end.
     pub(super) fn with(mut self, share: Share) -> Self {
         let sequence = self.contenders.last().map_or(0, |last| last.sequence.wrapping_add(1));
         let name = String::new();
@@ -49,7 +47,7 @@ impl Lineup {
         self
     }
 
-    /// Records the contenders that have fewer units than their names state, by position.
+    /// Lowers the units of the contenders at these positions.
     pub(super) fn amend(&mut self, units: impl IntoIterator<Item = (usize, u32)>) {
         for (position, units) in units {
             let share = &mut self.contenders[position].share;
@@ -62,18 +60,17 @@ impl Lineup {
         self.holders = holders(shares(&self.contenders));
     }
 
-    /// Whether the contender at `position` holds.
     pub(super) const fn holds(&self, position: usize) -> bool {
         position < self.holders
     }
 
-    /// The contenders ahead of `position` that a waiting claim must watch. As long as they keep all
-    /// their units, the claim cannot hold. For a mutex and a writer this is the predecessor, for a
-    /// reader the nearest writer. Otherwise these are the nearest contenders whose units, together
-    /// with its own, exceed their smallest limit.
+    /// The contenders that the waiter at `position` must watch. It cannot be granted while they
+    /// keep all their units.
     ///
-    /// If the limit is above 1, watching only the predecessor loses wake-ups: of two holders, the
-    /// other one may leave.
+    /// For a mutex or a writer this is its predecessor, and for a reader the nearest writer.
+    /// Otherwise it is the nearest contenders whose units, plus the waiter's, exceed their smallest
+    /// limit. With a limit above 1, watching only the predecessor would miss another holder's
+    /// release.
     pub(super) fn obstacles(&self, position: usize) -> &[Contender] {
         &self.contenders[self.obstacles_at(position)]
     }
@@ -85,9 +82,8 @@ impl Lineup {
         if let Some(at) = ahead.iter().rposition(|one| blocks(one, waiter)) {
             return at..at + 1;
         }
-        // Only the limits of the watched contenders count. If the smallest limit came from an
-        // unwatched contender, that contender could leave. The claim could then hold, and no watch
-        // would report it.
+        // Only use the watched contenders' limits. If an unwatched one had the smallest limit, its
+        // release could admit the claim without firing any watch.
         let (mut taken, mut limit) = (u64::from(own.units), own.limit);
         let near = ahead.iter().rev().take_while(|one| {
             let blocked = taken > u64::from(limit);
@@ -98,11 +94,11 @@ impl Lineup {
         position - near.count()..position
     }
 
-    /// The [obstacles](Self::obstacles) whose end alone lets `position` hold. No claim can come
-    /// ahead of it, and other ends only make more room. Curator's writers are an exception, because
-    /// a reader may take their place.
+    /// The [obstacles](Self::obstacles) whose deletion alone grants `position`. No claim can get
+    /// ahead of it, and other deletions only make more room. Curator's writers are excluded,
+    /// because a reader may take their place.
     pub(super) fn deciding(&self, position: usize) -> impl Iterator<Item = &Contender> {
-        // With more obstacles, it is cheaper to ask the server again.
+        // With more obstacles, it is cheaper to query the server again.
         let few = Some(self.obstacles(position)).filter(|some| some.len() <= FEW);
         few.unwrap_or_default().iter().filter(move |one| {
             let line = self.contenders[..=position].iter().filter(|other| other != one);
@@ -111,11 +107,11 @@ impl Lineup {
     }
 }
 
-/// The share of each contender in a line. It does not depend on the contenders behind it.
+/// Each contender's effective share, which does not depend on those behind it.
 ///
-/// A reader of another library and a claim of a semaphore cannot hold together. The reader has no
-/// limit with which the claim could disagree. So from the point where both are in line, every
-/// contender counts as exclusive.
+/// Another library's reader must not hold together with a semaphore claim, but has no limit to
+/// conflict with. Once a queue contains both, every contender from there on is treated as
+/// exclusive.
 fn shares<'a>(line: impl IntoIterator<Item = &'a Contender>) -> impl Iterator<Item = Share> {
     let (mut reader, mut counted) = (false, false);
     line.into_iter().map(move |one| {
@@ -125,7 +121,7 @@ fn shares<'a>(line: impl IntoIterator<Item = &'a Contender>) -> impl Iterator<It
     })
 }
 
-/// Whether our `waiter` cannot hold while `one` is ahead of it.
+/// Whether `one` alone blocks our `waiter`.
 fn blocks(one: &Contender, waiter: &Contender) -> bool {
     let units = u64::from(one.share.units) + u64::from(waiter.share.units);
     units > u64::from(one.share.limit.min(waiter.share.limit))
@@ -136,7 +132,7 @@ fn is_foreign_reader(one: &Contender) -> bool {
     one.recipe == Some(Recipe::Reader)
 }
 
-/// Whether the claim is a part of a semaphore, and not exclusive, a reader or a writer.
+/// Whether the claim belongs to a semaphore, rather than a mutex or a read-write lock.
 const fn is_counted(one: &Contender) -> bool {
     !matches!(one.share.limit, 1 | u32::MAX)
 }
@@ -239,7 +235,7 @@ mod tests {
         }
     }
 
-    /// The reader came first and waits by its own recipe. The semaphore must not overtake it.
+    /// The reader came first and is waiting under its own library's rules.
     #[test]
     fn a_semaphore_does_not_overtake_a_reader_of_others() {
         let lineup = Lineup::of(&[name(1, 1, 3, 0), reader(1), name(2, 1, 3, 2)]);
@@ -254,7 +250,7 @@ mod tests {
         let max = u32::MAX;
         let writes = [curator("__WRIT__", 0), name(1, max, max, 1)];
         assert_eq!(Lineup::of(&writes).deciding(1).count(), 0);
-        // The writer also reads, with two nodes of the same number.
+        // The writer also reads, using two nodes with the same number.
         for [first, second] in [["__WRIT__", "__READ__"], ["__READ__", "__WRIT__"]] {
             let both = [curator(first, 0), curator(second, 0), name(1, max, max, 1)];
             let lineup = Lineup::of(&both);
@@ -265,7 +261,7 @@ mod tests {
         assert_eq!(Lineup::of(&reads).deciding(1).count(), 1);
     }
 
-    /// Pieces of the names that libraries give to their nodes.
+    /// Fragments of the node names that libraries use.
     const PIECES: [&str; 16] = [
         "_c_01234567-89ab-cdef-0123-456789abcdef-",
         "0123456789abcdef0123456789abcdef",
@@ -291,7 +287,7 @@ mod tests {
             ..ProptestConfig::with_cases(2_000)
         })]
 
-        /// Everybody with access to the servers can make a node below the name of a lock.
+        /// Anyone with access to the servers can create a node under a lock's name.
         #[test]
         fn any_names_of_nodes_can_be_read(
             names in proptest::collection::vec(
@@ -309,7 +305,7 @@ mod tests {
     }
 
     proptest! {
-        /// If an end grants a claim, this claim must have watched a contender that left.
+        /// If a release grants a claim, that claim must have been watching the released contender.
         #[test]
         fn no_wake_up_is_lost(
             line in proptest::collection::vec((1_u32..4, 1_u32..9), 2..12),
@@ -319,7 +315,7 @@ mod tests {
             let children: Vec<String> = line.iter().enumerate().map(|(n, &(units, limit))| {
                 let sequence = i32::try_from(n).unwrap();
                 match limit {
-                    // Readers and writers of leasehold, and readers of other libraries.
+                    // leasehold's readers and writers, and other libraries' readers.
                     6 => name(n, 1, u32::MAX, sequence),
                     7 => name(n, u32::MAX, u32::MAX, sequence),
                     8 => reader(sequence),

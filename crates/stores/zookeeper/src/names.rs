@@ -1,54 +1,53 @@
-//! The names of the nodes in a line, for claims of leasehold and of other libraries.
+//! Builds and parses the names of queue nodes, for leasehold and for other libraries.
 
 use leasehold_core::line::Share;
 use leasehold_core::{Claim, ClaimId};
 
-/// The library whose names a claim of leasehold uses.
+/// The library whose naming scheme leasehold's claims use.
 ///
 /// Curator and kazoo ignore each other's nodes, so no name works for both. leasehold respects both,
-/// whatever it writes.
+/// whichever it writes.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Dialect {
     Curator,
     Kazoo,
 }
 
-/// The text before the sequence number in the name of a contender. Curator's mutex (and the recipe
-/// in ZooKeeper's documentation), its read/write lock and its leader latch have such texts, and so
-/// have kazoo's locks.
+/// The markers that precede a contender's sequence number. They come from Curator's mutex (and the
+/// recipe in ZooKeeper's documentation), its read-write lock, its leader latch, and kazoo's locks.
 const MARKS: [&str; 6] = ["lock-", "__READ__", "__WRIT__", "latch-", "__lock__", "__rlock__"];
 
-/// A contender, as its name describes it.
+/// A holder or waiter, as its node name describes it.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Contender {
     pub(super) name: String,
-    /// The server's counter when the node was created. It starts again with a new parent. So it
-    /// orders only nodes that exist at the same time. See also [`Contender::is_numbered`].
+    /// The node's sequence number. The counter restarts with a new parent, so it only orders nodes
+    /// that exist at the same time. See also [`Contender::is_numbered`].
     pub(super) sequence: i32,
-    /// The claim, if leasehold may have written the name.
+    /// The claim id, if leasehold may have written the name.
     pub(super) claim: Option<ClaimId>,
-    /// The share: everything, unless the name says otherwise.
+    /// Exclusive, unless the name says otherwise.
     pub(super) share: Share,
-    /// The kind of a contender of another library that is not just an exclusive lock.
+    /// Set for another library's contender that is not a plain exclusive lock.
     pub(super) recipe: Option<Recipe>,
 }
 
-/// A recipe of another library that differs from a mutex.
+/// Another library's recipe that differs from a mutex.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Recipe {
-    /// A reader of Curator or kazoo. It holds together with readers only.
+    /// A Curator or kazoo reader, which only shares the lock with other readers.
     Reader,
-    /// A writer of Curator. While it writes, it may also begin to read at its own place in line
-    /// (CURATOR-621) and then stop writing. So the end of its node does not mean that it is gone.
+    /// A Curator writer. It can add a reader at its own queue position (CURATOR-621) and then
+    /// release the write lock, so its node's deletion does not mean that it is gone.
     Writer,
 }
 
 impl Dialect {
-    /// The name of a claim's node, without the sequence number that the server appends.
+    /// A claim's node name, without the sequence number that the server appends.
     ///
-    /// If a claim is not a mutex, its name has its share, so that a list of names is enough to find
-    /// the holders. Readers and writers have the marks of the other libraries, which read only the
-    /// mark and the number after it.
+    /// Except for a mutex, the name includes the share, so that a listing is enough to find the
+    /// holders. Readers and writers use the other libraries' markers, since those libraries only
+    /// read the marker and the sequence number.
     pub(super) fn prefix(self, claim: &Claim) -> String {
         let share = if claim.limit() == 1 {
             String::new()
@@ -75,24 +74,24 @@ impl Dialect {
 }
 
 impl Contender {
-    /// Whether the claim may have fewer units than its name states. The data then have the number.
+    /// Whether the node's data may specify fewer units than its name.
     pub(super) const fn may_be_amended(&self) -> bool {
         self.claim.is_some() && self.share.units > 1
     }
 
-    /// Whether the number of the node is its own. The counter of the servers stops at its greatest
-    /// number (`DataTree.createNode` since ZooKeeper 3.6). Later nodes get this number again, or
-    /// negative numbers if several are created at once. Their order is not known.
+    /// Whether the sequence number is unique. Since ZooKeeper 3.6, the counter stops at its maximum
+    /// (`DataTree.createNode`). Later nodes repeat that number, or get negative ones if several are
+    /// created at once, so their order is unknown.
     pub(super) fn is_numbered(&self) -> bool {
         (0..i32::MAX).contains(&self.sequence)
     }
 
-    /// Reads the name of a child of a key's node; `None` if it is not a contender.
+    /// Parses a child node's name. Returns `None` if it is not a contender.
     pub(super) fn parse(name: &str) -> Option<Self> {
         let (front, sequence) = split_sequence(name)?;
         let marked = MARKS.iter().find_map(|mark| front.strip_suffix(mark).map(|who| (who, *mark)));
         let Some((who, mark)) = marked else {
-            // The recipe of ZooKeeper's documentation in Java: `x-<session>-`.
+            // The Java recipe from ZooKeeper's documentation: `x-<session>-`.
             let session = front.strip_prefix("x-")?.strip_suffix('-')?;
             let decimal = session.strip_prefix('-').unwrap_or(session);
             let numbered =
@@ -102,7 +101,7 @@ impl Contender {
         let contender = match (mark, who_of(who)) {
             ("latch-", _) | (_, None) => Self::foreign(name, sequence, None),
             ("lock-" | "__lock__", Some(Who { claim, share: None, .. })) => {
-                // The name fits Curator, kazoo and leasehold. The data decide.
+                // This could be Curator, kazoo or leasehold. Only the data can tell.
                 Self { claim: Some(claim), ..Self::foreign(name, sequence, None) }
             }
             (_, Some(Who { claim, share: Some(share), .. })) => {
@@ -113,22 +112,20 @@ impl Contender {
                 Self::foreign(name, sequence, Some(Recipe::Reader))
             }
             ("__WRIT__", _) => Self::foreign(name, sequence, Some(Recipe::Writer)),
-            // An unknown name.
             _ => Self::foreign(name, sequence, None),
         };
         Some(contender)
     }
 
-    /// A contender whose name is not from leasehold. It counts as exclusive, unless it is certainly
-    /// a reader.
+    /// Another library's contender, which is treated as exclusive unless it is certainly a reader.
     fn foreign(name: &str, sequence: i32, recipe: Option<Recipe>) -> Self {
         let share = if recipe == Some(Recipe::Reader) { Share::READER } else { Share::MUTEX };
         Self { name: name.to_owned(), sequence, claim: None, share, recipe }
     }
 }
 
-/// Splits the server's counter from the end of a name. It has ten characters. Java formats negative
-/// numbers with `%010d`: a sign and nine digits, or ten digits for the smallest numbers.
+/// Splits the sequence number off a name. Java formats it with `%010d`, which gives ten characters
+/// including any sign, or a sign and ten digits for the lowest numbers.
 fn split_sequence(name: &str) -> Option<(&str, i32)> {
     let bytes = name.as_bytes();
     let begin = bytes.len().checked_sub(10)?;
@@ -138,8 +135,7 @@ fn split_sequence(name: &str) -> Option<(&str, i32)> {
         return None;
     }
     if let Ok(sequence) = tail.parse() {
-        // In `lock--2147483648`, the sign is the second of two dashes. Otherwise it follows an
-        // underscore.
+        // A sign before ten digits follows a dash, as in `lock--2147483648`, or an underscore.
         let longer = tail.starts_with(|digit: char| digit.is_ascii_digit() && digit != '0')
             && (front.ends_with("--") || front.ends_with("__-"));
         if !longer {
@@ -153,12 +149,12 @@ fn split_sequence(name: &str) -> Option<(&str, i32)> {
 /// The part of a name that identifies its client.
 struct Who {
     claim: ClaimId,
-    /// The share in the name. Names of mutexes have none.
+    /// `None` for a mutex.
     share: Option<Share>,
     dialect: Dialect,
 }
 
-/// Reads `_c_<uuid>-`, `_c_<uuid>-<units>of<limit>-`, `<hex>` and `<hex>-<units>of<limit>`.
+/// Parses `_c_<uuid>-`, `_c_<uuid>-<units>of<limit>-`, `<hex>` and `<hex>-<units>of<limit>`.
 fn who_of(who: &str) -> Option<Who> {
     let (dialect, id, rest) = if let Some(curator) = who.strip_prefix("_c_") {
         let (uuid, rest) = curator.split_at_checked(36)?;

@@ -1,4 +1,4 @@
-//! Reads nodes and lines, and creates the parents of nodes.
+//! Helpers for reading nodes and queues, and for creating parent nodes.
 
 use std::collections::HashSet;
 use std::time::Duration;
@@ -15,25 +15,25 @@ use super::line::Lineup;
 use super::paths::path_of;
 use super::wire::{Code, EnsembleLink, Failure, FailureExt as _, Request, Stat, TypedRequest};
 
-/// How often a line is read again because it changed meanwhile.
+/// The most attempts for a write that conflicts with other clients' writes.
 pub(super) const LOOKS: u32 = 16;
-/// How often the parents of a node are created again because the server deleted the empty ones.
+/// How many times to recreate parents that the server deleted because they were empty.
 const PARENTS: u32 = 5;
 /// How often the servers delete empty containers (`znode.container.checkIntervalMs`).
 const SWEEP: Duration = Duration::from_mins(1);
 
 pub(super) type LinkResult<T> = Result<T, Failure>;
 
-/// The parents of the claims that this handle made lately, by the hashes of their paths.
+/// The hashed paths of the parents that this handle's claims used recently.
 ///
-/// These nodes probably exist, and all others are probably missing. A claim creates the missing
-/// ones together with its own node. Otherwise each first claim on a key would fail and be repeated.
+/// These nodes probably exist, and all others probably do not. A claim creates the missing ones
+/// along with its own node, or the first claim on each key would fail and need a retry.
 #[derive(Debug, Default)]
 pub(super) struct UsedParents(Mutex<(Moment, HashSet<u64>)>);
 
 impl UsedParents {
-    /// The nodes at `path` and above it that are probably missing, the highest first. They count as
-    /// used from now on.
+    /// Returns `path` and its ancestors that are probably missing, root first, and marks them as
+    /// used.
     pub(super) fn missing(&self, path: &str) -> Vec<String> {
         let now = clock::now();
         let mut used = self.0.lock();
@@ -45,8 +45,7 @@ impl UsedParents {
     }
 }
 
-/// Reads the line at a node. It is not older than this call: a member may be behind the leader, so
-/// the member is synchronised first.
+/// Reads an up-to-date queue. The member may lag behind the leader, so it is synced first.
 pub(super) async fn read_line(link: &EnsembleLink, parent: &str) -> LinkResult<Lineup> {
     let synced = link.ask(Request::sync(parent.to_owned()));
     let children = link.ask(Request::children(parent.to_owned()));
@@ -54,7 +53,7 @@ pub(super) async fn read_line(link: &EnsembleLink, parent: &str) -> LinkResult<L
     line_in(children.await)
 }
 
-/// The line in the answer with the names of its nodes. It is empty if its parent does not exist.
+/// Parses a listing as a queue, which is empty if the parent does not exist.
 pub(super) fn line_in(answer: LinkResult<Vec<String>>) -> LinkResult<Lineup> {
     match answer {
         Ok(children) => Ok(Lineup::of(&children)),
@@ -63,9 +62,8 @@ pub(super) fn line_in(answer: LinkResult<Vec<String>>) -> LinkResult<Lineup> {
     }
 }
 
-/// Creates a node by `create`, which sends its requests at once, behind those that create the
-/// probably `missing` parents. If it returns `None`, because a parent is missing nevertheless, this
-/// creates all `parents`, the highest first, and tries again.
+/// Pipelines `create` behind the requests for the probably `missing` parents. If it returns `None`
+/// because a parent is still missing, creates all `parents`, root first, and retries.
 pub(super) async fn with_parents<T, F: Future<Output = LinkResult<Option<T>>>>(
     link: &EnsembleLink,
     mut missing: Vec<TypedRequest<()>>,
@@ -77,8 +75,7 @@ pub(super) async fn with_parents<T, F: Future<Output = LinkResult<Option<T>>>>(
         let making: Vec<_> = missing.into_iter().map(|parent| link.ask(parent)).collect();
         let created = create();
         for made in join_all(making).await {
-            // If a parent is refused, the nodes below it are refused for another reason: they have
-            // no parent.
+            // Keep the root cause. If one parent is rejected, its descendants fail with "no node".
             if let Err(failure) = made
                 && !failure.is(Code::NODE_EXISTS)
                 && !failure.is(Code::NO_NODE)
@@ -94,7 +91,7 @@ pub(super) async fn with_parents<T, F: Future<Output = LinkResult<Option<T>>>>(
     Err(refusal)
 }
 
-/// Reads a node's data; `None` if the node does not exist.
+/// Reads a node, or returns `None` if it does not exist.
 pub(super) async fn read_node(
     link: &EnsembleLink,
     path: String,
@@ -110,7 +107,7 @@ fn node_in(answer: LinkResult<(Vec<u8>, Stat)>) -> LinkResult<Option<(Vec<u8>, S
     }
 }
 
-/// The same, but not older than this call.
+/// Like [`read_node`], but syncs the member first.
 pub(super) async fn read_fresh(
     link: &EnsembleLink,
     path: &str,
@@ -126,7 +123,6 @@ pub(super) fn line_path(config: &Config, key: &Key) -> String {
     format!("{}{}", config.chroot, path_of(key))
 }
 
-/// The last part of a path.
 pub(super) fn name_of(path: &str) -> &str {
     path.rsplit_once('/').map_or(path, |(_, name)| name)
 }
@@ -140,7 +136,7 @@ pub(super) fn ancestors(path: &str) -> impl Iterator<Item = String> {
         .chain([path.to_owned()])
 }
 
-/// The greatest number of units in the answer with a node's data; `None` if the node is gone.
+/// Extracts the upper bound on a node's units, or `None` if the node is gone.
 pub(super) fn units_in(answer: LinkResult<(Vec<u8>, Stat)>) -> LinkResult<Option<u32>> {
     Ok(node_in(answer)?.map(|(data, _)| label::units(&data)))
 }

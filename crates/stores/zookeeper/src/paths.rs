@@ -1,4 +1,4 @@
-//! The paths of nodes: the lines and records of keys, and the keys of lines.
+//! Maps keys to the paths of their queues and records, and back.
 
 use std::fmt::Write as _;
 
@@ -8,11 +8,10 @@ use percent_encoding::percent_decode_str;
 
 use super::names::Contender;
 
-/// The path, below the chroot, of the node whose children are the line of `key`.
+/// The path of the node whose children are the queue for `key`, relative to the chroot.
 ///
-/// A key is a path without the leading slash: `jobs/42` is `/jobs/42`. Characters that ZooKeeper
-/// does not allow are percent-encoded, and so are `%` and parts that could be mistaken for
-/// something else. Different keys have different paths.
+/// The key `jobs/42` becomes `/jobs/42`. Characters that ZooKeeper forbids are percent-encoded, as
+/// are `%` and segments with a special meaning. Different keys have different paths.
 pub(super) fn path_of(key: &Key) -> String {
     path_to(key.as_str())
 }
@@ -26,15 +25,15 @@ fn path_to(text: &str) -> String {
     path
 }
 
-/// The node, below the chroot, for everything except lines. No key leads there, because in the path
-/// of a key two hexadecimal digits follow each `%`.
+/// The node under the chroot for everything except queues. No key maps to it, because in a key's
+/// path every `%` is followed by two hexadecimal digits.
 pub(super) const KEPT: &str = "/%leasehold";
 
-/// The paths, below the chroot, of the nodes of `key`'s record. The last part is the whole key, and
-/// the part before is a hash of it. So each parent has few children, and the parents can stay.
+/// The paths of a key's record, relative to the chroot. Each consists of a hash and the whole key,
+/// so that parents have few children and never need deleting.
 ///
-/// The releases 22aa289d and 2145e984 have different hashes, and each release knows only its own
-/// path. So a record has both paths, unless they are the same.
+/// Releases 22aa289d and 2145e984 use different hashes and only know their own path, so a record
+/// has both unless they coincide.
 pub(super) fn record_paths(key: &Key) -> Vec<String> {
     let mut name = String::new();
     encode(key.as_str(), false, &mut name);
@@ -47,18 +46,18 @@ pub(super) fn record_paths(key: &Key) -> Vec<String> {
     paths
 }
 
-/// The key of the record whose nodes have this name.
 pub(super) fn key_of_record(name: &str) -> Option<Key> {
     Key::new(&percent_decode_str(name).decode_utf8().ok()?).ok()
 }
 
 fn encode(segment: &str, first: bool, path: &mut String) {
     if segment.is_empty() {
-        // No key contains NUL, so it can stand for an empty part.
+        // Keys cannot contain NUL, so it can represent an empty segment.
         path.push_str("%00");
         return;
     }
-    // The server's own node, relative parts, and names that look like contenders for the key above.
+    // Escape the server's own node, relative segments, and names that look like contenders for the
+    // parent key.
     let mistaken = matches!(segment, "." | "..")
         || (first && segment == "zookeeper")
         || Contender::parse(segment).is_some();
@@ -75,25 +74,24 @@ fn encode(segment: &str, first: bool, path: &mut String) {
     }
 }
 
-/// The characters that ZooKeeper's `PathUtils.validatePath` refuses. It checks UTF-16 units, so it
-/// also refuses surrogates, which means every character above U+FFFF.
+/// The characters that ZooKeeper's `PathUtils.validatePath` rejects. It checks UTF-16 units and
+/// rejects surrogates, which rules out everything above U+FFFF.
 const fn is_refused(character: char) -> bool {
     matches!(character, '\0'..='\u{1f}' | '\u{7f}'..='\u{9f}' | '\u{e000}'..='\u{f8ff}' | '\u{fff0}'..)
 }
 
-/// Whether ZooKeeper accepts the text as a part of a path.
+/// Whether ZooKeeper accepts this path segment.
 pub(super) fn is_plain_segment(segment: &str) -> bool {
     !matches!(segment, "" | "." | "..") && !segment.contains(is_refused)
 }
 
-/// The text that has this path below the chroot: a key, or the beginning of one.
+/// Decodes a path relative to the chroot into a key or key prefix.
 pub(super) fn text_of(path: &str) -> Option<String> {
     let text = percent_decode_str(path.strip_prefix('/')?).decode_utf8().ok()?.replace('\0', "");
-    // Another program's node may have a name that no key leads to.
+    // Another program's node may have a name that no key maps to.
     (path_to(&text) == path).then_some(text)
 }
 
-/// The key that has this path below the chroot.
 pub(super) fn key_of(path: &str) -> Option<Key> {
     Key::new(&text_of(path)?).ok()
 }

@@ -1,17 +1,17 @@
-//! Records, in nodes apart from every line.
+//! Stores records in nodes outside every queue.
 //!
-//! | node, below the chroot | data | meaning |
+//! | node under `/%leasehold` | data | purpose |
 //! |---|---|---|
-//! | `/%leasehold/clock` | none | written to learn the leader's time |
-//! | `/%leasehold/records/<hh>` | none | a parent, so that no node has too many children |
-//! | `/%leasehold/records/<hh>/<key>` | `leasehold-record=1&keep=<ms>`, a line feed, the bytes | a record |
+//! | `clock` | none | written to read the leader's time |
+//! | `records/<hh>` | none | a parent that limits the number of children per node |
+//! | `records/<hh>/<key>` | `leasehold-record=1&keep=<ms>`, a line feed, the value | a record |
 //!
-//! A record expires by the leader's clock, and is then invisible. It is replaced later, or deleted
-//! when another record is made.
+//! A record expires by the leader's clock and then becomes invisible. Its nodes are later
+//! overwritten, or deleted when another record is created.
 //!
-//! A record has a node for each earlier release (see [`record_paths`]). Each write changes both
-//! nodes in one step, so both releases see it. An earlier release writes only its own node. So the
-//! node that was written last is the record, also if it has expired and the other node has not.
+//! A record has one node per earlier release (see [`record_paths`]), and each write updates both
+//! atomically so that both releases see it. An earlier release only writes its own node. The most
+//! recently written node is therefore the record, even if it has expired and the other has not.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::iter::repeat;
@@ -30,23 +30,21 @@ use super::wire::{
     ANY, Code, EnsembleLink, Failure, FailureExt as _, Request, Stat, TogetherOutcome, TypedRequest,
 };
 
-/// How long an expired record stays before it is deleted. A request that was made before the expiry
-/// cannot be on its way for so long.
+/// How long an expired record is kept, which is longer than any request from before its expiry can
+/// be in flight.
 const AFTER: Duration = Duration::from_mins(10);
-/// One in this many new records looks for expired ones, and checks at most this many.
+/// One in `EACH` new records triggers a sweep, which checks at most `SWEPT` records.
 const EACH: u64 = 16;
 const SWEPT: usize = 64;
 
-/// The records of an ensemble, over a link to it.
 pub(super) struct Records<'a> {
     pub(super) link: &'a EnsembleLink,
     pub(super) config: &'a Config,
 }
 
-/// The format of a record's node.
 const FORMAT: u32 = 1;
 
-/// The nodes of a record, in the order of its paths. `None` for a node that does not exist.
+/// A record's nodes in the order of its paths, with `None` for a missing node.
 type RecordNodes = Vec<Option<FoundRecord>>;
 
 /// An existing record, which may have expired.
@@ -91,7 +89,7 @@ impl FoundRecord {
 }
 
 fn write(record: &Record) -> Vec<u8> {
-    // The time is rounded up, because the record must be kept at least for its time.
+    // Round up, because the record must be kept for at least its retention.
     let keep = record.keep().as_nanos().div_ceil(1_000_000);
     let mut data = format!("leasehold-record={FORMAT}&keep={keep}\n").into_bytes();
     data.extend(record.value());
@@ -102,12 +100,11 @@ fn millis(since_1970: i64) -> Duration {
     Duration::from_millis(u64::try_from(since_1970).unwrap_or_default())
 }
 
-/// The node that was written last.
 fn latest(nodes: &RecordNodes) -> Option<&FoundRecord> {
     nodes.iter().flatten().max_by_key(|found| found.stat.written)
 }
 
-/// The record at the time `now`.
+/// The record, unless it has expired by `now`.
 fn present(nodes: &RecordNodes, now: Duration) -> Option<&FoundRecord> {
     latest(nodes).filter(|found| now < found.ends())
 }
@@ -116,8 +113,8 @@ fn parent_of(path: &str) -> &str {
     path.rsplit_once('/').map_or(path, |(parent, _)| parent)
 }
 
-/// The steps that write a record. Each node has the version that it must have, or `None` if it must
-/// not exist.
+/// The requests that write a record. `versions` has each node's expected version, or `None` if the
+/// node must not exist.
 fn writes(
     paths: &[String],
     versions: impl IntoIterator<Item = Option<i32>>,
@@ -138,7 +135,7 @@ impl Records<'_> {
         Ok(Reading { written, at: Some(at) })
     }
 
-    /// The keys that begin with `prefix` and have a record, each with the time that is left of it.
+    /// Lists the keys with `prefix` that have a record, with each record's remaining time.
     pub(super) async fn list(&self, prefix: &str) -> LinkResult<Vec<(Key, Duration)>> {
         let (now, mut found) = (self.now().await?, BTreeMap::new());
         for parent in 0..=u8::MAX {
@@ -159,7 +156,7 @@ impl Records<'_> {
         Ok(found.into_iter().collect())
     }
 
-    /// Writes the record if it still has this version, or if there is still no record.
+    /// Writes the record if it still has `version` or, for `None`, if there is still no record.
     pub(super) async fn replace(
         &self,
         key: &Key,
@@ -186,19 +183,18 @@ impl Records<'_> {
         }
     }
 
-    /// Writes the record if it has no node.
+    /// Creates the record if it has no nodes.
     async fn make(&self, paths: &[String], record: &Record) -> LinkResult<bool> {
         let made = is_done(self.commit(writes(paths, repeat(None), record)).await?)?;
         if made && random::seed().is_multiple_of(EACH) {
-            // If this fails, a later record does it.
+            // If the sweep fails, a later record triggers another.
             let _ = async { self.sweep(parent_of(&paths[0]), self.now().await?).await }.await;
         }
         Ok(made)
     }
 
-    /// The steps that fail if an expired node at these paths is deleted from now on. A node that is
-    /// made again has the versions of its predecessor, so each deletion also changes the version
-    /// of the parent.
+    /// Returns requests that fail if an expired node at these paths is deleted from now on. A
+    /// recreated node's versions start over, so each deletion also bumps its parent's version.
     async fn guards(&self, paths: &[String]) -> LinkResult<Vec<Request>> {
         let parents: BTreeSet<String> = paths.iter().map(|path| parent_of(path).into()).collect();
         let guard = async |path: String| {
@@ -209,8 +205,8 @@ impl Records<'_> {
         Ok(try_join_all(parents.into_iter().map(guard)).await?.into_iter().flatten().collect())
     }
 
-    /// The time and the nodes. They are not older than this call, because the first request is a
-    /// write, which a majority accepts.
+    /// Reads the leader's time and the nodes. Both are up to date, because the first request is a
+    /// write that a majority accepts.
     async fn look(&self, paths: &[String]) -> LinkResult<(Duration, RecordNodes)> {
         let ticked = self.link.ask(Request::set(self.clock(), Vec::new(), ANY));
         match futures::join!(ticked, self.nodes(paths)) {
@@ -222,7 +218,7 @@ impl Records<'_> {
         }
     }
 
-    /// The time of the leader. Creates the node of the clock if it is missing.
+    /// Reads the leader's time, creating the clock node if necessary.
     async fn now(&self) -> LinkResult<Duration> {
         let create = Request::Create { path: self.clock(), data: Vec::new() };
         is_done(self.commit(vec![create]).await?)?;
@@ -238,7 +234,7 @@ impl Records<'_> {
         try_join_all(paths.iter().map(read)).await
     }
 
-    /// Carries out all steps or none. Creates the missing parents of new nodes.
+    /// Runs the steps atomically, creating any missing parents.
     async fn commit(&self, steps: Vec<Request>) -> LinkResult<TogetherOutcome> {
         let created = |step: &Request| match step {
             Request::Create { path, .. } => Some(path.clone()),
@@ -262,9 +258,9 @@ impl Records<'_> {
         with_parents(self.link, Vec::new(), parents, commit).await
     }
 
-    /// The requests that create all nodes above `path`, the highest first.
+    /// The requests that create all ancestors of `path`, root first.
     fn parents(&self, path: &str) -> Vec<TypedRequest<()>> {
-        // The nodes of the chroot are containers, as everywhere. Our own nodes stay.
+        // The chroot's nodes are containers, as they are for queues. Our own nodes are persistent.
         let create = |path: String| {
             if path.len() <= self.config.chroot.len() {
                 return Request::container(path);
@@ -274,7 +270,7 @@ impl Records<'_> {
         ancestors(parent_of(path)).map(create).collect()
     }
 
-    /// Deletes a few records that expired long ago and are beside a new record.
+    /// Deletes a few long-expired records under the parent `below`.
     async fn sweep(&self, below: &str, now: Duration) -> LinkResult<()> {
         let mut names = self.link.ask(Request::children(below.to_owned())).await?;
         let start = random::below(names.len());
@@ -289,7 +285,7 @@ impl Records<'_> {
             if latest(&nodes).is_none_or(|found| now <= found.ends() + AFTER) {
                 continue;
             }
-            // Both nodes end together, because the older node would otherwise become the record.
+            // Delete both nodes together, or the older one would become the record.
             deleted.extend(paths.into_iter().zip(nodes).filter_map(|(path, node)| {
                 Some(Request::Delete { path, version: node?.stat.version })
             }));
@@ -311,7 +307,7 @@ impl Records<'_> {
 }
 
 impl Session {
-    /// Writes a record while a claim of this session holds its key.
+    /// Writes a record, provided that this session's claim holds its key.
     pub(super) async fn write_under(
         &self,
         records: &Records<'_>,
@@ -324,7 +320,7 @@ impl Session {
         for _ in 0..LOOKS {
             let mut steps = vec![Request::Check { path: hold.clone() }];
             steps.extend(writes(&paths, versions.iter().copied(), record));
-            // A node that is missing or there says the same of the next node, in most cases.
+            // Guess that the next node is in the same state, which it usually is.
             let (step, version) = match records.commit(steps).await? {
                 TogetherOutcome::Done => return Ok(true),
                 TogetherOutcome::Failed { step: 0, code: Code::NO_NODE } => return Ok(false),
@@ -340,8 +336,7 @@ impl Session {
     }
 }
 
-/// Whether the steps were carried out. The only other accepted result is that another client wrote
-/// first.
+/// Whether the transaction succeeded. Any failure other than a write conflict is an error.
 fn is_done(outcome: TogetherOutcome) -> LinkResult<bool> {
     match outcome {
         TogetherOutcome::Done => Ok(true),

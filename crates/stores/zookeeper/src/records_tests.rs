@@ -1,4 +1,4 @@
-//! The nodes of records, also as earlier releases write them.
+//! Tests for record nodes, including those that earlier releases write.
 
 use leasehold_core::{Fence, Provided};
 use leasehold_store::store::Store as _;
@@ -21,7 +21,7 @@ fn record(value: &str, keep: Duration) -> Record {
 }
 
 impl Records<'_> {
-    /// Writes one node, as an earlier release does.
+    /// Writes a single node, as an earlier release does.
     async fn put(&self, path: &str, data: Vec<u8>) {
         let create = Request::Create { path: path.to_owned(), data: data.clone() };
         if !is_done(self.commit(vec![create]).await.unwrap()).unwrap() {
@@ -54,7 +54,7 @@ fn a_record_has_the_paths_that_the_releases_gave_it() {
     }
 }
 
-/// Once, a job that 2145e984 had done ran again.
+/// Otherwise a job that 2145e984 completed would run again.
 #[tokio::test]
 async fn both_releases_and_this_version_read_each_others_records() {
     let server = ZooKeeper::start();
@@ -71,7 +71,7 @@ async fn both_releases_and_this_version_read_each_others_records() {
         assert!(records.replace(&key, Some(version), &record("new", LONG)).await.unwrap());
         assert_eq!(records.values(&key).await, both("new"));
 
-        // The old release goes on, beside the node that it does not know.
+        // The old release keeps running, unaware of the other node.
         let (_, version) = records.value(&key).await.unwrap();
         records.put(&paths[release], write(&record("old again", LONG))).await;
         assert_eq!(records.value(&key).await.unwrap().0, "old again");
@@ -93,7 +93,7 @@ async fn both_releases_and_this_version_read_each_others_records() {
     }
 }
 
-/// A release forgets a record by writing an empty record that expires soon.
+/// An earlier release clears a record by writing an empty one that expires soon.
 #[tokio::test]
 async fn an_expired_record_is_swept_with_its_older_node() {
     let server = ZooKeeper::start();
@@ -121,8 +121,8 @@ async fn an_expired_record_is_swept_with_its_older_node() {
     }
 }
 
-/// A record that is made again has the versions of its predecessor. A client that read the old
-/// record must not replace the new one.
+/// A recreated node reuses its predecessor's version numbers, so the versions alone cannot tell
+/// them apart.
 #[tokio::test]
 async fn a_new_record_is_not_replaced_by_a_reader_of_the_old_one() {
     let server = ZooKeeper::start();
@@ -166,13 +166,13 @@ async fn a_newer_record_is_told_from_a_damaged_one() {
             assert!(error.to_string().contains(says), "{data:?}: {error}");
         }
     }
-    // This is the cure that the error gives.
+    // Apply the fix that the error suggests.
     let (copy, _) = read_node(&session.link, paths[1].clone()).await.unwrap().unwrap();
     records.put(&paths[0], copy).await;
     assert_eq!(records.value(&key).await.unwrap().0, "done");
 }
 
-/// The claims of both releases look the same, and their fences differ.
+/// The two releases' claims look the same, but their fencing tokens differ.
 #[tokio::test]
 async fn the_record_tells_the_term_of_an_earlier_releases_leader() {
     let server = ZooKeeper::start();

@@ -1,4 +1,4 @@
-//! A session, and the proof that it is alive.
+//! Sessions, and how a renewal proves that one is alive.
 
 use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
@@ -13,24 +13,24 @@ use super::names::Contender;
 use super::nodes::{LinkResult, UsedParents, name_of};
 use super::wire::{Code, Credentials, EnsembleLink, Failure, NO_VERSION, Request, Sign};
 
-/// A session of leasehold, which is a session of ZooKeeper.
+/// A leasehold session, which maps to one ZooKeeper session.
 #[derive(Debug)]
 pub(super) struct Session {
     pub(super) config: Arc<Config>,
     pub(super) owner: Note,
     pub(super) ttl: Duration,
     pub(super) credentials: Credentials,
-    /// Whether the lease may outlive its owner. Each request on the connection extends the lease,
-    /// so requests for others must not use it.
+    /// Whether the lease may outlive its owner. Every request on the connection extends the lease,
+    /// so unrelated requests must not use it.
     pub(super) detached: bool,
     pub(super) link: EnsembleLink,
     pub(super) claims: Arc<SessionClaims>,
     pub(super) parents: Arc<UsedParents>,
-    /// How long a member may take to tell the leader of the sessions that it heard.
+    /// How long a member may take to report its active sessions to the leader.
     pub(super) relay: Duration,
 }
 
-/// The id of a session. Another process can resume the session with it.
+/// Encodes a session id, with which another process can resume the session.
 pub(super) fn session_id(credentials: &Credentials, ttl: Duration) -> SessionId {
     use std::fmt::Write as _;
     let mut text = format!("{:016x}", credentials.id);
@@ -41,7 +41,7 @@ pub(super) fn session_id(credentials: &Credentials, ttl: Duration) -> SessionId 
     SessionId::new(&format!("{text}-{}", ttl.as_millis()))
 }
 
-/// Reads the id that [`session_id`] wrote.
+/// The inverse of [`session_id`].
 pub(super) fn credentials(session: &SessionId) -> Option<(Credentials, Duration)> {
     let (hex, ttl) = session.as_str().split_once('-')?;
     if hex.len() != 48 || !hex.bytes().all(|digit| digit.is_ascii_hexdigit()) {
@@ -56,20 +56,19 @@ pub(super) fn credentials(session: &SessionId) -> Option<(Credentials, Duration)
 impl Session {
     /// See [`Store::renew`](leasehold_store::store::Store::renew).
     ///
-    /// The member of our connection notes that it heard us, and tells the leader at the leader's
-    /// next ping. An answer of the member alone proves nothing. A member that is cut off from the
-    /// leader goes on answering for a while, and the leader's time for the session runs on. So a
-    /// renewal has three steps:
+    /// A member only reports our activity at the leader's next ping, so its response alone proves
+    /// nothing. A member that is cut off keeps responding for a while, as the leader's timer for
+    /// the session runs down. A renewal therefore has three steps:
     ///
-    /// 1. The member hears us (`Touch`), not earlier than `began`.
-    /// 2. The member tells the leader, within `relay`.
-    /// 3. A majority accepts a write of ours, the deletion of a version that no node has. It must
-    ///    fail, but a majority accepts a failed write too before it is answered. So the member was
-    ///    still connected to the leader after step 2, and no other leader had replaced it. A new
-    ///    leader would begin the full timeout of every session anew.
+    /// 1. The member receives our `Touch`, no earlier than `began`.
+    /// 2. The member reports it to the leader, within `relay`.
+    /// 3. A majority accepts our write, which deletes a version that no node has. The write fails,
+    ///    but even a failed write needs a majority before its response. The member was therefore
+    ///    still connected to the leader after step 2, and that leader had not been replaced. A new
+    ///    leader would restart every session's full timeout.
     ///
-    /// If the session was resumed on a new connection since `began`, steps 1 and 2 happened at
-    /// once, because the member asks the leader for the session.
+    /// If the session was resumed on a new connection since `began`, steps 1 and 2 have already
+    /// happened, because the member validates the session with the leader.
     pub(super) async fn renew(&self, began: Moment, roll: &[Claim]) -> LinkResult<Renewed> {
         self.link.touch().await?;
         if self.link.connected() < began {
@@ -79,7 +78,7 @@ impl Session {
         let beat = self.link.ask(Request::delete(path, NO_VERSION));
         let nodes = self.link.ask(Request::ephemerals());
         match beat.await {
-            // The write must fail, for one of these reasons.
+            // The write is expected to fail with one of these.
             Ok(())
             | Err(Failure {
                 sign: Sign::Answered(Code::NO_NODE | Code::BAD_VERSION | Code::NO_AUTH),
@@ -92,8 +91,8 @@ impl Session {
         let present: HashSet<ClaimId> = nodes.iter().filter_map(claims).collect();
         for path in &nodes {
             if claims(path).is_some_and(|claim| self.came_back(claim, roll)) {
-                // Thousands of requests may be ahead of the deletion, and the holds depend on this
-                // renewal. If the deletion fails, the next renewal repeats it.
+                // Do not wait, because thousands of requests may be ahead and the holds depend on
+                // this renewal. If the deletion fails, the next renewal retries it.
                 self.link.delete(path.clone());
             }
         }
@@ -106,19 +105,19 @@ impl Session {
         Ok(Renewed::Extended { lost })
     }
 
-    /// Whether an existing claim had ended. It exists again if the whole ensemble came back with
-    /// older data. Another handle may have made the claims of a detached session.
+    /// Whether an existing claim had been released, and reappeared because the whole ensemble came
+    /// back with older data. Detached sessions are exempt, because another handle may have created
+    /// their claims.
     ///
-    /// A claim whose release is under way has not ended yet. Its caller repeats a release that
-    /// failed. If the renewal deleted the node, the release would not find the hold, and would
-    /// report it as lost.
+    /// A claim whose release is in progress does not qualify, since its caller retries a failed
+    /// release. If the renewal deleted the node, the release would report the hold as lost.
     fn came_back(&self, claim: ClaimId, roll: &[Claim]) -> bool {
         !self.detached
             && !self.claims.is_seated(claim)
             && roll.iter().all(|rolled| rolled.id != claim)
     }
 
-    /// Watches again the nodes that were watched on a broken connection.
+    /// Restores the watches that were lost with a broken connection.
     fn watch_holds(&self, roll: &[Claim]) {
         for claim in roll {
             if let Some(ClaimSeat::Known { node, .. }) = self.claims.seat(claim.id)
@@ -129,7 +128,6 @@ impl Session {
         }
     }
 
-    /// Ends the session.
     pub(super) async fn close(&self) -> LinkResult<()> {
         match self.link.ask(Request::close()).await {
             Ok(()) | Err(Failure { sign: Sign::Ended, .. }) => Ok(()),
@@ -138,5 +136,4 @@ impl Session {
     }
 }
 
-/// The sessions of a handle.
 pub(super) type Sessions = HashMap<SessionId, Arc<Session>>;

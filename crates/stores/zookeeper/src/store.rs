@@ -1,4 +1,4 @@
-//! The implementation of the contract.
+//! The `Store` implementation for ZooKeeper.
 
 use std::num::NonZeroU32;
 use std::time::Duration;
@@ -24,7 +24,7 @@ impl ZooKeeper {
     }
 }
 
-/// The answer to a request for a claim: `otherwise` if the session of the claim is over.
+/// Replaces a "session expired" failure with `otherwise`.
 fn unless_ended<T>(answer: LinkResult<T>, otherwise: T) -> LinkResult<T> {
     match answer {
         Err(Failure { sign: Sign::Ended, .. }) => Ok(otherwise),
@@ -32,13 +32,15 @@ fn unless_ended<T>(answer: LinkResult<T>, otherwise: T) -> LinkResult<T> {
     }
 }
 
-/// Two methods keep their defaults. `enter_all`: a `multi` can create many nodes in one step, but
-/// it cannot check for claims ahead. A claim learns its place only after it has a node, and the
-/// node already blocks other claims. `take`: a transaction can compare and write, but not compute.
+/// Two methods keep their default implementations:
+///
+/// - `enter_all`: A `multi` can create many nodes atomically, but cannot check for claims ahead. A
+///   claim only learns its position once it has a node, which already blocks others.
+/// - `take`: A transaction can compare and write, but not do arithmetic.
 #[async_trait]
 impl Store for ZooKeeper {
     fn guarantees(&self) -> Guarantees {
-        // A session ends at a full tick.
+        // Sessions expire on tick boundaries.
         let mut guarantees = GUARANTEES;
         guarantees.lapse_delay = self.known_tick().unwrap_or(USUAL_TICK);
         let in_ticks = self.known_tick().unwrap_or_default() * TICKS_MIN;
@@ -51,13 +53,13 @@ impl Store for ZooKeeper {
     }
 
     async fn renew(&self, session: &SessionId, roll: &[Claim]) -> Result<Renewed> {
-        // Another process may have opened the session. Resuming it is a part of the renewal then.
+        // If another process opened the session, resuming it is part of the renewal.
         let began = clock::now();
         let _hurry = self.shared.preferred.for_a_hold();
         let renewed = async { self.session(session).await?.renew(began, roll).await }.await;
         let renewed = unless_ended(renewed, Renewed::Ended);
         if matches!(renewed, Ok(Renewed::Ended)) {
-            // Nobody closes a session that has ended.
+            // An expired session is never closed, so forget it here.
             self.forget(session);
         }
         renewed.map_err(|failure| failure.into_error("renew the session").at(self))
@@ -72,7 +74,7 @@ impl Store for ZooKeeper {
     }
 
     async fn enter(&self, session: &SessionId, claim: &Claim, enter: Enter) -> Result<Place> {
-        // The events of a watch must not be lost between the answer and the wait.
+        // Register first, so that no watch event is lost between the response and the wait.
         self.mailbox().expect(claim.id);
         let entered = async { self.session(session).await?.enter(claim, enter).await }.await;
         let place = match entered {
@@ -99,7 +101,7 @@ impl Store for ZooKeeper {
         let _leaving = self.mailbox().leaving(claim.id);
         let _hurry = self.shared.preferred.for_a_hold();
         let left = async { self.session(session).await?.leave(claim).await }.await;
-        // The servers allow few connections from one address. The next request resumes the session.
+        // Servers allow few connections per address. The next request resumes the session.
         if self.carried(session).is_some_and(|carried| carried.claims.is_idle_guest()) {
             self.forget(session);
         }

@@ -1,4 +1,4 @@
-//! One connection to a member, with the requests that were sent on it.
+//! One connection to a member, with its buffers and requests in flight.
 
 use std::collections::VecDeque;
 use std::time::Duration;
@@ -12,20 +12,18 @@ use tokio::sync::oneshot;
 use super::failure::{Failure, FailureExt as _};
 use super::message::{Answer, Request};
 
-/// The longest accepted answer: the names of a million nodes.
+/// The maximum response size, which fits the names of a million nodes.
 const ANSWER_MAX: usize = 256 << 20;
 
-/// How many bytes of answers one system call can read. A short answer has about a hundred.
+/// The read buffer's size. A short response is about 100 bytes.
 const READ: usize = 4096;
 
-/// The most requests without an answer. The server handles them one after the other, so a renewal
-/// has to wait for all of them.
+/// The most requests in flight. The server handles them in order, so a renewal waits for them all.
 const AT_ONCE: usize = 512;
 
-/// The receiver of an answer; `None` if nobody waits for it.
+/// Where to send a response, or `None` if no caller is waiting.
 pub(super) type ReplyTo = Option<oneshot::Sender<Result<Answer, Failure>>>;
 
-/// A request that has to be sent.
 pub(super) struct Outgoing {
     pub(super) request: Request,
     pub(super) reply: ReplyTo,
@@ -33,12 +31,10 @@ pub(super) struct Outgoing {
 
 pub(super) fn tell(reply: ReplyTo, outcome: Result<Answer, Failure>) {
     if let Some(reply) = reply {
-        // The caller may have given up.
         let _ = reply.send(outcome);
     }
 }
 
-/// A request that was sent.
 pub(super) struct SentRequest {
     pub(super) xid: i32,
     pub(super) at: Moment,
@@ -46,25 +42,24 @@ pub(super) struct SentRequest {
     pub(super) reply: ReplyTo,
 }
 
-/// One connection and its pending requests.
 pub(super) struct LinkConnection {
     pub(super) input: LinkInput,
     pub(super) output: LinkOutput,
     pub(super) sent: VecDeque<SentRequest>,
-    /// Whether only this user may use the nodes that it creates.
+    /// Whether created nodes are restricted to this user.
     private: bool,
 }
 
 pub(super) struct LinkInput {
     reader: ReadHalf<Box<dyn Stream>>,
-    /// Received bytes that are not a complete frame yet.
+    /// Received bytes that do not form a complete frame yet.
     pub(super) bytes: Vec<u8>,
 }
 
 pub(super) struct LinkOutput {
     writer: WriteHalf<Box<dyn Stream>>,
     bytes: VecDeque<u8>,
-    /// Whether everything was flushed. TLS keeps some bytes until then.
+    /// Whether everything was flushed. TLS buffers some bytes until then.
     pub(super) flushed: bool,
 }
 
@@ -79,7 +74,7 @@ impl LinkConnection {
         }
     }
 
-    /// When the server has been silent for too long, if it does not answer before.
+    /// When the oldest pending request times out.
     pub(super) fn overdue_at(&self, patience: Duration) -> Option<Moment> {
         self.sent.front().map(|sent| sent.at + patience)
     }
@@ -88,10 +83,9 @@ impl LinkConnection {
         self.overdue_at(patience).is_some_and(|overdue| overdue <= clock::now())
     }
 
-    /// Adds a request to those that are not sent yet. If there are too many to send them now, a
-    /// renewal overtakes them. It would come too late behind thousands of claims. The requests of a
-    /// renewal stay in their order, because the list of the nodes must be newer than the write
-    /// before it.
+    /// Queues a request. If there is a backlog, a renewal skips ahead, because it would be too late
+    /// behind thousands of claims. A renewal's own requests stay in order, because its node listing
+    /// must follow its write.
     pub(super) fn line_up(&self, outgoing: Outgoing, unsent: &mut VecDeque<Outgoing>) {
         let overtakes = self.sent.len() + unsent.len() >= AT_ONCE && outgoing.request.renews();
         let at = if overtakes {
@@ -102,7 +96,7 @@ impl LinkConnection {
         unsent.insert(at, outgoing);
     }
 
-    /// Sends as many requests as the server may have at once.
+    /// Sends queued requests, up to the in-flight limit.
     pub(super) fn send(&mut self, unsent: &mut VecDeque<Outgoing>, next_xid: &mut i32) {
         while self.sent.len() < AT_ONCE
             && let Some(outgoing) = unsent.pop_front()
@@ -117,7 +111,7 @@ impl LinkConnection {
             return;
         }
         let xid = *next_xid;
-        // The id is positive, because negative ids have special meanings.
+        // Negative ids have special meanings.
         *next_xid = if xid == i32::MAX { 1 } else { xid + 1 };
         self.output.bytes.extend(request.frame(xid, self.private));
         self.output.flushed = false;
@@ -126,7 +120,7 @@ impl LinkConnection {
 }
 
 impl LinkOutput {
-    /// Writes and flushes everything. It is cancel safe, as every branch of `select!` must be.
+    /// Writes and flushes everything. This is cancel safe, as `select!` requires.
     pub(super) async fn write(&mut self) -> std::io::Result<()> {
         self.writer.write_all_buf(&mut self.bytes).await?;
         self.writer.flush().await?;
@@ -136,7 +130,7 @@ impl LinkOutput {
 }
 
 impl LinkInput {
-    /// Does one step. Cancel safe.
+    /// Performs one read. This is cancel safe.
     pub(super) async fn read(&mut self) -> Result<(), Failure> {
         match self.reader.read_buf(&mut self.bytes).await {
             Ok(0) | Err(_) => Err(Failure::cut()),
@@ -176,8 +170,8 @@ mod tests {
         [Request::Touch, beat, Request::Ephemerals]
     }
 
-    /// Once, thousands of claims were sent together, and the next renewal came too late. The server
-    /// also counted as silent, because it answered the last claims late.
+    /// Otherwise a renewal would be too late behind thousands of claims, and the server would seem
+    /// unresponsive while it worked through them.
     #[test]
     fn a_renewal_overtakes_the_claims_that_are_not_sent() {
         let mut connection = connection();
@@ -196,8 +190,7 @@ mod tests {
         assert_eq!(connection.sent.len(), AT_ONCE, "after the answers, others are sent");
     }
 
-    /// Once, the list of the nodes overtook the write that has to come before it, because there was
-    /// still room for the write.
+    /// The node listing must not overtake the write, even if only the write fits under the limit.
     #[test]
     fn a_renewal_does_not_overtake_itself() {
         let connection = connection();
@@ -211,7 +204,7 @@ mod tests {
         }
     }
 
-    /// Once, each system call read one or two of hundreds of answers.
+    /// One system call should read many responses, not just one or two.
     #[tokio::test]
     async fn many_answers_are_read_at_once() {
         let (stream, mut server) = tokio::io::duplex(READ);

@@ -1,4 +1,4 @@
-//! Connects to one member of the ensemble and does the handshake.
+//! Connects to one member and performs the handshake.
 
 use std::io;
 
@@ -13,14 +13,12 @@ use super::failure::{Failure, FailureExt as _};
 use super::message::{self, Credentials};
 use crate::config::Config;
 
-/// The longest accepted first answer. A real one has about 40 bytes, and a longer one is not from
-/// ZooKeeper.
+/// The maximum size of a handshake response. ZooKeeper's is about 40 bytes.
 const HANDSHAKE_MAX: u32 = 1024;
 
-/// The longest accepted answer to a four-letter word.
+/// The maximum size of a response to a four-letter command.
 const WORD_MAX: u64 = 64 * 1024;
 
-/// The parameters of the handshake.
 #[derive(Debug, Clone)]
 pub(super) struct Hello {
     pub(super) resumed: Option<Credentials>,
@@ -28,12 +26,11 @@ pub(super) struct Hello {
     pub(super) last_zxid: i64,
 }
 
-/// A connection with a session.
 pub(super) struct Connected {
     pub(super) stream: Box<dyn Stream>,
     pub(super) session: Credentials,
     pub(super) timeout_ms: i32,
-    /// When the handshake was sent. The leader extended the session later.
+    /// When the handshake was sent. The leader extended the session after that.
     pub(super) sent: Moment,
 }
 
@@ -53,8 +50,8 @@ async fn handshake(
     digest: Option<String>,
 ) -> Result<Connected, Failure> {
     let dialled = dial::dial(&member.host, member.port, config.tls.as_ref()).await;
-    // On a busy machine, the server may have closed the connection before it is reported as made.
-    // A TLS handshake that is cut has another likely reason, which its failure names.
+    // On a busy machine, the server may close the connection before `connect` returns. An
+    // interrupted TLS handshake has a different likely cause, which its failure names.
     let mut stream = dialled.map_err(|failure| match config.tls {
         None => hung_up(failure.into()),
         Some(_) => failure.into(),
@@ -78,7 +75,7 @@ async fn handshake(
     }
 }
 
-/// Sends a four-letter word, which is not a part of the protocol, and returns the answer.
+/// Sends a four-letter command, which bypasses the normal protocol, and returns the response.
 pub(in super::super) async fn say(
     config: &Config,
     member: &Member,
@@ -95,7 +92,7 @@ fn cut(error: io::Error) -> Failure {
     dial::unreachable(error).into()
 }
 
-/// A server closes a new connection without an answer if it has too many from the same address.
+/// Adds a hint, because a server silently closes a new connection if the address has too many.
 fn hung_up(failure: Failure) -> Failure {
     use io::ErrorKind::{BrokenPipe, ConnectionAborted, ConnectionReset, UnexpectedEof};
     let error = failure.source.as_deref().and_then(|source| source.downcast_ref::<io::Error>());

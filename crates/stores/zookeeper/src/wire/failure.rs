@@ -1,25 +1,23 @@
-//! The reasons why a request has no answer.
+//! Request failures, and the classification of ZooKeeper's error codes.
 
 use leasehold_store::error::ErrorKind;
 use leasehold_store::failure;
 
 use super::message::Code;
 
-/// The reason why a request has no answer.
 pub(in super::super) type Failure = failure::Failure<Sign>;
 
-/// How far the request came.
+/// How far the request got.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub(in super::super) enum Sign {
     /// The request was never sent.
     #[default]
     Unsent,
-    /// The server refused the request, so the request had no effect.
+    /// The server rejected the request, which had no effect.
     Answered(Code),
-    /// The session is over.
+    /// The session has expired or was closed.
     Ended,
-    /// The connection broke after the request was sent, or the answer cannot be used. So the
-    /// request may have been carried out.
+    /// The request may have been executed, but the connection broke or the response is unusable.
     Cut,
 }
 
@@ -27,12 +25,12 @@ impl failure::Sign for Sign {}
 
 #[easy_ext::ext(FailureExt)]
 pub(crate) impl Failure {
-    /// No member answers.
+    /// No member responds.
     fn unreachable(detail: impl Into<String>) -> Self {
         Self::new(ErrorKind::Unavailable, detail)
     }
 
-    /// The answer is not from a ZooKeeper server.
+    /// The response is not from a ZooKeeper server.
     fn foreign() -> Self {
         Self::unreachable("the server at this address does not speak the ZooKeeper protocol")
     }
@@ -47,7 +45,7 @@ pub(crate) impl Failure {
         Self::new(ErrorKind::Unavailable, detail).outcome_unknown().with(Sign::Cut)
     }
 
-    /// The answer belongs to another kind of request.
+    /// The response belongs to a different kind of request.
     fn strange_answer() -> Self {
         let detail = "the server's response does not match the request";
         Self::new(ErrorKind::Corrupt, detail).outcome_unknown().with(Sign::Cut)
@@ -73,7 +71,6 @@ pub(crate) impl Failure {
     }
 }
 
-/// The meaning of an answer, and what the user can do.
 fn meaning(code: Code) -> Option<(ErrorKind, &'static str)> {
     Some(match code {
         Code::NO_AUTH | Code::AUTH_FAILED => (
@@ -117,7 +114,7 @@ fn meaning(code: Code) -> Option<(ErrorKind, &'static str)> {
 mod tests {
     use super::*;
 
-    /// These answers depend on the configuration of the servers. Once, a client waited for ever.
+    /// These depend on the servers' configuration, so a client that retried would wait forever.
     #[test]
     fn a_setting_of_the_servers_does_not_change_by_waiting() {
         for code in [Code::LOGIN_REQUIRED, Code::EPHEMERAL_ON_LOCAL_SESSION] {

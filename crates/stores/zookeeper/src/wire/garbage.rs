@@ -1,10 +1,10 @@
-//! Any bytes of a server can be read: the result is a value or an error.
+//! Property tests: parsing any bytes from a server returns a value or an error, and never panics.
 
 use proptest::prelude::*;
 
 use super::message::{Request, connected, read};
 
-/// Bytes that often look like short lengths.
+/// Generates bytes that often look like small lengths.
 fn bytes() -> impl Strategy<Value = Vec<u8>> {
     let byte = prop_oneof![4 => Just(0), 2 => 0_u8..12, 1 => any::<u8>(), 1 => Just(0xff)];
     proptest::collection::vec(byte, 0..160)

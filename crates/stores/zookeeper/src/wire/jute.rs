@@ -1,11 +1,10 @@
-//! Jute, the serialisation of ZooKeeper's protocol: big-endian numbers, and byte strings after
-//! their length.
+//! Jute, ZooKeeper's serialization format: big-endian numbers and length-prefixed byte strings.
 
 /// The bytes do not follow the protocol.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct Garbled;
 
-/// Writes one frame: its length, and then the added values.
+/// Builds a length-prefixed frame.
 #[derive(Debug)]
 pub(super) struct FrameWriter(Vec<u8>);
 
@@ -29,7 +28,7 @@ impl FrameWriter {
         self
     }
 
-    /// Adds bytes, or text as UTF-8. The limits on keys and notes bound the length.
+    /// The limits on keys and notes bound the length.
     pub(super) fn bytes(&mut self, bytes: &[u8]) -> &mut Self {
         self.int(i32::try_from(bytes.len()).unwrap_or(i32::MAX));
         self.0.extend(bytes);
@@ -48,7 +47,7 @@ impl FrameWriter {
     }
 }
 
-/// Reads the contents of a frame, after its length.
+/// Reads a frame's contents, after its length prefix.
 #[derive(Debug)]
 pub(super) struct FrameReader<'a>(&'a [u8]);
 
@@ -79,7 +78,7 @@ impl<'a> FrameReader<'a> {
         self.array().map(i64::from_be_bytes)
     }
 
-    /// Reads bytes. A null value has the length -1 and counts as empty.
+    /// Reads a byte string. Null, which has length -1, is treated as empty.
     pub(super) fn bytes(&mut self) -> Result<&'a [u8], Garbled> {
         match usize::try_from(self.int()?) {
             Ok(length) => self.take(length),
@@ -93,7 +92,7 @@ impl<'a> FrameReader<'a> {
 
     pub(super) fn texts(&mut self) -> Result<Vec<String>, Garbled> {
         let count = usize::try_from(self.int()?).unwrap_or(0);
-        // Each text takes at least four bytes, so a wrong count costs no memory.
+        // Each string takes at least four bytes, which bounds the allocation if the count is wrong.
         let mut texts = Vec::with_capacity(count.min(self.0.len() / 4));
         for _ in 0..count {
             texts.push(self.text()?.to_owned());

@@ -1,7 +1,7 @@
-//! A session's link to the ensemble. One task keeps a connection to one of the members, sends
-//! requests in the order of the calls, and reports the events of watches.
+//! A session's link to the ensemble. One task maintains a connection to a member, sends requests in
+//! call order, and reports watch events.
 //!
-//! The link sends nothing by itself, so only requests keep the session alive.
+//! The link sends no pings, so only requests keep the session alive.
 
 use std::collections::VecDeque;
 use std::fmt;
@@ -25,57 +25,55 @@ use super::message::{self, Answer, Code, Credentials, Frame, Request};
 use super::typed::TypedRequest;
 use crate::config::Config;
 
-/// The pauses between two rounds of trying all members.
+/// The backoff range between rounds of trying all members.
 const BACKOFF: (Duration, Duration) = (Duration::from_millis(20), Duration::from_millis(500));
 
-/// The shortest time limit for the first connection. There is no lease at stake yet.
+/// The minimum timeout for the first connection, when no lease is at stake yet.
 const OPENING: Duration = Duration::from_secs(3);
 
-/// Most holds end within this time. Their nodes need no watch, which would take a tenth of the time
-/// of an acquisition and a release.
+/// Most holds are released within this time. They skip the watch, which would add a tenth to the
+/// cost of acquiring and releasing.
 const BRIEF: Duration = Duration::from_millis(50);
 
-/// After this time, a waiting claim asks again in a session that another process took.
+/// How long a waiter waits before checking again, after another process took over its session.
 const TAKEN: Duration = Duration::from_secs(1);
 
-/// The time limits of a link.
 #[derive(Debug, Clone, Copy)]
 pub(in super::super) struct LinkTimes {
-    /// The session timeout to ask for. After this time without an answer, the link reconnects only
-    /// for a request.
+    /// The session timeout to request. After this long without a response, the link only reconnects
+    /// on demand.
     pub(in super::super) timeout: Duration,
-    /// How long a member may take to answer a request or a new connection.
+    /// How long a member may take to respond to a request or a new connection.
     pub(in super::super) patience: Duration,
-    /// Whether another process may go on with the session. The link then reconnects only for a
-    /// request, because a connection extends the session and takes it from the other process.
+    /// Whether another process may take over the session. If so, the link only reconnects on
+    /// demand, because connecting extends the session and takes it from that process.
     pub(in super::super) detached: bool,
 }
 
-/// An event of a link that is not an answer.
+/// A watch event or a change in the link's state.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(in super::super) enum LinkEvent {
     /// A watched node was deleted.
     Deleted(String),
-    /// The data of a watched node changed, which ended the watch. The link watches the node again,
-    /// and the next event for it is `Seen` or `Deleted`.
+    /// A watched node's data changed, which consumed the watch. The link watches it again, and the
+    /// node's next event is `Seen` or `Deleted`.
     Changed(String),
-    /// The node is watched, and has these data.
+    /// The node is being watched and has this data.
     Seen(String, Vec<u8>),
-    /// The server refused to watch the node, so nothing reports its end.
+    /// The server rejected the watch, so the node's deletion will not be reported.
     Unwatched(String),
-    /// The connection broke, and all watches ended.
+    /// The connection broke, and all watches are lost.
     Broken,
-    /// The connection broke a while ago, and nobody has needed one since.
+    /// The connection broke a while ago, and no request has needed one since.
     Idle,
-    /// There is a connection again.
+    /// The link has reconnected.
     Mended,
-    /// The session is over.
+    /// The session has expired or was closed.
     Ended,
 }
 
 type LinkListener = Box<dyn Fn(LinkEvent) + Send + Sync>;
 
-/// An open session.
 #[derive(Debug)]
 pub(in super::super) struct Opened {
     pub(in super::super) link: EnsembleLink,
@@ -84,11 +82,11 @@ pub(in super::super) struct Opened {
     pub(in super::super) timeout: Duration,
 }
 
-/// Sends requests. Dropping it closes the connection, but does not end the session.
+/// Sends a session's requests. Dropping it closes the connection, but not the session.
 pub(in super::super) struct EnsembleLink {
     outgoing: UnboundedSender<Outgoing>,
     shared: Arc<LinkState>,
-    /// The runtime of the link. The runtime of a caller may end earlier.
+    /// The link's runtime, which may outlive a caller's.
     runtime: Handle,
     _task: DropGuard,
 }
@@ -102,13 +100,12 @@ impl fmt::Debug for EnsembleLink {
 #[derive(Debug, Default)]
 struct LinkState {
     ended: AtomicBool,
-    /// Whether there is no connection now.
+    /// Whether the link is disconnected.
     broken: AtomicBool,
-    /// When the handshake of the last connection was sent, in nanoseconds.
+    /// When the latest handshake was sent, in nanoseconds.
     connected: AtomicU64,
 }
 
-/// Opens or resumes a session.
 pub(in super::super) async fn open(
     config: Arc<Config>,
     preferred: Arc<Preferred>,
@@ -152,10 +149,11 @@ pub(in super::super) async fn open(
 }
 
 impl EnsembleLink {
-    /// Sends a request at once, unless the server has hundreds already. The future is its answer.
-    /// Requests are carried out in the order of these calls, so several can be pending. Only the
-    /// requests of a renewal may overtake others. If the future is dropped before the request was
-    /// sent, the request is not sent.
+    /// Submits a request immediately, and returns a future for its response.
+    ///
+    /// Requests are pipelined and executed in call order, except that a renewal may overtake a
+    /// backlog. A request is only held back if hundreds are in flight, and is skipped if its future
+    /// is dropped before it is sent.
     pub(in super::super) fn ask<A>(
         &self,
         request: TypedRequest<A>,
@@ -163,38 +161,37 @@ impl EnsembleLink {
         let (request, read) = request.split();
         let (reply, answer) = oneshot::channel();
         let shared = Arc::clone(&self.shared);
-        // If the task is gone, the receiver is gone too, and the answer is an error.
+        // If the task is gone, the reply channel closes and the future fails.
         let _ = self.outgoing.send(Outgoing { request, reply: Some(reply) });
         async move {
             match answer.await {
                 Ok(answer) => answer.and_then(read),
                 Err(_) if shared.ended.load(Ordering::Acquire) => Err(Failure::ended()),
-                // The runtime of the link was shut down. The request may have been sent.
+                // The link's runtime has shut down. The request may have been sent.
                 Err(_) => Err(Failure::cut()),
             }
         }
     }
 
-    /// Lets the member hear us, by the cheapest request.
+    /// Sends the cheapest request, to show the member that the session is active.
     pub(in super::super) async fn touch(&self) -> Result<(), Failure> {
         heard(self.ask(Request::touch()).await)
     }
 
-    /// Watches a node until it is deleted. [`LinkEvent::Deleted`] reports this, also if the node is
-    /// already gone.
+    /// Watches a node until [`LinkEvent::Deleted`], which is reported even if it is already gone.
     pub(in super::super) fn watch(&self, path: String) {
         let request = Request::Data { path, watch: true };
-        // If the link is gone, it has reported that.
+        // If the link is gone, it has already reported that.
         let _ = self.outgoing.send(Outgoing { request, reply: None });
     }
 
-    /// Deletes a node. Nobody waits for the answer, which may come behind thousands of others.
+    /// Deletes a node without waiting for the response, which may be behind thousands of others.
     pub(in super::super) fn delete(&self, path: String) {
         let request = Request::Delete { path, version: message::ANY };
         let _ = self.outgoing.send(Outgoing { request, reply: None });
     }
 
-    /// Watches a node after a moment, if the watch is still `wanted` then.
+    /// Watches a node after a short delay, if the watch is still `wanted`.
     pub(in super::super) fn watch_later(
         &self,
         path: String,
@@ -210,17 +207,15 @@ impl EnsembleLink {
         });
     }
 
-    /// Whether the link can still send requests.
     pub(in super::super) fn is_usable(&self) -> bool {
         !self.outgoing.is_closed()
     }
 
-    /// Whether the link has a connection, as far as it knows.
+    /// Whether the link believes that it is connected.
     pub(in super::super) fn is_connected(&self) -> bool {
         self.is_usable() && !self.shared.broken.load(Ordering::Acquire)
     }
 
-    /// When the handshake of the last connection was sent.
     pub(in super::super) fn connected(&self) -> Moment {
         Moment::from_nanos(self.shared.connected.load(Ordering::Acquire))
     }
@@ -229,11 +224,10 @@ impl EnsembleLink {
 struct LinkTask {
     dialer: MemberDialer,
     requests: UnboundedReceiver<Outgoing>,
-    /// Requests that were taken from the channel and are not sent yet.
     unsent: VecDeque<Outgoing>,
     listener: LinkListener,
     pace: LinkTimes,
-    /// When the server last answered.
+    /// When the server last responded.
     heard: Moment,
     next_xid: i32,
     backoff: Backoff,
@@ -241,26 +235,25 @@ struct LinkTask {
 }
 
 impl LinkTask {
-    /// Runs until the session is over or the link is dropped.
+    /// Runs until the session is gone or the link is dropped.
     async fn run(&mut self, mut connected: Connected) {
         loop {
             let private = self.dialer.config.login.has_password();
             let mut connection = LinkConnection::new(connected.stream, private);
             let connected_at = self.heard;
             let failure = self.serve(&mut connection).await;
-            // The server did not answer its last request in time.
             let silent = connection.is_overdue(self.pace.patience);
             tracing::debug!(?failure, "the connection to ZooKeeper was closed");
             let outcome = match failure.sign {
                 Sign::Ended | Sign::Answered(_) => failure.clone(),
-                // The pending requests may have been carried out, whatever broke the connection.
+                // Pending requests may have been executed, whatever broke the connection.
                 Sign::Cut | Sign::Unsent => Failure::cut(),
             };
             for sent in connection.sent.drain(..) {
                 tell(sent.reply, Err(outcome.clone()));
             }
-            // If the member answered until its connection broke, it is tried first. If it was
-            // silent or closed the connection, it is tried last.
+            // Try this member first if it was responding until the connection broke. Try it last if
+            // it timed out or never responded.
             if silent || self.heard <= connected_at {
                 self.dialer.prefer(self.dialer.at + 1);
             } else {
@@ -272,8 +265,8 @@ impl LinkTask {
             self.shared.broken.store(true, Ordering::Release);
             (self.listener)(LinkEvent::Broken);
             if matches!(failure.sign, Sign::Answered(_)) || !silent && self.heard <= connected_at {
-                // The server refused the login or closed the connection without an answer. It would
-                // do the same again at once.
+                // The server rejected the login or closed the connection without responding, and
+                // would do so again immediately.
                 tokio::time::sleep(self.backoff.next_wait()).await;
             }
             let Some(again) = self.reconnect().await else { return self.end().await };
@@ -285,15 +278,15 @@ impl LinkTask {
         }
     }
 
-    /// Sends requests and receives answers until the connection breaks.
+    /// Sends requests and reads responses until the connection breaks.
     async fn serve(&mut self, connection: &mut LinkConnection) -> Failure {
         loop {
             connection.send(&mut self.unsent, &mut self.next_xid);
             let patience = connection.overdue_at(self.pace.patience);
             let silence = async {
                 match patience {
-                    // The clock counts the time that the machine sleeps. The branches are polled in
-                    // order, so after a suspension a waiting answer is read first.
+                    // This clock includes time spent suspended. The branches are polled in order,
+                    // so after a resume, a waiting response is read first.
                     Some(until) => clock::sleep_until(until).await,
                     None => std::future::pending().await,
                 }
@@ -307,7 +300,7 @@ impl LinkTask {
                 }
                 Some(outgoing) = self.requests.recv() => {
                     connection.line_up(outgoing, &mut self.unsent);
-                    // Requests that were made together are sent together.
+                    // Batch the requests that are already queued.
                     while let Ok(outgoing) = self.requests.try_recv() {
                         connection.line_up(outgoing, &mut self.unsent);
                     }
@@ -322,7 +315,6 @@ impl LinkTask {
         }
     }
 
-    /// Handles every complete frame.
     fn take(&mut self, connection: &mut LinkConnection) -> Result<(), Failure> {
         self.heard = clock::now();
         let LinkConnection { input: LinkInput { bytes: input, .. }, sent: under_way, .. } =
@@ -341,7 +333,7 @@ impl LinkTask {
                 Frame::Auth { .. } => return Err(Failure::answered(Code::AUTH_FAILED)),
                 Frame::Reply { xid, zxid, code, body } => {
                     let Some(sent) = under_way.pop_front_if(|sent| sent.xid == xid) else {
-                        // The answers come in the order of the requests.
+                        // Responses must arrive in request order.
                         return Err(Failure::foreign());
                     };
                     self.dialer.hello.last_zxid = self.dialer.hello.last_zxid.max(zxid);
@@ -354,7 +346,7 @@ impl LinkTask {
         Ok(())
     }
 
-    /// Passes on the answer to a request. The error is the reason why the connection has to end.
+    /// Delivers a response. Returns an error if the connection must be closed.
     fn answered(&self, sent: SentRequest, code: Code, body: &[u8]) -> Result<(), Failure> {
         let SentRequest { request, reply, .. } = sent;
         let (answer, end) = match code {
@@ -380,18 +372,17 @@ impl LinkTask {
         end.map_or(Ok(()), Err)
     }
 
-    /// A new connection; `None` if the session is over.
+    /// Returns a new connection, or `None` if the session is gone.
     async fn reconnect(&mut self) -> Option<Connected> {
         loop {
             let lapsed = self.heard + self.pace.timeout;
             if clock::now() >= lapsed {
-                // A member refuses a client that has seen newer data than it has. The ensemble may
-                // have come back with a backup or without data, and would then refuse for ever. The
-                // old data do not matter any more.
+                // A member rejects a client that has seen newer data. After a restore or a data
+                // loss it would do so forever, and by now the old data no longer matters.
                 self.dialer.hello.last_zxid = 0;
             }
             if (self.pace.detached || clock::now() >= lapsed) && self.unsent.is_empty() {
-                // Nobody needs the session now. The next request finds out whether it is over.
+                // Nothing needs the session now. The next request finds out whether it has expired.
                 let request = tokio::select! {
                     request = self.requests.recv() => request,
                     () = tokio::time::sleep(TAKEN), if self.pace.detached => {
@@ -417,7 +408,7 @@ impl LinkTask {
         }
     }
 
-    /// Reports to all callers that the session is over.
+    /// Tells all callers that the session is gone.
     async fn end(&mut self) {
         self.shared.ended.store(true, Ordering::Release);
         self.requests.close();
@@ -431,8 +422,8 @@ impl LinkTask {
     }
 }
 
-/// Whether the member has heard us. A refusal shows it as well: ZooKeeper 3.8.4, 3.9.2 and later
-/// versions answer a `Touch` only if the user may read the root.
+/// Whether the member received the request. A permission error also proves that: ZooKeeper 3.8.4,
+/// 3.9.2 and later reject a `Touch` unless the user may read the root.
 fn heard(answer: Result<(), Failure>) -> Result<(), Failure> {
     match answer {
         Ok(()) | Err(Failure { sign: Sign::Answered(Code::NO_AUTH), .. }) => Ok(()),
@@ -444,7 +435,7 @@ fn heard(answer: Result<(), Failure>) -> Result<(), Failure> {
 mod tests {
     use super::*;
 
-    /// A user needs permissions for the nodes of the locks only.
+    /// A user only needs permissions for the lock nodes.
     #[test]
     fn a_member_that_refuses_a_request_has_heard_us() {
         assert!(heard(Err(Failure::answered(Code::NO_AUTH))).is_ok());

@@ -1,4 +1,4 @@
-//! Connects to one of the members of the ensemble.
+//! Chooses an ensemble member to connect to, and fails over between them.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
@@ -15,8 +15,8 @@ use super::dial::{Connected, Hello, dial};
 use super::failure::{Failure, FailureExt as _};
 use crate::config::Config;
 
-/// The member that all links of a handle try first, which is the last member that worked, and how
-/// often they try the members that fail.
+/// State shared by all of a handle's links: the last working member, which they try first, and each
+/// member's backoff.
 #[derive(Debug)]
 pub(in super::super) struct Preferred {
     first: AtomicUsize,
@@ -26,12 +26,13 @@ pub(in super::super) struct Preferred {
 #[derive(Debug)]
 struct MemberState {
     pace: Pace,
-    /// Why the last attempt failed. Each session has a connection, so the pace applies only then.
+    /// Why the last attempt failed. The backoff only applies after a failure, because every session
+    /// opens its own connection.
     failure: Mutex<Option<Failure>>,
 }
 
 impl Preferred {
-    /// The first member is random, so that the clients spread over the ensemble.
+    /// Starts at a random member, to spread clients over the ensemble.
     pub(in super::super) fn of(members: usize) -> Self {
         let pace = Pace::default();
         let member = |_| MemberState { pace: pace.beside(), failure: Mutex::default() };
@@ -39,29 +40,28 @@ impl Preferred {
         Self { first, members: (0..members).map(member).collect() }
     }
 
-    /// Connects without long pauses until the result is dropped, because a hold depends on it.
+    /// Shortens the reconnect backoff until the result is dropped, because a hold depends on it.
     pub(in super::super) fn for_a_hold(&self) -> Hurry<'_> {
         self.members[0].pace.hurry()
     }
 }
 
-/// Connects to the members in turn.
 pub(super) struct MemberDialer {
     pub(super) config: Arc<Config>,
     pub(super) preferred: Arc<Preferred>,
-    /// The member that connected last.
+    /// The member of the latest connection.
     pub(super) at: usize,
     pub(super) hello: Hello,
     pub(super) patience: Duration,
 }
 
 impl MemberDialer {
-    /// Tries every member once, one after the other, because two connections would take the session
-    /// from each other. Returns the last reason if no member answers.
+    /// Tries each member once, sequentially, because two connections would steal the session from
+    /// each other. Returns the last failure if none responds.
     pub(super) async fn round(&mut self) -> Result<Connected, Failure> {
         let mut failure = no_member();
         for at in self.order() {
-            // If the caller gives up now, the next attempt begins with another member.
+            // If the caller gives up now, the next attempt starts with another member.
             self.prefer(at + 1);
             failure = match self.dial(at).await {
                 Ok(connected) => return Ok(self.connected(at, connected)),
@@ -72,15 +72,15 @@ impl MemberDialer {
         Err(failure)
     }
 
-    /// Opens a new session at the member that answers first. Another member may open a session too.
-    /// The other session has no claims and lapses.
+    /// Opens a new session on whichever member responds first. A session that another member also
+    /// opens has no claims and simply expires.
     pub(super) async fn race(&mut self) -> Result<Connected, Failure> {
         let dialer = &*self;
         let open = |at| {
             let opening = async move {
                 match dialer.dial(at).await {
                     Err(failure) if failure.is_passing() => Err(failure),
-                    // The other members would refuse the session too.
+                    // The other members would reject the session too.
                     ended => Ok((at, ended)),
                 }
             };
@@ -92,7 +92,7 @@ impl MemberDialer {
         }
     }
 
-    /// The members, the preferred one first.
+    /// The members, starting with the preferred one.
     fn order(&self) -> impl Iterator<Item = usize> + use<> {
         let members = self.config.members.len();
         let first = self.preferred.first.load(Ordering::Relaxed);
@@ -118,7 +118,7 @@ impl MemberDialer {
             return Err(last);
         }
         let dialled = self.dial_now(at).await;
-        // An attempt at a closed port costs nobody anything, and a restart is seen at once.
+        // Trying a closed port is cheap, so skip the backoff to detect a restart immediately.
         let failed = dialled.as_ref().err().filter(|it| it.is_passing() && !it.is_nobody_there());
         *failure.lock() = failed.cloned();
         if failed.is_none() {

@@ -1,10 +1,8 @@
-//! The requests that this store needs, and their answers.
+//! Encodes the requests that this store needs, and decodes their responses.
 
 use super::jute::{FrameReader, FrameWriter, Garbled};
 
-/// The id of an authentication request.
 const AUTH_XID: i32 = -4;
-/// The id of an event.
 const EVENT_XID: i32 = -1;
 const AUTH: i32 = 100;
 const NODE_DELETED: i32 = 2;
@@ -18,27 +16,26 @@ pub(in super::super) const ANY: i32 = -1;
 pub(in super::super) const NO_VERSION: i32 = i32::MIN;
 const PERSISTENT: i32 = 0;
 const CHECK: i32 = 13;
-/// The result code of a request in a `multi` that was not carried out.
+/// The result type of a `multi` step that was not executed.
 const FAILED: i32 = -1;
 
-/// A request about a node.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(in super::super) enum Request {
-    /// Creates an ephemeral node. The server appends a sequence number to its path.
+    /// Creates an ephemeral sequential node.
     Join {
         path: String,
         data: Vec<u8>,
     },
-    /// Creates a node that the server deletes after its last child is gone.
+    /// Creates a node that the server deletes once its last child is gone.
     Container {
         path: String,
     },
-    /// Creates a node that stays.
+    /// Creates a persistent node.
     Create {
         path: String,
         data: Vec<u8>,
     },
-    /// Replaces a node's data if they have this version.
+    /// Replaces a node's data if it has this version.
     Set {
         path: String,
         data: Vec<u8>,
@@ -48,11 +45,11 @@ pub(in super::super) enum Request {
         path: String,
         version: i32,
     },
-    /// Checks that a node exists. Only for use in `Together`.
+    /// Checks that a node exists. Only valid in `Together`.
     Check {
         path: String,
     },
-    /// Carries out all of these requests or none.
+    /// Executes these requests atomically (`multi`).
     Together(Vec<Request>),
     Data {
         path: String,
@@ -61,22 +58,21 @@ pub(in super::super) enum Request {
     Children {
         path: String,
     },
-    /// Reads the metadata of a node.
+    /// Reads a node's metadata.
     Exists {
         path: String,
     },
-    /// Answered when the member has caught up with the leader.
+    /// Completes once the member has caught up with the leader.
     Sync {
         path: String,
     },
-    /// Lists the ephemeral nodes of the session (ZooKeeper 3.6 and later).
+    /// Lists the session's ephemeral nodes (ZooKeeper 3.6 and later).
     Ephemerals,
     /// The cheapest request.
     Touch,
     Close,
 }
 
-/// An answer of a server.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) enum Answer {
     Joined { path: String, created: i64 },
@@ -87,38 +83,34 @@ pub(super) enum Answer {
     Done,
 }
 
-/// The result of [`Request::Together`].
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(in super::super) enum TogetherOutcome {
     Done,
-    /// Nothing was carried out, because the request with this number failed. The first request has
-    /// the number 0.
+    /// Nothing was executed, because the request at this index failed.
     Failed {
         step: usize,
         code: Code,
     },
 }
 
-/// The metadata of a node.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(in super::super) struct Stat {
     /// The transaction that created the node.
     pub(in super::super) created: i64,
-    /// The transaction that wrote its data.
+    /// The transaction that last wrote its data.
     pub(in super::super) written: i64,
-    /// When the node was created, in milliseconds since 1970 by the leader's clock.
+    /// The creation time, as the leader's Unix time in milliseconds.
     pub(in super::super) created_at: i64,
-    /// When its data were written, on the same clock.
+    /// The time of the last write, on the same clock.
     pub(in super::super) written_at: i64,
-    /// How often its data were written after the creation.
+    /// The number of writes since creation.
     pub(in super::super) version: i32,
-    /// How many children the node has.
     pub(in super::super) children: i32,
-    /// The session of an ephemeral node; 0 for other nodes.
+    /// The session that owns an ephemeral node, or 0 for other nodes.
     pub(in super::super) owner: i64,
 }
 
-/// The error code of a refused request, which had no effect.
+/// The error code of a rejected request, which had no effect.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(in super::super) struct Code(pub(in super::super) i32);
 
@@ -140,18 +132,17 @@ impl Code {
     pub(in super::super) const UNIMPLEMENTED: Self = Self(-6);
 }
 
-/// A frame from the server.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) enum Frame<'a> {
-    /// The answer to a request. The kind of the request determines how to read the body.
+    /// A response, whose body format depends on the request.
     Reply { xid: i32, zxid: i64, code: i32, body: &'a [u8] },
-    /// The answer to an authentication.
+    /// The response to an authentication request.
     Auth { code: i32 },
     /// A watched node was deleted.
     Deleted(&'a str),
-    /// The data of a watched node changed.
+    /// A watched node's data changed.
     Changed(&'a str),
-    /// Another event.
+    /// Any other watch event.
     Other,
 }
 
@@ -173,14 +164,12 @@ impl Request {
         }
     }
 
-    /// Whether this request is a part of a renewal.
     pub(super) const fn renews(&self) -> bool {
         matches!(self, Self::Touch | Self::Ephemerals | Self::Delete { version: NO_VERSION, .. })
     }
 
-    /// The frame of this request. If it is `private`, only this user may use the nodes that it
-    /// creates. Otherwise everybody may do everything with them, as with those of Curator and
-    /// kazoo.
+    /// Encodes this request. With `private`, created nodes are restricted to this user. Otherwise
+    /// anyone has full access, as with Curator and kazoo.
     pub(super) fn frame(&self, xid: i32, private: bool) -> Vec<u8> {
         let mut frame = FrameWriter::new();
         frame.int(xid).int(self.opcode());
@@ -228,7 +217,6 @@ impl Request {
         }
     }
 
-    /// Reads the answer to this request.
     pub(super) fn answer(&self, body: &[u8]) -> Result<Answer, Garbled> {
         let mut body = FrameReader::new(body);
         Ok(match self {
@@ -257,13 +245,13 @@ fn create(frame: &mut FrameWriter, path: &str, data: &[u8], private: bool, flags
     frame.text(path).bytes(data).int(1).int(ALL_PERMISSIONS).text(scheme).text(id).int(flags);
 }
 
-/// Reads the answers to several requests. If one of them failed, all have an error code, and the
-/// ones before it have the code 0.
+/// Decodes a `multi` response. If one step failed, all have an error code, which is 0 for the steps
+/// before it.
 fn together(requests: &[Request], body: &mut FrameReader<'_>) -> Result<TogetherOutcome, Garbled> {
     for step in 0..requests.len() {
         let (kind, _done, _error) = (body.int()?, body.bool()?, body.int()?);
         if kind != FAILED {
-            // This request was carried out, so all of them were.
+            // This step was executed, so all of them were.
             return Ok(TogetherOutcome::Done);
         }
         let code = Code(body.int()?);
@@ -288,7 +276,7 @@ pub(super) fn auth_frame(secret: &[u8]) -> Vec<u8> {
     frame.finish()
 }
 
-/// Reads the kind of a frame.
+/// Decodes a frame's header and determines its kind.
 pub(super) fn read(frame: &[u8]) -> Result<Frame<'_>, Garbled> {
     let mut reader = FrameReader::new(frame);
     let (xid, zxid, code) = (reader.int()?, reader.long()?, reader.int()?);
@@ -307,21 +295,20 @@ pub(super) fn read(frame: &[u8]) -> Result<Frame<'_>, Garbled> {
     }
 }
 
-/// The id and the password of a session.
 #[derive(Clone, PartialEq, Eq)]
 pub(in super::super) struct Credentials {
     pub(in super::super) id: i64,
     pub(in super::super) password: Vec<u8>,
 }
 
-/// A client with these values owns the session, so they are not shown.
+/// Hides the values, because any client that has them owns the session.
 impl std::fmt::Debug for Credentials {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         f.write_str("Credentials(..)")
     }
 }
 
-/// The frame that opens or resumes a session.
+/// Encodes the handshake that opens or resumes a session.
 pub(super) fn connect_frame(
     resumed: Option<&Credentials>,
     timeout_ms: i32,
@@ -333,13 +320,13 @@ pub(super) fn connect_frame(
         Some(Credentials { id, password }) => frame.long(*id).bytes(password),
         None => frame.long(0).bytes(&[0; 16]),
     };
-    // `false`: do not accept a server that is cut off from the others.
+    // Do not accept a read-only server, which is cut off from the others.
     frame.bool(false);
     frame.finish()
 }
 
-/// Reads the answer: the session and its timeout in milliseconds; `None` if the server does not
-/// know the session any more.
+/// Decodes the handshake response into the session and its timeout in milliseconds. Returns `None`
+/// if the server no longer knows the session.
 pub(super) fn connected(frame: &[u8]) -> Result<Option<(Credentials, i32)>, Garbled> {
     let mut reader = FrameReader::new(frame);
     let (_version, timeout_ms, id) = (reader.int()?, reader.int()?, reader.long()?);

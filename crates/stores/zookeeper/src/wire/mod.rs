@@ -1,8 +1,8 @@
-//! The part of ZooKeeper's protocol that locks need. Only the files in this folder know it.
+//! A minimal ZooKeeper client for locks. No other module knows the protocol.
 //!
-//! leasehold does not use an existing driver, because the client must not send pings by itself.
-//! With such pings a session would live as long as its process, even if nobody renews it. And the
-//! member that answers a ping may be cut off from the others. docs/decisions.md has more reasons.
+//! leasehold does not use an existing driver, because the client must not send its own pings. They
+//! would keep a session alive as long as its process, even without renewals, and the member that
+//! responds to a ping may be cut off from the others. See docs/decisions.md for more reasons.
 
 mod connection;
 mod dial;

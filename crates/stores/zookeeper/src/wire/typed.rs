@@ -1,18 +1,17 @@
-//! The requests with the types of their answers.
+//! Pairs each request with its response type.
 
 use super::failure::{Failure, FailureExt as _};
 use super::message::{Answer, Request, Stat, TogetherOutcome};
 
-/// A request whose answer is an `A`.
+/// A request whose response is an `A`.
 #[derive(Debug, Clone)]
 pub(in super::super) struct TypedRequest<A> {
     request: Request,
-    /// Gives the answer back if it belongs to another kind of request.
+    /// Returns the response as an error if it belongs to a different kind of request.
     read: fn(Answer) -> Result<A, Answer>,
 }
 
 impl<A> TypedRequest<A> {
-    /// The request to send, and the function that reads its answer.
     pub(super) fn split(self) -> (Request, impl FnOnce(Answer) -> Result<A, Failure> + Send) {
         let Self { request, read } = self;
         (request, move |answer| read(answer).map_err(|_| Failure::strange_answer()))
@@ -20,15 +19,14 @@ impl<A> TypedRequest<A> {
 }
 
 impl TypedRequest<Stat> {
-    /// The same request, for a caller that does not need the metadata.
     pub(in super::super) fn without_stat(self) -> TypedRequest<()> {
         TypedRequest { request: self.request, read: |answer| stat(answer).map(drop) }
     }
 }
 
-/// Each function makes the request of the same name.
+/// Typed constructors for the variants.
 impl Request {
-    /// The answer is the path of the node, and the transaction that created it.
+    /// The response is the node's path and the transaction that created it.
     pub(in super::super) fn join(path: String, data: Vec<u8>) -> TypedRequest<(String, i64)> {
         TypedRequest { request: Self::Join { path, data }, read: joined }
     }
@@ -57,7 +55,6 @@ impl Request {
         TypedRequest { request: Self::Data { path, watch: false }, read: node }
     }
 
-    /// Also watches the node.
     pub(in super::super) fn watched_data(path: String) -> TypedRequest<(Vec<u8>, Stat)> {
         TypedRequest { request: Self::Data { path, watch: true }, read: node }
     }
@@ -140,7 +137,7 @@ mod tests {
     fn each_request_reads_the_answer_of_its_kind() {
         fn reads<A>(request: TypedRequest<A>) {
             let (request, read) = request.split();
-            // These bytes are empty texts and lists, and the metadata of a node.
+            // Zeros decode as empty strings, empty lists and node metadata.
             let answer = request.answer(&[0; 128]).unwrap();
             assert!(read(answer).is_ok(), "{request:?}");
         }
@@ -162,7 +159,7 @@ mod tests {
         reads(Request::close());
     }
 
-    /// Once, the log said that the connection broke.
+    /// The log must not claim that the connection broke.
     #[test]
     fn a_strange_answer_is_no_broken_connection() {
         let (_, read) = Request::children("/k".to_owned()).split();
