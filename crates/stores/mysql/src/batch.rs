@@ -1,4 +1,4 @@
-//! Sends the requests of one kind as one statement, and so with one commit.
+//! Combines requests of the same kind into one statement, so that they share a commit.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -12,15 +12,15 @@ use parking_lot::Mutex;
 use crate::sql::{self, RowPart};
 use crate::wire::{Answer, Refusal, Row, Trouble, Wire};
 
-/// The most rows in a statement.
+/// The most rows per statement.
 const MOST: usize = 64;
-/// A longer literal goes alone, so a statement stays below 1 MB.
+/// Longer values are sent individually, which keeps a statement below 1 MB.
 const LONGEST_VALUE: usize = 8192;
-/// The next batch waits no longer for a batch, whose connection may hang.
+/// How long the next batch waits for the previous one, whose connection may hang.
 const TURN: Duration = Duration::from_millis(100);
-/// How long requests go alone after a batch was refused. The server may lack `SKIP LOCKED`.
+/// How long batching pauses after a rejected batch, as on a server without `SKIP LOCKED`.
 const AFTER_REFUSAL: Duration = Duration::from_mins(1);
-/// The same after a failure that the batch may not have caused.
+/// How long batching pauses after a failure that the batch may not have caused.
 const AFTER_FAILURE: Duration = Duration::from_secs(1);
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -31,11 +31,12 @@ pub(crate) enum Verb {
     Delete,
 }
 
-/// The row of a request after its batch, as in [`sql::select`]. A write was carried out if and only
-/// if the row has its version. With `None`, the request had no effect, and has to go alone.
+/// A request's row after its batch, as in [`sql::select`]. An insert or update was applied if and
+/// only if the row has its version. `None` means that the request had no effect and must be sent
+/// individually.
 type RowOutcome = Result<Option<Row>, Trouble>;
 
-/// A statement that is under way. It may outlast the turn of its batch.
+/// A statement in flight, which may outlast its batch's turn.
 type SentBatch = Shared<BoxFuture<'static, Arc<[RowOutcome]>>>;
 
 pub(crate) struct Batcher {
@@ -65,7 +66,8 @@ impl Batcher {
             let _ = tokio::time::timeout(TURN, sent.clone()).await;
             Ok((0..count).map(|at| Some((sent.clone(), at))).collect())
         };
-        // No release waits for the batch of its claim. Its write makes the late one a conflict.
+        // The claim id is unused. A release need not wait for its claim's batch, because its own
+        // write turns the late one into a conflict.
         match self.batches.ask(ClaimId::from_random([0; 16]), part, take_turn).await? {
             Some((sent, at)) => sent.await[at].clone(),
             None => Ok(None),
@@ -77,7 +79,7 @@ impl Batcher {
             Ok(outcomes) => return outcomes.into(),
             Err(trouble) => trouble,
         };
-        // Alone, each request finds out whether the refusal was its own.
+        // Retrying individually shows which request caused the rejection.
         let (pause, outcome) = match trouble.sign {
             Refusal::None => (AFTER_FAILURE, Err(trouble)),
             Refusal::Other => (AFTER_REFUSAL, Ok(None)),
@@ -109,7 +111,7 @@ impl Batcher {
         })
     }
 
-    /// Finds out which rows a statement has changed, because its answer has only their number.
+    /// Determines which rows a statement changed, since its response only has their count.
     async fn find_written(&self, parts: &[RowPart], changed: u64) -> Vec<RowOutcome> {
         let rows = match self.read(parts).await {
             Ok(rows) => rows,
@@ -127,7 +129,7 @@ impl Batcher {
         parts.iter().zip(rows).map(outcome).collect()
     }
 
-    /// A row for each part, in their order.
+    /// Returns one row per part, in order.
     async fn read(&self, parts: &[RowPart]) -> Result<Vec<Row>, Trouble> {
         let sql = sql::select_all(&self.table, &self.writable, parts);
         let rows = self.wire.read_at_primary(&sql).await?;

@@ -1,4 +1,4 @@
-//! The URL of a server, as leasehold, providers and other clients write it.
+//! Parses MySQL URLs, including the forms that hosting providers and other clients use.
 
 use std::fmt;
 use std::path::PathBuf;
@@ -25,13 +25,11 @@ pub(crate) const OPTIONS: &[&str] = &[
     "galera_member",
 ];
 
-/// The database of a URL that names none.
 pub(crate) const DEFAULT_DATABASE: &str = "leasehold";
 
-/// The table of a URL that names none.
 pub(crate) const DEFAULT_TABLE: &str = "leasehold_locks";
 
-/// The options by which other clients choose TLS, and each value with its meaning.
+/// The options that other clients use to select TLS, with the mode for each value.
 const TLS_CHOICES: &[(&str, &[(&str, SslMode)])] = {
     use SslMode::{Disabled, Preferred, Required, Verified, VerifiedCa};
     &[
@@ -82,18 +80,17 @@ const TLS_CHOICES: &[(&str, &[(&str, SslMode)])] = {
     ]
 };
 
-/// The option for a login in clear text, as the program `mysql` and the driver for Go call it.
+/// The option that allows a cleartext login, as named by the `mysql` CLI and the Go driver.
 const CLEARTEXT: [&str; 2] = ["enable-cleartext-plugin", "allowCleartextPasswords"];
 
-/// The names of the option for a Unix socket.
 const SOCKET: [&str; 3] = ["socket", "unix_socket", "socketPath"];
 
-/// The options by which Java and Prisma name certificates that are not in PEM files.
+/// Java's and Prisma's options for certificates that are not PEM files.
 const KEY_STORES: &str = "clientCertificateKeyStorePassword clientCertificateKeyStoreUrl keyStore \
     keyStorePassword sslidentity sslpassword trustCertificateKeyStorePassword \
     trustCertificateKeyStoreUrl trustStore trustStorePassword";
 
-/// Options of other clients that have no effect here. The store sets up its sessions itself.
+/// Other clients' options that have no effect, because the store configures its own sessions.
 const IGNORED: &str = "advisory_locks allowMultiQueries allowNativePasswords allowOldPasswords \
     allowPublicKeyRetrieval auth_plugin autocommit autoReconnect binary_prefix cachePrepStmts \
     cacheResultSetMetadata cacheServerConfiguration characterEncoding characterSetResults charset \
@@ -110,21 +107,20 @@ const IGNORED: &str = "advisory_locks allowMultiQueries allowNativePasswords all
     useCursorFetch useJDBCCompliantTimezoneShift useLegacyDatetimeCode useLocalSessionState \
     useServerPrepStmts useTimezone useUnicode wait_timeout writeTimeout zeroDateTimeBehavior";
 
-/// The demand for TLS, from the weakest to the strongest.
+/// The TLS requirement, from weakest to strongest.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum SslMode {
     Disabled,
-    /// TLS if the server has it.
+    /// TLS if the server supports it.
     Preferred,
     /// TLS with any certificate.
     Required,
-    /// TLS with a certificate of the authority in `ssl-ca`, for any name.
+    /// TLS with a certificate from the CA in `ssl-ca`, for any host name.
     VerifiedCa,
-    /// TLS with a certificate of a trusted authority, for the name of the host.
+    /// TLS with a certificate from a trusted CA that matches the host name.
     Verified,
 }
 
-/// The place of the server.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum Address {
     Tcp(Member),
@@ -144,17 +140,17 @@ impl fmt::Display for Address {
 pub(crate) struct Config {
     pub(crate) address: Address,
     pub(crate) login: Authenticator,
-    /// Whether the server may ask for the password itself. Then `ssl_mode` verifies the server.
+    /// Whether the server may request a cleartext password. If so, `ssl_mode` verifies the server.
     pub(crate) allows_cleartext: bool,
-    /// `None` stands for [`DEFAULT_DATABASE`], which the store may create.
+    /// `None` means [`DEFAULT_DATABASE`], which the store may create.
     pub(crate) database: Option<String>,
-    /// It needs no escape between quotes or backticks.
+    /// Safe to put in quotes or backticks without escaping.
     pub(crate) table: String,
     pub(crate) ssl_mode: SslMode,
     pub(crate) tls: Tls,
     pub(crate) timeout: Duration,
     pub(crate) skew: Duration,
-    /// The only member of a Galera cluster that may grant.
+    /// The only member of a Galera cluster that may grant locks.
     pub(crate) galera_member: Option<String>,
 }
 
@@ -203,8 +199,8 @@ fn one_of<T>(name: &str, first: Option<T>, second: Option<T>) -> Result<Option<T
     }
 }
 
-/// The database and the table. The database in the option `table` replaces that in the path, so
-/// that the option can be added to the URL of an application.
+/// Returns the database and table. A database in the `table` option overrides the one in the path,
+/// so that the option can be appended to an application's URL.
 fn table(path: &str, options: &mut Options) -> Result<(Option<String>, String)> {
     let in_path = path.strip_prefix('/').filter(|name| !name.is_empty()).map(str::to_owned);
     if in_path.as_ref().is_some_and(|name| name.contains('/') || name.chars().count() > 64) {
@@ -233,7 +229,7 @@ fn tls_files(options: &mut Options) -> Result<Tls> {
     }
     let mut ca = one_of("authority", options.text("ssl-ca")?, options.text("serverSslCert")?)?;
     if ca.is_none() && options.has("ssl-cert") && !options.has("ssl-key") {
-        // Prisma calls the authority `sslcert`. Only Prisma has `sslaccept`.
+        // Prisma calls the CA `sslcert`, and is the only client with `sslaccept`.
         if !options.has("sslaccept") {
             return Err(invalid(
                 "`ssl-cert` requires `ssl-key`. If the file is the server's CA, like Prisma's \
@@ -246,7 +242,7 @@ fn tls_files(options: &mut Options) -> Result<Tls> {
 }
 
 fn address(url: &mut StoreUrl<'_>, options: &mut Options) -> Result<Address> {
-    // The driver for Go writes `unix(/PATH)` or `tcp(HOST:PORT)`.
+    // The Go driver uses `unix(/PATH)` or `tcp(HOST:PORT)`.
     if url.hosts == "unix("
         && let Some((socket, rest)) = url.path.clone().split_once(')')
     {
@@ -276,7 +272,7 @@ fn address(url: &mut StoreUrl<'_>, options: &mut Options) -> Result<Address> {
     })
 }
 
-/// Of several options, the strongest counts. A file for TLS is never ignored.
+/// The strongest of several options wins, and a TLS file is never ignored.
 fn ssl_mode(address: &Address, tls: &Tls, options: &mut Options) -> Result<SslMode> {
     let mut chosen = None;
     for (name, values) in TLS_CHOICES {
@@ -288,7 +284,7 @@ fn ssl_mode(address: &Address, tls: &Tls, options: &mut Options) -> Result<SslMo
     }
     let mode = match (chosen, &tls.ca) {
         (Some(SslMode::VerifiedCa), Some(_)) => chosen,
-        // Anybody gets a certificate from a public authority, so only its name proves something.
+        // Anyone can get a certificate from a public CA, so only its host name proves anything.
         (Some(SslMode::VerifiedCa), None) | (_, Some(_)) => Some(SslMode::Verified),
         _ => chosen.max(tls.identity.as_ref().map(|_| SslMode::Required)),
     };
@@ -317,7 +313,7 @@ fn allows_cleartext(mode: SslMode, options: &mut Options) -> Result<bool> {
     Ok(allows)
 }
 
-/// The URL without its password, and without the options that do not choose the table.
+/// Displays the URL without its password or any option other than the table.
 impl fmt::Display for Config {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let server = url::show("mysql", self.login.user(), [&self.address]);

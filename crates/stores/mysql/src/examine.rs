@@ -1,4 +1,4 @@
-//! Judges the settings of the server, and the table.
+//! The `leasehold doctor` checks for the server's settings and the lock table.
 
 use std::time::Duration;
 
@@ -29,7 +29,7 @@ impl Table {
         server.version = settings.0.get("version").cloned();
         server.role = is_replica.map(|is| if is { "replica" } else { "primary" }.to_owned());
         let member = self.wire.config.galera_member.as_deref();
-        // The reads of the measurement fail at a read-only server, and at another member.
+        // The measurement's reads would fail on a read-only server or the wrong member.
         let is_refused = settings.is_read_only() || settings.ensure_one_writer(member).is_err();
         let (server, mut findings) = if is_refused {
             (server, Vec::new())
@@ -50,7 +50,7 @@ impl Table {
         Ok(found)
     }
 
-    /// Judges a table that an administrator may have made. `None` if the user sees no table.
+    /// Checks the table, which an administrator may have created. `None` if the user cannot see it.
     async fn shape(&self) -> Result<Option<Finding>, Trouble> {
         let database = literal(self.wire.config.database());
         let table = &self.wire.config.table;
@@ -79,7 +79,7 @@ impl Table {
         }))
     }
 
-    /// `None` if the user sees no table of an application in the database of the locks.
+    /// Notes whether the locks share their database with an application's tables.
     async fn neighbours(&self) -> Option<Finding> {
         let sql = format!(
             "SELECT 1 FROM information_schema.tables WHERE table_schema = CONVERT({} USING utf8mb4) \
@@ -118,7 +118,7 @@ fn durability(settings: &Settings) -> Finding {
     Finding::warning(TOPIC, says).change("innodb_flush_log_at_trx_commit = 1\nsync_binlog = 1")
 }
 
-/// `is_replica` is `None` if the user may not ask.
+/// `is_replica` is `None` if the user may not check.
 fn writers(settings: &Settings, member: Option<&str>, is_replica: Option<bool>) -> Finding {
     const TOPIC: &str = "writers";
     if settings.is_read_only() {

@@ -15,7 +15,7 @@ use leasehold_store::Descriptor;
 
 pub use self::store::Table;
 
-/// This kind of store: its URLs, and how to open them.
+/// Describes the MySQL store's URL schemes and options, and how to open it.
 pub const DESCRIPTOR: Descriptor = {
     let mut kind = Descriptor::new("MySQL", &["mysql", "mariadb"], |url| {
         Ok(Arc::new(Mysql::new(Table::new(url)?)))
@@ -23,7 +23,7 @@ pub const DESCRIPTOR: Descriptor = {
     kind.open_with_credentials = Some(|url, provider| {
         Ok(Arc::new(Mysql::new(Table::of(config::Config::parse(url, Some(provider))?))))
     });
-    // The schemes of Rails and of SQLAlchemy.
+    // The schemes that Rails and SQLAlchemy use.
     kind.aliases = &[
         "mysql2",
         "trilogy",
@@ -48,6 +48,7 @@ pub const DESCRIPTOR: Descriptor = {
     kind
 };
 
-/// A handle to a MySQL or MariaDB server: `Mysql::new(Table::new(url)?)`. See the
-/// [module's documentation](self).
+/// A lock store backed by a MySQL or MariaDB server.
+///
+/// Create one with `Mysql::new(Table::new(url)?)`. See the [module documentation](self).
 pub type Mysql = RegisterStore<Table>;

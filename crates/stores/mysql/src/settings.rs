@@ -1,4 +1,4 @@
-//! The global variables of the server that matter to locks.
+//! The server's global variables that affect locks.
 
 use std::collections::HashMap;
 
@@ -8,7 +8,7 @@ use leasehold_store::{ErrorKind, url};
 
 use crate::wire::{Trouble, Wire};
 
-/// Unlike a `SELECT`, this leaves out the variables that a server does not have.
+/// Unlike `SELECT`, this skips variables that the server does not have.
 const VARIABLES: &str = "SHOW GLOBAL VARIABLES WHERE Variable_name IN ('version', 'read_only', \
     'innodb_read_only', 'innodb_flush_log_at_trx_commit', 'log_bin', 'sync_binlog', 'wsrep_on', \
     'wsrep_provider', 'wsrep_node_name', 'binlog_format', 'group_replication_group_name', \
@@ -24,12 +24,12 @@ impl Settings {
         Ok(Self(pairs.collect()))
     }
 
-    /// The value of a variable. It is empty if the server does not have the variable.
+    /// Returns an empty string if the server does not have the variable.
     pub(crate) fn get(&self, name: &str) -> &str {
         self.0.get(name).map_or("", String::as_str)
     }
 
-    /// Whether a switch is on. MariaDB has more values than ON and OFF.
+    /// MariaDB has more values than ON and OFF, so this tests for the ones that mean off.
     pub(crate) fn is_on(&self, name: &str) -> bool {
         !["", "OFF", "0"].contains(&self.get(name))
     }
@@ -38,14 +38,14 @@ impl Settings {
         self.is_on("read_only") || self.is_on("innodb_read_only")
     }
 
-    /// The name of the server in its Galera cluster. `None` if it is in no such cluster.
+    /// The server's name in its Galera cluster, if it is in one.
     fn galera_member(&self) -> Option<&str> {
         let is_member = self.is_on("wsrep_on") && self.get("wsrep_provider") != "none";
         is_member.then(|| self.get("wsrep_node_name"))
     }
 
-    /// Refuses a cluster with several writers, unless the URL names this `member` as the only one.
-    /// Each writer would end leases by its own clock, and answer with its own copy of the data.
+    /// Rejects a multi-writer cluster, unless the URL pins this Galera `member` as the only writer.
+    /// Each writer would expire leases by its own clock and serve its own copy of the data.
     pub(crate) fn ensure_one_writer(&self, member: Option<&str>) -> Result<(), Failure> {
         const TWO: &str = "two clients on different members may hold the same lock";
         let has_primaries = self.is_on("group_replication_group_name")
@@ -81,14 +81,14 @@ impl Settings {
         Err(Failure::new(kind, detail))
     }
 
-    /// Whether replicas run the statements again, instead of copying the rows.
+    /// Whether replicas re-execute statements instead of copying rows.
     pub(crate) fn replicates_statements(&self) -> bool {
         self.is_on("log_bin") && self.get("binlog_format") == "STATEMENT"
     }
 
-    /// The properties that these settings take away.
+    /// The properties that these settings rule out.
     pub(crate) fn lacking(&self) -> Properties {
-        // A recovery rolls back each transaction that the binary log lacks.
+        // Crash recovery rolls back any transaction that is missing from the binary log.
         let syncs_binlog = !self.is_on("log_bin") || self.get("sync_binlog") == "1";
         match self.get("innodb_flush_log_at_trx_commit") {
             "1" | "3" if syncs_binlog => Properties::NONE,

@@ -1,26 +1,26 @@
-//! The texts of statements.
+//! Builds the SQL statements.
 //!
-//! Texts of users are sent as hexadecimal literals. So no character set, collation or `sql_mode`
-//! can change them, and a statement needs no round trip to be prepared.
+//! User strings are sent as hexadecimal literals, so no character set, collation or `sql_mode` can
+//! alter them, and statements need no round trip to be prepared.
 
-/// The beginning of the statement, in microseconds since 1970. It does not depend on a time zone.
+/// The statement's start as Unix time in microseconds, independent of the time zone.
 pub(crate) const NOW: &str = "TIMESTAMPDIFF(MICROSECOND, '1970-01-01', UTC_TIMESTAMP(6))";
 
-/// The part of a statement that belongs to one row.
+/// One row's part of a statement.
 #[derive(Default)]
 pub(crate) struct RowPart {
     pub(crate) key: String,
     /// The condition for an update or a deletion.
     pub(crate) condition: String,
-    /// The new version, as hexadecimal digits.
+    /// The new version in hexadecimal.
     pub(crate) version: String,
-    /// The new value, as a literal.
+    /// The new value as an SQL literal.
     pub(crate) value: String,
     pub(crate) needed_until: u64,
 }
 
-/// The time, the version, the value and the name of the matching rows. If no row matches, the
-/// result has one row with only the time. The time is NULL unless the server `may` grant.
+/// Selects the time, version, value and name of the matching rows. If none matches, it returns one
+/// row with only the time. The time is NULL unless the server `may` grant locks.
 pub(crate) fn select(table: &str, may: &str, condition: &str) -> String {
     format!(
         "SELECT IF({may}, {NOW}, NULL), LOWER(HEX(version)), value, name \
@@ -32,14 +32,13 @@ pub(crate) fn select_all(table: &str, may: &str, rows: &[RowPart]) -> String {
     select(table, may, &format!("name IN ({})", list(rows, |row| literal(&row.key))))
 }
 
-/// Leaves out the rows that exist. All clients insert in the order of the keys, so that no two of
-/// them wait for each other.
+/// Inserts the rows that do not exist yet. All clients insert in key order to avoid deadlocks.
 pub(crate) fn insert_all(table: &str, may: &str, rows: &[RowPart]) -> String {
     let mut rows: Vec<_> = rows.iter().collect();
     rows.sort_by(|one, other| one.key.cmp(&other.key));
     let values = rows.iter().enumerate().map(|(at, row)| {
         let RowPart { key, version, value, needed_until, .. } = row;
-        // One name that is NULL fails the whole statement.
+        // A single NULL name fails the whole statement.
         let name =
             if at == 0 { format!("IF({may}, {}, NULL)", literal(key)) } else { literal(key) };
         format!("({name}, X'{version}', {value}, LAST_INSERT_ID({NOW}), {needed_until})")
@@ -67,7 +66,7 @@ pub(crate) fn delete_all(table: &str, may: &str, rows: &[RowPart]) -> String {
     format!("DELETE {table} FROM {} WHERE {} AND {may}", unlocked(table, rows), conditions(rows))
 }
 
-/// Those of the rows that no other transaction locks, each with its number `nth`.
+/// A join that selects the rows not locked by another transaction, each with its index `nth`.
 ///
 /// With `name IN (…)`, the server would scan and lock all of a small table. `LIMIT` keeps it from
 /// merging the inner query into the outer one, which waits for locks.

@@ -1,4 +1,4 @@
-//! The register in the terms of SQL: a row for each key.
+//! The `Register` implementation for MySQL, with one row per key.
 
 use std::fmt;
 use std::sync::Arc;
@@ -19,7 +19,7 @@ use crate::settings::Settings;
 use crate::sql::{self, NOW, RowPart, hex, literal};
 use crate::wire::{Answer, Refusal, Row, Trouble, Wire};
 
-/// The properties of this store, on a server with the default settings.
+/// The store's properties on a server with default settings.
 pub(crate) const PROPERTIES: Properties = Properties::of(&[
     Property::Processes,
     Property::Machines,
@@ -33,20 +33,19 @@ pub(crate) const PROPERTIES: Properties = Properties::of(&[
     Property::FencesSurviveFailover,
 ]);
 
-/// Whether the server takes writes. A switchover sets `read_only` and leaves connections open, and
-/// `read_only` does not bind a user with all rights. So each statement asks for itself. MariaDB has
-/// more values than 0 and 1.
+/// The condition that the server accepts writes. Every statement checks it, because a switchover
+/// sets `read_only` without closing connections, and superusers are exempt from that setting.
+/// MariaDB has more values than 0 and 1.
 const WRITABLE: &str = "(CONCAT(@@global.read_only) IN ('0', 'OFF') \
     AND CONCAT(@@global.innodb_read_only) IN ('0', 'OFF'))";
 
-/// The table of the locks in one database.
+/// The table that stores the locks, and the backend of [`Mysql`](crate::Mysql).
 pub struct Table {
     pub(crate) wire: Arc<Wire>,
-    /// The name in a statement.
+    /// The quoted table name.
     name: String,
-    /// The condition that the server may grant.
+    /// The SQL condition that the server may grant locks.
     writable: String,
-    /// The properties that the settings of the server take away.
     lacking: Mutex<Properties>,
     replicates_statements: AtomicBool,
     reads: Arc<Batcher>,
@@ -56,11 +55,13 @@ pub struct Table {
 }
 
 impl Table {
-    /// The table in `url`. This only parses and checks; no IO happens before it is used.
+    /// Creates a handle to the table in `url`, without connecting to the server.
+    ///
+    /// No I/O happens until the table is used.
     ///
     /// # Errors
     ///
-    /// [`ErrorKind::Invalid`] for a URL that cannot be read.
+    /// Returns [`ErrorKind::Invalid`] if the URL is invalid.
     pub fn new(url: &str) -> leasehold_store::Result<Self> {
         Config::parse(url, None).map(Self::of)
     }
@@ -71,7 +72,7 @@ impl Table {
             None => format!("{DEFAULT_DATABASE}.`{}`", config.table),
         };
         let (lacking, replicates_statements) = Default::default();
-        // A proxy may send each statement to another member.
+        // A proxy may route each statement to a different member.
         let writable = config.galera_member.as_deref().map_or(WRITABLE.to_owned(), |member| {
             let member = literal(member);
             format!("({WRITABLE} AND CAST(@@global.wsrep_node_name AS BINARY) = {member})")
@@ -93,14 +94,14 @@ impl Table {
         }
     }
 
-    /// The time of the primary.
+    /// Reads the primary's clock.
     async fn time(&self) -> Result<ServerTime, Trouble> {
         let sql = format!("SELECT IF({}, {NOW}, NULL)", self.writable);
         let rows = self.wire.read_at_primary(&sql).await?;
         time(&rows[0][0])
     }
 
-    /// The rows of [`sql::select`] at the primary.
+    /// Runs [`sql::select`] on the primary. A missing table is treated as empty.
     async fn select(&self, condition: &str) -> Result<Vec<Row>, Trouble> {
         let sql = sql::select(&self.name, &self.writable, condition);
         match self.wire.read_at_primary(&sql).await {
@@ -112,11 +113,11 @@ impl Table {
         }
     }
 
-    /// Makes a write from the condition that the server takes writes.
+    /// Builds a write, passing it the condition that the server is writable.
     fn at_primary(&self, write: impl FnOnce(&str) -> String) -> String {
         if self.replicates_statements.load(Ordering::Relaxed) {
-            // A replica would find itself read-only, and skip the write. The binary log has the
-            // value of a user's variable.
+            // A replica would evaluate the condition as read-only and skip the write. Use a user
+            // variable, whose value the binary log records.
             format!("SET @leasehold_writable = {}; {}", self.writable, write("@leasehold_writable"))
         } else {
             write(&self.writable)
@@ -135,26 +136,26 @@ impl Table {
         batcher.ask(part).await.map_err(plain)
     }
 
-    /// Creates the table if it is missing.
+    /// Runs an insert, and creates the table if it is missing.
     async fn insert(&self, sql: &str) -> Result<Answer, Trouble> {
         match self.wire.write(sql).await {
             Err(trouble) if trouble.sign == Refusal::NoTable => {}
             outcome => return outcome,
         }
-        // A creation has no condition. This read fails at a server that is read-only.
+        // CREATE cannot be conditional, so first run a read that fails on a read-only server.
         self.time().await?;
         if self.wire.config.database.is_none() {
             self.wire.write(&format!("CREATE DATABASE IF NOT EXISTS {DEFAULT_DATABASE}")).await?;
         }
         self.wire.write(&include_str!("table.sql").replace(DEFAULT_TABLE, &self.name)).await?;
-        // A table that is still missing must not count as a conflict, which is tried again.
+        // If the table is still missing, do not report a conflict, which would be retried.
         self.wire.write(sql).await.map_err(|trouble| match trouble.sign {
             Refusal::NoTable => trouble.with(Refusal::Other),
             _ => trouble,
         })
     }
 
-    /// Whether the statement changed a row. If so, its answer.
+    /// Returns the response if the statement changed a row, and `None` for a conflict.
     fn changed(outcome: Result<Answer, Trouble>) -> Result<Option<Answer>, Failure> {
         match outcome {
             Ok(answer) => Ok(Some(answer).filter(|answer| answer.changed_rows > 0)),
@@ -166,14 +167,14 @@ impl Table {
 
 #[async_trait]
 impl Register for Table {
-    /// 128 random bits, as hexadecimal digits.
+    /// 128 random bits in hexadecimal.
     type Version = String;
 
     fn profile(&self) -> Profile {
         let skew = self.wire.config.skew;
         let mut properties = PROPERTIES - *self.lacking.lock();
         if !skew.is_zero() {
-            // If the last fence is forgotten, the next one comes from a clock that may be behind.
+            // If the last fencing token is lost, the next one comes from a clock that may lag.
             properties =
                 properties - (Property::FencesSurviveDataLoss | Property::FencesSurviveFailover);
             if !properties.contains(Property::SurvivesPowerLoss) {
@@ -183,7 +184,7 @@ impl Register for Table {
         let mut profile = Profile::new(properties, Duration::from_micros(1));
         profile.skew = skew;
         profile.poll = Duration::from_millis(100);
-        // A replica or a backup may lack the last grant.
+        // A replica or a backup may be missing the last grant.
         profile.checks_time = true;
         profile
     }
@@ -210,13 +211,13 @@ impl Register for Table {
         let RowPart { condition, version, value, needed_until, .. } =
             change(key, expected, &value)?;
         let (table, name) = (&self.name, literal(key.as_str()));
-        // The answer to a write has room for one number: the argument of `LAST_INSERT_ID`.
+        // A write's response can carry one number, the argument of `LAST_INSERT_ID`.
         let set = format!(
             "version = X'{version}', value = {value}, written = LAST_INSERT_ID({NOW}), \
              needed_until = {needed_until}"
         );
         let outcome = if expected.is_some() {
-            // At a read-only server this is a conflict. The read after it finds out why.
+            // On a read-only server this looks like a conflict, and the next read reports why.
             let unchanged = format!("name = {name} AND {condition}");
             let update =
                 |may: &str| format!("UPDATE {table} SET {set} WHERE {unchanged} AND {may}");
@@ -237,7 +238,7 @@ impl Register for Table {
     }
 
     async fn list(&self, prefix: &str) -> Result<Vec<Listed<String>>, Failure> {
-        // No text in UTF-8 has the byte FF. Most rows have no claims, or only lapsed ones.
+        // UTF-8 never contains the byte FF. Most rows have no claims, or only expired ones.
         let condition = format!(
             "name >= X'{start}' AND name < X'{start}FF' AND needed_until >= {NOW} - {skew} \
              AND LOCATE({no_claims}, value) = 0",
@@ -246,7 +247,7 @@ impl Register for Table {
             no_claims = literal(r#""line":[]"#)
         );
         let rows = self.select(&condition).await.map_err(plain)?;
-        // The store reads a damaged row again, and can then name its key.
+        // The store rereads a corrupt row, so that the error can name its key.
         let listed = |row: Row| Some(Listed { key: key(&row)?, loaded: loaded(row).ok() });
         Ok(rows.into_iter().filter_map(listed).collect())
     }
@@ -259,7 +260,7 @@ impl Register for Table {
     }
 
     async fn idle(&self, before: u64, most: usize) -> Result<Vec<Key>, Failure> {
-        // The latest come first, so rows that cannot be deleted do not crowd out the others.
+        // Newest first, so that rows that cannot be deleted do not crowd out the others.
         let sql = format!(
             "SELECT name FROM {} WHERE needed_until < {before} ORDER BY needed_until DESC \
              LIMIT {most}",
@@ -297,7 +298,7 @@ impl Register for Table {
             let time = time(&row[0]).map_err(|trouble| plain(trouble).outcome_unknown())?;
             return Ok(Some(Swapped::Written { version, time }));
         }
-        // A row that is unchanged may have been locked. Alone, the write waits for it.
+        // An unchanged row may have been skipped as locked. An individual write waits for it.
         let has_changed = row[1] != expected.map_or("", String::as_str).as_bytes();
         Ok(has_changed.then_some(Swapped::Conflict))
     }
@@ -323,13 +324,13 @@ pub(crate) fn plain(Failure { kind, effect, detail, source, .. }: Trouble) -> Fa
     Failure { kind, effect, detail, source, sign: () }
 }
 
-/// The row of a key, on the condition that it has the version `expected`.
+/// A key's row, conditional on the `expected` version.
 fn part(key: &Key, expected: Option<&String>) -> RowPart {
     let condition = expected.map_or_else(String::new, |old| format!("version = X'{old}'"));
     RowPart { key: key.as_str().to_owned(), condition, ..RowPart::default() }
 }
 
-/// The same with a new value and a new version.
+/// Like [`part`], with a new value and a new version.
 fn change(key: &Key, expected: Option<&String>, value: &Value<'_>) -> Result<RowPart, Failure> {
     let mut row = part(key, expected);
     if let Some((from, to)) = value.between {
@@ -342,12 +343,11 @@ fn change(key: &Key, expected: Option<&String>, value: &Value<'_>) -> Result<Row
     Ok(RowPart { version, value: literal(value.text), needed_until, ..row })
 }
 
-/// The key at the end of a row. `None` for a name that leasehold cannot have written.
+/// Parses a row's last column. Returns `None` for a name that leasehold cannot have written.
 fn key(row: &Row) -> Option<Key> {
     Key::new(str::from_utf8(row.last()?).ok()?).ok()
 }
 
-/// Reads the time, the version and the value.
 fn loaded(row: Row) -> Result<Loaded<String>, Trouble> {
     let [now, version, value, _] = <[Vec<u8>; 4]>::try_from(row).map_err(|_| damaged())?;
     let text = |bytes| String::from_utf8(bytes).map_err(|_| damaged());

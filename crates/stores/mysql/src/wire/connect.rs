@@ -1,4 +1,4 @@
-//! A new connection: TLS, the login, and the settings of its session.
+//! Opens a connection: negotiates TLS, logs in and configures the session.
 
 use std::panic::AssertUnwindSafe;
 use std::time::Duration;
@@ -16,10 +16,9 @@ use super::failure::{self, Trouble};
 use super::tunnel::Tunnel;
 use crate::config::{Address, Config, SslMode};
 
-/// The code of the server for a variable that it does not have.
 const UNKNOWN_VARIABLE: u16 = 1193;
 
-/// The part that sets up the TLS of a connection.
+/// Which component provides a connection's TLS.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Encryption {
     None,
@@ -28,12 +27,12 @@ pub(super) enum Encryption {
 }
 
 impl Encryption {
-    /// The choice for a server that is not known yet.
+    /// The first choice for an unknown server.
     pub(super) fn first(config: &Config) -> Self {
         match config.ssl_mode {
             SslMode::Disabled => Self::None,
             SslMode::Preferred | SslMode::Required => Self::Driver,
-            // A bare container has no authorities, and the driver has those of Mozilla.
+            // A bare container has no CA certificates, but the driver bundles Mozilla's.
             _ if config.tls.ca.is_none()
                 && tls::verifier(None, "ssl-ca", &tls::provider()).is_err() =>
             {
@@ -43,7 +42,7 @@ impl Encryption {
         }
     }
 
-    /// The next choice, if another one may succeed where this one failed with `error`.
+    /// The fallback that may succeed where this choice failed with `error`, if any.
     fn after(self, error: &Error, mode: SslMode) -> Option<Self> {
         if matches!(error, Error::Driver(DriverError::NoClientSslFlagFromServer)) {
             return (mode == SslMode::Preferred).then_some(Self::None);
@@ -54,21 +53,21 @@ impl Encryption {
     }
 }
 
-/// Connects, beginning with `encryption`. Returns the choice that succeeded too.
+/// Connects, trying `encryption` first, and also returns the choice that worked.
 pub(super) async fn connect(
     config: &Config,
     account: Account,
     mut encryption: Encryption,
 ) -> Result<(Connection, Account, Encryption), Trouble> {
     loop {
-        // The driver panics at a method of login that it was built without.
+        // The driver panics on an authentication method that it was built without.
         let outcome = AssertUnwindSafe(log_in(config, &account, encryption)).catch_unwind().await;
         let panicked = |_| Trouble::new(ErrorKind::Denied, failure::LOGIN_METHOD);
         match outcome.map_err(panicked)?? {
             Ok(mut connection) => {
                 let set_up = set_up(&mut connection, config.timeout).await;
                 set_up.map_err(|error| failure::of_login(error, config))?;
-                // With an expired password, MariaDB allows the login and `SET`, and nothing else.
+                // With an expired password, MariaDB allows the login and `SET`, but nothing else.
                 if config.login.can_change() {
                     let probe = connection.query("SELECT 1").await;
                     probe.map_err(|error| failure::of_login(error, config))?;
@@ -83,8 +82,8 @@ pub(super) async fn connect(
     }
 }
 
-/// The outer failure is that of a file. The files are read for each connection, so that they can be
-/// replaced while the process runs.
+/// The outer error is for an unusable TLS file. The files are read for every connection, so they
+/// can be rotated while the process runs.
 async fn log_in(
     config: &Config,
     account: &Account,
@@ -95,9 +94,9 @@ async fn log_in(
         .pass(account.password.as_ref().map(ExposeSecret::expose_secret))
         .enable_cleartext_plugin(config.allows_cleartext)
         .db_name(config.database.as_deref())
-        // Otherwise the driver would change to a socket that the server names.
+        // Otherwise the driver would switch to a Unix socket that the server names.
         .prefer_socket(false)
-        // With these two values, the driver does not ask the server for them.
+        // Setting these two stops the driver from querying them.
         .max_allowed_packet(Some(16 << 20))
         .wait_timeout(Some(28_800));
     let options = match &config.address {
@@ -123,7 +122,7 @@ async fn log_in(
 }
 
 fn tls_of_driver(config: &Config, member: &Member) -> Result<SslOpts, Failure> {
-    // The driver takes the provider of the process, and panics if it cannot choose one.
+    // The driver uses the process's default crypto provider, and panics if it cannot pick one.
     let _ = (*tls::provider()).clone().install_default();
     let mut ssl = SslOpts::default()
         .with_danger_accept_invalid_certs(config.ssl_mode <= SslMode::Required)
@@ -135,10 +134,10 @@ fn tls_of_driver(config: &Config, member: &Member) -> Result<SslOpts, Failure> {
     Ok(ssl)
 }
 
-/// The defaults of the server must not change the meaning of a statement.
+/// Overrides the server defaults that could change a statement's meaning.
 async fn set_up(connection: &mut Connection, timeout: Duration) -> Result<(), Error> {
-    // MySQL before 5.7.20 and MariaDB before 11.1 have only the old name. A proxy may show any
-    // version, so the other name is tried too.
+    // MySQL before 5.7.20 and MariaDB before 11.1 only know the old name. A proxy may report any
+    // version, so fall back to the other name.
     let version = connection.conn.server_version();
     let mut names = ["transaction_isolation", "tx_isolation"];
     if version < (5, 7, 20) || ((10, 0, 0)..(11, 1, 0)).contains(&version) {
@@ -152,11 +151,11 @@ async fn set_up(connection: &mut Connection, timeout: Duration) -> Result<(), Er
     }
 }
 
-/// This is one statement, because ProxySQL binds a client to one server at a `SET` that a second
-/// statement follows.
+/// This is a single statement, because ProxySQL pins a client to one server if a `SET` is followed
+/// by a second statement.
 fn session(isolation: &str, timeout: Duration) -> String {
-    // A statement that waits for a row keeps its connection at the server, also after its client
-    // has gone. So the server must give up first. It counts whole seconds, and may be one late.
+    // A statement that waits for a row keeps its connection after the client has gone, so the
+    // server must time out first. It counts whole seconds, and may be one second late.
     let wait = (timeout.as_secs() / 2).max(1);
     format!(
         "SET SESSION autocommit = 1, sql_safe_updates = 0, wait_timeout = 28800, \

@@ -1,4 +1,4 @@
-//! One open connection, with its tunnel if it has one.
+//! An open connection and its TLS tunnel, if any.
 
 use futures::FutureExt as _;
 use mysql_async::prelude::Queryable as _;
@@ -6,7 +6,7 @@ use mysql_async::{Conn, Error, Value};
 
 use super::tunnel::Tunnel;
 
-/// The columns of a row. NULL is empty.
+/// A row's columns, with NULL as an empty value.
 pub(crate) type Row = Vec<Vec<u8>>;
 
 pub(super) struct Connection {
@@ -25,7 +25,7 @@ impl Connection {
         Ok(rows.into_iter().map(|row| row.unwrap().into_iter().map(column).collect()).collect())
     }
 
-    /// The server logs a warning for each connection that ends without a goodbye.
+    /// Sends `COM_QUIT`, without which the server logs a warning.
     pub(super) fn close(self) {
         let _ = self.conn.disconnect().now_or_never();
         if let Some(tunnel) = self.tunnel {

@@ -1,4 +1,4 @@
-//! The errors of the driver and of the server, and their cures.
+//! Classifies driver and server errors, and suggests fixes.
 
 use leasehold_store::failure::{Failure, NO_CONNECTION, Sign, names_missing_feature};
 use leasehold_store::{ErrorKind, tls};
@@ -15,17 +15,17 @@ const OVER_LIMIT: &str = "the user has reached an account limit. See SHOW CREATE
 const DIFFERS: &str = "the server or a proxy rejected a statement that MySQL and MariaDB accept. \
                        Connect to the database directly, or fix the cause";
 
-/// The reason why the server did not carry out a statement.
+/// Why the server did not execute a statement.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub(crate) enum Refusal {
-    /// The server did not refuse it, so it may have been carried out.
+    /// The server did not reject it, so it may have been executed.
     #[default]
     None,
     /// Another transaction wrote the row.
     Conflict,
-    /// The table is missing, or its database.
+    /// The table or its database is missing.
     NoTable,
-    /// The server is no primary, or no longer.
+    /// The server is not, or is no longer, the primary.
     ReadOnly,
     Other,
 }
@@ -34,7 +34,7 @@ impl Sign for Refusal {}
 
 pub(crate) type Trouble = Failure<Refusal>;
 
-/// The codes are those of the reference manuals of MySQL and MariaDB.
+/// The codes come from the MySQL and MariaDB reference manuals.
 pub(super) async fn of_statement(
     error: Error,
     connection: &mut Connection,
@@ -43,7 +43,7 @@ pub(super) async fn of_statement(
     let Error::Server(said) = error else { return of_driver(error, "the connection was lost") };
     let refused = |kind, detail: &str| Failure::new(kind, detail).with(Refusal::Other);
     let failure = match said.code {
-        // A duplicate key, a row that has changed, a deadlock, and a rollback by a cluster.
+        // Duplicate key, changed row, deadlock, and rollback by a cluster.
         1062 | 1020 | 1213 | 3101 => {
             refused(ErrorKind::Unavailable, "another client wrote first").with(Refusal::Conflict)
         }
@@ -51,7 +51,7 @@ pub(super) async fn of_statement(
             refused(ErrorKind::Unavailable, "the table is missing").with(Refusal::NoTable)
         }
         1044 | 1142 | 1143 => {
-            // The caller keeps the connection, so it must still work.
+            // The caller reuses the connection, so report if this breaks it.
             let account = match connection.query("SELECT CURRENT_USER()").await {
                 Ok(rows) => String::from_utf8_lossy(&rows.concat().concat()).into_owned(),
                 Err(error) => return of_driver(error, "the connection was lost"),
@@ -59,7 +59,7 @@ pub(super) async fn of_statement(
             let (user, host) = account.rsplit_once('@').unwrap_or((&account, "%"));
             lacks_rights(&format!("'{}'@'{host}'", user.replace('\'', "''")), config)
         }
-        // An insertion at a read-only server has NULL as its name.
+        // On a read-only server, an insert deliberately uses NULL as the name.
         1048 => return read_only(config),
         1290 | 1792 | 1836 | 1874 => read_only(config),
         1021 | 1114 => {
@@ -87,14 +87,14 @@ pub(super) async fn of_statement(
     failure.because(said)
 }
 
-/// Whether the server refuses the statement itself, whatever its state is.
+/// Whether the server rejects the statement itself, so that retrying cannot help.
 fn will_repeat(said: &ServerError) -> bool {
     match said.code {
-        // Limits on connections and on statements, which have the class of syntax errors.
+        // Connection and statement limits, which share the SQLSTATE class of syntax errors.
         1203 | 1226 | 1461 => false,
-        // A variable that the server lacks, and a table or a statement that it cannot replicate.
+        // An unknown variable, and a table or statement that cannot be replicated.
         1193 | 1665 | 3098 => true,
-        // The classes of SQLSTATE for a missing feature, wrong data, and syntax or access.
+        // The SQLSTATE classes for unsupported features, bad data, and syntax or access errors.
         _ => {
             ["0A", "22", "42"].into_iter().any(|class| said.state.starts_with(class))
                 || (said.state == "HY000" && names_missing_feature(&said.message))
@@ -149,7 +149,7 @@ pub(super) fn of_login(error: Error, config: &Config) -> Trouble {
 
 fn lacks_rights(account: &str, config: &Config) -> Trouble {
     let database = config.database().replace('`', "``");
-    // The right for a table does not allow to create its database.
+    // A table privilege does not allow creating its database.
     let table = if config.database.is_some() { format!("`{}`", config.table) } else { "*".into() };
     let detail = format!(
         "the user lacks a privilege. An administrator can grant it with \"GRANT SELECT, INSERT, \
@@ -160,7 +160,7 @@ fn lacks_rights(account: &str, config: &Config) -> Trouble {
 
 fn of_driver(error: Error, otherwise: &str) -> Trouble {
     if let Some(mut detail) = tls::refused_certificate(&error, "ssl-ca") {
-        // The verifier has no variant of its own for a version.
+        // The verifier has no error variant for an unsupported certificate version.
         let reason = format!("{error:?}");
         if reason.contains("UnsupportedCertVersion") {
             detail = "the server's certificate is X.509 version 1, which cannot be verified. \

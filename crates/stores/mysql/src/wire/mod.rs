@@ -1,4 +1,4 @@
-//! The connections to the server. Only this module knows the driver.
+//! A small connection pool that runs statements. No other module uses the driver.
 
 mod connect;
 mod connection;
@@ -23,35 +23,35 @@ pub(crate) use self::connection::Row;
 pub(crate) use self::failure::{Refusal, Trouble};
 use crate::config::Config;
 
-/// The most connections of a handle. A connection carries one statement at a time.
+/// The most connections per handle. Each runs one statement at a time.
 const CONNECTIONS: usize = 8;
 
-/// A firewall may have forgotten a connection that was unused for longer.
+/// A firewall may have dropped a connection that was idle for longer.
 const LONGEST_REST: Duration = Duration::from_mins(2);
 
-/// Whether a statement may be sent again.
+/// Determines whether a statement may be retried.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Access {
     Read,
-    /// A read whose first column is NULL at a server that is read-only.
+    /// A read whose first column is NULL on a read-only server.
     ReadAtPrimary,
     Write,
 }
 
-/// The result of a statement.
 pub(crate) struct Answer {
     rows: Vec<Row>,
     pub(crate) changed_rows: u64,
-    /// The argument of `LAST_INSERT_ID` in the statement.
+    /// The statement's argument to `LAST_INSERT_ID`.
     pub(crate) noted: Option<u64>,
 }
 
 pub(crate) struct Wire {
     pub(crate) config: Config,
-    /// The unused connections with the times of their last use, the latest at the end.
+    /// Idle connections with their last use, most recent last.
     idle: Mutex<Vec<(Connection, Moment)>>,
     permits: Semaphore,
-    /// The choice of the last connection, unless it failed. The server may have changed then.
+    /// The last connection's choice. It is cleared after a failure, since the server may have
+    /// changed.
     encryption: Mutex<Option<Encryption>>,
 }
 
@@ -61,18 +61,18 @@ impl Wire {
         Self { config, idle: Mutex::default(), permits, encryption: Mutex::default() }
     }
 
-    /// The rows of a statement that changes nothing.
+    /// Runs a read-only statement and returns its rows.
     pub(crate) async fn read(&self, sql: &str) -> Result<Vec<Row>, Trouble> {
         Ok(self.run(sql, Access::Read).await?.rows)
     }
 
-    /// The same for a statement that has at least one row, and whose first column is NULL if the
-    /// server is read-only. Such a server may have been replaced, so its rows do not count.
+    /// Like [`Self::read`], for a statement that returns at least one row, whose first column is
+    /// NULL on a read-only server. That is an error, because such a server may have been replaced.
     pub(crate) async fn read_at_primary(&self, sql: &str) -> Result<Vec<Row>, Trouble> {
         Ok(self.run(sql, Access::ReadAtPrimary).await?.rows)
     }
 
-    /// Sends a statement once. An `Ok` means that it is committed.
+    /// Executes a statement at most once. `Ok` means that it was committed.
     pub(crate) async fn write(&self, sql: &str) -> Result<Answer, Trouble> {
         self.run(sql, Access::Write).await
     }
@@ -85,7 +85,7 @@ impl Wire {
         let outcome = outcome.unwrap_or_else(|_| {
             self.close_idle();
             let mut silent: Trouble = self.config.login.unanswered(limit);
-            // A server of another protocol waits for a request, and the driver for a greeting.
+            // The driver waits for a greeting, which a server for another protocol never sends.
             if !is_sent && silent.detail == Trouble::unanswered(limit).detail {
                 silent.detail += ", and that this is MySQL's port";
             }
@@ -103,11 +103,11 @@ impl Wire {
         if let Some((conn, _)) = rested.filter(|(_, at)| clock::now().since(*at) < LONGEST_REST) {
             *sent = true;
             match self.ask(conn, sql, access).await {
-                // The server may have closed the connection long ago.
+                // The server may have closed the idle connection long ago.
                 Err(trouble) if access != Access::Write && trouble.sign == Refusal::None => {}
-                // After a switchover, the address leads to the new primary.
+                // After a switchover, a new connection reaches the new primary.
                 Err(trouble) if trouble.sign == Refusal::ReadOnly => *sent = false,
-                // A connection stays open when a rotation drops its user.
+                // A connection stays open when a credential rotation drops its user.
                 Err(trouble)
                     if trouble.kind == ErrorKind::Denied && self.config.login.can_change() =>
                 {
@@ -134,7 +134,7 @@ impl Wire {
         outcome.map(|(connection, account, _)| (connection, account))
     }
 
-    /// If this future is dropped, the connection is closed, because its answer may still come.
+    /// Dropping this future closes the connection, because the response may still arrive.
     async fn ask(
         &self,
         mut connection: Connection,
@@ -151,7 +151,7 @@ impl Wire {
             Err(error) => Err(failure::of_statement(error, &mut connection, &self.config).await),
         };
         match &outcome {
-            // A new connection may reach another server, such as the new primary.
+            // A new connection may reach a different server, such as the new primary.
             Err(trouble) if trouble.sign == Refusal::None => self.close_idle(),
             Err(trouble) if trouble.kind == ErrorKind::Full => {
                 connection.close();

@@ -1,11 +1,11 @@
-//! TLS for the driver, with our own check of the certificate.
+//! An in-process TLS tunnel that lets leasehold verify the server's certificate itself.
 //!
-//! The driver takes no verifier of a caller. It trusts only Mozilla's authorities, always checks
-//! the name, and cannot read a certificate of X.509 version 1. So it connects to a local socket of
-//! this process, and the tunnel carries its bytes to the server. The tunnel has no task: it moves
-//! bytes only while its caller waits for the driver.
+//! The driver does not accept a custom verifier. It only trusts Mozilla's CAs, always checks the
+//! host name, and cannot parse X.509 version 1 certificates. It therefore connects to a local
+//! socket, and the tunnel forwards its bytes to the server. The tunnel has no task, and only moves
+//! bytes while its caller awaits the driver.
 //!
-//! The packets are those of "Connection Phase" in MySQL's documentation of its protocol.
+//! The packets are described under "Connection Phase" in MySQL's protocol documentation.
 
 use std::io;
 use std::pin::pin;
@@ -24,17 +24,16 @@ use tokio_rustls::client::TlsStream;
 use tokio_rustls::rustls::ClientConfig;
 use tokio_rustls::rustls::pki_types::ServerName;
 
-/// The capability `CLIENT_SSL`, in the second byte of the capabilities.
+/// The `CLIENT_SSL` flag in the second capability byte.
 const HAS_TLS: u8 = 0x08;
-/// The request for TLS has so many of the first bytes of the login.
+/// The TLS request consists of this many leading bytes of the login packet.
 const TLS_REQUEST: usize = 32;
-/// The first bytes of the two packets that end a login.
+/// The first byte of each packet that completes a login.
 const OK: u8 = 0x00;
 const ERR: u8 = 0xFF;
-/// The packets `perform_full_authentication` and `fast_auth_success` of `caching_sha2_password`.
+/// The `perform_full_authentication` and `fast_auth_success` packets of `caching_sha2_password`.
 const SEND_PASSWORD: [u8; 2] = [1, 4];
 const AWAIT_VERDICT: [u8; 2] = [1, 3];
-/// The packet `COM_QUIT`.
 const QUIT: [u8; 5] = [1, 0, 0, 0, 1];
 
 pub(super) struct Tunnel {
@@ -43,7 +42,6 @@ pub(super) struct Tunnel {
 }
 
 impl Tunnel {
-    /// Lets the driver log in at `member`.
     pub(super) async fn open(
         member: &Member,
         tls: ClientConfig,
@@ -68,7 +66,7 @@ impl Tunnel {
         futures::future::try_join(connecting, carrying).await
     }
 
-    /// Passes on the greeting, begins TLS, and sends the first packet of the login.
+    /// Forwards the greeting, starts TLS and sends the first login packet.
     async fn secure(
         entrance: &Entrance,
         secret: &str,
@@ -90,10 +88,10 @@ impl Tunnel {
         Ok(Self { driver, server })
     }
 
-    /// Carries the rest of the login.
+    /// Forwards the rest of the login.
     ///
-    /// The tunnel itself answers if `caching_sha2_password` asks for the password. On TCP the driver
-    /// would ask for a key of RSA, and a server with TLS would take this question for the password.
+    /// If `caching_sha2_password` requests the password, the tunnel sends it itself. Over TCP, the
+    /// driver would request an RSA key, which a server using TLS would mistake for the password.
     async fn carry_login(&mut self, password: &str) -> io::Result<()> {
         let Some(asked) = self.carry_packets().await? else { return Ok(()) };
         let password = [password.as_bytes(), &[0]].concat();
@@ -103,8 +101,8 @@ impl Tunnel {
         write(&mut self.driver, asked, &verdict).await
     }
 
-    /// Ends with the login, or with the number of the packet that asks for the password. The driver
-    /// has not seen the request for TLS, so it counts one packet fewer than the server.
+    /// Forwards packets until the login completes, or returns the sequence number of a password
+    /// request. The driver never saw the TLS request, so its numbers are one behind the server's.
     async fn carry_packets(&mut self) -> io::Result<Option<u8>> {
         let (mut from_driver, mut to_driver) = self.driver.split();
         let (mut from_server, mut to_server) = tokio::io::split(&mut self.server);
@@ -132,7 +130,7 @@ impl Tunnel {
         }
     }
 
-    /// Carries the bytes of one request of the driver, and of its answer.
+    /// Forwards bytes in both directions until `request` completes.
     pub(super) async fn carry<T>(&mut self, request: impl Future<Output = T>) -> T {
         let mut request = pin!(request);
         tokio::select! {
@@ -140,20 +138,20 @@ impl Tunnel {
             answer = &mut request => return answer,
             _ = tokio::io::copy_bidirectional(&mut self.driver, &mut self.server) => {}
         }
-        // The driver reads the last words of the server, and then finds the connection closed.
+        // The driver reads any final bytes from the server, and then sees the connection close.
         let _ = self.driver.shutdown().await;
         request.await
     }
 
-    /// Says goodbye, if this needs no wait. No request may be under way.
+    /// Sends `COM_QUIT` if that does not block. No request may be in flight.
     pub(super) fn close(mut self) {
         let _ = self.server.write_all(&QUIT).now_or_never();
     }
 }
 
-/// Greets each connection, until one shows the secret before the name of its user. Returns this
-/// connection, and its login without the secret. Another process must not get the connection to the
-/// server, which may have the client's certificate.
+/// Greets local connections until one has the secret as a prefix of its user name, and returns it
+/// with its login minus the secret. Other processes must not get the server connection, which may
+/// carry the client certificate.
 async fn admit(
     entrance: &Entrance,
     (number, greeting): (u8, &[u8]),
@@ -176,14 +174,14 @@ async fn admit(
     }
 }
 
-/// The capabilities follow the server's version and its NUL, the id of the connection (4 bytes),
-/// a part of the challenge (8) and a filler.
+/// The capabilities follow the NUL-terminated server version, the connection id (4 bytes), part of
+/// the challenge (8 bytes) and a filler byte.
 fn offers_tls(greeting: &[u8]) -> bool {
     let nul = greeting.iter().position(|byte| *byte == 0);
     nul.and_then(|nul| greeting.get(nul + 15)).is_some_and(|byte| byte & HAS_TLS != 0)
 }
 
-/// The sequence number and the contents of the next packet.
+/// Reads a packet's sequence number and payload.
 async fn read(from: &mut (impl AsyncRead + Unpin)) -> io::Result<(u8, Vec<u8>)> {
     let mut header = [0; 4];
     from.read_exact(&mut header).await?;
@@ -202,7 +200,7 @@ async fn write(to: &mut (impl AsyncWrite + Unpin), number: u8, packet: &[u8]) ->
 mod tests {
     use super::*;
 
-    /// On Windows, each process of the machine can connect to the entrance.
+    /// On Windows, any local process can connect to the tunnel.
     #[tokio::test]
     async fn only_the_caller_with_the_secret_is_admitted() {
         let entrance = Entrance::bind(&random::token().unwrap()).unwrap();
