@@ -1,4 +1,4 @@
-//! The connection string of MongoDB.
+//! Parses MongoDB connection strings.
 
 use std::fmt;
 use std::path::PathBuf;
@@ -25,8 +25,8 @@ const OPTIONS: &[&str] = &[
     "skew",
 ];
 
-/// Options of the drivers that have no effect here. The store chooses the concerns of its reads and
-/// writes, the server that it asks, and its limits.
+/// Driver options that have no effect, because the store chooses its own read and write concerns,
+/// server and limits.
 const IGNORED: &str = "compressors connectTimeoutMS heartbeatFrequencyMS journal localThresholdMS \
     maxConnecting maxIdleTimeMS maxPoolSize maxStalenessSeconds minPoolSize readConcernLevel \
     readPreference readPreferenceTags retryReads retryWrites serverSelectionTimeoutMS \
@@ -36,10 +36,9 @@ const IGNORED: &str = "compressors connectTimeoutMS heartbeatFrequencyMS journal
 const INSECURE: [&str; 3] =
     ["tlsInsecure", "tlsAllowInvalidCertificates", "tlsAllowInvalidHostnames"];
 
-/// The way to prove who the user is.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Mechanism {
-    /// The best kind of SCRAM that the server has for the user.
+    /// The best SCRAM variant that the server supports for the user.
     Negotiated,
     ScramSha1,
     ScramSha256,
@@ -56,14 +55,14 @@ pub(crate) enum Servers {
 #[derive(Debug, Default, PartialEq, Eq)]
 pub(crate) struct TlsFiles {
     pub(crate) ca: Option<PathBuf>,
-    /// The certificate of the client, and its key.
+    /// The file with the client certificate and its key.
     pub(crate) identity: Option<PathBuf>,
 }
 
 #[derive(Debug)]
 pub(crate) struct Config {
     pub(crate) servers: Servers,
-    /// The database in the URL, which also has the user unless `auth_source` names another one.
+    /// The database in the URL, which also contains the user unless `auth_source` is set.
     pub(crate) named: Option<String>,
     pub(crate) login: Authenticator,
     pub(crate) auth_source: Option<String>,
@@ -82,7 +81,7 @@ impl Config {
         Self::parse_with(text, None)
     }
 
-    /// The same, with a provider in place of a password.
+    /// Like [`Self::parse`], but can take the credentials from a provider.
     pub(crate) fn parse_with(text: &str, provider: Option<&CredentialsProvider>) -> Result<Self> {
         let url = StoreUrl::parse(text)?;
         let servers = match (url.scheme, url.members(27017)?) {
@@ -123,12 +122,11 @@ impl Config {
         })
     }
 
-    /// The database of the locks. Providers name `admin` only because it has the user.
+    /// The database for the locks. `admin` is ignored, because providers only use it for the login.
     pub(crate) fn database(&self) -> &str {
         self.named.as_deref().filter(|name| *name != "admin").unwrap_or("leasehold")
     }
 
-    /// The servers, as the URL names them.
     pub(crate) fn hosts(&self) -> String {
         match &self.servers {
             Servers::Listed(all) => all.iter().map(Member::to_string).collect::<Vec<_>>().join(","),
@@ -185,7 +183,7 @@ fn tls(options: &mut Options, by_default: bool) -> Result<Option<TlsFiles>> {
     Ok((chosen.unwrap_or(by_default) || files != TlsFiles::default()).then_some(files))
 }
 
-/// The URL without its password and its options.
+/// Displays the URL without its password or options.
 impl fmt::Display for Config {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let scheme =

@@ -1,4 +1,4 @@
-//! Judges the deployment by the answer to `hello`, which needs no rights.
+//! The `leasehold doctor` checks. They are based on `hello`, which needs no permissions.
 
 use std::time::Duration;
 
@@ -24,7 +24,7 @@ impl Collection {
         let mut server = Examined::new(self.wire.config.hosts());
         server.version = build.get_str("version").ok().map(str::to_owned);
         server.role = Some(role.to_owned());
-        // A secondary refuses the reads of the measurement.
+        // A secondary would reject the measurement's reads.
         let (server, mut findings) = if role == "secondary" {
             (server, Vec::new())
         } else {
@@ -40,8 +40,9 @@ impl Collection {
     }
 }
 
-/// The other members wait for a silent primary before they elect, and again before they copy from
-/// the new one. With the default settings of a replica set, both together take up to 23 s.
+/// Checks whether the TTL outlasts an election. The other members wait for an unresponsive primary
+/// before electing a new one, and again before replicating from it. By default, that takes up to 23
+/// s.
 fn election(ttl: Duration) -> Finding {
     const TOPIC: &str = "election";
     const COST: &str =
@@ -57,7 +58,7 @@ fn election(ttl: Duration) -> Finding {
     }
 }
 
-/// The role of the server, and the judgement of its deployment.
+/// Returns the server's role and a finding about its deployment.
 fn members(hello: &Document) -> (&'static str, Finding) {
     const TOPIC: &str = "members";
     let count = |field| hello.get_array(field).map_or(0, Vec::len);

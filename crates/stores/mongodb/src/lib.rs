@@ -12,7 +12,7 @@ use leasehold_store::Descriptor;
 
 pub use self::store::Collection;
 
-/// This kind of store: its URLs, and how to open them.
+/// Describes the MongoDB store's URL schemes and options, and how to open it.
 pub const DESCRIPTOR: Descriptor = {
     let mut kind = Descriptor::new("MongoDB", &["mongodb", "mongodb+srv"], |url| {
         Ok(Arc::new(Mongodb::new(Collection::new(url)?)))
@@ -36,6 +36,7 @@ pub const DESCRIPTOR: Descriptor = {
     kind
 };
 
-/// A handle to a MongoDB deployment: `Mongodb::new(Collection::new(url)?)`. See the
-/// [module's documentation](self).
+/// A lock store backed by a MongoDB deployment.
+///
+/// Create one with `Mongodb::new(Collection::new(url)?)`. See the [module documentation](self).
 pub type Mongodb = RegisterStore<Collection>;

@@ -1,4 +1,4 @@
-//! The register in the terms of MongoDB: a document for each key.
+//! The `Register` implementation for MongoDB, with one document per key.
 
 use std::fmt;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -15,7 +15,7 @@ use leasehold_store::{ErrorKind, random};
 use crate::config::Config;
 use crate::wire::{Bson, COLLECTION, Concern, DateTime, Document, Wire, doc};
 
-/// The properties of this store. The page has their conditions.
+/// The README explains the conditions for these properties.
 pub(crate) const PROPERTIES: Properties = Properties::of(&[
     Property::Processes,
     Property::Machines,
@@ -30,23 +30,25 @@ pub(crate) const PROPERTIES: Properties = Properties::of(&[
     Property::FencesSurviveFailover,
 ]);
 
-/// The collection of the locks in one database.
+/// The collection that stores the locks, and the backend of [`Mongodb`](crate::Mongodb).
 pub struct Collection {
     pub(crate) wire: Wire,
     has_index: AtomicBool,
 }
 
 impl Collection {
-    /// The collection in `url`. This only parses and checks; no IO happens before it is used.
+    /// Creates a handle to the collection in `url`, without connecting to the server.
+    ///
+    /// No I/O happens until the collection is used.
     ///
     /// # Errors
     ///
-    /// [`ErrorKind::Invalid`] for a URL that cannot be read.
+    /// Returns [`ErrorKind::Invalid`] if the URL is invalid.
     pub fn new(url: &str) -> leasehold_store::Result<Self> {
         Config::parse(url).map(Self::of)
     }
 
-    /// The same, with the credentials of a provider in place of a password in the URL.
+    /// Like [`Collection::new`], but gets the credentials from `provider` instead of the URL.
     pub fn with_credentials(
         url: &str,
         provider: &CredentialsProvider,
@@ -58,14 +60,14 @@ impl Collection {
         Self { wire: Wire::new(config), has_index: false.into() }
     }
 
-    /// The documents that match at the primary, each with the time of the server.
+    /// Reads the matching documents from the primary, each with the server's time.
     async fn find(&self, filter: Document) -> Result<Vec<Document>, Failure> {
         let fields = doc! { "version": 1, "value": 1, "now": "$$NOW" };
         let command = doc! { "find": COLLECTION, "filter": filter, "projection": fields };
         self.wire.find(command, Concern::Latest).await
     }
 
-    /// Sends a `findAndModify`. Returns the time of the last write of the document that matched.
+    /// Runs a `findAndModify`, and returns the matched document's last write time.
     async fn modify(&self, query: Document, how: Document) -> Result<Option<ServerTime>, Failure> {
         let mut command =
             doc! { "findAndModify": COLLECTION, "query": query, "fields": { "written": 1 } };
@@ -78,13 +80,13 @@ impl Collection {
 
 #[async_trait]
 impl Register for Collection {
-    /// 128 random bits, as hexadecimal digits.
+    /// 128 random bits in hexadecimal.
     type Version = String;
 
     fn profile(&self) -> Profile {
         let mut profile = Profile::new(PROPERTIES, Duration::from_millis(1));
         profile.skew = self.wire.config.skew;
-        // In a replica set, each read writes an empty entry to the oplog.
+        // In a replica set, each read writes a no-op entry to the oplog.
         profile.poll = Duration::from_millis(250);
         profile
     }
@@ -113,7 +115,7 @@ impl Register for Collection {
         let version = random::token().map_err(|error| {
             Failure::new(ErrorKind::Unavailable, "could not generate a version").because(error)
         })?;
-        // A document that exists does not match `None`, and its `_id` then refuses the insertion.
+        // With `None`, an existing document does not match, and the upsert then fails on its `_id`.
         let old = expected.map_or_else(|| doc! { "$exists": false }.into(), Bson::from);
         let query = doc! { "_id": key.as_str(), "version": old };
         let needed_until = date(value.needed_until.0);
@@ -130,14 +132,14 @@ impl Register for Collection {
 
     async fn list(&self, prefix: &str) -> Result<Vec<Listed<String>>, Failure> {
         let skew = i64::try_from(self.wire.config.skew.as_millis()).unwrap_or(i64::MAX);
-        // Most documents have no claims, or only lapsed ones. They stay at the server.
+        // Filter on the server, because most documents have no claims or only expired ones.
         let in_use = doc! {
             "_id": with_prefix(prefix),
             "value": { "$not": { "$regex": r#""line":\[\]"# } },
             "$expr": { "$gte": ["$needed_until", { "$subtract": ["$$NOW", skew] }] },
         };
         let found = self.find(in_use).await?;
-        // The store reads a damaged document again, and can then name its key.
+        // The store rereads a corrupt document, so that the error can name its key.
         let listed = |found| Some(Listed { key: key_in(found)?, loaded: loaded(found).ok() });
         Ok(found.iter().filter_map(listed).collect())
     }
@@ -151,14 +153,14 @@ impl Register for Collection {
     async fn idle(&self, before: u64, most: usize) -> Result<Vec<Key>, Failure> {
         if !self.has_index.swap(true, Ordering::Relaxed) {
             let index = doc! { "key": { "needed_until": 1 }, "name": "needed_until" };
-            // Without the index, the search is only slower.
+            // Ignore errors, because the index only speeds up the query.
             let _ = self.wire.write(doc! { "createIndexes": COLLECTION, "indexes": [index] }).await;
         }
         let search = doc! {
             "find": COLLECTION,
             "filter": { "needed_until": { "$lt": date(before) } },
             "projection": { "_id": 1 },
-            // The latest come first, so documents that cannot be deleted crowd out no others.
+            // Newest first, so that documents that cannot be deleted do not crowd out the others.
             "sort": { "needed_until": -1 },
             "limit": i64::try_from(most).unwrap_or(i64::MAX),
         };
@@ -171,7 +173,6 @@ impl Register for Collection {
     }
 }
 
-/// The condition for the keys that begin with `prefix`.
 fn with_prefix(prefix: &str) -> Document {
     let last = format!("{prefix}{}", char::MAX.to_string().repeat(Key::MAX_BYTES / 4));
     doc! { "$gte": prefix, "$lte": last }
@@ -189,7 +190,7 @@ impl fmt::Debug for Collection {
     }
 }
 
-/// `None` for a name that leasehold cannot have written.
+/// Returns `None` for an `_id` that leasehold cannot have written.
 fn key_in(found: &Document) -> Option<Key> {
     Key::new(found.get_str("_id").ok()?).ok()
 }

@@ -1,4 +1,4 @@
-//! A new client of the driver, without retries.
+//! Creates a driver client with retries disabled, and tracks the kind of deployment it reaches.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -21,8 +21,8 @@ use secrecy::ExposeSecret as _;
 use super::failure;
 use crate::config::{Config, Mechanism, Servers};
 
-/// The replica set as its members described it last. It outlives a client of the driver, because
-/// the URL may name only the member that has gone silent.
+/// The replica set as its members last described it. This outlives a driver client, because the URL
+/// may only list the member that has stopped responding.
 #[derive(Clone)]
 pub(super) struct ReplicaSet {
     name: String,
@@ -30,7 +30,7 @@ pub(super) struct ReplicaSet {
 }
 
 impl ReplicaSet {
-    /// `None` if the answer to `hello` is not that of a member.
+    /// Returns `None` if the `hello` response is not from a replica set member.
     fn of(hello: &Document) -> Option<Self> {
         let lists = ["hosts", "passives"].into_iter().filter_map(|list| hello.get_array(list).ok());
         let members = lists.flatten().filter_map(|host| ServerAddress::parse(host.as_str()?).ok());
@@ -44,11 +44,11 @@ pub(super) type KnownSet = Arc<Mutex<Option<ReplicaSet>>>;
 pub(super) struct Link {
     pub(super) database: Database,
     pub(super) account: Arc<Account>,
-    /// Whether the server has said that it is in no replica set.
+    /// Whether the server reported that it is not in a replica set.
     pub(super) is_alone: Arc<AtomicBool>,
-    /// Whether the server has said that it is a member or a router, and has not been away since.
+    /// Whether the server reported that it is a member or router, and has been reachable since.
     is_in_company: Arc<AtomicBool>,
-    /// If the driver finds no server, its error has the reason only within a long text.
+    /// The last heartbeat failure. A server selection error only buries it in a long message.
     failed: Arc<Mutex<Option<Error>>>,
 }
 
@@ -56,7 +56,7 @@ impl Link {
     pub(super) async fn new(config: &Config, known: &KnownSet) -> Result<Self, Failure> {
         let attempt = |account| async move {
             let link = Self::with(config, known, account).await?;
-            // The driver logs in only for its first request.
+            // The driver does not log in until its first request.
             if config.login.can_change() {
                 let answer = link.database.run_command(doc! { "ping": 1 }).await;
                 answer.map_err(|error| {
@@ -101,8 +101,7 @@ impl Link {
         Ok(Self { database, account, is_alone, is_in_company, failed })
     }
 
-    /// Whether the server is neither a member of a replica set nor a router. The first call may
-    /// have to ask it.
+    /// Whether the server is neither a replica set member nor a router. Queries it if unknown.
     pub(super) async fn is_standalone(&self) -> Result<bool, Error> {
         if !self.is_alone.load(Ordering::Relaxed) && !self.is_in_company.load(Ordering::Relaxed) {
             let hello = self.database.run_command(doc! { "hello": 1 }).await?;
@@ -114,7 +113,7 @@ impl Link {
         Ok(self.is_alone.load(Ordering::Relaxed))
     }
 
-    /// The failure of the last connection to a member, if it failed.
+    /// The error from the last connection to a member, if that failed.
     pub(super) fn last_failure(&self) -> Option<Error> {
         self.failed.lock().clone()
     }
@@ -140,7 +139,7 @@ fn described(config: &Config, known: Option<ReplicaSet>) -> Result<ConnectionStr
     {
         set.members.retain(|member| !seeds.contains(member));
         seeds.extend(set.members);
-        // A member that was started alone for maintenance must not pass for the set.
+        // A member that was started standalone for maintenance must not be mistaken for the set.
         all.replica_set = Some(set.name);
     }
     all.direct_connection = config.direct;
@@ -148,19 +147,19 @@ fn described(config: &Config, known: Option<ReplicaSet>) -> Result<ConnectionStr
     all.app_name = Some(config.app_name.clone().unwrap_or_else(|| "leasehold".to_owned()));
     all.tls = Some(Tls::Disabled);
     if let Some(files) = &config.tls {
-        // These two explain a file that cannot be used.
+        // Load both files here to get a clear error if one is unusable.
         if let Some(ca) = &files.ca {
             tls::verifier(Some(ca), "tlsCAFile", &tls::provider())?;
         }
         files.identity.as_deref().map(tls::pem).transpose()?;
-        // The driver reads one file. Without any, it trusts Mozilla's authorities.
+        // The driver reads a single CA file, and otherwise trusts Mozilla's CAs.
         let ca = files.ca.clone().or_else(|| openssl_probe::probe().cert_file);
         let options = TlsOptions::builder().ca_file_path(ca);
         all.tls = Some(Tls::Enabled(options.cert_key_file_path(files.identity.clone()).build()));
     }
     (all.retry_reads, all.retry_writes) = (Some(false), Some(false));
     all.connect_timeout = Some(config.timeout);
-    // The search ends before the request does, so that its failure says that nothing was sent.
+    // Time out before the request does, so that the error shows that nothing was sent.
     all.server_selection_timeout = Some(config.timeout * 3 / 4);
     Ok(all)
 }

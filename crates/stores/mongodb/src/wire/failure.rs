@@ -1,6 +1,6 @@
-//! The errors of the driver and of the server, and their cures.
+//! Classifies driver and server errors, and suggests fixes.
 //!
-//! The text of the driver's error is a dump of its fields, so a failure gets only its kind.
+//! The driver's error message is a dump of its fields, so failures only use the error's kind.
 
 use leasehold_register::throttled;
 use leasehold_store::failure::{Failure, NO_CONNECTION, names_missing_feature};
@@ -11,18 +11,18 @@ use crate::config::{Config, Mechanism};
 
 pub(crate) const COLLECTION: &str = "leasehold_locks";
 
-/// The codes for a command that the server refuses in any state: a bad value, type, option or name,
-/// an unknown command, operator, field or variable, a validator, a view, and a missing feature.
-/// DocumentDB has the code 303.
+/// The codes for commands that retrying cannot fix: a bad value, type, option or name; an unknown
+/// command, operator, field or variable; a validator; a view; or a missing feature. 303 is
+/// DocumentDB's.
 const WILL_REPEAT: [i32; 16] =
     [2, 9, 14, 59, 72, 73, 115, 121, 148, 166, 168, 238, 303, 17276, 40324, 40415];
 
-/// The code of the server, if the server refused the command.
+/// The server's error code, if it rejected the command.
 pub(super) fn code(error: &Error) -> Option<i32> {
     if let Kind::Command(said) = &*error.kind { Some(said.code) } else { None }
 }
 
-/// `last` is the failure of the last connection to a member.
+/// Classifies an error. `last` is the error from the last connection to a member.
 pub(super) fn explain(
     error: &Error,
     last: Option<Error>,
@@ -53,12 +53,12 @@ pub(super) fn explain(
         Kind::Authentication { message, .. } => refused_login(message),
         Kind::Command(said) => match said.code {
             11 | 18 => refused_login(&said.message),
-            // The message repeats the command, which has the tokens of holds.
+            // Omit the message, which echoes the command and with it the holds' secret tokens.
             13 => Failure::new(ErrorKind::Denied, lacks_rights(config)),
             10107 | 13435 | 13436 => unavailable(
                 "the server is not a primary. Remove `directConnection`, or wait for the election",
             ),
-            // Its own limit on the rate of requests, and that of Cosmos DB.
+            // MongoDB's own rate limit, and Cosmos DB's.
             462 | 16500 => {
                 let detail = format!("the server is throttling requests ({})", said.message);
                 throttled(after_sending(Failure::new(ErrorKind::Unavailable, detail)), None)

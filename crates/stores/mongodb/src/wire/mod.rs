@@ -1,4 +1,4 @@
-//! The client of the deployment. Only this module knows the driver.
+//! Sends commands with the right read and write concerns. No other module uses the driver.
 
 mod connect;
 mod failure;
@@ -19,24 +19,24 @@ use self::connect::{KnownSet, Link};
 pub(crate) use self::failure::COLLECTION;
 use crate::config::Config;
 
-/// The code of the server for a second document with the same `_id`.
+/// The error code for a duplicate `_id`.
 const DUPLICATE_KEY: i32 = 11000;
 
-/// The code of a standalone server for a linearizable read. All its reads are the latest.
+/// A standalone server's error code for a linearizable read. All of its reads are up to date.
 const NO_REPLICA_SET: i32 = 123;
 
-/// The demand on a read.
+/// What a read must guarantee.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Concern {
-    /// It has all acknowledged writes. A primary that was replaced gives no answer.
+    /// It includes all acknowledged writes. A deposed primary cannot serve it.
     Latest,
-    /// It has only writes that no failover undoes.
+    /// It only includes writes that no failover can undo.
     Committed,
 }
 
 pub(crate) struct Wire {
     pub(crate) config: Config,
-    /// The first request fills the cell, because the driver starts tasks and asks the DNS.
+    /// Initialized by the first request, because the driver spawns tasks and queries DNS.
     link: Mutex<Arc<OnceCell<Link>>>,
     known: KnownSet,
 }
@@ -46,12 +46,11 @@ impl Wire {
         Self { config, link: Mutex::default(), known: KnownSet::default() }
     }
 
-    /// The answer of the primary to a command that changes nothing.
+    /// Runs a read-only command on the primary.
     pub(crate) async fn ask(&self, command: Document) -> Result<Document, Failure> {
         self.run(false, |link| async move { link.database.run_command(command).await }).await
     }
 
-    /// The documents of a command `find`.
     pub(crate) async fn find(
         &self,
         mut command: Document,
@@ -75,12 +74,12 @@ impl Wire {
         self.run(false, find).await
     }
 
-    /// Sends a write once. An `Ok` means that a majority has it on their disks. `None` if another
-    /// document has the same `_id`.
+    /// Sends a write without retrying it. `Ok` means that a majority has it on disk, and `None`
+    /// that another document has the same `_id`.
     pub(crate) async fn write(&self, mut command: Document) -> Result<Option<Document>, Failure> {
         command.insert("maxTimeMS", self.millis());
         let write = |link: Link| async move {
-            // Asked for a majority, a standalone MongoDB 8.3 answers before its journal is synced.
+            // With "majority", a standalone MongoDB 8.3 responds before syncing its journal.
             let is_alone = link.is_standalone().await?;
             let members = if is_alone { Bson::from(1) } else { Bson::from("majority") };
             command.insert("writeConcern", doc! { "w": members, "j": true });
@@ -88,7 +87,7 @@ impl Wire {
                 Err(error) if failure::code(&error) == Some(DUPLICATE_KEY) => Ok((None, false)),
                 Err(error) => Err(error),
                 Ok(answer) => {
-                    // Only the answers of a replica set have this time.
+                    // Only a replica set's responses have this field.
                     let has_joined = is_alone && answer.contains_key("operationTime");
                     if has_joined {
                         link.is_alone.store(false, Ordering::Relaxed);
@@ -102,7 +101,7 @@ impl Wire {
             let detail = "the server has joined a replica set, and no majority confirmed the write";
             return Err(Failure::new(ErrorKind::Unavailable, detail).outcome_unknown());
         }
-        // The server calls such a write a success, although it may be rolled back.
+        // The server reports such a write as successful, although it may be rolled back.
         match answer.as_ref().and_then(|answer| answer.get_document("writeConcernError").ok()) {
             None => Ok(answer),
             Some(error) => {
@@ -113,13 +112,14 @@ impl Wire {
         }
     }
 
-    /// The server gives up when the client does.
+    /// The `maxTimeMS` that makes the server give up when the client does.
     fn millis(&self) -> i64 {
         i64::try_from(self.config.timeout.as_millis()).unwrap_or(i64::MAX)
     }
 
-    /// The driver keeps the password for its later connections, and the connections of a dropped
-    /// user stay without rights. So only a new login tells whether a refusal is final.
+    /// Runs a request, and retries a denial with a new login if the credentials can change. The
+    /// driver caches the password, and a dropped user's connections stay open without permissions,
+    /// so only a new login shows whether a denial is final.
     async fn run<T, F>(
         &self,
         writes: bool,
@@ -166,8 +166,8 @@ impl Wire {
             Err(_) if writes => (config.login.unanswered(config.timeout).outcome_unknown(), true),
             Err(_) => (config.login.unanswered(config.timeout), true),
         };
-        // The driver would go on asking a silent primary for more than ten seconds. A new client
-        // also reads the files of the password and of the certificates again.
+        // Replace the client, which would keep trying an unresponsive primary for over ten seconds.
+        // A new client also rereads the password and certificate files.
         if is_silent || failure.kind == ErrorKind::Denied {
             let mut present = self.link.lock();
             if Arc::ptr_eq(&present, cell) {
