@@ -1,4 +1,4 @@
-//! The URL and its options.
+//! Parses Kubernetes URLs and their options.
 
 use std::fmt;
 use std::time::Duration;
@@ -10,27 +10,27 @@ use leasehold_store::url::{self, StoreUrl, invalid};
 use crate::names;
 
 const TIMEOUT: Duration = Duration::from_secs(5);
-/// A dead admission webhook delays each write by its own timeout, which is 10 s by default.
+/// An unresponsive admission webhook delays each write by its own timeout, 10 s by default.
 const WRITE_TIMEOUT: Duration = Duration::from_secs(12);
 const SKEW: Duration = Duration::from_secs(5);
 pub(crate) const OPTIONS: &[&str] = &["kubeconfig", "context", "timeout", "skew"];
 
-/// Where the Leases are, and how to speak to their cluster.
+/// The namespace, and how to reach its cluster.
 #[derive(Debug, Clone)]
 pub(crate) struct Config {
-    /// `None` for the namespace of the pod or of the context.
+    /// `None` uses the pod's or the context's namespace.
     pub(crate) namespace: Option<String>,
     pub(crate) kubeconfig: Option<String>,
     pub(crate) context: Option<String>,
-    /// How long a read may take.
+    /// The timeout for reads.
     pub(crate) timeout: Duration,
     pub(crate) write_timeout: Duration,
-    /// The greatest difference between the clocks of the API servers and their proxies.
+    /// The maximum clock difference between the API servers and their proxies.
     pub(crate) skew: Duration,
 }
 
 impl Config {
-    /// Reads a URL. Does no IO: the files are read at the first use.
+    /// Parses a URL without doing any I/O. Files are read on first use.
     pub(crate) fn parse(text: &str) -> Result<Self> {
         let url = StoreUrl::parse(text)?;
         if !matches!(url.scheme, "kubernetes" | "k8s") {
@@ -69,7 +69,7 @@ impl Config {
     }
 }
 
-/// The URL with the options that choose the cluster.
+/// Displays the URL with only the options that select the cluster.
 impl fmt::Display for Config {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "kubernetes://{}", self.namespace.as_deref().unwrap_or_default())?;

@@ -1,4 +1,4 @@
-//! The state of the API server and the rights of the user, and their meaning for locks.
+//! The `leasehold doctor` checks for the API server and the user's permissions.
 
 use std::time::Duration;
 
@@ -46,7 +46,7 @@ async fn examine(leases: &Leases) -> Result<Examination, Failure> {
     Ok(found)
 }
 
-/// A Role may name its Leases. They are in use, so the examination only reads them.
+/// If a Role restricts the user to specific Leases, those are in use, so they are only read.
 async fn examine_leases(
     leases: &Leases,
     namespace: &str,
@@ -91,7 +91,7 @@ fn judge_connection(connection: &Connection) -> [Finding; 2] {
     [Finding::fine("namespace", place), tls]
 }
 
-/// Asks the server which verbs the user has on a Lease, or on all Leases. Each user may ask this.
+/// Checks the user's verbs on one Lease or on all of them. Any user may query this.
 async fn rights(wire: &Wire, namespace: &str, lease: Option<&Key>) -> Result<Finding, Failure> {
     let mut missing = Vec::new();
     for verb in Verb::ON_LEASES {
@@ -120,7 +120,7 @@ async fn rights(wire: &Wire, namespace: &str, lease: Option<&Key>) -> Result<Fin
     Ok(judge_rights(&missing).change(cure))
 }
 
-/// The Leases that the Roles of the user name.
+/// The Leases that the user's Roles list by name.
 async fn named_leases(wire: &Wire, namespace: &str) -> Result<Vec<Key>, Failure> {
     fn items(list: &Json) -> impl Iterator<Item = &Json> {
         list.as_array().into_iter().flatten()
@@ -140,7 +140,6 @@ async fn named_leases(wire: &Wire, namespace: &str) -> Result<Vec<Key>, Failure>
     Ok(keys)
 }
 
-/// The `status` of a review.
 async fn review(wire: &Wire, group: &str, kind: &str, spec: Json) -> Result<Json, Failure> {
     let version = format!("{group}.k8s.io/v1");
     let path = format!("/apis/{version}/{}s", kind.to_lowercase());

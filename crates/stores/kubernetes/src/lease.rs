@@ -1,4 +1,4 @@
-//! A Lease object, and the place of a key's value in it.
+//! Maps a key's state to and from a Lease object.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -10,40 +10,42 @@ use serde_json::{Value as Json, json};
 
 use crate::names;
 
-/// The annotation with the value.
+/// The annotation that stores the register's value.
 const STATE: &str = "leasehold/state";
-/// The annotation with the key, which a hashed name does not tell.
+/// The annotation that stores the key, which cannot be recovered from a hashed name.
 const KEY: &str = "leasehold/key";
-/// The label with the end of the last claim and of the record, in seconds since 1970. Only the
-/// Leases that leasehold created have it, so the clean-up finds no others.
+/// The label with the Unix time at which the last claim and the record have expired. Only Leases
+/// that leasehold created have it, so cleanup never finds others.
 pub(crate) const NEEDED: &str = "leasehold/needed-until";
-/// The duration of a Lease that names none. It is the default of the Kubernetes components.
+/// The duration of a Lease that does not specify one, as in Kubernetes' own components.
 const DURATION: u64 = 15;
 pub(crate) const MICROS: u64 = 1_000_000;
 
-/// A Lease as the server sent it. An update sends all of it back, so that the fields of other
-/// programs and of later versions of Kubernetes stay. Its `uid` keeps the update from creating a
-/// deleted Lease again, which a stale `resourceVersion` alone would do.
+/// A Lease object as returned by the API server.
+///
+/// An update sends the whole object back, which preserves fields from other programs and newer
+/// Kubernetes versions. Its `uid` keeps the update from recreating a deleted Lease, which a stale
+/// `resourceVersion` alone would do.
 #[derive(Debug, Clone)]
 pub struct Lease(Arc<Json>);
 
 impl Lease {
-    /// `None` if the object lacks the conditions of an update.
+    /// Returns `None` if the object lacks the fields that a conditional update needs.
     pub(crate) fn new(mut object: Json) -> Option<Self> {
         let metadata = object.get_mut("metadata")?.as_object_mut()?;
-        // The server keeps this long list if an update leaves it out.
+        // The server keeps this long list if an update omits it.
         metadata.remove("managedFields");
         let has = |field: &str| metadata.get(field).is_some_and(Json::is_string);
         let is_whole = ["name", "uid", "resourceVersion"].into_iter().all(has);
         is_whole.then(|| Self(Arc::new(object)))
     }
 
-    /// The number of its last write, which grows. It serves only to wake waiters.
+    /// The increasing number of its last write, which is only used to wake waiters.
     pub(crate) fn revision(&self) -> Option<u64> {
         self.0["metadata"]["resourceVersion"].as_str()?.parse().ok()
     }
 
-    /// The key that leads to this Lease, if there is one.
+    /// The key that maps to this Lease, if any.
     pub(crate) fn key(&self) -> Option<Key> {
         let metadata = &self.0["metadata"];
         let name = metadata["name"].as_str()?;
@@ -56,7 +58,7 @@ impl Lease {
         Stored { text: text.to_owned(), shown: shown(&self.0["spec"]), version: self }
     }
 
-    /// The body of a request that deletes only this version.
+    /// The request body that deletes only this version.
     pub(crate) fn deletion(&self) -> Json {
         let metadata = &self.0["metadata"];
         let (uid, version) = (&metadata["uid"], &metadata["resourceVersion"]);
@@ -64,11 +66,11 @@ impl Lease {
     }
 }
 
-/// The body of a request that writes `value` into the Lease `before`, or into a new Lease.
+/// The request body that writes `value` to the Lease `before`, or to a new Lease.
 pub(crate) fn written(key: &Key, before: Option<&Lease>, value: &Value<'_>) -> Json {
     let new = || json!({ "metadata": { "name": names::of(key) } });
     let mut lease = before.map_or_else(new, |lease| Json::clone(&lease.0));
-    // The items of a list lack these two.
+    // List items lack these two fields.
     lease["apiVersion"] = "coordination.k8s.io/v1".into();
     lease["kind"] = "Lease".into();
     let metadata = &mut lease["metadata"];
@@ -76,7 +78,7 @@ pub(crate) fn written(key: &Key, before: Option<&Lease>, value: &Value<'_>) -> J
     metadata["annotations"][STATE] = value.text.into();
     if before.is_none() || metadata["labels"].get(NEEDED).is_some() {
         metadata["labels"][NEEDED] = value.needed_until.0.div_ceil(MICROS).to_string().into();
-        // This ends the record of who owns which field, which slows each update down.
+        // Turn off field ownership tracking, which slows down every update.
         metadata["managedFields"] = json!([{}]);
     }
     show(&mut lease["spec"], value.leading, value.time);
@@ -92,7 +94,7 @@ fn shown(spec: &Json) -> Option<Foreign> {
     })
 }
 
-/// Writes the holder in the way of client-go.
+/// Writes the holder to `spec` as client-go expects it.
 fn show(spec: &mut Json, leading: Leading<'_>, now: ServerTime) {
     match leading {
         Leading::Untouched => {}
@@ -106,8 +108,9 @@ fn show(spec: &mut Json, leading: Leading<'_>, now: ServerTime) {
             if spec["holderIdentity"] == identity {
                 let last = micros(&spec["renewTime"]).unwrap_or(0);
                 renewed = renewed.max(last);
-                // client-go drops the fraction of a second, and takes a Lease that looks unchanged.
-                // So each further renewal within a second shows a longer duration.
+                // client-go ignores fractional seconds, and takes over a Lease that looks
+                // unchanged. Make each renewal within the same second visible by increasing the
+                // duration.
                 if renewed / MICROS == last / MICROS {
                     seconds = seconds.max(spec["leaseDurationSeconds"].as_u64().unwrap_or(0) + 1);
                 }
@@ -127,7 +130,7 @@ fn micros(time: &Json) -> Option<u64> {
     time.as_str()?.parse::<Timestamp>().ok()?.as_microsecond().try_into().ok()
 }
 
-/// The server demands six digits after the point.
+/// The server requires exactly six decimal places.
 fn micro_time(micros: u64) -> Json {
     let time = i64::try_from(micros).ok().and_then(|at| Timestamp::from_microsecond(at).ok());
     format!("{:.6}", time.unwrap_or(Timestamp::MAX)).into()
@@ -146,7 +149,7 @@ mod tests {
         show(spec, Leading::Held { identity, fence, ttl }, ServerTime(NOW.0 + millis * 1000));
     }
 
-    /// The clocks of the writers differ, so a time may be earlier than the time before it.
+    /// Writers' clocks differ, so a timestamp may be earlier than the previous one.
     #[test]
     fn each_renewal_looks_new_and_none_is_ahead_of_the_clock() {
         let mut spec = Json::Null;

@@ -15,7 +15,7 @@ use leasehold_store::Descriptor;
 pub use self::lease::Lease;
 pub use self::store::Leases;
 
-/// This kind of store: its URLs, and how to open them.
+/// Describes the Kubernetes store's URL schemes and options, and how to open it.
 pub const DESCRIPTOR: Descriptor = {
     let mut kind = Descriptor::new("Kubernetes", &["kubernetes"], |url| {
         Ok(Arc::new(Kubernetes::new(Leases::new(url)?)))
@@ -28,6 +28,7 @@ pub const DESCRIPTOR: Descriptor = {
     kind
 };
 
-/// A handle to the Leases of a namespace: `Kubernetes::new(Leases::new(url)?)`. See the
-/// [module's documentation](self).
+/// A lock store backed by the Lease objects in a Kubernetes namespace.
+///
+/// Create one with `Kubernetes::new(Leases::new(url)?)`. See the [module documentation](self).
 pub type Kubernetes = RegisterStore<Leases>;

@@ -1,19 +1,19 @@
-//! The name of a key's Lease.
+//! Maps keys to Lease names.
 
 use std::fmt::Write as _;
 
 use leasehold_core::Key;
 use sha2::{Digest as _, Sha256};
 
-/// The beginning of the names that are made from a hash.
+/// The prefix of hashed names.
 const MARK: &str = "lh-";
-/// The bytes of the hash in such a name.
+/// The number of hash bytes in a hashed name.
 const HASH: usize = 16;
-/// The most characters of the key in such a name.
+/// The most characters from the key in a hashed name.
 const SLUG: usize = 40;
 
-/// A key that is a valid name is the name, because client-go must find the same Lease. Other keys
-/// become `lh-SLUG-HASH`, and so do keys that look like this result.
+/// A key that is a valid name is used as is, because client-go must find the same Lease. Other keys
+/// become `lh-SLUG-HASH`, as do keys that already look like that.
 pub(crate) fn of(key: &Key) -> String {
     let key = key.as_str();
     if key.len() <= 253 && key.split('.').all(is_label) && !looks_hashed(key) {
@@ -30,12 +30,11 @@ pub(crate) fn of(key: &Key) -> String {
     name
 }
 
-/// Whether Kubernetes takes this name for a namespace.
 pub(crate) fn is_namespace(text: &str) -> bool {
     text.len() <= 63 && is_label(text)
 }
 
-/// A label of RFC 1123. Kubernetes does not limit its length within the name of a Lease.
+/// Whether `text` is an RFC 1123 label, ignoring its length, which Lease names do not limit.
 fn is_label(text: &str) -> bool {
     let is_plain = |byte: u8| matches!(byte, b'a'..=b'z' | b'0'..=b'9' | b'-');
     !text.is_empty() && text.bytes().all(is_plain) && text.trim_matches('-') == text
@@ -56,7 +55,7 @@ mod tests {
         of(&Key::new(key).unwrap())
     }
 
-    /// Another name would be another lock, so these names are a stored format.
+    /// A different name would be a different lock, so these names are a stored format.
     #[test]
     fn the_names_of_keys_stay_as_they_are() {
         for same in ["kube-scheduler", "80807133.example.com", "lh-a", &"a".repeat(253)] {

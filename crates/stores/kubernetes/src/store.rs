@@ -1,4 +1,4 @@
-//! The Leases of a namespace as a register.
+//! The `Register` implementation for Kubernetes, with one Lease per key.
 
 use std::fmt;
 use std::sync::Arc;
@@ -19,7 +19,7 @@ use crate::names;
 use crate::wire::watch::Watches;
 use crate::wire::{Answer, Verb, Wire, failure};
 
-/// The properties of this store. Its page has their conditions and the missing ones.
+/// The README explains the conditions for these properties.
 pub(crate) const PROPERTIES: Properties = Properties::of(&[
     Property::Processes,
     Property::Machines,
@@ -36,19 +36,25 @@ pub(crate) const PROPERTIES: Properties = Properties::of(&[
     Property::FencesSurviveFailover,
 ]);
 
-/// The header `Date` has whole seconds.
+/// The `Date` header only has whole seconds.
 const RESOLUTION: Duration = Duration::from_secs(1);
-/// The Leases in one answer to a list.
+/// The page size for listing Leases.
 const PAGE: usize = 200;
 
-/// The Leases of one namespace: the register of [`Kubernetes`](crate::Kubernetes).
+/// The Leases in one namespace, and the backend of [`Kubernetes`](crate::Kubernetes).
 pub struct Leases {
     pub(crate) wire: Arc<Wire>,
     watches: Watches,
 }
 
 impl Leases {
-    /// The namespace in `url`. This only parses and checks; no IO happens before the first use.
+    /// Creates a handle to the namespace in `url`, without connecting to the cluster.
+    ///
+    /// No I/O happens until the handle is used.
+    ///
+    /// # Errors
+    ///
+    /// Returns [`ErrorKind::Invalid`](leasehold_store::ErrorKind::Invalid) if the URL is invalid.
     pub fn new(url: &str) -> Result<Self> {
         Ok(Self { wire: Arc::new(Wire::new(Config::parse(url)?)), watches: Watches::default() })
     }
@@ -111,7 +117,7 @@ impl Register for Leases {
         loop {
             let (leases, answer) = self.page(&format!("?limit={PAGE}&continue={next}")).await?;
             let time = answer.time()?;
-            // A later page shows the Leases as they were at the time of the first page.
+            // Later pages show the Leases as of the first page.
             let is_fresh = next.is_empty();
             listed.extend(leases.into_iter().filter_map(|lease| {
                 let key = lease.key().filter(|key| key.as_str().starts_with(prefix))?;

@@ -1,4 +1,4 @@
-//! Requests to the API server. The wire is the only user of the driver.
+//! Sends requests to the API server. No other module uses the driver.
 
 mod cluster;
 mod credentials;
@@ -27,23 +27,22 @@ use self::login::Login;
 pub(crate) use self::verb::Verb;
 use crate::config::Config;
 
-/// The longest answer. A page of the largest Leases fits.
+/// The maximum response size, which fits a page of the largest Leases.
 const LONGEST: usize = 128 << 20;
-/// A longer `Retry-After` counts as this time.
 const LONGEST_PAUSE: Duration = Duration::from_mins(1);
-/// A connection that was silent for so long may be dead.
+/// A connection that has not responded for this long may be dead.
 const SILENT: Duration = Duration::from_secs(1);
 
-/// The way of one handle to its cluster.
+/// One handle's access to its cluster.
 pub(crate) struct Wire {
     pub(crate) config: Config,
     login: Login,
-    /// The server has asked for no request with this verb before this moment. It may throttle
-    /// watches and lists while it serves renewals, which must not wait for them.
+    /// When each throttled verb may be used again. The server may throttle watches and lists while
+    /// it still serves renewals, which must not wait for them.
     not_before: Mutex<HashMap<Verb, Moment>>,
 }
 
-/// The answer to a request, whatever its status.
+/// A response with any status.
 pub(crate) struct Answer {
     pub(crate) status: StatusCode,
     /// Null if the body is not JSON.
@@ -52,19 +51,19 @@ pub(crate) struct Answer {
 }
 
 impl Answer {
-    /// The time in the header `Date`.
     pub(crate) fn time(&self) -> Result<ServerTime, Failure> {
         let detail = "the response has no valid Date header, which is needed to tell when leases \
                       expire. Configure the proxy in front of the API server to forward it";
         self.date.ok_or_else(|| Failure::new(ErrorKind::Unsupported, detail))
     }
 
-    /// Whether the Lease does not exist. A 404 may also be about the namespace, or from a proxy.
+    /// Whether the Lease does not exist. A 404 can also refer to the namespace or come from a
+    /// proxy.
     pub(crate) fn is_missing(&self) -> bool {
         self.status == StatusCode::NOT_FOUND && self.body["details"]["kind"] == "leases"
     }
 
-    /// Whether the condition of a write was false.
+    /// Whether a write's precondition failed.
     pub(crate) fn is_conflict(&self) -> bool {
         self.status == StatusCode::CONFLICT || self.is_missing()
     }
@@ -75,12 +74,12 @@ impl Wire {
         Self { login: Login::new(config.clone()), config, not_before: Mutex::default() }
     }
 
-    /// The present connection. The first call logs in.
+    /// Returns the current connection, and logs in if there is none.
     pub(crate) async fn connection(&self) -> Result<Arc<Connection>, Failure> {
         self.login.connection().await
     }
 
-    /// Sends a request about the Leases of the namespace. `rest` follows their path.
+    /// Sends a request for the namespace's Leases. `rest` is appended to their path.
     pub(crate) async fn leases(
         &self,
         verb: Verb,
@@ -95,7 +94,6 @@ impl Wire {
         Ok(format!("/apis/coordination.k8s.io/v1/namespaces/{namespace}/leases{rest}"))
     }
 
-    /// Sends a request, and reads its answer.
     pub(crate) async fn ask(
         &self,
         verb: Verb,
@@ -130,8 +128,8 @@ impl Wire {
         outcome
     }
 
-    /// A request is sent again only if the server has refused it before it looked at the Lease: for
-    /// an old token, or for too many requests.
+    /// Only retries a request that the server rejected before looking at the Lease, because of an
+    /// outdated token or throttling.
     async fn send(
         &self,
         verb: Verb,
@@ -192,7 +190,7 @@ impl Wire {
         })
     }
 
-    /// The answer if it is a success.
+    /// Turns an unsuccessful response into a failure.
     pub(crate) async fn accepted(&self, verb: Verb, answer: Answer) -> Result<Answer, Failure> {
         if answer.status.is_success() { Ok(answer) } else { Err(self.refusal(verb, &answer).await) }
     }
@@ -202,7 +200,7 @@ impl Wire {
             Ok(connection) => failure::refused(verb, answer.status, &answer.body, &connection),
             Err(failure) => return failure.outcome_unknown(),
         };
-        // A server that starts forbids everything until it has read the Roles.
+        // A starting server forbids everything until it has loaded the Roles.
         if answer.status == StatusCode::FORBIDDEN && !self.is_ready().await {
             failure.kind = ErrorKind::Unavailable;
             failure.detail = format!("the API server is not ready. If it is: {}", failure.detail);
@@ -210,7 +208,7 @@ impl Wire {
         failure
     }
 
-    /// Whether the server has started, and reaches its etcd.
+    /// Whether the server has started and can reach its etcd.
     pub(crate) async fn is_ready(&self) -> bool {
         self.ask(Verb::Status, "/readyz", None).await.is_ok_and(|Answer { status, .. }| {
             !status.is_server_error() && status != StatusCode::FORBIDDEN
@@ -218,11 +216,11 @@ impl Wire {
     }
 }
 
-/// A request without an answer. If its caller gives it up after a long time, a firewall may have
-/// forgotten its connection, and the idle connections too.
+/// Reconnects if a request is dropped after a long wait, because a firewall may have dropped its
+/// connection and the idle ones.
 struct Pending<'a> {
     connection: &'a Connection,
-    /// `None` after the answer.
+    /// `None` once the response has arrived.
     since: Option<Moment>,
 }
 

@@ -1,5 +1,5 @@
-//! Finds the cluster: that of the pod, or that of a kubeconfig. A handle stays with its first
-//! cluster, because the same Lease in another cluster is another lock.
+//! Finds the cluster from the pod's environment or a kubeconfig. A handle never switches clusters,
+//! because the same Lease in another cluster is a different lock.
 
 use std::env;
 use std::io::ErrorKind::NotFound;
@@ -12,22 +12,21 @@ use leasehold_store::input::{quoted, shown};
 use crate::config::Config;
 use crate::names;
 
-/// A server, a namespace, and the description of a user.
+/// A server, a namespace and a user's settings.
 #[derive(Clone)]
 pub(super) struct Cluster {
-    /// `None` for the service account of the pod.
+    /// `None` for the pod's service account.
     pub(super) context: Option<String>,
     pub(super) namespace: String,
     pub(super) settings: kube::Config,
-    /// Whether the files no longer describe this cluster.
+    /// Whether the config files no longer describe this cluster.
     pub(super) is_outdated: bool,
 }
 
 impl Cluster {
-    /// Reads the files and the environment.
     pub(super) fn find(url: &Config) -> Result<Self, Failure> {
         let (context, settings) = if is_for_pod(url) {
-            // A pod without a token may have a kubeconfig in its home directory.
+            // A pod without a token may still have a kubeconfig in its home directory.
             of_pod().or_else(|no| of_kubeconfig(url, None).or(Err(no)))?
         } else {
             of_kubeconfig(url, url.context.as_deref())?
@@ -44,8 +43,8 @@ impl Cluster {
         Ok(Self { context, namespace, settings, is_outdated: false })
     }
 
-    /// The same cluster, with the present user of its context. The name of a context proves
-    /// nothing: k3s calls each context `default`.
+    /// Reloads the context's user if it still refers to the same cluster. The context's name does
+    /// not prove that, since k3s names every context `default`.
     pub(super) fn read_again(self, url: &Config) -> Self {
         let found = self.context.as_deref().map_or_else(of_pod, |it| of_kubeconfig(url, Some(it)));
         match found {
@@ -57,8 +56,8 @@ impl Cluster {
     }
 }
 
-/// Many clusters are at `127.0.0.1:6443`, so the authority counts too. During a rotation, the old
-/// and the new authority are both in the file.
+/// Many clusters use `127.0.0.1:6443`, so the CA is compared too. During a rotation, the file has
+/// both the old and the new CA.
 fn is_same_server(old: &kube::Config, new: &kube::Config) -> bool {
     let shares_authority = match (&old.root_cert, &new.root_cert) {
         (Some(old), Some(new)) => old == new || old.iter().any(|it| new.contains(it)),
@@ -94,7 +93,7 @@ fn of_kubeconfig(
     Ok((context, kube::Config::try_from(file).map_err(unusable_kubeconfig)?))
 }
 
-/// Merges the files of `KUBECONFIG` as kubectl does, which skips missing files.
+/// Merges the files in `KUBECONFIG` and skips missing ones, as kubectl does.
 fn read_kubeconfig(url: &Config) -> Result<Kubeconfig, KubeconfigError> {
     let listed = env::var_os("KUBECONFIG").unwrap_or_default();
     let paths: Vec<_> = match &url.kubeconfig {
@@ -114,7 +113,7 @@ fn read_kubeconfig(url: &Config) -> Result<Kubeconfig, KubeconfigError> {
     merged.map(Ok).or(missing.map(Err)).unwrap_or_else(|| Kubeconfig::read().map(normalised))
 }
 
-/// Rewrites the forms that kubectl takes and the driver does not.
+/// Rewrites the forms that kubectl accepts but the driver does not.
 fn normalised(mut file: Kubeconfig) -> Kubeconfig {
     (file.kind, file.api_version) = (None, None);
     file.current_context.take_if(|name| name.is_empty());
@@ -137,7 +136,7 @@ fn unusable_kubeconfig(error: KubeconfigError) -> Failure {
         "Set ?context= to one of the contexts from `kubectl config get-contexts`";
     let invalid = |detail: String| Failure::new(ErrorKind::Invalid, detail);
     match error {
-        // The error of the parser quotes the file, which has secrets.
+        // Omit the parser's error, which quotes a file that contains secrets.
         KubeconfigError::Parse(_) => {
             invalid("the kubeconfig is invalid. Run `kubectl config view` for details".to_owned())
         }

@@ -1,5 +1,5 @@
-//! The token and the certificate of a user. The driver would run a plugin several times and with
-//! the input of the process, and it refuses tokens and certificates that kubectl takes.
+//! Loads a user's token and certificate. The driver would run a plugin several times with the
+//! process's stdin, and it rejects tokens and certificates that kubectl accepts.
 
 use std::io::{self, IsTerminal as _};
 use std::path::{Path, PathBuf};
@@ -23,33 +23,32 @@ use rustls::sign::CertifiedKey;
 use secrecy::ExposeSecret;
 use serde_json::{Value as Json, json};
 
-/// How often a token file is read. A plugin is asked again so long before its credentials expire.
+/// How often a token file is reread, and how long before expiry a plugin is run again.
 const REFRESH: Duration = Duration::from_mins(1);
 
 pub(super) struct Credentials {
     pub(super) token: Option<Token>,
     pub(super) certificate: Option<CertifiedKey>,
-    /// When to ask the plugin again.
+    /// When to run the plugin again.
     pub(super) due: Option<Moment>,
 }
 
-/// A bearer token.
 pub(super) struct Token {
     file: Option<PathBuf>,
-    /// The header, and when it was read.
+    /// The header value and when it was read.
     last: Mutex<(HeaderValue, Moment)>,
 }
 
 impl Credentials {
-    /// Blocks, because it reads files and may run a plugin. Only the first login may ask at the
-    /// terminal, because later the terminal belongs to the work under the lock.
+    /// Blocks to read files and possibly run a plugin. Only the first login may prompt on the
+    /// terminal, which afterwards belongs to the work under the lock.
     pub(super) fn of(user: &AuthInfo, is_first: bool) -> Result<Self, Failure> {
         let key = user.client_key_data.as_ref().map(ExposeSecret::expose_secret);
         let chain = pem(user.client_certificate_data.as_deref(), user.client_certificate.as_ref())?;
         let certificate = certified(chain, pem(key, user.client_key.as_ref())?)?;
         let mut found = Self { token: None, certificate, due: None };
         if user.auth_provider.is_some() || (user.username.is_some() && user.password.is_some()) {
-            // The driver sends these.
+            // The driver handles these.
             return Ok(found);
         }
         let given =
@@ -96,7 +95,7 @@ impl Token {
         }
     }
 
-    /// The header `Authorization`. If the file cannot be read any more, its last token stays.
+    /// The `Authorization` header. If the file has become unreadable, the last token is kept.
     pub(super) fn header(&self) -> HeaderValue {
         let mut last = self.last.lock();
         if let Some(file) = self.file.as_ref().filter(|_| clock::now().since(last.1) >= REFRESH) {
@@ -107,7 +106,7 @@ impl Token {
     }
 }
 
-/// The contents of a field in base64, or else of a file.
+/// Decodes a base64 field, or otherwise reads the file.
 fn pem(data: Option<&str>, file: Option<&String>) -> Result<Option<Vec<u8>>, Failure> {
     let Some(data) = data.filter(|data| !data.is_empty()) else {
         return file.map(|file| tls::pem(file.as_ref())).transpose();
@@ -132,7 +131,8 @@ fn certified(
     let key = key.and_then(|key| tls::provider().key_provider.load_private_key(key).ok());
     let key = key.ok_or_else(|| bad_certificate("its key is missing, encrypted or unsupported"))?;
     let certified = CertifiedKey::new(chain, key);
-    // rustls cannot parse version 1 of X.509, which MicroK8s has. Only the server has to parse it.
+    // Ignore parse errors: rustls cannot parse X.509 version 1, which MicroK8s uses, but only the
+    // server has to.
     match certified.keys_match() {
         Err(rustls::Error::InconsistentKeys(rustls::InconsistentKeys::KeyMismatch)) => {
             Err(bad_certificate("the key belongs to a different certificate"))
@@ -141,8 +141,8 @@ fn certified(
     }
 }
 
-/// Runs a credential plugin, and returns the `status` of its answer. No error repeats its arguments
-/// or its output, because they may have a token.
+/// Runs a credential plugin and returns the `status` from its output. Errors never include its
+/// arguments or output, which may contain a token.
 fn run(plugin: &ExecConfig, is_first: bool) -> Result<Json, Failure> {
     let program = plugin.command.as_deref().ok_or_else(|| no_login("the plugin has no command"))?;
     let may_ask = is_first && plugin.interactive_mode != Some(ExecInteractiveMode::Never);
@@ -168,18 +168,18 @@ fn run(plugin: &ExecConfig, is_first: bool) -> Result<Json, Failure> {
     if !output.status.success() {
         return Err(no_login(&format!("the plugin {name} failed ({})", output.status)));
     }
-    // client-go takes YAML too.
+    // client-go also accepts YAML.
     Ok(serde_saphyr::from_slice::<Json>(&output.stdout).unwrap_or_default()["status"].clone())
 }
 
-/// When to replace credentials that expire at this time of day.
+/// When to refresh credentials that expire at this timestamp.
 fn due(expiry: &str) -> Option<Moment> {
     let expiry = u64::try_from(expiry.parse::<Timestamp>().ok()?.as_second()).ok()?;
     let left = Duration::from_secs(expiry).saturating_sub(clock::wall());
     Some(clock::now() + left.saturating_sub(REFRESH).max(left / 2).min(Duration::from_hours(24)))
 }
 
-/// The failure of an `auth-provider`. The errors of the driver may quote a token.
+/// Describes an `auth-provider` failure without the driver's error, which may quote a token.
 pub(super) fn of_provider(error: &AuthError) -> Failure {
     match error {
         AuthError::AuthExecRun { cmd, out } => {

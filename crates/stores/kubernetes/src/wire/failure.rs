@@ -1,4 +1,4 @@
-//! The meaning of the driver's errors and of the server's refusals, and their remedies.
+//! Classifies driver errors and API error responses, and suggests fixes.
 
 use std::error::Error as StdError;
 use std::time::Duration;
@@ -14,9 +14,9 @@ use super::credentials;
 use super::login::Connection;
 use super::verb::Verb;
 
-/// The commands that give `user` all that leasehold needs in the namespace.
+/// The commands that grant `user` everything that leasehold needs in the namespace.
 pub(crate) fn role(namespace: &str, user: Option<&str>) -> [String; 2] {
-    // Somebody will paste the command into a shell.
+    // The command will be pasted into a shell.
     let is_plain = |c: char| c.is_ascii_alphanumeric() || "@:._-/".contains(c);
     let user = user.filter(|user| user.chars().all(is_plain)).unwrap_or("USER");
     let subject = match user.strip_prefix("system:serviceaccount:") {
@@ -31,12 +31,12 @@ pub(crate) fn role(namespace: &str, user: Option<&str>) -> [String; 2] {
     ]
 }
 
-/// The failure of a request that got no answer.
+/// Classifies the error for a request that got no response.
 pub(super) fn unsent(error: kube::Error, connection: &Connection) -> Failure {
     let (server, outdated) = (&connection.server, outdated(connection));
     let kube::Error::Service(error) = error else { return broken(error) };
     if let Some(error) = error.downcast_ref::<AuthError>() {
-        // The provider has worked before, so it may work again.
+        // Transient, because the provider has worked before.
         return Failure { kind: ErrorKind::Unavailable, ..credentials::of_provider(error) };
     }
     if let Some(why) = tls::refused_certificate(&*error, "ca") {
@@ -66,7 +66,7 @@ pub(super) fn broken(error: impl Into<Box<dyn StdError + Send + Sync>>) -> Failu
     Failure::new(ErrorKind::Unavailable, detail).because(error).outcome_unknown()
 }
 
-/// The end of an error that the user cannot explain by the present kubeconfig.
+/// A suffix for errors that the current kubeconfig would not explain.
 fn outdated(connection: &Connection) -> &'static str {
     if !connection.is_outdated {
         return "";
@@ -92,14 +92,14 @@ pub(super) fn throttled(verb: Verb, pause: Duration) -> Failure {
     leasehold_register::throttled(Failure::new(ErrorKind::Unavailable, detail), Some(pause))
 }
 
-/// The answer is a success, and not that of an API server.
+/// A successful response that is not from an API server.
 pub(crate) fn no_lease() -> Failure {
     let detail = "the response is not a Lease. Check that the server in the kubeconfig is an API \
                   server";
     Failure::new(ErrorKind::Unavailable, detail).outcome_unknown()
 }
 
-/// The failure of a request that the server answered with `status` and the object `Status`.
+/// Classifies an error response from its HTTP status and `Status` object.
 pub(super) fn refused(verb: Verb, status: StatusCode, body: &Json, to: &Connection) -> Failure {
     let Connection { namespace, server, source, .. } = to;
     let message = body["message"].as_str().unwrap_or_default();

@@ -1,4 +1,4 @@
-//! The connection of a handle to its cluster, and its replacement when the credentials change.
+//! A handle's connection to its cluster, which is replaced when the credentials change.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -24,33 +24,31 @@ use super::cluster::Cluster;
 use super::credentials::{self, Credentials, Token};
 use crate::config::Config;
 
-/// How long a login may take. A plugin may ask a cloud for a token.
+/// The login timeout. A plugin may have to fetch a token from a cloud provider.
 const PATIENCE: Duration = Duration::from_mins(1);
-/// The shortest time between two logins in the background.
+/// The minimum time between background logins.
 const PAUSE: Duration = Duration::from_secs(10);
 
 type Https = HttpsConnector<HttpConnector>;
 type Pool = hyper_util::client::legacy::Client<Https, Body>;
 
-/// A client with credentials.
 pub(crate) struct Connection {
     client: kube::Client,
-    /// The open connections of the client, and the means to open others.
+    /// The client's connection pool, which `reconnect` replaces.
     pool: Arc<Mutex<Pool>>,
     https: Https,
     token: Option<Token>,
-    /// When the next login should begin.
     due: Mutex<Option<Moment>>,
     pub(crate) namespace: String,
-    /// The host and the port.
+    /// `HOST:PORT`
     pub(crate) server: String,
-    /// The source of the credentials, in words.
+    /// Where the credentials came from, for messages.
     pub(crate) source: String,
-    /// Whether the server has to show a valid certificate.
+    /// Whether the server's certificate is verified.
     pub(crate) is_verified: bool,
-    /// Whether the kubeconfig or the environment names a proxy, which is not used.
+    /// Whether the kubeconfig or the environment specifies a proxy, which is not used.
     pub(super) has_proxy: bool,
-    /// Whether the files no longer describe this cluster.
+    /// Whether the config files no longer describe this cluster.
     pub(super) is_outdated: bool,
 }
 
@@ -62,20 +60,20 @@ impl Connection {
         self.client.send(request).await
     }
 
-    /// Lets the next request open a new connection. The credentials stay, so that no renewal waits
-    /// for a plugin.
+    /// Makes the next request open a new connection. The credentials are kept, so that no renewal
+    /// waits for a plugin.
     pub(super) fn reconnect(&self) {
         *self.pool.lock() = pool(&self.https);
     }
 
-    /// Whether the caller has to begin the next login.
+    /// Whether the caller should start the next login.
     fn take_due(&self) -> bool {
         let (mut due, now) = (self.due.lock(), clock::now());
         due.as_mut().filter(|due| **due <= now).map(|due| *due = now + PAUSE).is_some()
     }
 }
 
-/// The connection of a handle, and the means to make the next one.
+/// A handle's current connection, and the state needed to create the next one.
 #[derive(Clone)]
 pub(super) struct Login(Arc<LoginState>);
 
@@ -102,7 +100,7 @@ impl Login {
         let present = self.0.present.lock().clone();
         let Some(connection) = present else { return self.log_in().await };
         if connection.take_due() {
-            // The old credentials serve until the server refuses them.
+            // The old credentials are used until the server rejects them.
             let login = self.clone();
             tokio::spawn(async move { drop(login.log_in().await) });
         }
@@ -125,7 +123,7 @@ impl Login {
             }
         };
         let connection = state.attempts.join(&(), attempt).await.map_err(|mut failure| {
-            // A plugin may fail during an outage of the network, and a waiter has to outlast this.
+            // A plugin may fail during a network outage, which a waiter must outlast.
             if !is_first {
                 failure.kind = ErrorKind::Unavailable;
             }
@@ -136,13 +134,13 @@ impl Login {
         Ok(connection)
     }
 
-    /// Lets the next request read the credentials again, unless `refused` was replaced already.
+    /// Makes the next request reload the credentials, unless `refused` was already replaced.
     pub(super) fn forget(&self, refused: &Arc<Connection>) {
         self.0.present.lock().take_if(|present| Arc::ptr_eq(present, refused));
     }
 }
 
-/// Blocks, because it reads files and may run a plugin.
+/// Blocks to read files and possibly run a plugin.
 fn connect(
     url: &Config,
     chosen: &Mutex<Option<Cluster>>,
@@ -158,7 +156,7 @@ fn connect(
     let https = https(&settings, certificate)?;
     settings.auth_info = AuthInfo { token: None, token_file: None, exec: None, ..user };
     let pool = Arc::new(Mutex::new(pool(&https)));
-    // The address may have a password before its host.
+    // The address may include a password before the host.
     let authority = settings.cluster_url.authority().map_or("", http::uri::Authority::as_str);
     let has_tls = settings.cluster_url.scheme_str() == Some("https");
     Ok(Connection {
@@ -179,9 +177,9 @@ fn connect(
     })
 }
 
-/// `settings` has no user, because the driver would log in again.
+/// `settings` must have no user, or the driver would log in again.
 fn https(settings: &kube::Config, certificate: Option<CertifiedKey>) -> Result<Https, Failure> {
-    // The driver takes the provider of the process. If the process has one, it stays.
+    // The driver uses the process's default crypto provider. An existing one is kept.
     let _ = Arc::unwrap_or_clone(tls::provider()).install_default();
     let mut tls = settings.rustls_client_config().map_err(unusable)?;
     if let Some(certificate) = certificate {
@@ -196,7 +194,7 @@ fn https(settings: &kube::Config, certificate: Option<CertifiedKey>) -> Result<H
     let mut tcp = HttpConnector::new();
     tcp.enforce_http(false);
     tcp.set_nodelay(true);
-    // A watch may be silent for minutes.
+    // A watch may be idle for minutes.
     tcp.set_keepalive(Some(Duration::from_secs(30)));
     Ok(https.enable_http1().wrap_connector(tcp))
 }
@@ -206,8 +204,8 @@ fn pool(https: &Https) -> Pool {
     builder.pool_timer(TokioTimer::new()).build(https.clone())
 }
 
-/// The client of kube without two of its layers. One would repeat writes whose outcome is unknown,
-/// and the other would log each failure as an error.
+/// Builds kube's client without two of its layers. One would retry writes whose outcome is unknown,
+/// and the other would log every failure as an error.
 fn client(settings: &kube::Config, pool: Arc<Mutex<Pool>>) -> Result<kube::Client, Failure> {
     let service = ServiceBuilder::new()
         .layer(settings.base_uri_layer())

@@ -1,4 +1,4 @@
-//! The kinds of requests. The server grants rights for each kind, and throttles each kind apart.
+//! The kinds of requests. The server authorizes and throttles each kind separately.
 
 use http::Method;
 
@@ -10,18 +10,18 @@ pub(crate) enum Verb {
     List,
     Watch,
     Delete,
-    /// A question about the server itself.
+    /// A query about the server itself.
     Status,
-    /// A question about the user.
+    /// A query about the user.
     Review,
 }
 
 impl Verb {
-    /// The verbs of the Role on the page.
+    /// The verbs in the README's Role.
     pub(crate) const ON_LEASES: [Self; 6] =
         [Self::Get, Self::Create, Self::Update, Self::List, Self::Watch, Self::Delete];
 
-    /// The name in a Role.
+    /// The verb's name in a Role.
     pub(crate) const fn name(self) -> &'static str {
         match self {
             Self::Get | Self::Status => "get",

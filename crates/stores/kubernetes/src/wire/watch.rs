@@ -1,5 +1,5 @@
-//! Watches on the Leases that claims wait for. A watch outlives the wait that began it, because the
-//! next wait follows at once, and each new watch needs a new connection.
+//! Watches the Leases that claims are waiting for. A watch outlives the wait that started it,
+//! because another wait usually follows and each new watch needs a new connection.
 
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -16,19 +16,19 @@ use tokio::time::{sleep, timeout};
 use super::{Verb, Wire, failure};
 use crate::lease::Lease;
 
-/// The most watches of a handle. Each of them has a connection.
+/// The most watches per handle. Each has its own connection.
 const MOST: usize = 256;
-/// How long a watch goes on without a waiter.
+/// How long a watch stays open without a waiter.
 const LINGER: Duration = Duration::from_secs(2);
-/// The server ends a watch after this many seconds.
+/// The server closes a watch after this many seconds.
 const SECONDS: u32 = 600;
-/// A watch that ends sooner tells its waiters only after this time, or they would spin.
+/// The minimum time before a closed watch wakes its waiters, which would otherwise spin.
 const SHORTEST: Duration = Duration::from_secs(1);
 
-/// The latest revision that a watch has reported. It is the greatest number after its end.
+/// The latest revision that a watch has reported, or `u64::MAX` once it has closed.
 type Latest = watch::Sender<Result<u64, Failure>>;
 
-/// The watches of a handle, by the names of their Leases.
+/// A handle's watches, by Lease name.
 #[derive(Clone, Default)]
 pub(crate) struct Watches(Arc<Mutex<HashMap<String, Latest>>>);
 
@@ -55,7 +55,7 @@ impl Watches {
         };
         let has = |least: u64| move |now: &Result<u64, _>| !matches!(now, Ok(at) if *at < least);
         if timeout(wire.config.timeout, reports.wait_for(has(seen))).await.is_err() {
-            // The watch lacks a write that the caller has seen, so its connection may be dead.
+            // The watch missed a write that the caller has seen, so its connection may be dead.
             self.remove(name, &latest);
             return Ok(());
         }
@@ -63,7 +63,6 @@ impl Watches {
         later.map_or(Ok(()), |later| later.clone().map(drop))
     }
 
-    /// The task of a watch.
     async fn keep(self, wire: Arc<Wire>, name: String, latest: Latest) {
         let followed = async { tokio::join!(follow(&wire, &name, &latest), sleep(SHORTEST)).0 };
         let ended = tokio::select! {
@@ -92,8 +91,8 @@ async fn unused(latest: &Latest) {
     }
 }
 
-/// Reports each revision of the Lease. The version 0 begins with the present state. The server may
-/// have forgotten the version that the caller has seen, and would refuse it again and again.
+/// Reports each revision of the Lease, starting from the current state (version 0). The server may
+/// have discarded the version that the caller saw, and would then reject it every time.
 async fn follow(wire: &Wire, name: &str, latest: &Latest) -> Result<(), Failure> {
     let query = format!(
         "?watch=true&resourceVersion=0&timeoutSeconds={SECONDS}&fieldSelector=metadata.name%3D{name}"
@@ -111,7 +110,7 @@ async fn follow(wire: &Wire, name: &str, latest: &Latest) -> Result<(), Failure>
             let mut event: Json = serde_json::from_slice(&unread[..end]).unwrap_or_default();
             unread.drain(..=end);
             let lease = event.get_mut("object").map(Json::take).and_then(Lease::new);
-            // An event without a Lease is an error, and the last event.
+            // An event without a Lease is an error, and is always the last one.
             let Some(revision) = lease.and_then(|lease| lease.revision()) else { return Ok(()) };
             latest.send_modify(|latest| *latest = Ok(revision));
         }
