@@ -1,5 +1,7 @@
 package leasehold
 
+// This file locates, starts and reaps the child process.
+
 import (
 	"context"
 	"errors"
@@ -15,18 +17,18 @@ import (
 	"time"
 )
 
-// statusLimit is how long the end of a child's output waits for its exit status.
+// statusLimit is how long to wait for a child's exit status after its stdout closes.
 const statusLimit = time.Second
 
-// A child is the process "leasehold pipe", and the goroutine that passes on its log.
+// A child is a "leasehold pipe" process and the goroutine that forwards its log messages.
 type child struct {
 	cmd    *exec.Cmd
 	input  io.WriteCloser
 	output io.ReadCloser
 	logs   chan line
-	exited chan struct{} // the process is gone
-	logged chan struct{} // the logger has got its last line
-	// unreleased says why locks may have outlived the process. It is set before exited is closed.
+	exited chan struct{} // closed once the process has exited
+	logged chan struct{} // closed once the last message has been logged
+	// unreleased explains why locks may have outlived the process. It is set before exited is closed.
 	unreleased error
 }
 
@@ -60,7 +62,7 @@ func startChild(cmd *exec.Cmd, logger *slog.Logger) (*child, error) {
 	return c, nil
 }
 
-// log drops the line if the logger blocks.
+// log queues a message, or drops it if the logger has fallen too far behind.
 func (c *child) log(level, text string) {
 	select {
 	case c.logs <- line{Log: text, Level: level}:
@@ -72,9 +74,9 @@ func (c *child) String() string {
 	return fmt.Sprintf("the child process %q (pid %d)", c.cmd.Args[0], c.cmd.Process.Pid)
 }
 
-// ending describes the end of a process for which Wait has returned.
+// ending describes how the process exited. Call it only after Wait has returned.
 func (c *child) ending() string {
-	// A program that ignores SIGCHLD, or that reaps all its children, takes the status away.
+	// The exit status is unavailable if the application ignores SIGCHLD or reaps all its children.
 	text := "exited with an unknown status (this application reaps its child processes)"
 	if state := c.cmd.ProcessState; state != nil {
 		text = "exited (" + state.String() + ")"
@@ -85,7 +87,7 @@ func (c *child) ending() string {
 	return text
 }
 
-// reap ends the pipe after the end of the child's output, and waits for the process.
+// reap shuts down the pipe after the child's stdout has closed, and waits for the process to exit.
 func (p *pipe) reap(end line) {
 	waited := make(chan struct{})
 	go func() {
@@ -103,7 +105,7 @@ func (p *pipe) reap(end line) {
 	if isDone(waited) {
 		how = p.ending()
 	} else if !isExpected {
-		p.kill() // the end of its input would release locks whose work may still run
+		p.kill() // closing stdin would release locks whose work may still be running
 	}
 	if isDone(p.opened) {
 		p.shut(fmt.Errorf("%w: %v %s. The next call starts a new one", ErrUnavailable, p.child, how))
@@ -120,7 +122,7 @@ func (p *pipe) reap(end line) {
 	if !isExpected && hadOpened {
 		p.log("error", fmt.Sprintf("%v %s. Its locks stay held until they expire", p.child, p.ending()))
 	}
-	// Programs that do not tell their end have only their exit status.
+	// If the child did not report whether it released its locks, infer that from how it exited.
 	hasReleased := isExpected && !p.isKilled && end.Busy == ""
 	if state := p.cmd.ProcessState; state != nil {
 		hasReleased = state.Success()
@@ -132,14 +134,14 @@ func (p *pipe) reap(end line) {
 	}
 }
 
-// kill frees no lock. The caller holds mu.
+// kill kills the child, which does not release any locks. The caller must hold p.mu.
 func (p *pipe) kill() {
 	p.isKilled = true
 	_ = p.cmd.Process.Kill()
-	_ = p.output.Close() // the command may be a wrapper, whose child has the pipe
+	_ = p.output.Close() // the command may be a wrapper whose own child keeps the pipe open
 }
 
-// An excerpt keeps the beginning of the child's standard error.
+// An excerpt captures the start of the child's stderr.
 type excerpt []byte
 
 func (e *excerpt) Write(text []byte) (int, error) {
@@ -149,22 +151,23 @@ func (e *excerpt) Write(text []byte) (int, error) {
 
 func (e *excerpt) String() string { return strings.TrimSpace(string(*e)) }
 
-// packaged is what the package embedded has registered. It does not change after initialization.
+// packaged is set by the embedded package, and does not change after initialization.
 var packaged struct {
 	isImported bool
 	launch     func(start func(*exec.Cmd) error) error
 }
 
-// RegisterProgram is for the package embedded, which calls it during initialization. Applications
-// import that package, or set Config.Command.
+// RegisterProgram registers the bundled executable. It is meant only for the embedded package,
+// which calls it during initialization. Applications should import that package or set
+// Config.Command.
 //
-// For each child, launch passes commands to start until one starts. It is nil if the package has no
-// program for this platform.
+// To start a child process, the client calls launch, which passes candidate commands to start until
+// one succeeds. launch is nil if the package has no executable for this platform.
 func RegisterProgram(launch func(start func(*exec.Cmd) error) error) {
 	packaged.isImported, packaged.launch = true, launch
 }
 
-// defaultCommand returns nil for the packaged program.
+// defaultCommand returns the command to run, or nil to use the embedded executable.
 func defaultCommand() []string {
 	if program := os.Getenv("LEASEHOLD_PROGRAM"); program != "" {
 		return []string{program}
@@ -190,8 +193,8 @@ func programError(program string, cause error) error {
 		ErrProgram, program, cause, advice)
 }
 
-// embeddedPath follows the path by which the application imports this package. A major version
-// stays at the end.
+// embeddedPath derives the embedded package's import path from this package's, keeping any major
+// version suffix at the end.
 func embeddedPath() string {
 	return regexp.MustCompile(`(/v\d+)?$`).ReplaceAllString(reflect.TypeOf(Config{}).PkgPath(), "/embedded$1")
 }

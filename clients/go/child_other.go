@@ -7,6 +7,6 @@ import (
 	"os/exec"
 )
 
-// isolate has nothing to do. The child ignores the signals of its group, and no other child
-// inherits its input.
+// isolate is a no-op outside Windows, where the child ignores signals sent to its process group and
+// other children do not inherit its stdin.
 func isolate(*exec.Cmd, io.Writer) {}

@@ -7,18 +7,19 @@ import (
 	"syscall"
 )
 
-// createNoWindow is CREATE_NO_WINDOW of Microsoft's "Process Creation Flags".
+// createNoWindow is CREATE_NO_WINDOW from Microsoft's "Process Creation Flags".
 const createNoWindow = 0x08000000
 
-// isolate gives the child a console of its own, without a window. Ctrl-C and the closing of a
-// console reach all its processes, and the shutdown of this program still needs its locks.
+// isolate starts the child with its own hidden console. Ctrl-C and closing a console affect every
+// process attached to it, and the application still needs its locks while it shuts down.
 //
-// os.Pipe makes handles that can be inherited. Go passes them to no other child, but a library in C
-// might. The child would then not see the end of its input.
+// It also makes the child's stdin handle non-inheritable. os.Pipe creates inheritable handles, and
+// although Go does not pass them to other children, a C library might. The child would then not see
+// EOF on stdin.
 func isolate(cmd *exec.Cmd, input io.Writer) {
 	cmd.SysProcAttr = &syscall.SysProcAttr{CreationFlags: createNoWindow}
 	if file, ok := input.(*os.File); ok {
-		// After a failure, the child still releases each hold a TTL after the last question.
+		// If this fails, the child still releases each hold one TTL after the client last queried it.
 		_ = syscall.SetHandleInformation(syscall.Handle(file.Fd()), syscall.HANDLE_FLAG_INHERIT, 0)
 	}
 }

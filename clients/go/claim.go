@@ -1,5 +1,8 @@
 package leasehold
 
+// This file contains the acquisition path that all kinds of hold share: it checks for nested locks,
+// sends the request, and turns the child's grant into a Hold with a deadline.
+
 import (
 	"context"
 	"encoding/json"
@@ -9,8 +12,8 @@ import (
 	"time"
 )
 
-// A grant is the answer to a request for a hold. A job that does not begin has an outcome instead,
-// and an idempotency key that is done has a result.
+// A grant is the response to a lock request. Instead of holds, it contains an outcome if a job did
+// not start, or a result if an idempotency key is already done.
 type grant struct {
 	WaitedMs int64 `json:"waited_ms"`
 	Holds    []grantPart
@@ -20,7 +23,7 @@ type grant struct {
 
 type grantPart struct {
 	Hold   int64
-	Key    string // only of a pool
+	Key    string // set only for a pool
 	Fence  uint64
 	LeftMs int64 `json:"left_ms"`
 }
@@ -32,15 +35,15 @@ func (g *grant) numbers() (numbers []int64) {
 	return numbers
 }
 
-// errExpired means that a grant had ended when it arrived, for example after a pause.
+// errExpired means that a grant had already expired when it arrived, for example after a pause.
 var errExpired = errors.New("the lock expired before it could be used")
 
-// acquire takes a hold that outlives ctx.
+// acquire acquires a hold that outlives ctx.
 func (c *Client) acquire(ctx context.Context, r *request, options []Option) (*Hold, error) {
 	return c.claim(ctx, context.WithoutCancel(ctx), r, options)
 }
 
-// enter makes Close wait until the caller has called blocks.Done.
+// enter registers a callback for Close to wait for. On success, the caller must call c.blocks.Done.
 func (c *Client) enter() error {
 	if err := c.checkBubble(); err != nil {
 		return err
@@ -54,7 +57,8 @@ func (c *Client) enter() error {
 	return nil
 }
 
-// block runs work under a hold, whose context also ends with ctx. Close waits for it.
+// block runs work under a hold whose context is also canceled with ctx. Close waits for it to
+// return.
 func (c *Client) block(ctx context.Context, r *request, options []Option, work func(*Hold) error) (err error) {
 	if err := c.enter(); err != nil {
 		return err
@@ -73,7 +77,7 @@ func (c *Client) block(ctx context.Context, r *request, options []Option, work f
 	return work(h)
 }
 
-// claim waits for a hold until ctx ends. The context of the hold is derived from parent.
+// claim waits for a hold until ctx is done. The hold's context is derived from parent.
 func (c *Client) claim(ctx, parent context.Context, r *request, options []Option) (granted *Hold, failure error) {
 	if err := r.apply(options); err != nil {
 		return nil, err
@@ -126,7 +130,8 @@ func (c *Client) claim(ctx, parent context.Context, r *request, options []Option
 	}
 }
 
-// nameOuterHolds tells the child inside which holds a request waits, so that it can find deadlocks.
+// nameOuterHolds adds the holds that ctx already has to the request, so that the child can detect
+// deadlocks. It returns ErrNested if the request would wait for one of those holds.
 func (h *Hold) nameOuterHolds(ctx context.Context, r *request) error {
 	r.set("within", nil)
 	if r.op == "acquire_any" { // the caller may hold one member and wait for another
@@ -134,7 +139,7 @@ func (h *Hold) nameOuterHolds(ctx context.Context, r *request) error {
 	}
 	var within []int64
 	for outer := holdOf(ctx); outer != nil && r.get("token") == nil; outer = outer.outer {
-		if outer.pipe.closing != h.pipe.closing || outer.Err() != nil { // of another client, or ended
+		if outer.pipe.closing != h.pipe.closing || outer.Err() != nil { // another client's, or no longer held
 			continue
 		}
 		own := slices.IndexFunc(h.keys, func(key string) bool { return slices.Contains(outer.keys, key) })
@@ -163,8 +168,8 @@ func nestedJob(key string) error {
 	return fmt.Errorf("%w: job %q would never run, because the caller already holds its key. Use a different key for the job", ErrNested, key)
 }
 
-// An admission is the way of a hold from its request until it is watched. Its methods run before
-// the next line of the child is read, which may report the loss.
+// An admission tracks a hold from its request until the deadline timer watches it. Its methods run
+// before the child's next line is read, because that line may report that the hold is lost.
 type admission struct {
 	hold      *Hold
 	isPool    bool
@@ -219,7 +224,8 @@ func (a *admission) admit(waitedMs int64, lefts []int64) error {
 		return fmt.Errorf("%w: the child process granted only %d of %d keys", ErrProgram, len(lefts), len(h.keys))
 	}
 	left, now := slices.Min(lefts), time.Now()
-	// The clock of a child in a virtual machine may gain during a long wait.
+	// Cap the child's reported wait at our own measurement, because the clock of a child in a virtual
+	// machine can run ahead during a long wait.
 	d := deadlineAfter(a.asked, min(waitedMs, now.Sub(a.asked).Milliseconds())+left)
 	switch {
 	case isDone(p.closing):
@@ -236,12 +242,12 @@ func (a *admission) admit(waitedMs int64, lefts []int64) error {
 	return nil
 }
 
-// await sends the request, and returns when the hold is granted and watched.
+// await sends the request, and returns once the hold is granted and its deadline is being watched.
 func (h *Hold) await(ctx context.Context, r *request) error {
 	a := &admission{hold: h, isPool: r.op == "acquire_any", asked: time.Now()}
 	due := dueOf(r, a.asked)
 	err := h.pipe.await(ctx, r, &call{due: due, accept: a.acceptGrant})
-	// The grant was long on its way. Only the child knows whether it still lasts.
+	// If the grant took long to arrive, only the child knows whether it is still valid, so ask it.
 	for err == nil && !a.isWatched {
 		a.asked = time.Now()
 		err = h.pipe.await(ctx, newRequest("remaining", field{"holds", h.numbers}), &call{due: due, accept: a.acceptRemaining})

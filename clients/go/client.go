@@ -1,9 +1,41 @@
 // Package leasehold provides distributed locks with fencing tokens, semaphores, leader election,
-// jobs that run once, idempotency keys, pools, partitions, and rate limits.
+// run-once jobs, idempotency keys, pools, partitions and rate limits.
 //
-// A [Client] starts the program "leasehold pipe" as a child process. The child talks to the store
-// and renews the leases. The client keeps a deadline for each hold, and cancels the context of the
-// hold if the deadline passes, the child dies, or the child reports a loss.
+// Open one [Client] for your store (the backend that holds the locks, such as Redis), and share it
+// between goroutines:
+//
+//	client, err := leasehold.Open(ctx, "redis://localhost:6379")
+//	if err != nil {
+//		return err
+//	}
+//	defer client.Close()
+//
+//	return client.WithLock(ctx, "orders/42", func(ctx context.Context, fence uint64) error {
+//		return ship(ctx, fence) // ctx is canceled if the lock is lost
+//	}, leasehold.Wait(10*time.Second))
+//
+// # Leases and lost locks
+//
+// Every lock is a lease, which expires unless it is renewed within its [TTL]. The client runs
+// "leasehold pipe" as a child process, which talks to the store and renews the leases. Import the
+// embedded package to bundle that executable in your binary, or see Config.Command.
+//
+// The client tracks a deadline for each acquired lock, or [Hold]. It cancels the hold's context if
+// the deadline passes, the child process dies, or the child process reports that the lock is lost.
+// A paused process can still write after losing its lock, so have the protected resource check the
+// fencing token (see [Hold.Fence]).
+//
+// # Errors
+//
+// Match errors with [errors.Is]. In addition to the errors that it lists, a call that sends a
+// request can return:
+//   - [ErrUnavailable] if the store or the child process does not respond.
+//   - [ErrInvalid] if a key or an option is invalid.
+//   - [ErrDenied] if the store rejects the login or the request.
+//   - [errors.ErrUnsupported] if the store lacks a required feature.
+//   - [ErrProgram] if the child process cannot be started.
+//   - [ErrClosed] if the client is closed.
+//   - The context's error if the context is done.
 package leasehold
 
 import (
@@ -22,94 +54,111 @@ import (
 	"time"
 )
 
-// mostChildren limits the children of a client on a machine that stalls again and again.
+// mostChildren limits how many child processes a client runs on a machine that stalls repeatedly.
 const mostChildren = 4
 
-// Config describes a client. Do not log it, because Store may contain a password.
+// Config configures a [Client]. Do not log it, because Store may contain a password.
 type Config struct {
-	// Store is a URL such as "redis://localhost" or "sqlite:/var/lib/app/locks.db".
+	// Store is the store's URL, such as "redis://localhost" or "sqlite:/var/lib/app/locks.db".
 	Store string
-	// DefaultStore lets an empty Store mean the store of "leasehold run".
+	// DefaultStore allows Store to be empty, which selects the same store as "leasehold run".
 	DefaultStore bool
-	// Command is the program and any arguments that precede "pipe". The default is the variable
-	// LEASEHOLD_PROGRAM, or else the program of the package embedded if the application imports that
-	// package, or else "leasehold" in PATH.
+	// Command is the executable to run as the child process, followed by any arguments that go before
+	// "pipe". By default, the client uses the LEASEHOLD_PROGRAM environment variable, then the
+	// embedded package's executable if that package is imported, and then "leasehold" in PATH.
 	Command []string
-	// Demand lists properties that the store must have, as in "line,survives-failover".
+	// Demand lists properties that the store must have, such as "line,survives-failover".
 	Demand string
 	// History records this client's locks for [Client.History]. By default, only job runs are recorded.
 	History bool
 	// NoHistory records nothing, not even job runs. It takes precedence over History.
 	NoHistory bool
-	// Linger keeps a released lock for this time, so that the next lock needs no request.
+	// Linger caches a released lock for this long, so that reacquiring it needs no store request.
 	Linger time.Duration
-	// ResponseTimeout is how long the store or the child may be silent after the end of a limited
-	// wait or a try. The call then fails with [ErrUnavailable]. The default is one second.
+	// ResponseTimeout is how long to wait for a response from the store or the child process after a
+	// [Wait] timeout has elapsed, or in a call that does not wait. The call then fails with
+	// [ErrUnavailable]. The default is one second.
 	ResponseTimeout time.Duration
-	// Logger receives the warnings of the child. The default is [slog.Default]. Lines are dropped
-	// while it blocks.
+	// Logger receives the child process's warnings. The default is [slog.Default]. Messages are
+	// dropped while the logger is blocked.
 	Logger *slog.Logger
-	// Credentials is called in a goroutine of its own when the child needs a login for the store. The
-	// child caches the result, and logs an error or a panic. The context ends when the next call
-	// begins or the child ends. The function must not use this client.
+	// Credentials supplies the login for the store. It is called in its own goroutine whenever the
+	// child process needs one, and must not use this client. The child process caches the result, and
+	// logs any error or panic. The context is canceled when the next call starts or the child process
+	// exits.
 	Credentials func(ctx context.Context) (Credentials, error)
-	// CredentialsCommand is a program with its arguments, which prints the credentials.
+	// CredentialsCommand is a command, with its arguments, that prints the store's credentials.
 	CredentialsCommand []string
 	// MetricKeys lists the keys or groups, such as "migrate" and "jobs/*", that get their own label in
 	// the metrics. All other keys have the label "*".
 	MetricKeys []string
 }
 
-// Credentials are a login for the store. The packages fmt and log/slog do not print the password.
+// Credentials are a login for the store. The password is omitted when they are printed with fmt or
+// logged with log/slog.
 type Credentials struct {
 	Password  string
-	User      string    // the default is the user in the URL
-	ExpiresAt time.Time // optional; the child asks again before this time
+	User      string    // defaults to the user in the URL
+	ExpiresAt time.Time // optional; the credentials are refreshed before this time
 }
 
-// Format prints only the user.
+// Format implements [fmt.Formatter]. It prints only the user.
 func (c Credentials) Format(state fmt.State, _ rune) {
 	fmt.Fprintf(state, "leasehold.Credentials{User: %q}", c.User)
 }
 
-// LogValue gives only the user.
+// LogValue implements [slog.LogValuer]. It logs only the user.
 func (c Credentials) LogValue() slog.Value { return slog.StringValue(fmt.Sprint(c)) }
 
-// A Client takes locks in one store. It is safe for concurrent use, and one is enough for a program.
+// A Client acquires locks in one store. Create it with [Open] or [Config.Open]. It is safe for
+// concurrent use, so an application needs only one.
 type Client struct {
 	config Config
-	// A later child must open the same store, also after os.Chdir or os.Setenv.
+	// Saved so that a replacement child opens the same store, even after os.Chdir or os.Setenv.
 	dir   string
 	env   []string
-	store string // its name
+	store string // the store's name, as reported by the first child
 
-	isBubbled bool        // it was opened in a bubble of testing/synctest
-	isLogging atomic.Bool // the logger has a line of log
+	isBubbled bool        // opened inside a testing/synctest bubble
+	isLogging atomic.Bool // Client.log has a message in flight
 
-	blocks  sync.WaitGroup // the calls that run a function under a hold
-	tasks   sync.Map       // the keys that a Locker holds
-	warned  sync.Map       // the warnings that are logged only once
+	blocks  sync.WaitGroup // calls that run a callback under a hold
+	tasks   sync.Map       // keys held by a Locker
+	warned  sync.Map       // messages that warnOnce has logged
 	closing chan struct{}
-	idle    chan struct{} // closing, and no function runs under a hold
-	closed  chan struct{} // the children are gone
-	err     error         // the result of closing
+	idle    chan struct{} // closed once Close was called and all callbacks have returned
+	closed  chan struct{} // closed once all children have exited
+	err     error         // the result of Close
 
 	onWait atomic.Pointer[func(context.Context, WaitReport)]
-	meter  atomic.Pointer[meter] // nil while the metrics are off
+	meter  atomic.Pointer[meter] // nil until metrics are enabled
 
 	mu    sync.Mutex
-	pipes []*pipe // the last takes new calls; the others have stalled or ended
+	pipes []*pipe // new calls use the last one; the others have stalled or shut down
 }
 
-// Open returns a client of the store with this URL. See [Config.Open].
+// Open returns a client for the store at the given URL, with the default configuration. See
+// [Config.Open] for details and errors.
+//
+//	client, err := leasehold.Open(ctx, "redis://localhost:6379")
+//	if err != nil {
+//		return err
+//	}
+//	defer client.Close()
 func Open(ctx context.Context, store string) (*Client, error) {
 	return Config{Store: store}.Open(ctx)
 }
 
-// Open starts the child, which checks the URL but contacts no server yet. The context limits only
-// this call.
+// Open starts the child process and returns a client. It validates the store URL, but does not
+// connect to a server yet. The context applies only to this call, not to the client's lifetime.
+//
+// It returns [ErrInvalid] if the URL or another setting is invalid, and [ErrProgram] if the
+// executable is missing, is too old or fails to start.
+//
+//	client, err := leasehold.Config{Store: url, ResponseTimeout: 3 * time.Second}.Open(ctx)
 func (config Config) Open(ctx context.Context) (*Client, error) {
-	// An unset variable must not select a file that excludes no other machine.
+	// An unset environment variable must not silently select a local file, whose locks would not
+	// exclude other machines.
 	if config.Store == "" && !config.DefaultStore {
 		return nil, fmt.Errorf("%w: the store URL is empty. Pass a URL, or set Config.DefaultStore", ErrInvalid)
 	}
@@ -151,10 +200,11 @@ func (config Config) Open(ctx context.Context) (*Client, error) {
 	return c, nil
 }
 
-// Format prints no field, because the URL and the environment may contain secrets.
+// Format implements [fmt.Formatter]. It prints only the type name, because the URL and the
+// environment may contain secrets.
 func (c *Client) Format(state fmt.State, _ rune) { fmt.Fprint(state, "leasehold.Client") }
 
-// log drops the line while the logger blocks.
+// log logs in the background. It drops the message if the previous one is still being logged.
 func (c *Client) log(level slog.Level, text string) {
 	if c.isLogging.CompareAndSwap(false, true) {
 		go func() {
@@ -164,24 +214,26 @@ func (c *Client) log(level slog.Level, text string) {
 	}
 }
 
-// warnOnce logs each text once per client.
+// warnOnce logs each distinct message once per client.
 func (c *Client) warnOnce(key, text string) {
 	if _, isKnown := c.warned.LoadOrStore(text, nil); !isKnown {
 		c.config.Logger.Warn("leasehold: "+text, "key", key)
 	}
 }
 
-// A child runs on the real clock, and the goroutine that reads from it is never "durably blocked".
+// The client cannot work with synctest, because the child uses the real clock and the goroutine
+// that reads from it is never "durably blocked".
 const bubbleAdvice = "Use the client outside synctest.Test, and run only your callback inside it"
 
 // inBubble reports whether the caller runs under testing/synctest, whose clock has no monotonic
-// reading. The real clock has one in the years from 1885 to 2157 (package time).
+// reading. The real clock has one between the years 1885 and 2157 (see package time).
 func inBubble() bool {
 	now := time.Now()
 	return now == now.Round(0) && now.Year() >= 2000 && now.Year() < 2157
 }
 
-// checkBubble refuses a call whose answer would enter a bubble from outside, which ends the process.
+// checkBubble rejects a call from inside a bubble if the client was opened outside it. Delivering
+// the response into the bubble would crash the process.
 func (c *Client) checkBubble() error {
 	if !c.isBubbled && inBubble() {
 		return fmt.Errorf("%w: the client was opened outside this testing/synctest bubble. %s", ErrInvalid, bubbleAdvice)
@@ -191,7 +243,7 @@ func (c *Client) checkBubble() error {
 
 func (c *Client) isClosed() bool { return isDone(c.closing) }
 
-// sleep returns early when ctx ends or the client closes.
+// sleep returns early if ctx is done or the client is closed.
 func (c *Client) sleep(ctx context.Context, pause time.Duration) {
 	timer := time.NewTimer(pause)
 	defer timer.Stop()
@@ -211,7 +263,7 @@ func isDone(signal <-chan struct{}) bool {
 	}
 }
 
-// connect returns the pipe for a new call. It replaces a child that has ended or does not answer.
+// connect returns the pipe to use for a new call, replacing the child if it has exited or stalled.
 func (c *Client) connect(ctx context.Context) (*pipe, error) {
 	if err := ctx.Err(); err != nil {
 		return nil, err
@@ -257,7 +309,7 @@ func (c *Client) startPipe() (*pipe, error) {
 			open.set(name, text)
 		}
 	}
-	// Older programs refuse a field that they do not know.
+	// Omit unset fields, because older executables reject fields that they do not know.
 	for name, d := range map[string]time.Duration{"linger_ms": c.config.Linger, "response_timeout_ms": c.config.ResponseTimeout} {
 		if d != 0 {
 			open.set(name, millis(d))
@@ -273,7 +325,8 @@ func (c *Client) startPipe() (*pipe, error) {
 	}
 	dir, store := c.dir, ""
 	if _, err := os.Stat(dir); err != nil && c.store != "" {
-		// Relative paths have lost their meaning, and another store would exclude nobody.
+		// The original working directory is gone, so a relative path could resolve to a different
+		// store, whose locks would not exclude the other clients. Require the same store name.
 		if dir, store = "/", c.store; strings.HasPrefix(store, "sqlite:") {
 			open.set("store", store)
 		}
@@ -298,8 +351,8 @@ func (c *Client) startPipe() (*pipe, error) {
 	return p, nil
 }
 
-// offerCredentials keeps a request open, which the child answers when it needs a login. The caller
-// holds p.mu.
+// offerCredentials keeps one request pending, to which the child responds when it needs a login.
+// The caller must hold p.mu.
 func (c *Client) offerCredentials(p *pipe, cancelLast context.CancelFunc) {
 	p.standing++
 	p.send(newRequest("credentials_wanted"), func(ticket json.RawMessage, err error) {
@@ -364,7 +417,7 @@ func (c *Client) startProgram(dir string) (started *child, err error) {
 	return started, err
 }
 
-// query sends a request that grants no hold, and returns its value.
+// query sends a request that does not acquire a lock, and returns the decoded response.
 func query[T any](ctx context.Context, c *Client, r *request, options ...Option) (value T, err error) {
 	if err = r.apply(options); err != nil {
 		return value, err
@@ -381,19 +434,23 @@ func into(value any) func(json.RawMessage) error {
 }
 
 const (
-	// closeGrace is how long Close waits for the functions that run under a hold.
+	// closeGrace is how long Close waits for callbacks that run under a hold.
 	closeGrace = 3 * time.Second
-	// loggerLimit is how long Close waits for a logger that blocks.
+	// loggerLimit is how long Close waits for a blocked logger.
 	loggerLimit = time.Second
 )
 
-// Close fails all waits, cancels the contexts of all holds, and then releases the holds. It goes on
-// for as long as the store makes progress. After [ErrUnavailable], locks may stay for their TTL.
+// Close shuts down the client. It fails all waiting calls with [ErrClosed], cancels the context of
+// every hold, and then releases the locks, continuing for as long as the store makes progress. If
+// it returns [ErrUnavailable], some locks may stay held until their TTL expires.
 //
-// It waits three seconds for the functions of [Client.WithLock] and its relatives, and for the tasks
-// under a [Locker]. If one still runs then, Close returns an error, and the holds last until it
-// returns or their TTL has passed. A job that finishes meanwhile is recorded. A [Run] also has
-// three seconds to end. Close does not wait for the work under a [Client.Acquire].
+// Before releasing, Close waits up to three seconds for the callbacks of [Client.WithLock] and
+// similar calls, and for tasks under a [Locker]. If one is still running after that, Close returns
+// an error, and the locks stay held until it returns or their TTL expires. A job that finishes in
+// the meantime is recorded as described for [Client.RunJob]. A [Run] also gets three seconds to
+// finish.
+//
+// Close does not wait for work under a lock from [Client.Acquire].
 func (c *Client) Close() error {
 	c.mu.Lock()
 	if !c.isClosed() {
@@ -425,7 +482,8 @@ func (c *Client) Close() error {
 	}
 }
 
-// finish ends the children. runs has those that were alive, each with its runs of jobs.
+// finish shuts down the children once all callbacks have returned. runs maps each pipe that was
+// alive at Close to its job runs.
 func (c *Client) finish(runs map[*pipe][]*Hold) {
 	defer close(c.closed)
 	grace, stop := context.WithTimeout(context.Background(), closeGrace)
@@ -439,7 +497,7 @@ func (c *Client) finish(runs map[*pipe][]*Hold) {
 			case <-grace.Done():
 			}
 		}
-		// The child releases the other holds in bulk, but would take a run that is left for a death.
+		// The child releases other holds in bulk, but it would record an unreleased run as "died".
 		p.mu.Lock()
 		for _, h := range holds {
 			p.giveBack(h.numbers)

@@ -1,6 +1,7 @@
 package leasehold
 
-// The adapters of fenced transactions. An adapter only runs statements.
+// This file contains the database/sql and pgx adapters for fenced transactions. An adapter only
+// runs statements, and transactions.go decides which ones.
 
 import (
 	"context"
@@ -13,10 +14,10 @@ import (
 	"strings"
 )
 
-// A Dialect is the kind of a [Database].
+// A Dialect identifies the SQL dialect of a [Database].
 type Dialect string
 
-// The dialects. MySQL also serves MariaDB.
+// The supported dialects. Use MySQL for MariaDB too.
 const (
 	Postgres Dialect = "postgres"
 	MySQL    Dialect = "mysql"
@@ -32,7 +33,8 @@ func (d Dialect) rules() (*sqlDialect, error) {
 	return nil, fmt.Errorf("%w: unknown dialect %q. Use Postgres, MySQL or SQLite", ErrInvalid, d)
 }
 
-// Tables returns the statements that create the tables of fenced transactions, for a migration.
+// Tables returns the SQL statements that create the tables for fenced transactions, for use in a
+// migration. It returns [ErrInvalid] for an unknown dialect.
 func (d Dialect) Tables() ([]string, error) {
 	rules, err := d.rules()
 	if err != nil {
@@ -41,38 +43,42 @@ func (d Dialect) Tables() ([]string, error) {
 	return slices.Clone(rules.tables), nil
 }
 
-// A Database is the application's pool or connection, whose transactions have the type Tx. [SQL] and
-// [Pgx] make one. A pool serves concurrent calls, and a single connection refuses them.
+// A Database wraps the application's pool or connection for use with [Transaction]. Tx is the
+// driver's transaction type. Create one with [SQL] or [Pgx]. A pool supports concurrent calls,
+// while a single connection rejects them.
 type Database[Tx any] struct {
 	source
-	// The context of begin limits only that call, and never ends the transaction.
+	// The context passed to begin applies only to that call. Canceling it later does not roll back.
 	begin func(context.Context) (Tx, *session, error)
 }
 
-// A source is the part of a Database that needs no type of its driver.
+// A source is the part of a Database that does not depend on the driver's types.
 type source struct {
 	handle  any
 	dialect Dialect
 	isPool  bool
-	run     executor // outside a transaction
+	run     executor // runs statements outside a transaction
 }
 
-// An executor runs a statement. It reads the one value of the first row, unless answer is nil.
+// An executor runs a statement. If answer is not nil, it scans the first row's only column into it.
 type executor func(ctx context.Context, statement string, arguments []any, answer *sql.NullString) error
 
-// A session is an open transaction. Its commit and its rollback give a pooled connection back.
+// A session is an open transaction. Both commit and rollback return a pooled connection to its
+// pool.
 type session struct {
 	run              executor
 	commit, rollback func(context.Context) error
 }
 
-// CreateTables runs the statements of [Dialect.Tables]. Tables that exist stay as they are.
+// CreateTables creates the tables for fenced transactions by running the statements from
+// [Dialect.Tables]. Existing tables are left unchanged. It returns [ErrTransaction] if a
+// transaction is already open.
 func (db Database[Tx]) CreateTables(ctx context.Context) error {
 	t, err := newTransaction(db.source, []string{"CreateTables"})
 	if err != nil {
 		return err
 	}
-	return t.reserve(ctx, func() error { // MySQL would commit an open transaction
+	return t.reserve(ctx, func() error { // MySQL would implicitly commit an open transaction
 		for _, statement := range t.rules.tables {
 			if err := db.run(ctx, statement, nil, nil); err != nil {
 				return fmt.Errorf("leasehold: cannot create the transaction tables: %w", err)
@@ -87,8 +93,9 @@ type sqlQuerier interface {
 	QueryRowContext(context.Context, string, ...any) *sql.Row
 }
 
-// SQLHandle is a [*sql.DB], a [*sql.Conn], or a type that embeds one. A [*sql.Tx] does not fit,
-// because an open transaction may have read old data, and would end after the lock.
+// SQLHandle is a [*sql.DB], a [*sql.Conn], or a type that embeds one. A [*sql.Tx] is not accepted,
+// because an open transaction may have read stale data, and would commit after the lock is
+// released.
 type SQLHandle interface {
 	sqlQuerier
 	BeginTx(context.Context, *sql.TxOptions) (*sql.Tx, error)
@@ -99,14 +106,17 @@ type sqlPool interface {
 	Stats() sql.DBStats
 }
 
-// SQL returns the Database for a handle of [database/sql]. The options may be nil.
+// SQL returns a [Database] for a [database/sql] pool or connection. options may be nil.
+//
+//	db := leasehold.SQL(pool, leasehold.Postgres, nil)
 func SQL(handle SQLHandle, dialect Dialect, options *sql.TxOptions) Database[*sql.Tx] {
 	pool, isPool := handle.(sqlPool)
 	begin := func(ctx context.Context) (*sql.Tx, *session, error) {
 		if !isPool {
 			return beginSQL(ctx, handle, dialect, options, func() {})
 		}
-		// Only a Conn can be discarded. After a restart of the server, each idle one may be dead.
+		// Check out a Conn, because only a Conn can be discarded. Retry once per idle connection, since
+		// all of them may be dead after a server restart.
 		for retries := pool.Stats().Idle + 1; ; retries-- {
 			conn, err := pool.Conn(ctx)
 			if err != nil {
@@ -122,7 +132,8 @@ func SQL(handle SQLHandle, dialect Dialect, options *sql.TxOptions) Database[*sq
 }
 
 func beginSQL(ctx context.Context, conn SQLHandle, dialect Dialect, options *sql.TxOptions, giveBack func()) (*sql.Tx, *session, error) {
-	// The end of the context of BeginTx rolls back, and some drivers then abandon a commit.
+	// Canceling BeginTx's context rolls back, and makes some drivers abandon a commit. Forward
+	// cancellation only until BeginTx returns.
 	lasting, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	detach := context.AfterFunc(ctx, cancel)
 	tx, err := conn.BeginTx(lasting, options)
@@ -151,8 +162,8 @@ func beginSQL(ctx context.Context, conn SQLHandle, dialect Dialect, options *sql
 	return tx, &session{sqlExecutor(tx), ending(tx.Commit), ending(tx.Rollback)}, nil
 }
 
-// discardUnlessIdle is needed because database/sql reuses a connection after a failed commit or
-// rollback, although its transaction may still be open.
+// discardUnlessIdle discards a connection that may still be in a transaction after a failed commit
+// or rollback. database/sql would otherwise reuse it.
 func discardUnlessIdle(ctx context.Context, conn SQLHandle, dialect Dialect) {
 	ctx, cancel := context.WithTimeout(ctx, answerLimit)
 	defer cancel()
@@ -172,7 +183,7 @@ func sqlExecutor(on sqlQuerier) executor {
 	}
 }
 
-// pgxPool has methods of a pool that no connection has.
+// pgxPool distinguishes a pool from a connection, which lacks these methods.
 type pgxPool interface {
 	Reset()
 	Close()
@@ -191,19 +202,20 @@ type pgxTx[Tag, Row any] interface {
 	Rollback(context.Context) error
 }
 
-// PgxHandle is a *pgxpool.Pool, a *pgxpool.Conn or a *pgx.Conn of pgx 5. A pgx.Tx does not fit,
-// because an open transaction may have read old data, and would end after the lock.
+// PgxHandle is a pgx 5 *pgxpool.Pool, *pgxpool.Conn or *pgx.Conn. A pgx.Tx is not accepted, because
+// an open transaction may have read stale data, and would commit after the lock is released.
 type PgxHandle[Tx, Options, Tag, Row any] interface {
 	pgxQuerier[Tag, Row]
 	BeginTx(context.Context, Options) (Tx, error)
 }
 
-// Pgx returns the Database[pgx.Tx] for a handle of pgx. The compiler infers all type parameters:
+// Pgx returns a Database[pgx.Tx] for a pgx pool or connection. The compiler infers all type
+// parameters:
 //
 //	db := leasehold.Pgx(pool, pgx.TxOptions{})
 func Pgx[Tx pgxTx[Tag, Row], Options, Tag any, Row pgxRow](handle PgxHandle[Tx, Options, Tag, Row], options Options) Database[Tx] {
 	_, isPool := handle.(pgxPool)
-	// pgx itself closes a connection whose transaction it could not end.
+	// Unlike database/sql, pgx closes a connection whose transaction it could not finish.
 	begin := func(ctx context.Context) (Tx, *session, error) {
 		tx, err := handle.BeginTx(ctx, options)
 		if err != nil {
@@ -224,10 +236,10 @@ func pgxExecutor[Tag any, Row pgxRow](on pgxQuerier[Tag, Row]) executor {
 	}
 }
 
-// mysqlNumber reads the text of an error, because go-sql-driver has no method for its number.
+// mysqlNumber extracts the error number from a message, because go-sql-driver has no method for it.
 var mysqlNumber = regexp.MustCompile(`\bError (\d+)`)
 
-// hasSign reports whether the description of a driver's error has one of the signs.
+// hasSign reports whether a driver error, formatted as "[CODE] MESSAGE", contains any of signs.
 func hasSign(err error, signs ...string) bool {
 	var code string
 	var postgres interface{ SQLState() string }
@@ -240,13 +252,14 @@ func hasSign(err error, signs ...string) bool {
 	return slices.ContainsFunc(signs, func(sign string) bool { return strings.Contains(description, sign) })
 }
 
-// isTxDone reports whether the driver has already seen a Commit or a Rollback. The text is that of
-// pgx.ErrTxClosed.
+// isTxDone reports whether err means that Commit or Rollback was already called. The string is
+// pgx.ErrTxClosed's message.
 func isTxDone(err error) bool {
 	return err != nil && (errors.Is(err, sql.ErrTxDone) || hasSign(err, "tx is closed"))
 }
 
-// isCancellation knows the errors by which drivers report the end of a context.
+// isCancellation reports whether err is one of the errors that drivers return for a canceled
+// context.
 func isCancellation(err error) bool {
 	return errors.Is(err, context.Canceled) || errors.Is(err, driver.ErrBadConn) || hasSign(err, "[57014]")
 }

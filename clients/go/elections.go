@@ -1,5 +1,7 @@
 package leasehold
 
+// This file contains leader election. The leader holds a lock with a note that followers can read.
+
 import (
 	"context"
 	"errors"
@@ -8,27 +10,41 @@ import (
 	"time"
 )
 
-// The pause before another campaign doubles between these limits.
+// The backoff between campaigns doubles from shortestPause up to longestPause.
 const shortestPause, longestPause = 100 * time.Millisecond, 5 * time.Second
 
-// A Leadership is the hold of an elected leader. Release resigns.
+// A Leadership is an elected leader's [Hold]. Call Release to resign.
 type Leadership struct{ *Hold }
 
-// Lead waits until this client is the leader, and then calls work as [Client.WithLock] does.
-// Followers see the note, which may be an address.
+// Lead waits until this client is elected leader, calls work, and resigns when work returns. The
+// context passed to work is canceled if leadership is lost. Followers can read note, such as the
+// leader's address, with [Client.Leader].
+//
+// Lead serves a single term, and returns the same errors as [Client.WithLock]. To campaign again
+// after losing leadership, use [Client.KeepLeading].
+//
+//	err := client.Lead(ctx, "scheduler", "10.0.0.7:8080", func(ctx context.Context, term uint64) error {
+//		return schedule(ctx, term)
+//	})
 func (c *Client) Lead(ctx context.Context, key, note string, work func(ctx context.Context, fence uint64) error, options ...Option) error {
 	return c.block(ctx, onKey("campaign", key, field{"note", note}), options, func(h *Hold) error {
 		return work(h.Context(), h.Fence())
 	})
 }
 
-// KeepLeading is [Client.Lead], but campaigns again after each loss, when work has returned. So it
-// calls work once for each term, and never twice at once. It also logs and outlasts a store or a
-// child that is unavailable.
+// KeepLeading runs work whenever this client is the leader, and campaigns again each time
+// leadership is lost. It waits for work to return first, so work is called once per term and never
+// concurrently. If the store or the child process is unavailable, it logs the error and retries.
 //
-// It resigns and returns the result of work if work returns while it still leads. It returns the
-// error of ctx when ctx ends, [ErrClosed] when the client closes, and any error that another
-// campaign would repeat, such as [ErrInvalid] or [ErrDenied].
+//	err := client.KeepLeading(ctx, "scheduler", "10.0.0.7:8080", func(ctx context.Context, term uint64) error {
+//		return schedule(ctx, term) // ctx is canceled if leadership is lost
+//	})
+//
+// If work returns while this client is still the leader, KeepLeading resigns and returns work's
+// result. Otherwise it returns:
+//   - The context's error when ctx is done.
+//   - [ErrClosed] when the client is closed.
+//   - Any error that a retry would not fix, such as [ErrInvalid] or [ErrDenied].
 func (c *Client) KeepLeading(ctx context.Context, key, note string, work func(ctx context.Context, fence uint64) error, options ...Option) error {
 	return c.keepLeading(ctx, key, note, options, func(h *Hold) error { return work(h.Context(), h.Fence()) })
 }
@@ -41,7 +57,7 @@ func (c *Client) keepLeading(ctx context.Context, key, note string, options []Op
 			term, began = h, time.Now()
 			return work(h)
 		})
-		// The error of work may match anything, so only the hold tells whether the term was lost.
+		// work can return any error, so only the hold shows whether leadership was lost.
 		isLost := term != nil && term.Release() != nil
 		switch {
 		case ctx.Err() != nil:
@@ -69,7 +85,16 @@ func including(err, cause error) error {
 	return errors.Join(err, cause)
 }
 
-// Campaign waits until this client is the leader. The context limits only the wait.
+// Campaign waits until this client is elected leader, and returns its [Leadership]. The context
+// applies only to the wait, so you must call Release to resign. It returns the same errors as
+// [Client.Acquire].
+//
+//	leader, err := client.Campaign(ctx, "scheduler", "10.0.0.7:8080")
+//	if err != nil {
+//		return err
+//	}
+//	defer leader.Release()
+//	return schedule(leader.Context(), leader.Fence())
 func (c *Client) Campaign(ctx context.Context, key, note string, options ...Option) (*Leadership, error) {
 	h, err := c.acquire(ctx, onKey("campaign", key, field{"note", note}), options)
 	if err != nil {
@@ -78,7 +103,8 @@ func (c *Client) Campaign(ctx context.Context, key, note string, options ...Opti
 	return &Leadership{h}, nil
 }
 
-// Proclaim changes the note of the leader.
+// Proclaim updates the note that followers see. It returns [ErrLost] if this client is no longer
+// the leader.
 func (l *Leadership) Proclaim(ctx context.Context, note string) error {
 	if err := l.Err(); err != nil {
 		return err
@@ -86,12 +112,13 @@ func (l *Leadership) Proclaim(ctx context.Context, note string) error {
 	return l.pipe.call(ctx, onHold("proclaim", l.numbers[0], field{"note", note}), into(new(any)))
 }
 
-// Leader returns the present leader, or nil.
+// Leader returns the election's current leader, or nil if there is none.
 func (c *Client) Leader(ctx context.Context, key string) (*Party, error) {
 	return query[*Party](ctx, c, onKey("leader", key))
 }
 
-// Observe is [Client.Watch] for an election. Its events are "leads", "vacant", "missed" and "trouble".
+// Observe calls handle for each event in an election: "leads", "vacant", "missed" or "trouble". It
+// blocks and returns like [Client.Watch].
 func (c *Client) Observe(ctx context.Context, key string, handle func(Event) error) error {
 	return c.follow(ctx, onKey("observe", key), handle)
 }

@@ -1,6 +1,7 @@
 package leasehold
 
-// The JSON of results and payloads. encoding/json omits content and rounds numbers without an error.
+// This file encodes and decodes idempotency results and payloads as JSON. It also deals with the
+// cases where encoding/json silently omits data or rounds numbers.
 
 import (
 	"bytes"
@@ -13,7 +14,7 @@ import (
 	"unicode/utf8"
 )
 
-// encode returns nil for a value without JSON. It drops the error, which may quote a secret.
+// encode returns nil if value cannot be encoded. It discards the error, which may contain a secret.
 func encode(value any) []byte {
 	var text bytes.Buffer
 	encoder := json.NewEncoder(&text)
@@ -23,14 +24,15 @@ func encode(value any) []byte {
 	return bytes.TrimSuffix(text.Bytes(), []byte("\n"))
 }
 
-// decode is [json.Unmarshal], but each number in an interface becomes a [json.Number].
+// decode is like [json.Unmarshal], but decodes numbers in interface values as [json.Number].
 func decode(text []byte, target any) bool {
 	decoder := json.NewDecoder(bytes.NewReader(text))
 	decoder.UseNumber()
 	return json.Valid(text) && decoder.Decode(target) == nil
 }
 
-// restoreFloats turns each [json.Number] in an interface into a float64, unless its digits would change.
+// restoreFloats converts each [json.Number] in an interface value to a float64, unless that would
+// change its digits.
 func restoreFloats(v reflect.Value) {
 	if !v.IsValid() || decodesItself(v) {
 		return
@@ -76,7 +78,8 @@ func exactFloat(number string) (float64, bool) {
 	return float, exact.Cmp(printed) == 0 && (isSameInteger || strings.ContainsAny(number, ".eE"))
 }
 
-// isEmptyReplay reports whether decoding gave a zero struct, and skipped members of the text.
+// isEmptyReplay reports whether text decoded to a zero struct while some of its fields were
+// ignored.
 func isEmptyReplay(decoded any, text string) bool {
 	v := reflect.Indirect(reflect.ValueOf(decoded))
 	strict := json.NewDecoder(strings.NewReader(text))
@@ -99,11 +102,12 @@ func decodesItself(v reflect.Value) bool {
 	return implements[json.Unmarshaler](t) || implements[encoding.TextUnmarshaler](t)
 }
 
-// maxInspected limits the cost of omission, and ends it on a cycle.
+// maxInspected bounds the cost of omission, and makes it terminate on cyclic values.
 const maxInspected = 1000
 
-// omission names some content of value that JSON drops, or returns "". That content may be just a
-// cache or a logger, so this is no reason to fail a call. isCustom is encodesItself or decodesItself.
+// omission describes a part of value that JSON drops, or returns "" if it finds none. That part may
+// be just a cache or a logger, so callers must not fail because of it. isCustom is encodesItself or
+// decodesItself.
 func omission(value any, isCustom func(reflect.Value) bool) string {
 	queue := []reflect.Value{reflect.ValueOf(value)}
 	for next := 0; next < min(len(queue), maxInspected); next++ {

@@ -1,65 +1,70 @@
 package leasehold
 
+// This file defines the package's errors, and maps the child's error responses to them.
+
 import (
 	"errors"
 	"fmt"
 	"strings"
 )
 
-// The errors of this package match one of these with [errors.Is]. A call whose context ends returns
-// the error of the context, and a store that lacks a feature gives [errors.ErrUnsupported].
+// Use [errors.Is] to match this package's errors against these values. A call also returns the
+// context's error if its context is done, and [errors.ErrUnsupported] if the store lacks a feature.
 var (
-	// ErrNotAcquired means that the lock was not free within the time of [Wait].
+	// ErrNotAcquired means that the lock did not become free within the [Wait] timeout.
 	ErrNotAcquired = errors.New("leasehold: not acquired")
-	// ErrInProgress means that another caller still works for an idempotency key after the time of
-	// [Wait], and may still fail. It also matches [ErrNotAcquired].
+	// ErrInProgress means that another caller was still processing the idempotency key when the
+	// [Wait] timeout elapsed. That caller may still fail. The error also matches [ErrNotAcquired].
 	ErrInProgress = fmt.Errorf("%w: in progress", ErrNotAcquired)
-	// ErrPayloadMismatch means that an idempotency key was used with another [Payload].
+	// ErrPayloadMismatch means that an idempotency key was already used with a different [Payload].
 	ErrPayloadMismatch = errors.New("leasehold: payload mismatch")
-	// ErrNoResult means that the work for an idempotency key is done and recorded, but that its
-	// result could not be stored or read.
+	// ErrNoResult means that the work for an idempotency key is recorded as done, but its result
+	// could not be stored or decoded.
 	ErrNoResult = errors.New("leasehold: done without a usable result")
-	// ErrSuperseded means that a newer request with [Newest] or [Sequence] has come. Skip the work.
+	// ErrSuperseded means that a newer request with [Newest] or [Sequence] has arrived. Skip the
+	// work.
 	ErrSuperseded = errors.New("leasehold: superseded")
-	// ErrHandOver is the [context.Cause] that asks the work for a [Partition] to finish.
+	// ErrHandOver is the [context.Cause] that tells the work on a [Partition] to finish, so that
+	// another worker can take over.
 	ErrHandOver = errors.New("leasehold: the partition is being handed over")
-	// ErrNested means that the context of a hold was used to wait for the key of that hold, or to
-	// ask for a job with this key.
+	// ErrNested means that a call used a hold's context to wait for that hold's own key, or to start
+	// a job with that key.
 	ErrNested = errors.New("leasehold: locks are not reentrant")
-	// ErrDeadlock ends a wait with [FailOnDeadlock].
+	// ErrDeadlock means that a wait with [FailOnDeadlock] was part of a deadlock.
 	ErrDeadlock = errors.New("leasehold: deadlock")
-	// ErrLost means that the hold has ended, and that another process may have the lock.
+	// ErrLost means that the lock is no longer held, and another process may have acquired it.
 	ErrLost = errors.New("leasehold: hold lost")
 	// ErrStale means that a resource has seen a greater fencing token. It also matches [ErrLost].
 	ErrStale = fmt.Errorf("%w: stale fencing token", ErrLost)
 	// ErrConflict means that a [Transaction] conflicted with another one and did not commit. Retry it.
 	ErrConflict = errors.New("leasehold: conflict")
-	// ErrCommitUnknown means that a commit was not confirmed, and may have taken effect. Only an
-	// [IdempotentTransaction] is then safe to repeat.
+	// ErrCommitUnknown means that a commit was not confirmed and may have taken effect. Only an
+	// [IdempotentTransaction] is safe to retry after this error.
 	ErrCommitUnknown = errors.New("leasehold: commit unknown")
 	// ErrTransaction means that a [Transaction] cannot protect its work, for example because a table
-	// is missing or a transaction is already open. A retry does not help.
+	// is missing or a transaction is already open. Retrying does not help.
 	ErrTransaction = errors.New("leasehold: unusable transaction")
-	// ErrNotLeader means that an [Elector] does not lead.
+	// ErrNotLeader means that an [Elector] is not currently the leader.
 	ErrNotLeader = errors.New("leasehold: not the leader")
-	// ErrUnavailable means that the store or the child did not answer, or that the child died. Try again.
+	// ErrUnavailable means that the store or the child process did not respond, or that the child
+	// process died. Retry the call.
 	ErrUnavailable = errors.New("leasehold: unavailable")
-	// ErrInvalid reports a wrong key, option or URL.
+	// ErrInvalid means that a key, an option or a URL is invalid.
 	ErrInvalid = errors.New("leasehold: invalid argument")
-	// ErrDenied means that the store refused the login or the request, or has damaged data.
+	// ErrDenied means that the store rejected the login or the request, or contains corrupt data.
 	ErrDenied = errors.New("leasehold: denied by the store")
-	// ErrDisagrees means that other users of the key gave another number of [Slots].
+	// ErrDisagrees means that other callers use a different number of [Slots] for the key.
 	ErrDisagrees = errors.New("leasehold: settings disagree")
-	// ErrSkipped means that a job is done, or runs elsewhere, or that its period is paused or too
-	// soon. The error is a [*Skip], which says why.
+	// ErrSkipped means that a job did not run because it is already done, is running elsewhere, is
+	// paused, or ran too recently. The error is a [*Skip], which contains the reason.
 	ErrSkipped = errors.New("leasehold: job skipped")
-	// ErrJobFailed means that a job has failed and has no retry left.
+	// ErrJobFailed means that a job has failed and has no retries left.
 	ErrJobFailed = errors.New("leasehold: job failed")
-	// ErrJobMissed means that a job is not done and may not begin.
+	// ErrJobMissed means that a job is not done and is not allowed to start.
 	ErrJobMissed = errors.New("leasehold: job missed")
 	// ErrClosed means that [Client.Close] was called.
 	ErrClosed = errors.New("leasehold: client closed")
-	// ErrProgram means that the program leasehold is missing, is too old, or does not start.
+	// ErrProgram means that the leasehold executable is missing, is too old, or fails to start.
 	ErrProgram = errors.New("leasehold: cannot use the executable")
 )
 
@@ -90,8 +95,8 @@ var transactionKinds = map[string]error{
 	"no-result":        ErrNoResult,
 }
 
-// A TransactionError names the problem of a [Transaction]. It matches an error of this package, such
-// as [ErrConflict], and any error of the driver that has caused it.
+// A TransactionError identifies why a [Transaction] failed. It wraps one of this package's errors,
+// such as [ErrConflict], and the driver error that caused it, if any.
 type TransactionError struct {
 	Problem string // such as "blocked", "open" or "missing-table"
 	error
@@ -99,21 +104,21 @@ type TransactionError struct {
 
 func (e *TransactionError) Unwrap() error { return e.error }
 
-// isPassing reports whether another try may succeed. The program has started before, so its failure
-// may be a lack of memory or of processes.
+// isPassing reports whether err is transient, so that a retry may succeed. ErrProgram is included
+// because the executable has started before, so the system may just be out of memory or processes.
 func isPassing(err error) bool {
 	return errors.Is(err, ErrUnavailable) || errors.Is(err, ErrLost) || errors.Is(err, ErrProgram)
 }
 
-// A Problem is a failure that the child reports, as in an [Event] of the kind "trouble".
+// A Problem is an error reported by the child process, for example in a "trouble" [Event].
 type Problem struct {
 	Type   string `json:"type"`   // such as "/problems#store-away"
-	Status int    `json:"status"` // as in HTTP
+	Status int    `json:"status"` // an HTTP status code
 	Detail string `json:"detail"`
-	Holder *Party `json:"holder"` // of a key that is not free
+	Holder *Party `json:"holder"` // the current holder, if the key is busy
 }
 
-// A problemError keeps the name of its problem, because several names share one exported error.
+// A problemError preserves the problem's name, because several names map to one exported error.
 type problemError struct {
 	error
 	name string

@@ -1,5 +1,7 @@
 package leasehold
 
+// This file contains fencing token checks for local files and for Redis.
+
 import (
 	"context"
 	"errors"
@@ -11,8 +13,9 @@ import (
 	"strings"
 )
 
-// FenceCheck lets a file refuse smaller fencing tokens from now on. Call it before you read a file
-// that [Client.FenceWrite] replaces. It returns [ErrStale] if the file has seen a greater token.
+// FenceCheck records a fencing token for a file, so that writes with smaller tokens are rejected
+// from now on. Call it before reading a file that you will replace with [Client.FenceWrite]. It
+// returns [ErrStale] if the file has already seen a greater token.
 func (c *Client) FenceCheck(ctx context.Context, path string, fence uint64) error {
 	path, err := absolute(path)
 	if err == nil {
@@ -21,18 +24,26 @@ func (c *Client) FenceCheck(ctx context.Context, path string, fence uint64) erro
 	return err
 }
 
-// FenceWrite replaces a file as a whole, or returns [ErrStale] if the file has seen a greater fencing
-// token. The greatest token is kept beside it, in a file with the ending ".fence". All writers must
-// write it in this way, on one machine.
+// FenceWrite atomically replaces a file's contents, unless the file has seen a greater fencing
+// token. The greatest token is stored next to it, in a file with the suffix ".fence". All writers
+// must use fenced writes, and must run on the same machine.
 //
-// A write that has begun does not end with ctx, because it could overtake the caller's next write.
-// After [ErrUnavailable] or [ErrClosed], the file may still be replaced.
+//	err := client.WithLock(ctx, "report", func(ctx context.Context, fence uint64) error {
+//		return client.FenceWrite(ctx, "report.csv", fence, []byte("id,cents\n"))
+//	})
+//
+// It returns [ErrStale] if the token is rejected, and [ErrInvalid] if the directory is not
+// writable. After [ErrUnavailable] or [ErrClosed], the file may still be replaced.
+//
+// Once the write has started, canceling ctx does not interrupt the call, because an abandoned write
+// could complete after the caller's next one.
 func (c *Client) FenceWrite(ctx context.Context, path string, fence uint64, contents []byte) error {
 	path, err := absolute(path)
 	if err != nil {
 		return err
 	}
-	// A line of the pipe is too short for the contents, and an image may have no temporary folder.
+	// Pass the contents in a file, because protocol lines are limited in size. Create it next to the
+	// target, because a container image may have no temporary directory.
 	folder, _ := filepath.Split(path)
 	from, err := os.CreateTemp(folder, ".leasehold-*")
 	if err == nil {
@@ -50,8 +61,8 @@ func (c *Client) FenceWrite(ctx context.Context, path string, fence uint64, cont
 	return err
 }
 
-// absolute is needed because the child does not follow [os.Chdir]. Only Windows resolves "link/.."
-// by the text alone, as [filepath.Abs] does.
+// absolute resolves path here, because the child does not follow [os.Chdir]. It uses [filepath.Abs]
+// only on Windows, because other systems do not resolve "link/.." lexically.
 func absolute(path string) (string, error) {
 	switch {
 	case path == "":
@@ -68,8 +79,11 @@ func absolute(path string) (string, error) {
 	return folder + "/" + path, nil
 }
 
-// RedisFenceKey returns the first key for [RedisFenceScript], which keeps the greatest fencing token
-// of key. Both keys are in one slot of a cluster. It returns [ErrInvalid] if no such name exists.
+// RedisFenceKey returns the Redis key that stores the greatest fencing token for key. Pass it as
+// the first key to [RedisFenceScript]. Both keys map to the same Redis Cluster slot.
+//
+// It returns [ErrInvalid] if that is impossible, because key is empty or contains "}" without a
+// hash tag.
 func RedisFenceKey(key string) (string, error) {
 	_, rest, _ := strings.Cut(key, "{")
 	if tag, _, isClosed := strings.Cut(rest, "}"); isClosed && tag != "" {
@@ -84,8 +98,9 @@ func RedisFenceKey(key string) (string, error) {
 
 var redisRefusal = regexp.MustCompile(`STALEFENCE:? (fence|token) \d+, greatest \d+`)
 
-// RedisFenceError takes the error of your Redis driver for [RedisFenceScript]. For a refusal, it
-// returns an error that also matches [ErrStale]. It returns any other error, and nil, unchanged.
+// RedisFenceError translates the error that your Redis driver returned for [RedisFenceScript]. If
+// the script rejected the token, the result also matches [ErrStale]. Any other error, or nil, is
+// returned unchanged.
 func RedisFenceError(err error) error {
 	if err != nil && redisRefusal.MatchString(err.Error()) {
 		return fmt.Errorf("%w: Redis rejected the write: %w", ErrStale, err)

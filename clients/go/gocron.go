@@ -1,5 +1,7 @@
 package leasehold
 
+// This file contains the locker and the elector for gocron. They do not import gocron.
+
 import (
 	"context"
 	"errors"
@@ -10,28 +12,33 @@ import (
 	"sync/atomic"
 )
 
-// An Unlocker is the method set of gocron.Lock.
+// An Unlocker has the same method set as gocron.Lock.
 type Unlocker interface{ Unlock(context.Context) error }
 
-// A JobLocker implements gocron.Locker if L is gocron.Lock. The type parameter avoids an import.
+// A JobLocker implements gocron.Locker when L is gocron.Lock. The type parameter avoids a
+// dependency on gocron.
 type JobLocker[L Unlocker] struct {
 	client  *Client
 	options []Option
 }
 
-// Locker returns a locker for gocron. L must be an interface such as gocron.Lock.
+// Locker returns a distributed locker for gocron. It panics unless L is an interface such as
+// gocron.Lock.
 //
-// With the option [Every] or [Cron], a job runs once in each period. Without, the locker only keeps
-// runs from overlapping, and an instance that is a moment late repeats a short job.
+//	gocron.WithDistributedJobLocker(leasehold.Locker[gocron.Lock](client, leasehold.Every(time.Hour)))
 //
-// gocron tells a locker no result, so each run counts as a success. It tells a job of no loss, and
-// gives it no fencing token. [Client.RunJob] in place of the locker has none of these limits.
+// With [Every] or [Cron], a job runs once per period. Without a schedule, the locker only prevents
+// overlapping runs, so an instance that starts slightly late repeats a short job.
+//
+// gocron does not report results to a locker, so every run is recorded as a success. The task also
+// gets no fencing token, and is not notified if the lock is lost. To avoid these limits, call
+// [Client.RunJob] inside the task instead of using a locker.
 func Locker[L Unlocker](client *Client, options ...Option) *JobLocker[L] {
-	_ = any(unlockFunc(nil)).(L) // a wrong L panics here, and not with a lock held
+	_ = any(unlockFunc(nil)).(L) // panic on a wrong L now, rather than with a lock held
 	return &JobLocker[L]{client, slices.Clone(options)}
 }
 
-// Lock takes the lock, or returns an error at once, so that gocron skips the run.
+// Lock acquires the lock on key without waiting. If it returns an error, gocron skips the run.
 func (l *JobLocker[L]) Lock(ctx context.Context, key string) (lock L, err error) {
 	if err := l.client.enter(); err != nil {
 		return lock, err
@@ -59,7 +66,8 @@ func (l *JobLocker[L]) begin(ctx context.Context, key string) (end func() error,
 	return hold.Release, err
 }
 
-// refuseOwnTask refuses a job whose key a locker holds. gocron gives its task no context of the hold.
+// refuseOwnTask rejects a job whose key is held by this client's Locker. The usual nesting check
+// misses this case, because gocron does not pass the hold's context to the task.
 func (c *Client) refuseOwnTask(key string) error {
 	if _, isHeld := c.tasks.Load(key); isHeld {
 		return nestedJob(key)
@@ -69,26 +77,31 @@ func (c *Client) refuseOwnTask(key string) error {
 
 type unlockFunc func() error
 
-// Unlock ignores its context, which has ended if the scheduler is shutting down.
+// Unlock ignores its context, which is already canceled if the scheduler is shutting down.
 func (unlock unlockFunc) Unlock(context.Context) error { return unlock() }
 
-// An Elector campaigns in the background, and implements gocron.Elector. Its methods are safe for
-// concurrent use.
+// An Elector campaigns for leadership in the background, and implements gocron.Elector. Its methods
+// are safe for concurrent use.
 //
-// gocron asks only before a task begins. So a task may go on after a loss, beside the task of the
-// next leader, and a change of the leader may skip or repeat a period. [Client.RunJob] inside the
-// task records each period, and tells the task of a loss.
+// gocron checks leadership only before it starts a task. A task can therefore keep running after
+// leadership is lost and overlap with the next leader's task, and a leader change can skip or
+// repeat a period. Call [Client.RunJob] inside the task to record each period and be notified of a
+// lost lock.
 type Elector struct {
 	key    string
-	term   atomic.Pointer[Hold] // the last
+	term   atomic.Pointer[Hold] // the most recent term
 	resign context.CancelFunc
 	done   chan struct{}
-	err    error // why the campaign has ended; set before done is closed
+	err    error // why campaigning stopped; set before done is closed
 }
 
-// NewElector begins to campaign as [Client.KeepLeading] does, and returns at once. It takes no
-// context, because the leader must not resign before its tasks have ended: stop the scheduler, and
-// then call [Elector.Close].
+// NewElector starts campaigning in the background, like [Client.KeepLeading], and returns
+// immediately. It takes no context, because the leader must not resign while its tasks are running.
+// Stop the scheduler first, and then call [Elector.Close].
+//
+//	elector := leasehold.NewElector(client, "scheduler")
+//	defer elector.Close() // after scheduler.Shutdown()
+//	scheduler, err := gocron.NewScheduler(gocron.WithDistributedElector(elector))
 func NewElector(client *Client, key string, options ...Option) *Elector {
 	ctx, resign := context.WithCancel(context.Background())
 	e, options := &Elector{key: key, resign: resign, done: make(chan struct{})}, slices.Clone(options)
@@ -99,15 +112,15 @@ func NewElector(client *Client, key string, options ...Option) *Elector {
 			<-h.ctx.Done()
 			return nil
 		})
-		if e.failure() != nil { // gocron drops the error of IsLeader
+		if e.failure() != nil { // log it, because gocron discards IsLeader's error
 			client.log(slog.LevelError, fmt.Sprintf("stopped campaigning for %q, so this instance will not run any tasks: %v", key, e.err))
 		}
 	}()
 	return e
 }
 
-// IsLeader returns nil while this process leads, and otherwise an error that matches [ErrNotLeader].
-// It reads the clock as [Hold.Err] does, and makes no request.
+// IsLeader returns nil if this process is the leader, and otherwise an error that matches
+// [ErrNotLeader]. Like [Hold.Err], it checks the clock and does not send a request.
 func (e *Elector) IsLeader(context.Context) error {
 	if h := e.term.Load(); h != nil && h.Err() == nil && h.ctx.Err() == nil {
 		return nil
@@ -118,11 +131,13 @@ func (e *Elector) IsLeader(context.Context) error {
 	return fmt.Errorf("%w of %q", ErrNotLeader, e.key)
 }
 
-// Done is closed when the campaign has ended: by [Elector.Close], by [Client.Close], or by an error
-// that another campaign would repeat, such as a refused login.
+// Done returns a channel that is closed when the elector stops campaigning. That happens after
+// [Elector.Close], after [Client.Close], or on an error that a retry would not fix, such as a
+// rejected login.
 func (e *Elector) Done() <-chan struct{} { return e.done }
 
-// Close resigns, and ends the campaign. If an error has ended the campaign before, Close returns it.
+// Close resigns and stops campaigning. If an error had already stopped the elector, Close returns
+// it.
 func (e *Elector) Close() error {
 	e.resign()
 	<-e.done

@@ -1,5 +1,9 @@
 package leasehold
 
+// This file contains Hold, its context, and the timer that tracks each hold's deadline. The child
+// renews the leases. The client asks it how much time each hold has left, and treats a hold as lost
+// at its deadline even if the child has stopped responding.
+
 import (
 	"bytes"
 	"context"
@@ -13,49 +17,51 @@ import (
 	"time"
 )
 
-// answerLimit is the longest wait for the answer to a call without a context.
+// answerLimit is the timeout for requests that the caller's context cannot cancel.
 const answerLimit = 15 * time.Second
 
 var errReleased = errors.New("the lock was released")
 
-// A Hold is a granted lock. It is renewed until it is released or lost, or until the program ends.
-// Its methods are safe for concurrent use.
+// A Hold is an acquired lock. It is renewed automatically until it is released or lost, or the
+// application exits. Its methods are safe for concurrent use.
 type Hold struct {
 	pipe      *pipe
 	keys      []string
 	fences    []uint64
-	numbers   []int64 // the names of its keys in the child
+	numbers   []int64 // the child's hold number for each key
 	exclusive bool
-	outer     *Hold // the hold around its block
+	outer     *Hold // for a callback's hold, the enclosing hold, if any
 	ctx       context.Context
 	cancel    context.CancelCauseFunc
-	askBelow  time.Duration // with less time left, the child is asked again; guarded by pipe.mu
-	// The three lists above use this space for a single key, which saves their allocations.
+	askBelow  time.Duration // query the child when less time than this is left; guarded by pipe.mu
+	// Backing arrays for the three slices above, so that a single-key hold does not allocate them.
 	space struct {
 		keys    [1]string
 		fences  [1]uint64
 		numbers [1]int64
 	}
 
-	isRun     bool        // of a job
-	isWatched atomic.Bool // its work has used the context, and may notice a loss
+	isRun     bool        // the hold is a job run
+	isWatched atomic.Bool // the work has used the context, so it may notice a loss
 
 	ending   sync.Once
-	ended    chan struct{} // of a run: closed after its end
+	ended    chan struct{} // job runs only; closed when end has finished
 	result   error
-	recorded any // whether the run of a job has succeeded; nil without a result
+	recorded any // whether the job run succeeded; nil if no result was reported
 
 	mu       sync.Mutex
 	deadline deadline
-	err      error // nil, or the address of loss
+	err      error // nil or &loss
 	loss     lostError
 }
 
-// Key returns the key, such as the member of a pool. With several keys, it is the first.
+// Key returns the locked key. For a pool it is the key that was acquired, and for a multi-key hold
+// it is the first key.
 func (h *Hold) Key() string { return h.keys[0] }
 
-// Fence returns the fencing token, which is greater for each later holder of the key. Send it with
-// each write, so that the resource can refuse a stale holder. With several keys, it is the first's.
+// Fence returns the fencing token, a number that is greater for each later holder of the key. Send
+// it with every write, so that the resource can reject a stale holder. For a multi-key hold, it
+// returns the first key's token.
 func (h *Hold) Fence() uint64 { return h.fences[0] }
 
 // Fences returns the fencing token of each key.
@@ -67,11 +73,15 @@ func (h *Hold) Fences() map[string]uint64 {
 	return fences
 }
 
-// Context returns a context that ends with the hold. After a loss, its [context.Cause] matches
-// [ErrLost]. It has the values of the context that took the hold, but not its cancellation.
+// Context returns a context that is canceled when the lock is released or lost. After a loss, its
+// [context.Cause] matches [ErrLost].
+//
+// For a hold from [Client.Acquire] or a similar call, it inherits the values of the context passed
+// to that call, but not its cancellation.
 func (h *Hold) Context() context.Context { return holdContext{h.ctx, h} }
 
-// Remaining returns the time until the loss if no renewal succeeds, or zero after the end.
+// Remaining returns the time until the lock is lost if no renewal succeeds. It returns zero once
+// the lock has been released or lost.
 func (h *Hold) Remaining() time.Duration {
 	h.mu.Lock()
 	left, err := h.deadline.leftAt(time.Now()), h.err
@@ -83,16 +93,18 @@ func (h *Hold) Remaining() time.Duration {
 	return 0
 }
 
-// Err returns nil while the hold lasts, and then an error that matches [ErrLost]. It reads the
-// clock, so it is right just after a pause of the process. It makes no request.
+// Err returns nil while the lock is held, and an error that matches [ErrLost] once it has been
+// released or lost. It checks the clock, so it is accurate even right after the process was paused.
+// It does not send a request.
 func (h *Hold) Err() error {
 	if h.Remaining() > 0 {
 		return nil
 	}
-	return h.err // it no longer changes
+	return h.err // never changes once set
 }
 
-// lose ends the hold in this process. It reports whether the hold had lasted until now.
+// lose marks the hold as lost and cancels its context, without notifying the child. It reports
+// whether this was the first call.
 func (h *Hold) lose(cause error) bool {
 	h.mu.Lock()
 	first := h.err == nil
@@ -102,7 +114,7 @@ func (h *Hold) lose(cause error) bool {
 	}
 	err := h.err
 	h.mu.Unlock()
-	if h.loss.cause == errReleased { // it no longer changes
+	if h.loss.cause == errReleased { // never changes once set
 		err = context.Canceled
 	}
 	h.cancel(err)
@@ -120,11 +132,12 @@ func (e *lostError) Error() string {
 
 func (e *lostError) Unwrap() []error { return []error{ErrLost, e.cause} }
 
-// Release cancels the context of the hold and releases the lock. It returns [ErrLost] if the hold
-// was lost before. Later calls return the same result.
+// Release cancels the hold's context and releases the lock. It returns [ErrLost] if the lock had
+// already been lost. Repeated calls return the same result.
 //
-// If the store or the child does not answer, the release goes on in the background, and at worst the
-// lock ends after its TTL. This is no error, because the work was protected until the call.
+// If the store or the child process does not respond, the release continues in the background, and
+// at worst the lock expires after its TTL. Release does not report this as an error, because the
+// work was protected up to the call.
 func (h *Hold) Release() error {
 	return h.end(false, func(began time.Time) (err error) {
 		for _, number := range h.numbers {
@@ -143,8 +156,9 @@ func acceptRelease(wasHeld json.RawMessage) error {
 	return nil
 }
 
-// end stops the work, and then tells the child. A hold that is lost is only given back. But the
-// child keeps the holds of a client that closes, and so it can still record the result of a run.
+// end cancels the hold's context and then calls tell to notify the child, at most once. If the hold
+// is already lost, it only sends a release. The exception is a result (isResult) reported while the
+// client is closing: the child still has the hold then, so it can record the result.
 func (h *Hold) end(isResult bool, tell func(began time.Time) error) error {
 	h.ending.Do(func() {
 		if h.isRun {
@@ -169,9 +183,11 @@ func (h *Hold) end(isResult bool, tell func(began time.Time) error) error {
 	return h.result
 }
 
-// Detach ends the renewals of a hold that was taken with [Detached], and returns a secret token.
-// One other process may pass it to [Client.Adopt] within the TTL. If ctx ends during the call, nobody
-// gets the token, so the hold is released.
+// Detach stops renewing a lock that was acquired with [Detached], and returns a secret token. Send
+// the token to only one other process, which must call [Client.Adopt] within the TTL.
+//
+// Detach returns [ErrLost] if the lock is no longer held. If ctx is done while the request is in
+// flight, the token cannot be returned, so the lock is released.
 func (h *Hold) Detach(ctx context.Context) (token string, err error) {
 	if err = h.Err(); err == nil {
 		err = ctx.Err()
@@ -185,8 +201,8 @@ func (h *Hold) Detach(ctx context.Context) (token string, err error) {
 	return token, err
 }
 
-// A holdContext reads the clock when it is asked. After a pause of the process, the work may run
-// before the timer does.
+// A holdContext checks the hold's deadline whenever it is used, because after a process pause the
+// work may resume before the timer fires.
 type holdContext struct {
 	context.Context
 	hold *Hold
@@ -216,14 +232,14 @@ func (c holdContext) Value(key any) any {
 		return c.hold
 	}
 	value := c.Context.Value(key)
-	if _, isCause := value.(context.Context); isCause { // context.Cause asks in this way
+	if _, isCause := value.(context.Context); isCause { // this is how context.Cause looks up the cause
 		c.check()
 	}
 	return value
 }
 
-// holdOf returns the innermost hold from whose context ctx is derived, or nil. Work with a context
-// from [context.WithoutCancel] outlives that hold, and does not count.
+// holdOf returns the innermost hold whose context ctx is derived from, or nil. It also returns nil
+// for a [context.WithoutCancel] context, because work that uses one outlives the hold.
 func holdOf(ctx context.Context) *Hold {
 	h, _ := ctx.Value(holdKey{}).(*Hold)
 	if ctx.Done() == nil {
@@ -233,10 +249,10 @@ func holdOf(ctx context.Context) *Hold {
 }
 
 const (
-	// Timers miss a suspend of the machine, so the wall clock is read at least this often.
+	// Timers do not count time in system suspend, so check the wall clock at least this often.
 	longestSleep  = time.Second
 	shortestSleep = 5 * time.Millisecond
-	// A question about so many holds fits into a line.
+	// The number of holds per "remaining" request, chosen to fit in one protocol line.
 	batchSize = 10_000
 )
 
@@ -245,8 +261,9 @@ var (
 	errLate   = errors.New("the lock was not renewed in time, or reached MaxHold")
 )
 
-// A deadline is a moment on two clocks. The monotonic clock misses a suspend on some systems (package
-// time, "Monotonic Clocks"), and the wall clock may be set back. It has passed if either clock says so.
+// A deadline is an instant on both the monotonic and the wall clock, and has passed if either clock
+// says so. Neither is enough alone: the monotonic clock stops during suspend on some systems (see
+// "Monotonic Clocks" in package time), and the wall clock can be set back.
 type deadline struct{ monotonic, wall time.Time }
 
 func deadlineAfter(asked time.Time, ms int64) deadline {
@@ -258,7 +275,8 @@ func (d deadline) leftAt(now time.Time) time.Duration {
 	return min(d.monotonic.Sub(now), d.wall.Sub(now))
 }
 
-// extend gives a hold the time that the child has reported. The caller holds mu, here and below.
+// extend sets a hold's deadline from the remaining time that the child reported. The caller must
+// hold p.mu, as for all methods below except watch.
 func (p *pipe) extend(h *Hold, d deadline, leftMs int64) {
 	h.mu.Lock()
 	h.deadline = d
@@ -267,7 +285,7 @@ func (p *pipe) extend(h *Hold, d deadline, leftMs int64) {
 	p.plan(h, h.Remaining())
 }
 
-// plan sets the timer for the next question about a hold, or for its deadline.
+// plan makes sure that the timer fires by the hold's next query or its deadline.
 func (p *pipe) plan(h *Hold, left time.Duration) {
 	sleep := min(max(left-h.askBelow, shortestSleep), left, longestSleep)
 	if at := time.Now().Add(sleep); p.wakeAt.IsZero() || at.Before(p.wakeAt) {
@@ -276,7 +294,8 @@ func (p *pipe) plan(h *Hold, left time.Duration) {
 	}
 }
 
-// watch ends the holds whose deadline has passed, and asks about those that are due.
+// watch runs on the timer. It marks holds past their deadline as lost, and queries the child for
+// the remaining time of those that are due.
 func (p *pipe) watch() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -290,9 +309,9 @@ func (p *pipe) watch() {
 			p.hasLost = true
 			continue
 		}
-		// Holds that are nearly due join the question.
+		// Include holds that are almost due, so that they share the request.
 		if left < h.askBelow+h.askBelow/8 {
-			h.askBelow = 0 // one question at a time
+			h.askBelow = 0 // at most one pending query per hold
 			due, numbers = append(due, h), append(numbers, h.numbers...)
 		}
 		p.plan(h, left)
@@ -311,21 +330,21 @@ func (p *pipe) ask(holds []*Hold, numbers []int64) {
 	p.send(newRequest("remaining", field{"holds", numbers}), func(value json.RawMessage, _ error) {
 		var lefts []int64
 		if json.Unmarshal(value, &lefts) != nil || len(lefts) != len(numbers) {
-			return // the deadlines stay
+			return // keep the current deadlines
 		}
 		for _, h := range holds {
 			left := slices.Min(lefts[:len(h.numbers)])
 			lefts = lefts[len(h.numbers):]
 			if left == 0 {
 				h.lose(errLapsed)
-			} else if h.Err() == nil { // a late answer revives no hold
+			} else if h.Err() == nil { // a late response must not revive a lost hold
 				p.extend(h, deadlineAfter(asked, left), left)
 			}
 		}
 	})
 }
 
-// loseAll returns the runs of jobs among the holds.
+// loseAll marks every hold as lost, and returns those that are job runs.
 func (p *pipe) loseAll(cause error) (runs []*Hold) {
 	for number, h := range p.holds {
 		if h.lose(cause); h.isRun {
@@ -336,7 +355,9 @@ func (p *pipe) loseAll(cause error) (runs []*Hold) {
 	return runs
 }
 
-// forget ends the watch over one key of a hold that has ended, so its cause no longer changes.
+// forget stops tracking one key of a hold, and remembers a loss that the child may not have
+// counted. The hold must already be lost or released, so that its cause can be read without
+// Hold.mu.
 func (p *pipe) forget(number int64) {
 	if h := p.holds[number]; h != nil && (h.loss.cause == errLate || h.loss.cause == p.err) {
 		p.uncounted = append(p.uncounted, h.keys[slices.Index(h.numbers, number)])
@@ -344,7 +365,7 @@ func (p *pipe) forget(number int64) {
 	delete(p.holds, number)
 }
 
-// giveBack releases holds, and does not wait for the answers.
+// giveBack releases holds without waiting for the responses.
 func (p *pipe) giveBack(numbers []int64) {
 	for _, number := range numbers {
 		p.send(onHold("release", number), nil)

@@ -1,5 +1,7 @@
 package leasehold
 
+// This file contains idempotency keys: running work once, storing its result, and replaying it.
+
 import (
 	"bytes"
 	"context"
@@ -12,18 +14,31 @@ import (
 	"unicode/utf8"
 )
 
-// Idempotent calls work unless the work for this key is done, and returns its result or the stored
-// one. It waits while another caller works. With [Wait], it then returns [ErrInProgress]. The key is
-// remembered for the time of [Keep].
+// Idempotent runs work and stores its result under key, or returns the stored result if the work
+// for key is already done. If another caller is processing the key, it waits. The key is remembered
+// for the duration set by [Keep].
 //
-// An error or a panic of work frees the key, and stores nothing. If work returns no error, it counts
-// as done, also after the end of ctx. [ErrLost] means that it may not be recorded, so that another
-// caller may repeat it. The rest is as for [Client.WithLock].
+//	receipt, err := leasehold.Idempotent(ctx, client, "webhooks/evt_42",
+//		func(ctx context.Context, fence uint64) (string, error) {
+//			return charge(ctx, "evt_42") // forward the id, because a crash can repeat the work
+//		}, leasehold.Keep(72*time.Hour))
 //
-// The result is stored with [encoding/json], or with a [Serializer]. If it cannot be encoded in
-// [MaxResultBytes], the work is still done: this caller gets its result with [ErrNoResult], and later
-// callers get only that error. A replay lacks unexported fields, which logs a warning. In an interface,
-// a replay has a number as a float64, or as a [encoding/json.Number] if a float64 would change its digits.
+// If work returns an error or panics, the key is freed and nothing is stored. If it returns a nil
+// error, it is recorded as done, even if ctx was canceled. Its context behaves as in
+// [Client.WithLock].
+//
+// In addition to the errors of [Client.WithLock], Idempotent returns:
+//   - [ErrInProgress] if another caller is still processing the key when the [Wait] timeout
+//     elapses.
+//   - [ErrPayloadMismatch] if the key was used with a different [Payload].
+//   - [ErrLost] if the work may not have been recorded, so another caller may repeat it.
+//   - [ErrNoResult] if the work is done, but its result cannot be encoded in [MaxResultBytes] or
+//     cannot be decoded. The caller that ran the work gets the result along with this error, and
+//     later callers get only the error.
+//
+// The result is stored with [encoding/json], unless you pass a [Serializer]. Unexported fields are
+// not replayed, and the client logs a warning about them. A number in an interface value is
+// replayed as a float64, or as an [encoding/json.Number] if a float64 would change its digits.
 func Idempotent[T any](ctx context.Context, c *Client, key string, work func(ctx context.Context, fence uint64) (T, error), options ...Option) (T, error) {
 	var result, none T
 	d, options, err := newDelivery[T](c, key, options)
@@ -36,7 +51,7 @@ func Idempotent[T any](ctx context.Context, c *Client, key string, work func(ctx
 			return notDone(err)
 		}
 		var text []byte
-		defer func() { // the work is done, also if its MarshalJSON panics
+		defer func() { // record the work as done even if MarshalJSON panics
 			if err = h.finish(text); errors.Is(err, ErrLost) {
 				result = none
 			}
@@ -47,12 +62,13 @@ func Idempotent[T any](ctx context.Context, c *Client, key string, work func(ctx
 	return d.answer(result, err)
 }
 
-// Payload lets [Idempotent] return [ErrPayloadMismatch] if its key was used with another payload. The
-// store gets only the SHA-256. Bytes and strings are hashed as they are, so the clients of all
-// languages agree about them. Any other value is hashed as JSON with sorted keys.
+// Payload makes [Idempotent] return [ErrPayloadMismatch] if the key was already used with a
+// different payload. Only the payload's SHA-256 hash is sent to the store. Byte slices and strings
+// are hashed as they are, so every language's client computes the same hash. Any other value is
+// hashed as JSON with sorted keys.
 //
-// Unexported fields and the content of a reader are not hashed, so payloads that differ only there
-// are treated as equal. The client logs one warning, unless the field has the tag `json:"-"`.
+// Unexported fields and a reader's contents are not hashed, so payloads that differ only there are
+// treated as equal. The client logs one warning, unless the field has the tag `json:"-"`.
 func Payload(payload any) Option {
 	var data []byte
 	var omitted string
@@ -62,7 +78,7 @@ func Payload(payload any) Option {
 	case value.Kind() == reflect.Slice && value.Type().Elem().Kind() == reflect.Uint8:
 		data = value.Bytes()
 	default:
-		// The fields of a struct are sorted only after they have become a map.
+		// Round-trip through a map, because encoding/json sorts map keys but not struct fields.
 		var plain any
 		if !decode(encode(payload), &plain) {
 			err := fmt.Errorf("%w: cannot encode a payload of type %T as JSON. Pass its raw bytes instead", ErrInvalid, payload)
@@ -79,12 +95,13 @@ func Payload(payload any) Option {
 
 type partialHash struct{ hash, omitted string }
 
-// OnReplay calls listener before a call returns whose idempotency key was already done, also if the
-// call then gives [ErrNoResult].
+// OnReplay sets a function to call when the work for an idempotency key was already done. It runs
+// before the call returns, even if the call returns [ErrNoResult].
 func OnReplay(listener func()) Option { return Option{"idempotent", "on_replay", &listener} }
 
-// Serializer stores the result for an idempotency key as the UTF-8 text of marshal, in place of JSON.
-// T must be the result type of the work. An error of either function gives [ErrNoResult].
+// Serializer replaces JSON as the encoding for an idempotency key's result. marshal must return
+// valid UTF-8, and T must be the work's result type. If either function fails, the call returns
+// [ErrNoResult].
 func Serializer[T any](marshal func(T) (string, error), unmarshal func(string) (T, error)) Option {
 	return Option{"idempotent", "serializer", &serializer[T]{marshal, unmarshal}}
 }
@@ -94,16 +111,17 @@ type serializer[T any] struct {
 	unmarshal func(string) (T, error)
 }
 
-// A delivery is one call for an idempotency key. It encodes the result, or replays the stored result.
+// A delivery is one call with an idempotency key. It encodes a new result or replays the stored
+// one.
 type delivery[T any] struct {
 	client     *Client
 	key        string
 	onReplay   func()
 	serializer *serializer[T]
-	omitted    string // of the result
+	omitted    string // the part of the result that JSON drops, if any
 }
 
-// newDelivery takes its own options, and returns the others.
+// newDelivery consumes the options that the client handles itself, and returns the rest.
 func newDelivery[T any](c *Client, key string, options []Option) (d *delivery[T], others []Option, err error) {
 	d = &delivery[T]{client: c, key: key}
 	for _, option := range options {
@@ -129,7 +147,7 @@ func newDelivery[T any](c *Client, key string, options []Option) (d *delivery[T]
 
 const tagAdvice = "or tag the field with `json:\"-\"` if it does not matter"
 
-// encode returns nil for a result that cannot be encoded.
+// encode returns nil if the result cannot be encoded.
 func (d *delivery[T]) encode(result T) []byte {
 	if d.serializer != nil {
 		if text, err := d.serializer.marshal(result); err == nil && utf8.ValidString(text) {
@@ -141,7 +159,8 @@ func (d *delivery[T]) encode(result T) []byte {
 	if text == nil {
 		return nil
 	}
-	// A type such as big.Int is encoded as {}, because only its pointer has MarshalJSON.
+	// Retry with a pointer: a type such as big.Int encodes as {}, because MarshalJSON has a pointer
+	// receiver.
 	if d.omitted = omission(result, encodesItself); d.omitted != "" && bytes.Contains(text, []byte("{}")) {
 		if whole := encode(&result); !bytes.Equal(whole, text) && decode(whole, new(T)) {
 			text, d.omitted = whole, omission(&result, encodesItself)
@@ -150,7 +169,8 @@ func (d *delivery[T]) encode(result T) []byte {
 	return text
 }
 
-// answer turns the end of the call into its answer, after the release.
+// answer computes the call's return values, replaying the stored result if the key was already
+// done. It runs after the lock is released.
 func (d *delivery[T]) answer(result T, err error) (T, error) {
 	var done *alreadyDone
 	if errors.As(err, &done) {
@@ -167,7 +187,8 @@ func (d *delivery[T]) answer(result T, err error) (T, error) {
 	return result, err
 }
 
-// typedResult is the line by which another language revives its types. Plain JSON follows version 1.
+// typedResult matches the header line that other languages use to restore a result's types. In
+// version 1, the rest is plain JSON.
 var typedResult = regexp.MustCompile(`^leasehold-result/(\d+)( .*)?\n`)
 
 func (d *delivery[T]) replay(done *alreadyDone) (result T, err error) {
@@ -189,7 +210,7 @@ func (d *delivery[T]) replay(done *alreadyDone) (result T, err error) {
 	}
 	isRead := decode([]byte(text), &result)
 	restoreFloats(reflect.ValueOf(&result))
-	// The program stores a plain text, which may look like a number or like null.
+	// The CLI stores results as plain text, which may happen to look like a JSON number or null.
 	switch target := any(&result).(type) {
 	case *string:
 		if !isRead || *target == "" && text != `""` {
@@ -211,7 +232,7 @@ func (d *delivery[T]) replay(done *alreadyDone) (result T, err error) {
 	return result, err
 }
 
-// finish records the work for an idempotency key, and releases the hold. The result may be nil.
+// finish records an idempotency key's work as done, and releases the hold. result may be nil.
 func (h *Hold) finish(result []byte) error {
 	r := onHold("finish", h.numbers[0])
 	if result != nil && len(result) <= MaxResultBytes {
@@ -235,15 +256,16 @@ func notStored(key string) error {
 		"Return a small, serializable value, such as the id of the created record", ErrNoResult, key, MaxResultBytes)
 }
 
-// alreadyDone ends a call whose idempotency key is done.
+// alreadyDone is the internal error that stops a call whose idempotency key is already done.
 type alreadyDone struct {
 	result        *string
-	withoutResult error // the answer if result is nil
+	withoutResult error // the error to return if result is nil
 }
 
 func (*alreadyDone) Error() string { return "leasehold: the work is already done" }
 
-// notDone takes the error of work. The ErrNoResult of an inner key must not say that this work is done.
+// notDone hides ErrNoResult in an error returned by work. That error comes from a nested call, and
+// would wrongly tell the caller that the outer work is done.
 func notDone(err error) error {
 	if errors.Is(err, ErrNoResult) {
 		return &innerError{err}

@@ -1,5 +1,7 @@
 package leasehold
 
+// This file contains the calls for inspecting and administering keys.
+
 import (
 	"context"
 	"encoding/json"
@@ -8,10 +10,11 @@ import (
 	"time"
 )
 
-// Time is a time of the store. It is zero if it is unknown or has not come.
+// Time is a timestamp from the store's clock. It is zero if the time is unknown or the event has
+// not happened yet.
 type Time struct{ time.Time }
 
-// UnmarshalJSON reads the milliseconds since 1970, or the form of [time.Time].
+// UnmarshalJSON decodes Unix milliseconds, or the JSON format of [time.Time].
 func (t *Time) UnmarshalJSON(text []byte) error {
 	ms, err := strconv.ParseInt(string(text), 10, 64)
 	if err != nil {
@@ -21,10 +24,11 @@ func (t *Time) UnmarshalJSON(text []byte) error {
 	return nil
 }
 
-// Duration is a time span in an answer. Its JSON is the number of milliseconds.
+// Duration is a duration in a response. It is encoded in JSON as a number of milliseconds.
 type Duration struct{ time.Duration }
 
-// UnmarshalJSON reads the milliseconds. A span that is too long for Go becomes [Forever].
+// UnmarshalJSON decodes a number of milliseconds. A value that overflows [time.Duration] becomes
+// [Forever].
 func (d *Duration) UnmarshalJSON(text []byte) error {
 	var ms uint64
 	err := json.Unmarshal(text, &ms)
@@ -34,31 +38,34 @@ func (d *Duration) UnmarshalJSON(text []byte) error {
 	return err
 }
 
-// MarshalJSON writes the milliseconds.
+// MarshalJSON encodes the duration as a number of milliseconds.
 func (d Duration) MarshalJSON() ([]byte, error) { return json.Marshal(d.Milliseconds()) }
 
-// Inspect returns the holders and the waiters of a key. The answer may be out of date at once.
+// Inspect returns a key's holders and waiters. The result is a snapshot, and may already be out of
+// date when the call returns.
 func (c *Client) Inspect(ctx context.Context, key string) (Status, error) {
 	status, err := query[Status](ctx, c, onKey("inspect", key))
 	status.InQuarantine = status.Quarantine != nil
 	return status, err
 }
 
-// Jobs returns the jobs whose keys begin with prefix.
+// Jobs returns the status of the jobs whose keys start with prefix.
 func (c *Client) Jobs(ctx context.Context, prefix string) ([]Job, error) {
 	return query[[]Job](ctx, c, newRequest("jobs", field{"prefix", prefix}))
 }
 
-// History returns the past of a key. Its options are [At], [Since] and [Until].
+// History returns a key's recorded holds and job runs. Filter them with [At], [Since] and [Until].
 func (c *Client) History(ctx context.Context, key string, options ...Option) (History, error) {
 	return query[History](ctx, c, onKey("history", key), options...)
 }
 
-// Break ends all holds of a key, and returns their holders. The holds of this client are lost when
-// it returns. Other holders learn of it at their next renewal, and may work until then.
+// Break forcibly releases all holds on a key, and returns their holders. This client's own holds
+// are lost by the time it returns. Other holders find out at their next renewal, and may keep
+// working until then.
 func (c *Client) Break(ctx context.Context, key, reason string) ([]Party, error) {
 	broken, err := query[[]Party](ctx, c, onKey("break", key, field{"reason", reason}))
-	// A child reports its own losses before the answer, but does not know the holds of a retired child.
+	// A child reports its own lost holds before it responds, but it does not know about a retired
+	// child's holds, so mark those as lost here.
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for _, p := range c.pipes[:max(len(c.pipes)-1, 0)] {
@@ -75,20 +82,29 @@ func (c *Client) Break(ctx context.Context, key, reason string) ([]Party, error)
 	return broken, err
 }
 
-// Freeze keeps new holders from a key until [Client.Unfreeze], or until the time of [For] is over.
-// Present holders go on, and waiters see the reason. The freeze outlives this process. It may also
-// have begun if the call ends with its context or with [ErrUnavailable].
+// Freeze blocks new acquisitions of a key until [Client.Unfreeze] is called or the [For] duration
+// elapses. Current holders keep their locks, and waiters see the reason. The freeze outlives this
+// process.
+//
+// If the call returns the context's error or [ErrUnavailable], the freeze may still have taken
+// effect.
 func (c *Client) Freeze(ctx context.Context, key, reason string, options ...Option) (Frozen, error) {
 	return query[Frozen](ctx, c, onKey("freeze", key, field{"reason", reason}), options...)
 }
 
-// Unfreeze ends a freeze, and reports whether the key was frozen.
+// Unfreeze lifts a freeze, and reports whether the key was frozen.
 func (c *Client) Unfreeze(ctx context.Context, key string) (bool, error) {
 	return query[bool](ctx, c, onKey("unfreeze", key))
 }
 
-// Watch calls handle with the present holders and waiters of a key, and then with each change. It
-// returns when ctx ends, handle returns an error, or the child dies.
+// Watch calls handle for a key's current holders and waiters, and then for every change. It blocks
+// until ctx is done, handle returns an error, or the child process dies, and returns the
+// corresponding error.
+//
+//	err := client.Watch(ctx, "orders/42", func(event leasehold.Event) error {
+//		log.Println(event.Kind, event.Owner)
+//		return nil
+//	})
 func (c *Client) Watch(ctx context.Context, key string, handle func(Event) error) error {
 	return c.follow(ctx, onKey("events", key), handle)
 }

@@ -1,5 +1,8 @@
 package leasehold
 
+// This file contains jobs and migrations, which run once per period or version and record the
+// outcome.
+
 import (
 	"context"
 	"errors"
@@ -9,12 +12,13 @@ import (
 	"time"
 )
 
-// A Run is the hold of the client that runs a job. Release gives the job back without a result.
+// A Run is the [Hold] on a running job. Finish it with [Run.Succeed], [Run.Fail] or [Run.FailWith].
+// Release gives up the job without a result, so that another client can run it.
 type Run struct{ *Hold }
 
-// A Skip says why a call got no run of a job. As an error, it matches [ErrSkipped].
+// A Skip explains why a job was skipped. As an error, it matches [ErrSkipped].
 type Skip struct {
-	// Reason is "done", "running", "too_soon" or "paused". Only "done" says that the work is done.
+	// Reason is "done", "running", "too_soon" or "paused". Only "done" means that the work is done.
 	Reason  string
 	Message string
 }
@@ -23,14 +27,28 @@ func (s *Skip) Error() string { return fmt.Sprintf("%v: %s", ErrSkipped, s.Messa
 
 func (s *Skip) Unwrap() error { return ErrSkipped }
 
-// RunJob calls work unless it skips the job, and reports whether it called it. [OnSkip] tells why
-// it did not. The schedule is [Every], [Cron] or [Version]. To rely on a version, use
-// [Client.Migrate].
+// RunJob runs work if the job is due, records the outcome, and reports whether work was called. The
+// schedule is [Every], [Cron] or [Version]. RunJob does not schedule future runs, so call it from
+// your scheduler on every instance.
 //
-// An error or a panic of work is recorded as a failure, with its type and message as the reason. But
-// if the context of work has ended, the job is given back, so that another client runs it. This is
-// also so if work returns nil, unless it has never used the context. The rest is as for
-// [Client.WithLock].
+//	ran, err := client.RunJob(ctx, "report", leasehold.Cron("0 3 * * *"),
+//		func(ctx context.Context, fence uint64) error {
+//			return sendReport(ctx, fence)
+//		})
+//
+// A skipped job returns false and a nil error, and [OnSkip] reports the reason. A skip does not
+// always mean that the work is done, so use [Client.Migrate] if your code depends on a version.
+//
+// If work returns an error or panics, the run is recorded as failed, with the error's type and
+// message as the reason. However, if work returns after its context was canceled, the job is
+// released so that another client can run it. This applies even if work returns nil, unless it
+// never used the context. A run that reaches [MaxHold] is always recorded as failed.
+//
+// In addition to the errors of [Client.WithLock], RunJob returns:
+//   - [ErrJobFailed] if the job has already failed and has no [Retries] left.
+//   - [ErrJobMissed] if the job is not done and is not allowed to start, as with [NoLaterThan].
+//   - [ErrNested] if the caller already holds key.
+//   - [ErrLost] if the outcome may not have been recorded, so another client may run the job again.
 func (c *Client) RunJob(ctx context.Context, key string, schedule Option, work func(ctx context.Context, fence uint64) error, options ...Option) (ran bool, err error) {
 	ran, err = c.runJob(ctx, begin(key), append([]Option{schedule}, options...), work)
 	if !ran && errors.Is(err, ErrSkipped) {
@@ -39,9 +57,15 @@ func (c *Client) RunJob(ctx context.Context, key string, schedule Option, work f
 	return ran, err
 }
 
-// Migrate returns nil only when the version is done: by work, or by another client that this call
-// has waited for. It waits until ctx ends. With [Wait], it returns [ErrNotAcquired] if another
-// client still runs the job then. With [Retries], it repeats work that failed. The rest is as for
+// Migrate runs work once for a version, or waits while another client runs it. It returns nil only
+// if the version is done. With [Retries], it repeats work that fails.
+//
+//	err := client.Migrate(ctx, "schema", "v42", func(ctx context.Context, fence uint64) error {
+//		return applyMigrations(ctx)
+//	})
+//
+// By default it waits until ctx is done. With [Wait], it returns [ErrNotAcquired] if another client
+// is still running the job when the timeout elapses. Outcomes and other errors are the same as for
 // [Client.RunJob].
 func (c *Client) Migrate(ctx context.Context, key, version string, work func(ctx context.Context, fence uint64) error, options ...Option) error {
 	r := onKey("begin", key, field{"version", version}, field{"migration", true})
@@ -68,7 +92,8 @@ func (c *Client) runJob(ctx context.Context, r *request, options []Option, work 
 	err = c.block(ctx, r, options, func(h *Hold) error {
 		ran = true
 		var err error
-		// This only has an effect after an error or a panic. Release repeats its result for block.
+		// Record a failure after an error or a panic. This is a no-op if the run has already finished.
+		// Any error from recording is returned again by block's call to Release.
 		defer func() {
 			if cause := recover(); cause != nil {
 				_ = (&Run{h}).record(false, int32(1), fmt.Sprint("panic: ", cause))
@@ -97,7 +122,22 @@ func (c *Client) runJob(ctx context.Context, r *request, options []Option, work 
 	return ran, err
 }
 
-// BeginJob begins a run of the job, or returns a [*Skip]. The context limits only the wait.
+// BeginJob starts a run if the job is due, and returns a [Run] that you must finish. The context
+// applies only to the wait.
+//
+// It returns a [*Skip] error if the job is skipped, and [ErrJobFailed], [ErrJobMissed] or
+// [ErrNested] as [Client.RunJob] does.
+//
+//	run, err := client.BeginJob(ctx, "report", leasehold.Every(time.Hour))
+//	if errors.Is(err, leasehold.ErrSkipped) {
+//		return nil
+//	} else if err != nil {
+//		return err
+//	}
+//	if err := sendReport(run.Context(), run.Fence()); err != nil {
+//		return errors.Join(err, run.FailWith(err))
+//	}
+//	return run.Succeed()
 func (c *Client) BeginJob(ctx context.Context, key string, schedule Option, options ...Option) (*Run, error) {
 	if err := c.refuseOwnTask(key); err != nil {
 		return nil, err
@@ -125,28 +165,32 @@ func tellSkip(err error, options []Option) {
 	}
 }
 
-// Succeed records the success and releases the hold, also while the client closes. It returns
-// [ErrLost] if the result may not be recorded, so that another client may run the job too.
+// Succeed records the run as successful and releases the lock. It works even while the client is
+// closing. It returns [ErrLost] if the result may not have been recorded, in which case another
+// client may run the job again.
 func (r *Run) Succeed() error { return r.record(true, nil, "") }
 
-// Fail is [Run.Succeed] for a failure with this exit code.
+// Fail records the run as failed with the given exit code, and releases the lock. It returns the
+// same errors as [Run.Succeed].
 func (r *Run) Fail(code int) error { return r.record(false, int32(code), "") }
 
-// FailWith is [Run.Succeed] for a failure with this cause. Its type and the first line of its
-// message appear in the job's status and history.
+// FailWith records the run as failed and releases the lock. The type of cause and the first line of
+// its message appear in the job's status and history. It returns the same errors as [Run.Succeed].
 func (r *Run) FailWith(cause error) error { return r.record(false, nil, describe(cause)) }
 
-// longestReason is how many characters of a failure's reason are sent. The child stores fewer.
+// longestReason is how many characters of a failure reason are sent. The child truncates it
+// further.
 const longestReason = 4000
 
-// describe returns an error's type and message. The package fmt recovers if the Error method panics.
+// describe returns an error's type and message. It uses fmt, which recovers if the Error method
+// panics.
 func describe(err error) string {
 	if err == nil {
 		return ""
 	}
 	kind := fmt.Sprintf("%T: ", err)
 	if strings.HasPrefix(kind, "*errors.") || strings.HasPrefix(kind, "*fmt.") {
-		kind = "" // the types of errors.New and fmt.Errorf tell nothing
+		kind = "" // the types behind errors.New and fmt.Errorf are not informative
 	}
 	return kind + fmt.Sprint(err)
 }
@@ -174,11 +218,11 @@ func (r *Run) record(ok bool, code any, reason string) error {
 	return err
 }
 
-// notBegun says why a job did not begin.
+// notBegun is the part of a response that explains why a job did not start.
 type notBegun struct{ Outcome, Action, Reason, Message, Error string }
 
 func (n notBegun) err(key string) error {
-	if n.Action == "" { // the program of 0.2.0 sends only the outcome
+	if n.Action == "" { // a 0.2.0 child sends only the outcome
 		n.Reason, n.Error = n.Outcome, "job-"+n.Outcome
 		n.Message = fmt.Sprintf("job %q was not started: %s", key, n.Outcome)
 		if slices.Contains([]string{"ran", "running", "too_soon", "paused"}, n.Outcome) {

@@ -1,7 +1,8 @@
 package leasehold
 
-// The lines of the pipe. Those of a lock and its release need no reflection, which would cost more
-// than all other work of the client. encoding/json takes every other form.
+// This file encodes and parses protocol lines. Acquire and release messages are handled without
+// reflection, which would cost more than everything else the client does. Other messages fall back
+// to encoding/json.
 
 import (
 	"bufio"
@@ -10,7 +11,7 @@ import (
 	"strconv"
 )
 
-// appendLine adds the request with its line break.
+// appendLine appends the request as one line of JSON, including the newline.
 func (r *request) appendLine(text []byte, id int64) []byte {
 	text = strconv.AppendInt(append(text, `{"id":`...), id, 10)
 	text = appendString(appendName(text, "op"), r.op)
@@ -52,11 +53,12 @@ func appendString(text []byte, value string) []byte {
 }
 
 func appendJSON(text []byte, value any) []byte {
-	encoded, _ := json.Marshal(value) // a request has only strings, integers and booleans
+	encoded, _ := json.Marshal(value) // cannot fail: requests contain only strings, integers and booleans
 	return append(text, encoded...)
 }
 
-// A line is what the child writes: an answer, a loss, a text for the log, a heartbeat, or its end.
+// A line is a message from the child: a response, a lost hold, a log message, a heartbeat, or a
+// shutdown report.
 type line struct {
 	ID, Lost     *int64
 	Value        json.RawMessage
@@ -66,7 +68,7 @@ type line struct {
 	Closed       *bool
 }
 
-// readLine returns a line that is valid until the next read.
+// readLine returns the next line. The bytes are valid only until the next read.
 func readLine(reader *bufio.Reader) ([]byte, error) {
 	text, err := reader.ReadSlice('\n')
 	if err != bufio.ErrBufferFull {
@@ -77,7 +79,7 @@ func readLine(reader *bufio.Reader) ([]byte, error) {
 	return append(text, rest...), err
 }
 
-// plainAnswer reads a line that has only an id and a value.
+// plainAnswer is the fast path for a response that contains only an id and a value.
 func plainAnswer(text []byte) (id int64, value json.RawMessage, ok bool) {
 	s := scanner{rest: text}
 	if !s.skip(`{"id":`) {
@@ -94,7 +96,7 @@ func plainAnswer(text []byte) (id int64, value json.RawMessage, ok bool) {
 	return id, value, ok
 }
 
-// plainGrant reads a grant of one hold that has only the usual fields, in any order.
+// plainGrant is the fast path for a single-hold grant that has only the usual fields, in any order.
 func plainGrant(value []byte) (part grantPart, waitedMs int64, ok bool) {
 	s, parts := scanner{rest: value}, 0
 	for more := s.skip("{"); more; more = s.skip(",") {
@@ -111,7 +113,7 @@ func plainGrant(value []byte) (part grantPart, waitedMs int64, ok bool) {
 	return part, waitedMs, parts == 1 && s.skip("}") && len(s.rest) == 0
 }
 
-// A scanner reads JSON without spaces. After a failure, it skips nothing.
+// A scanner parses JSON that has no whitespace. After a failure, skip always returns false.
 type scanner struct {
 	rest      []byte
 	hasFailed bool
@@ -134,7 +136,7 @@ func (s *scanner) grantPart() (part grantPart) {
 	return part
 }
 
-// skip reports whether the text comes next.
+// skip consumes text if it comes next, and reports whether it did.
 func (s *scanner) skip(text string) bool {
 	if s.hasFailed || len(s.rest) < len(text) || string(s.rest[:len(text)]) != text {
 		return false
@@ -143,7 +145,7 @@ func (s *scanner) skip(text string) bool {
 	return true
 }
 
-// number reads an integer without a sign. It takes at most 18 digits, which cannot overflow.
+// number parses an unsigned integer. It fails on more than 18 digits, which could overflow.
 func (s *scanner) number() (n int64) {
 	rest, end := s.rest, 0
 	for ; end < len(rest) && '0' <= rest[end] && rest[end] <= '9'; end++ {

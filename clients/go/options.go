@@ -1,5 +1,8 @@
 package leasehold
 
+// This file contains the Option type and the requests that options are applied to. Most options are
+// generated, in requests_gen.go.
+
 import (
 	"fmt"
 	"math"
@@ -9,18 +12,18 @@ import (
 	"unicode/utf8"
 )
 
-// An Option changes one call. A call that has no use for an option fails with [ErrInvalid].
+// An Option configures a single call. A call returns [ErrInvalid] if it does not support an option.
 type Option struct {
-	ops   string // the requests that take it
+	ops   string // space-separated operations that accept this option
 	name  string
 	value any
 }
 
-// Forever is the argument of [Wait] for a wait that only its context ends.
+// Forever can be passed to [Wait] to wait until the context is done.
 const Forever time.Duration = math.MaxInt64
 
-// Wait limits the wait. Zero tries once. The default is [Forever] for locks, pools, elections and
-// idempotency keys, and zero for jobs and rates.
+// Wait sets how long a call waits. Zero makes a single attempt. The default is [Forever] for locks,
+// pools, elections, idempotency keys and [Client.Migrate], and zero for other jobs and rate limits.
 func Wait(d time.Duration) Option {
 	if d == Forever {
 		return Option{waitOps, "wait_ms", nil}
@@ -28,12 +31,13 @@ func Wait(d time.Duration) Option {
 	return Option{waitOps, "wait_ms", millis(max(d, 0))}
 }
 
-// OnSkip calls listener before a call returns without a run of the job.
+// OnSkip sets a function that receives the reason when a job is skipped. It runs before the call
+// returns.
 func OnSkip(listener func(Skip)) Option {
-	return Option{"begin", "on_skip", &listener} // with a pointer, options stay comparable
+	return Option{"begin", "on_skip", &listener} // a pointer keeps Option comparable
 }
 
-// millis rounds up, so that a short time does not become zero.
+// millis rounds up, so that a short duration does not become zero.
 func millis(d time.Duration) int64 {
 	if d%time.Millisecond > 0 {
 		return d.Milliseconds() + 1
@@ -41,19 +45,19 @@ func millis(d time.Duration) int64 {
 	return d.Milliseconds()
 }
 
-// A request is a line for the child, without its id.
+// A request is a message to the child. It gets its id when it is sent.
 type request struct {
 	op string
-	// Most requests are about a key or a hold. These need no allocation outside the list of fields.
+	// Most requests refer to a key or a hold. Keeping those out of fields avoids an allocation.
 	subject  string // "key", "hold", or empty
 	key      string
 	hold     int64
 	fields   []field
-	isID     bool // the key is the id of a transaction
-	isNested bool // the context holds this idempotency key
+	isID     bool // key is an idempotent transaction's id
+	isNested bool // the caller's context already holds this idempotency key
 }
 
-// A field without a value is not sent.
+// A field is a request parameter. It is omitted if its value is nil.
 type field struct {
 	name  string
 	value any
@@ -91,7 +95,7 @@ func (r *request) set(name string, value any) {
 	}
 }
 
-// isOneOf takes the names of requests, with spaces between them.
+// isOneOf reports whether the request's operation is in the space-separated list ops.
 func (r *request) isOneOf(ops string) bool {
 	for op := ""; ops != ""; {
 		if op, ops, _ = strings.Cut(ops, " "); op == r.op {
@@ -101,7 +105,7 @@ func (r *request) isOneOf(ops string) bool {
 	return false
 }
 
-// apply adds the options to the request, and checks it.
+// apply adds the options to the request and validates it.
 func (r *request) apply(options []Option) error {
 	for _, option := range options {
 		if !r.isOneOf(option.ops) {
@@ -114,7 +118,7 @@ func (r *request) apply(options []Option) error {
 			r.set(option.name, option.value)
 		}
 	}
-	// JSON would replace the bad bytes, and different keys would become one.
+	// JSON encoding replaces invalid bytes, which would make distinct keys collide.
 	if !utf8.ValidString(r.key) {
 		return notUTF8("key")
 	}

@@ -1,5 +1,8 @@
 package leasehold
 
+// This file contains the partition worker. It periodically sends its state to the child, which
+// decides which partitions to acquire and release.
+
 import (
 	"context"
 	"crypto/rand"
@@ -13,17 +16,19 @@ import (
 	"time"
 )
 
-// troublePause is the time until a worker asks again after trouble with the store.
+// troublePause is the delay before a worker retries after a transient error.
 const troublePause = 500 * time.Millisecond
 
-// A Partition is the hold of a worker on one partition. The context of the hold outlasts a
-// hand-over and ends at a loss, so use it for the last steps of the work.
+// A Partition is a worker's [Hold] on one partition. The hold's context stays active during a
+// handover and is canceled if the partition is lost, so use it for final steps such as saving an
+// offset.
 type Partition struct {
 	*Hold
-	Name string // without that of the group
+	Name string // without the group prefix
 }
 
-// Numbered returns the names from "0" on, which "leasehold partitions --count" uses too.
+// Numbered returns count partition names: "0", "1" and so on. These are the same names that
+// "leasehold partitions --count" uses.
 func Numbered(count int) (names []string) {
 	for n := 0; n < count; n++ {
 		names = append(names, strconv.Itoa(n))
@@ -31,16 +36,25 @@ func Numbered(count int) (names []string) {
 	return names
 }
 
-// OwnPartitions makes the caller a worker of a group, whose living workers share the partitions
-// evenly. All of them give the same names. The options are [TTL] and [Owner].
+// OwnPartitions joins a group of workers, and runs work for each partition that this worker owns.
+// The partitions are spread evenly across the group's live workers, which must all pass the same
+// names. The only supported options are [TTL] and [Owner].
 //
-// It calls work in a goroutine for each partition that it gains, and never twice at once for one
-// partition. The context of work ends with the [context.Cause] [ErrHandOver] if the work should
-// finish, or with one that matches [ErrLost] if it must stop at once. The partition is released when
-// work returns or panics. Its error is logged, and the work begins again here or at another worker.
+//	err := client.OwnPartitions(ctx, "orders", leasehold.Numbered(4),
+//		func(ctx context.Context, partition *leasehold.Partition) error {
+//			return consume(ctx, partition.Name, partition.Fence()) // until ctx is canceled
+//		})
 //
-// It outlasts a store or a child that is unavailable. When ctx ends, the client closes, or an error
-// comes that no retry cures, it leaves the group, waits for all work, and returns that error.
+// Each partition's work runs in its own goroutine, and never concurrently for the same partition.
+// When its context is canceled, check [context.Cause]: [ErrHandOver] means that the work should
+// finish, and an error that matches [ErrLost] means that it must stop immediately. The partition is
+// released when work returns or panics. Any error is logged, and the work restarts on this worker
+// or another.
+//
+// OwnPartitions keeps retrying while the store or the child process is unavailable. It stops when
+// ctx is done, when the client is closed ([ErrClosed]), or on an error that a retry would not fix,
+// such as [ErrInvalid] or [ErrDenied]. It then leaves the group, waits for all work to return, and
+// returns that error.
 func (c *Client) OwnPartitions(ctx context.Context, group string, names []string, work func(ctx context.Context, partition *Partition) error, options ...Option) error {
 	for _, option := range options {
 		if option.name != "ttl_ms" && option.name != "owner" {
@@ -79,7 +93,7 @@ func (c *Client) OwnPartitions(ctx context.Context, group string, names []string
 	}
 }
 
-// A worker carries out what the child decides. Only the goroutine of OwnPartitions changes it.
+// A worker carries out the child's rebalancing plan. Only the OwnPartitions goroutine modifies it.
 type worker struct {
 	client        *Client
 	group, member string
@@ -95,10 +109,10 @@ type worker struct {
 type task struct {
 	ctx  context.Context
 	stop context.CancelCauseFunc
-	done chan struct{} // the work has returned, and the partition is released
+	done chan struct{} // closed once the work has returned and the partition is released
 }
 
-// step returns the pause before the next step.
+// step performs one round of rebalancing, and returns the delay before the next.
 func (w *worker) step(ctx context.Context) (time.Duration, error) {
 	owned, stopping := []string{}, []string{}
 	for name, t := range w.tasks {
@@ -167,7 +181,7 @@ func (w *worker) run(t *task, p *Partition) {
 		if lost := hold.Release(); !errors.Is(lost, ErrClosed) {
 			err = errors.Join(err, lost)
 		}
-		if err != nil { // Client.log would drop the lines of partitions that fail at the same time
+		if err != nil { // Client.log would drop messages if several partitions fail at once
 			w.client.config.Logger.Error(fmt.Sprintf("leasehold: the work for partition %q failed: %v", key, err))
 		}
 	}()
@@ -175,14 +189,15 @@ func (w *worker) run(t *task, p *Partition) {
 }
 
 func (w *worker) leave() {
-	// Close loses all holds under this mutex. Their work must hear of that, and not of a hand-over.
+	// Close marks all holds as lost under this mutex. Taking it ensures that their work sees the loss
+	// as the cause, rather than a handover.
 	w.client.mu.Lock()
 	for _, t := range w.tasks {
 		t.stop(ErrHandOver)
 	}
 	w.client.mu.Unlock()
 	if w.membership != nil {
-		_ = w.membership.Release() // it has protected no work
+		_ = w.membership.Release() // the membership lock protects no work, so losing it is harmless
 	}
 	for _, t := range w.tasks {
 		<-t.done

@@ -1,5 +1,8 @@
 package leasehold
 
+// This file implements the client side of the protocol in docs/pipe.md. It writes requests to one
+// child process, matches responses to their callers, and detects when the child stops responding.
+
 import (
 	"bufio"
 	"context"
@@ -14,14 +17,14 @@ import (
 
 const protocol = 1
 
-// readSize is the size of a pipe on Linux (pipe(7)), so one read takes all answers that wait.
+// readSize is the capacity of a Linux pipe (see pipe(7)), so one read drains all pending responses.
 const readSize = 1 << 16
 
-// endsHold reports whether a request ends a hold. It is not cancelled, also while the client closes.
+// endsHold reports whether op releases a hold. These requests are never canceled, even by Close.
 func endsHold(op string) bool { return op == "release" || op == "end" || op == "finish" }
 
-// room is the number of bytes that every empty pipe takes without a wait. Only Linux promises more
-// than the 512 bytes of POSIX (pipe(7)).
+// room is how many bytes can always be written to an empty pipe without blocking. Only Linux
+// guarantees more than the POSIX minimum of 512 (see pipe(7)).
 var room = func() int {
 	if runtime.GOOS == "linux" {
 		return 4096
@@ -29,52 +32,52 @@ var room = func() int {
 	return 512
 }()
 
-// A handler receives the answer to a request. It runs with pipe.mu held, and must neither block nor
-// keep the bytes.
+// A handler receives the response to a request. It runs with pipe.mu held, and must not block or
+// retain the bytes.
 type handler func(json.RawMessage, error)
 
-// A pipe is the talk with one child process. Nothing that can block runs with mu held, so neither a
-// full pipe nor the logger can delay the signal of a loss.
+// A pipe is the connection to one child process. Nothing that can block runs with mu held, so that
+// a full pipe or a blocked logger cannot delay signaling a lost lock.
 type pipe struct {
 	*child
-	closing <-chan struct{} // the client is closed
-	opened  chan struct{}   // the first request is answered
+	closing <-chan struct{} // closed by Client.Close
+	opened  chan struct{}   // closed when the "open" request completes
 	openErr error
-	store   string        // its name in the first answer
-	ended   chan struct{} // the pipe takes no more requests
-	heard   atomic.Bool   // the child has written a line since the last look of the watchdog
+	store   string        // the store's name, from the "open" response
+	ended   chan struct{} // closed when the pipe stops accepting requests
+	heard   atomic.Bool   // the child has written a line since the last watchdog tick
 
 	mu       sync.Mutex
-	err      error // why the pipe has ended
+	err      error // why the pipe was shut down
 	unsent   []byte
 	writable sync.Cond
-	unread   int64 // the answer with this id shows that the pipe is empty; zero if it is
+	unread   int64 // id whose response proves that the child's stdin is drained; zero if it is
 	lastID   int64
-	handlers map[int64]handler // of the open requests that are no calls
+	handlers map[int64]handler // pending requests that no goroutine waits for
 	calls    map[int64]*call
 	holds    map[int64]*Hold
 	timer    *time.Timer // calls watch
 	wakeAt   time.Time   // zero if the timer is not set
 	watchdog
 
-	standing  int      // the handlers of requests that a healthy child may never answer
-	metrics   []Metric // the last snapshot; nil while the metrics are off
-	uncounted []string // the keys that were lost after the last answer of the child
+	standing  int      // number of handlers whose requests a healthy child may never respond to
+	metrics   []Metric // the latest snapshot; nil until metrics are enabled
+	uncounted []string // keys lost since the child's last response
 }
 
-// A call is a request for which a goroutine waits.
+// A call is a request that a goroutine is waiting for.
 type call struct {
 	op     string
 	hold   int64
-	due    time.Time // from then on, a silent child fails it; zero for an unlimited wait
-	limit  time.Time // from then on, it fails also if the child is not silent; may be zero
+	due    time.Time // after this, the call fails if the child is stalled; zero for an unlimited wait
+	limit  time.Time // after this, the call fails even if the child is responsive; may be zero
 	accept func(json.RawMessage) error
 	err    error
-	done   chan struct{} // err is set
+	done   chan struct{} // closed once err is set
 }
 
-// newPipe sends the request that opens the store. Later requests need not wait for its answer. If
-// store is not empty, it is the name that the answer must have.
+// newPipe starts the reader and the writer, and sends the "open" request. Later requests need not
+// wait for its response. If store is not empty, the pipe fails unless the child reports that name.
 func newPipe(c *child, open *request, store string, timeout time.Duration, closing <-chan struct{}) *pipe {
 	p := &pipe{
 		child: c, closing: closing, opened: make(chan struct{}), ended: make(chan struct{}),
@@ -108,7 +111,8 @@ func newPipe(c *child, open *request, store string, timeout time.Duration, closi
 	return p
 }
 
-// send queues a request for which no goroutine waits. The handler may be nil. The caller holds mu.
+// send queues a request without waiting for its response. handle may be nil. The caller must hold
+// p.mu.
 func (p *pipe) send(r *request, handle handler) {
 	if p.err != nil {
 		if handle != nil {
@@ -123,29 +127,31 @@ func (p *pipe) send(r *request, handle handler) {
 	p.queue(p.lastID, r)
 }
 
-// tell sends a request whose answer does not matter. It takes mu itself.
+// tell sends a request and ignores the response. The caller must not hold p.mu.
 func (p *pipe) tell(r *request) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.send(r, nil)
 }
 
-// queue writes a line itself if the line is sure to fit. This saves a switch of goroutines.
+// queue hands a request to the writer goroutine. If the write certainly cannot block, it writes the
+// request directly instead, which saves a goroutine switch.
 func (p *pipe) queue(id int64, r *request) {
 	p.unsent = r.appendLine(p.unsent, id)
 	if p.unread == 0 && len(p.unsent) <= room {
-		_, _ = p.input.Write(p.unsent) // if the child has ended, read reports it
+		_, _ = p.input.Write(p.unsent) // read reports it if the child has exited
 		p.unsent = p.unsent[:0]
 	} else {
 		p.writable.Signal()
 	}
 	if p.unread = id; r.op == "cancel" {
-		p.unread = -1 // the answer with this id may be older than this line
+		p.unread = -1 // a cancel reuses its call's id, so that response may predate this line
 	}
 }
 
-// dueOf returns the end of the wait that a request allows. The requests that change something
-// for good count as unlimited, because a caller that gave up after a short stall would lose their results.
+// dueOf returns when a request's wait times out, or zero if it has no timeout. Requests that make
+// permanent changes have none, because a caller that gave up after a brief stall would lose their
+// results.
 func dueOf(r *request, now time.Time) time.Time {
 	if wait, isLimited := r.get("wait_ms").(int64); isLimited {
 		return now.Add(time.Duration(min(wait, Forever.Milliseconds()/2)) * time.Millisecond)
@@ -156,14 +162,15 @@ func dueOf(r *request, now time.Time) time.Time {
 	return time.Time{}
 }
 
-// call sends a request and waits for its answer. accept gets the value as a handler does.
+// call sends a request and waits for the response. accept has the same restrictions as a handler.
 func (p *pipe) call(ctx context.Context, r *request, accept func(json.RawMessage) error) error {
 	return p.await(ctx, r, &call{due: dueOf(r, time.Now()), accept: accept})
 }
 
-// callToEnd is call for a request that ends a hold. The watchdog keeps its limit, which saves a timer.
+// callToEnd is like call, for a request that releases a hold. The watchdog enforces its timeout,
+// which saves a timer.
 func (p *pipe) callToEnd(r *request, began time.Time, accept func(json.RawMessage) error) error {
-	if time.Since(began) >= answerLimit { // or each key of a hold would wait for the watchdog
+	if time.Since(began) >= answerLimit { // otherwise a multi-key hold would wait once per key
 		p.tell(r)
 		return context.DeadlineExceeded
 	}
@@ -182,9 +189,9 @@ func (p *pipe) await(ctx context.Context, r *request, c *call) error {
 	p.calls[id] = c
 	p.queue(id, r)
 	p.startWatchdog()
-	if c.op == "release" && p.isStalled() { // or each key of a hold would wait for the watchdog
+	if c.op == "release" && p.isStalled() { // otherwise a multi-key hold would wait once per key
 		p.abandon(id, p.silenceError())
-	} else if !endsHold(c.op) && isDone(p.closing) { // Close may have passed this pipe
+	} else if !endsHold(c.op) && isDone(p.closing) { // Close may already have swept this pipe's calls
 		p.abandon(id, ErrClosed)
 	}
 	p.mu.Unlock()
@@ -204,15 +211,15 @@ func (p *pipe) await(ctx context.Context, r *request, c *call) error {
 	return c.err
 }
 
-// settle wakes the goroutine of a call. The caller holds mu.
+// settle completes a call and wakes its goroutine. The caller must hold p.mu.
 func (p *pipe) settle(id int64, c *call, err error) {
 	delete(p.calls, id)
 	c.err = err
 	close(c.done)
 }
 
-// abandon fails a call, unless it has its answer. The answer may be on its way, and nobody would
-// end the holds or the stream in it. The caller holds mu.
+// abandon fails a call that is still pending. Its response may already be in flight, so abandon
+// installs a handler that releases any holds or stream in it. The caller must hold p.mu.
 func (p *pipe) abandon(id int64, cause error) {
 	c := p.calls[id]
 	if c == nil {
@@ -258,7 +265,8 @@ func (p *pipe) write() {
 			p.writable.Wait()
 		}
 		p.mu.Unlock()
-		// Go runs a woken goroutine next. Without this, each caller would get a write of its own.
+		// Yield so that more requests can join the batch. Go schedules a woken goroutine next, so
+		// otherwise every caller would get its own write.
 		runtime.Gosched()
 		p.mu.Lock()
 		batch, p.unsent = p.unsent, batch[:0]
@@ -268,12 +276,13 @@ func (p *pipe) write() {
 			return
 		}
 		if _, err := p.input.Write(batch); err != nil {
-			return // the child has ended, and read reports it
+			return // the child has exited, which read reports
 		}
 	}
 }
 
-// read returns the last line about the end of the child.
+// read dispatches the child's output until it ends, and returns the last line that reported on the
+// child's shutdown.
 func (p *pipe) read() (end line) {
 	for reader := bufio.NewReaderSize(p.output, readSize); ; {
 		text, err := readLine(reader)
@@ -320,7 +329,7 @@ func (p *pipe) answer(id int64, value json.RawMessage, err error) {
 		p.unread = 0
 	}
 	if p.err == nil {
-		p.uncounted = nil // a living child counts its losses
+		p.uncounted = nil // a live child counts its own losses
 	}
 	if c := p.calls[id]; c != nil {
 		if err == nil {
@@ -333,8 +342,8 @@ func (p *pipe) answer(id int64, value json.RawMessage, err error) {
 	}
 }
 
-// shut loses all holds and fails all requests. Then the input of the child is closed. The caller
-// holds mu.
+// shut marks all holds as lost and fails all pending requests. The writer then closes the child's
+// stdin. The caller must hold p.mu.
 func (p *pipe) shut(cause error) {
 	if p.err != nil {
 		return
@@ -356,22 +365,23 @@ func (p *pipe) shut(cause error) {
 
 const (
 	defaultResponseTimeout = time.Second
-	// A child that is silent for so much longer than the response timeout is given up.
+	// A child is abandoned once its silence exceeds the response timeout by this much.
 	stallLimit = 10 * time.Second
 	// During unlimited waits, the child is probed this often.
 	probeEvery = time.Second
 )
 
-// A watchdog judges the silence of the child, as docs/pipe.md describes. Its fields are guarded by
-// pipe.mu, which the callers of the methods below hold.
+// A watchdog detects an unresponsive child, as described under "A silent child" in docs/pipe.md.
+// Its fields are guarded by pipe.mu, which must be held when calling the methods below, except
+// look.
 type watchdog struct {
 	timeout  time.Duration // the response timeout
 	ticker   *time.Timer   // calls look
 	lookedAt time.Time     // zero if the ticker is not set
 	probedAt time.Time
-	isProbed bool          // a request that the child answers at once is open
-	silence  time.Duration // since the last line, while the child owed one
-	idle     time.Duration // for which a retired child has had no hold and no call
+	isProbed bool          // a request that should get an immediate response is pending
+	silence  time.Duration // time without output while the child owed a response
+	idle     time.Duration // how long a retired child has had no holds and no calls
 
 	isRetired bool // new calls go to another child
 	hasLost   bool // work may still run under a hold that is not in pipe.holds
@@ -392,7 +402,8 @@ func (p *pipe) startWatchdog() {
 
 func (p *pipe) owesAnswer() bool { return len(p.calls)+len(p.handlers) > p.standing }
 
-// isStalled allows for the tick that passes before the probe.
+// isStalled reports whether the child has been silent for the response timeout, including the tick
+// that passes before the probe is sent.
 func (p *pipe) isStalled() bool {
 	return p.silence > 0 && p.silence >= p.timeout-p.tick() && !p.heard.Load()
 }
@@ -402,8 +413,9 @@ func (p *pipe) silenceError() error {
 		ErrUnavailable, p.child, max(p.silence, p.timeout).Round(p.tick()))
 }
 
-// retire reports whether a new child should take the place of this child, which keeps its holds.
-// Another child would have another "memory:" store, and a child that still starts is only slow.
+// retire stops new calls from using a stalled child, and reports whether it did. The child keeps
+// its holds. A child that is still starting is merely slow, so it is not retired. Neither is one
+// with a "memory:" store, because its replacement would have a separate store.
 func (p *pipe) retire() bool {
 	if !p.isStalled() || !isDone(p.opened) || strings.HasPrefix(p.store, "memory:") {
 		return false
@@ -415,7 +427,8 @@ func (p *pipe) retire() bool {
 	return true
 }
 
-// look runs at each tick while the child owes an answer, is retired, or ends. It takes mu itself.
+// look runs on every watchdog tick while the child owes a response, is retired, or is shutting
+// down. It locks p.mu.
 func (p *pipe) look() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -423,7 +436,7 @@ func (p *pipe) look() {
 		return
 	}
 	now := time.Now()
-	// A late tick shows a pause of this process, during which it could not read.
+	// A late tick means that this process was paused and could not read, so do not blame the child.
 	passed := min(now.Sub(p.lookedAt), 2*p.tick())
 	p.lookedAt = time.Time{}
 	if p.heard.Swap(false) {
@@ -442,10 +455,11 @@ func (p *pipe) look() {
 	}
 }
 
-// judgeCalls fails the calls that are past their limit, or that a silent child has kept too long. It
-// also sends the probe.
+// judgeCalls fails calls that are past their limit or have waited too long for a stalled child. It
+// also sends a probe when one is needed.
 func (p *pipe) judgeCalls(now time.Time) {
-	// A scrape must not wait for a retired child, which may also end between two scrapes.
+	// Poll a retired child's metrics here, because a scrape must not wait for that child, and it may
+	// exit between two scrapes.
 	wantsMetrics := p.isRetired && p.metrics != nil
 	wantsProbe := (p.owesAnswer() || wantsMetrics) && now.Sub(p.probedAt) >= probeEvery
 	isStalled := p.isStalled()
@@ -467,7 +481,8 @@ func (p *pipe) judgeCalls(now time.Time) {
 	}
 }
 
-// endIfUseless ends a child without holds that has long been silent, or retired and idle.
+// endIfUseless shuts down a child that has no holds, if it has been silent for too long or is
+// retired and idle.
 func (p *pipe) endIfUseless(passed time.Duration) {
 	if p.idle += passed; !p.isRetired || len(p.holds)+len(p.calls) > 0 {
 		p.idle = 0
@@ -479,7 +494,7 @@ func (p *pipe) endIfUseless(passed time.Duration) {
 		p.kill()
 		p.shut(p.silenceError())
 	case p.idle >= stallLimit && !p.isStalled():
-		if p.hasLost { // the end of its input would release that hold
+		if p.hasLost { // closing stdin would release a lost hold whose work may still be running
 			p.kill()
 		}
 		p.shut(fmt.Errorf("%w: %v was replaced", ErrUnavailable, p.child))

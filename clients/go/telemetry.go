@@ -1,6 +1,6 @@
 package leasehold
 
-// What the modules leaseholdprom and leaseholdotel export.
+// This file provides the metrics and wait reports that leaseholdprom and leaseholdotel export.
 
 import (
 	"context"
@@ -11,14 +11,14 @@ import (
 	"time"
 )
 
-// scrapeLimit is half the default scrape_timeout of Prometheus.
+// scrapeLimit is half of Prometheus's default scrape_timeout.
 const scrapeLimit = 5 * time.Second
 
-// A Metric has the name and the labels that Prometheus shows.
+// A Metric is one of the client's metrics. Its name and labels are the ones exported to Prometheus.
 type Metric struct {
 	Name, Help string
 	Type       string    // "counter", "gauge" or "histogram"
-	Since      time.Time // when the client began to count
+	Since      time.Time // when the client started collecting
 	Bounds     []float64 // the upper bounds of a histogram's buckets
 	Series     []Series
 }
@@ -26,17 +26,18 @@ type Metric struct {
 // A Series is the value of a [Metric] for one set of labels.
 type Series struct {
 	Labels map[string]string
-	Value  float64  // of a counter or a gauge
-	Counts []uint64 // of each bucket, not cumulative; the last is above all bounds
-	Sum    float64  // of a histogram
+	Value  float64  // for a counter or a gauge
+	Counts []uint64 // per bucket, not cumulative; the last counts values above all bounds
+	Sum    float64  // for a histogram
 }
 
-// A meter keeps what ended children have counted. If each child began at zero, the losses of a second
-// crash would look like those of the first, and raise no alert. It is guarded by Client.mu.
+// A meter accumulates the counters of children that have exited. If the counters restarted at zero
+// with each child, the losses from a second crash would look unchanged from the first, and no alert
+// would fire. It is guarded by Client.mu.
 type meter struct {
 	since time.Time
 	past  []Metric
-	lost  []string // the keys whose loss no child has counted
+	lost  []string // lost keys that no child has counted yet
 }
 
 func (m *meter) inherit(p *pipe) {
@@ -45,9 +46,9 @@ func (m *meter) inherit(p *pipe) {
 	m.past, m.lost = m.add(m.past, p.metrics, false), append(m.lost, p.uncounted...)
 }
 
-// Metrics returns the metrics of this client, which counts from the first call on. It makes no request
-// to the store, and waits at most five seconds for the child. The modules leaseholdprom and
-// leaseholdotel call it for you.
+// Metrics returns a snapshot of this client's metrics. Collection starts with the first call. It
+// does not contact the store, and waits at most five seconds for the child process. The
+// leaseholdprom and leaseholdotel modules call it for you.
 func (c *Client) Metrics(ctx context.Context) ([]Metric, error) {
 	c.meter.CompareAndSwap(nil, &meter{since: time.Now()})
 	m := c.meter.Load()
@@ -78,7 +79,7 @@ func (c *Client) Metrics(ctx context.Context) ([]Metric, error) {
 	return total, nil
 }
 
-// askMetrics does not wait for the snapshot. The caller holds mu.
+// askMetrics requests a snapshot without waiting for it. The caller must hold p.mu.
 func (p *pipe) askMetrics() {
 	p.send(newRequest("metrics"), func(value json.RawMessage, _ error) { _ = p.acceptMetrics(value) })
 }
@@ -98,7 +99,7 @@ func (p *pipe) acceptMetrics(value json.RawMessage) error {
 	return nil
 }
 
-// add adds the metrics of a child to total, which shares no memory with them.
+// add adds a child's metrics to total. The result shares no memory with metrics.
 func (m *meter) add(total, metrics []Metric, withGauges bool) []Metric {
 	for _, metric := range metrics {
 		if len(metric.Series) == 0 || metric.Type == "gauge" && !withGauges {
@@ -106,7 +107,7 @@ func (m *meter) add(total, metrics []Metric, withGauges bool) []Metric {
 		}
 		empty := Metric{metric.Name, metric.Help, metric.Type, m.since, slices.Clone(metric.Bounds), nil}
 		sum := findOrAdd(&total, empty, func(other Metric) bool { return other.Name == metric.Name })
-		if !slices.Equal(sum.Bounds, metric.Bounds) { // the program was upgraded
+		if !slices.Equal(sum.Bounds, metric.Bounds) { // the executable was upgraded
 			*sum = empty
 		}
 		for _, series := range metric.Series {
@@ -129,8 +130,8 @@ func findOrAdd[T any](list *[]T, item T, matches func(T) bool) *T {
 	return &(*list)[at]
 }
 
-// countID reports the id of a transaction, which is a plain lock to the child. Without an error, its
-// work begins.
+// countID counts the outcome for a transaction's idempotency id, which the child sees only as a
+// plain lock. A nil err means that the work is starting.
 func (c *Client) countID(id string, err error) {
 	var event string
 	switch {
@@ -152,17 +153,18 @@ func (c *Client) countID(id string, err error) {
 	}
 }
 
-// A WaitReport describes a request for a hold that has just been answered.
+// A WaitReport describes a lock request that has just completed. See [Client.OnWait].
 type WaitReport struct {
 	Keys    []string // at least one
 	Began   time.Time
 	Outcome string // "granted", "refused", "skipped", "given_up" or "failed"
-	Fence   uint64 // of a grant, as in [Hold.Fence]
-	Problem string // of a failure, such as "invalid" or "store-away"
+	Fence   uint64 // set if granted; see [Hold.Fence]
+	Problem string // set if failed, such as "invalid" or "store-away"
 }
 
-// OnWait calls listener after each request for a hold, with the context and in the goroutine of the
-// caller. It replaces any earlier listener, such as that of the module leaseholdotel. Nil removes it.
+// OnWait sets a function to call after each lock request completes. It runs in the caller's
+// goroutine, with the caller's context. It replaces any previous listener, including the one that
+// leaseholdotel installs. Pass nil to remove the listener.
 func (c *Client) OnWait(listener func(ctx context.Context, wait WaitReport)) {
 	if listener == nil {
 		c.onWait.Store(nil)
@@ -171,7 +173,7 @@ func (c *Client) OnWait(listener func(ctx context.Context, wait WaitReport)) {
 	}
 }
 
-// problemName also names the errors that did not come from the child.
+// problemName returns the problem name for err, including errors that did not come from the child.
 func problemName(err error) string {
 	var problem *problemError
 	switch {
@@ -204,7 +206,7 @@ func (w WaitReport) deliver(ctx context.Context, listener func(context.Context, 
 		w.Outcome, w.Problem = "failed", problemName(err)
 	}
 	defer func() {
-		if h != nil { // after a panic, nobody gets the hold
+		if h != nil { // the listener panicked, so the caller will never get the hold
 			_ = h.Release()
 		}
 	}()

@@ -1,6 +1,7 @@
 package leasehold
 
-// The steps of crates/operations/TRANSACTIONS.md.
+// This file implements fenced transactions, following the steps in
+// crates/operations/TRANSACTIONS.md.
 
 import (
 	"bytes"
@@ -19,14 +20,30 @@ import (
 	"time"
 )
 
-// Transaction locks the keys, begins a transaction, lets the database check the fencing tokens, calls
-// work, commits, and releases. It takes the options of an exclusive lock, except [Detached].
+// Transaction runs work in a database transaction that is protected by locks on keys. It acquires
+// the locks, begins the transaction, has the database check the fencing tokens, calls work,
+// commits, and releases the locks. It accepts the options for an exclusive lock, except [Detached].
+// Create the required tables first with [Database.CreateTables].
 //
-// An error or a panic of work rolls back. Work must neither commit nor roll back itself. If it returns
-// nil, it is committed, also after the end of ctx: only the driver's own timeouts limit the commit.
+//	db := leasehold.SQL(pool, leasehold.Postgres, nil)
+//	err := leasehold.Transaction(ctx, client, db, []string{"accounts/7"},
+//		func(ctx context.Context, tx *sql.Tx, fences map[string]uint64) error {
+//			_, err := tx.ExecContext(ctx, "UPDATE accounts SET balance = balance + 10 WHERE id = 7")
+//			return err
+//		})
 //
-// After [ErrStale], which also reports a loss before the commit, and after [ErrConflict], the call
-// has not committed and can be retried. See also [ErrCommitUnknown] and [ErrTransaction].
+// The work must not commit or roll back the transaction. If it returns an error or panics, the
+// transaction is rolled back. If it returns nil, the transaction is committed even if ctx was
+// canceled, and only the driver's own timeouts limit the commit.
+//
+// In addition to errors from work, the driver and [Client.Acquire], Transaction returns:
+//   - [ErrStale] if a fencing token was rejected or a lock was lost before the commit. The call did
+//     not commit, and can be retried.
+//   - [ErrConflict] if it conflicted with another transaction. The call did not commit, and can be
+//     retried.
+//   - [ErrCommitUnknown] if the commit was not confirmed and may have taken effect.
+//   - [ErrTransaction] if a table is missing, a transaction is already open, or the work committed
+//     or rolled back by itself.
 func Transaction[Tx any](ctx context.Context, c *Client, db Database[Tx], keys []string, work func(ctx context.Context, tx Tx, fences map[string]uint64) error, options ...Option) error {
 	t, err := newTransaction(db.source, keys)
 	if err != nil {
@@ -35,11 +52,20 @@ func Transaction[Tx any](ctx context.Context, c *Client, db Database[Tx], keys [
 	return db.transact(ctx, c, t, options, work)
 }
 
-// IdempotentTransaction is [Idempotent] and [Transaction] in one call, with the options of both. The
-// id and the result are committed with the work, so the work takes effect once in this database.
-// Its calls to other services can still repeat. The list of keys may be empty.
+// IdempotentTransaction runs work in a fenced transaction, or returns the stored result if the work
+// for id is already done. The id and the result are committed together with the work, so the work
+// takes effect once in this database. Its calls to other services can still repeat.
 //
-// Only the database knows that the id is done, so all callers of the id must use this function.
+// It combines the options and errors of [Idempotent] and [Transaction], and keys may be empty. Only
+// the database records that the id is done, so every caller that uses the id must use this
+// function.
+//
+//	balance, err := leasehold.IdempotentTransaction(ctx, client, db, "deposits/d1", []string{"accounts/7"},
+//		func(ctx context.Context, tx *sql.Tx, fences map[string]uint64) (balance int, err error) {
+//			const add = "UPDATE accounts SET balance = balance + 10 WHERE id = 7 RETURNING balance"
+//			err = tx.QueryRowContext(ctx, add).Scan(&balance)
+//			return balance, err
+//		})
 func IdempotentTransaction[T, Tx any](ctx context.Context, c *Client, db Database[Tx], id string, keys []string, work func(ctx context.Context, tx Tx, fences map[string]uint64) (T, error), options ...Option) (T, error) {
 	var result, none T
 	d, options, err := newDelivery[T](c, id, options)
@@ -64,7 +90,7 @@ func IdempotentTransaction[T, Tx any](ctx context.Context, c *Client, db Databas
 		}
 		return nil
 	})
-	if !hasBegun { // an error of the work may be about another id
+	if !hasBegun { // an error from the work may refer to a different id
 		c.countID(id, err)
 	}
 	if err != nil {
@@ -79,11 +105,11 @@ func IdempotentTransaction[T, Tx any](ctx context.Context, c *Client, db Databas
 type transaction struct {
 	source
 	rules  *sqlDialect
-	ids    []string // none or one
+	ids    []string // at most one
 	keys   []string // sorted
 	holds  []*Hold
 	fences map[string]uint64
-	values map[string]string // the parameters of the statements
+	values map[string]string // SQL statement parameters, by name
 }
 
 func newTransaction(from source, keys []string) (*transaction, error) {
@@ -106,7 +132,7 @@ func newTransaction(from source, keys []string) (*transaction, error) {
 	}, nil
 }
 
-// configure sets the parameters that the options give, and returns the options for the locks.
+// configure sets the statement parameters from the options, and returns the options for the locks.
 func (t *transaction) configure(options []Option) (forLocks []Option, err error) {
 	limits, locks := transactionRules, len(t.ids)+len(t.otherKeys())
 	if locks == 0 {
@@ -158,7 +184,7 @@ func (db Database[Tx]) transact(ctx context.Context, c *Client, t *transaction, 
 		defer t.release()
 		ctx, err := t.lock(ctx, c, options)
 		if err == nil {
-			err = t.probe(ctx) // somebody may have begun a transaction during the wait
+			err = t.probe(ctx) // a transaction may have been opened on the connection during the wait
 		}
 		if err != nil {
 			return t.explain(ctx, err)
@@ -173,15 +199,18 @@ func (db Database[Tx]) transact(ctx context.Context, c *Client, t *transaction, 
 	})
 }
 
-// reserved has the single connections that a call uses, of all clients.
+// reserved is the set of single (non-pool) connections that are in use by a call, across all
+// clients.
 var reserved sync.Map
 
-// transactionKey finds a hold of the transaction from whose work a context is derived.
+// transactionKey is the context key for one of the enclosing transaction's holds on this handle.
 type transactionKey struct{ handle any }
 
-// reserve refuses an open transaction, and keeps other calls from a single connection during use.
+// reserve calls use unless a transaction is already open. If the handle is a single connection,
+// other calls are rejected until use returns.
 func (t *transaction) reserve(ctx context.Context, use func() error) error {
-	// A nested call would commit alone, and could wait for the pool's last connection for ever.
+	// A nested call would commit independently, and could wait forever for the pool's last
+	// connection.
 	if outer, ok := ctx.Value(transactionKey{t.handle}).(*Hold); ok && holdOf(ctx) != nil && outer.Err() == nil {
 		return t.problem("open", "", "", ErrNested)
 	}
@@ -201,13 +230,14 @@ func (t *transaction) probe(ctx context.Context) error {
 	if err := ctx.Err(); err != nil || t.isPool {
 		return err
 	}
-	if t.dialect == SQLite { // a cancellation must not leave the transaction of its probe open
+	if t.dialect == SQLite { // cancellation must not leave the probe's own transaction open
 		ctx = context.WithoutCancel(ctx)
 	}
 	return t.phase(ctx, t.run, "probe", t.rules.probe)
 }
 
-// lock takes the id and then the keys, within one wait. It returns a context that ends with any hold.
+// lock acquires the id and then the keys, with one timeout for both. The returned context is
+// canceled if any of the locks is lost.
 func (t *transaction) lock(ctx context.Context, c *Client, options []Option) (context.Context, error) {
 	var requests []*request
 	for _, id := range t.ids {
@@ -246,18 +276,19 @@ func (t *transaction) lock(ctx context.Context, c *Client, options []Option) (co
 	return ctx, nil
 }
 
-// release ignores a loss, which after a commit would make the caller repeat the work.
+// release ignores lost locks, because reporting one after a commit would make the caller repeat the
+// work.
 func (t *transaction) release() {
 	for i := len(t.holds) - 1; i >= 0; i-- {
 		_ = t.holds[i].Release()
 	}
 }
 
-// complete runs the checks and the work in an open transaction, and ends it.
+// complete runs the checks and the work in an open transaction, and then commits or rolls back.
 func (t *transaction) complete(ctx context.Context, s *session, work func() error) (err error) {
 	lasting, isCommitting := context.WithoutCancel(ctx), false
 	defer func() {
-		// ErrStale promises that nothing is written, which is unknown if the work has called Commit.
+		// ErrStale promises that nothing was written, which is unknown if the work called Commit.
 		if !isCommitting && isTxDone(s.rollback(lasting)) && errors.Is(err, ErrStale) {
 			err = t.problem("ended", "", "", nil)
 		}
@@ -294,7 +325,8 @@ func (t *transaction) loss() error {
 	return nil
 }
 
-// verify reports a loss during the work. Only a transaction that the work left open can roll back.
+// verify returns the error for a lock that was lost during the work. It first checks that the
+// transaction is still open, because only then can the error promise a rollback.
 func (t *transaction) verify(ctx context.Context, s *session, loss error) error {
 	ctx, cancel := context.WithTimeout(ctx, answerLimit)
 	defer cancel()
@@ -308,7 +340,8 @@ func (t *transaction) verify(ctx context.Context, s *session, loss error) error 
 	return t.problem("lost-unverified", "", "", loss)
 }
 
-// explain names the reason for which a step before the work was cancelled.
+// explain replaces a cancellation error from a step before the work with its cause: a lost lock or
+// the context's error.
 func (t *transaction) explain(ctx context.Context, err error) error {
 	if ctx.Err() == nil || !isCancellation(err) {
 		return err
@@ -386,7 +419,7 @@ func (t *transaction) interpret(key, answer string) error {
 	return t.problem(word, key, detail, nil)
 }
 
-// classify gives an error of the driver its meaning.
+// classify maps a driver error to a transaction problem, or returns it unchanged.
 func (t *transaction) classify(phase, key string, err error) error {
 	for _, rule := range t.rules.errors {
 		if rule.phase == phase && hasSign(err, rule.signs...) {
@@ -402,7 +435,8 @@ func (t *transaction) classify(phase, key string, err error) error {
 	return err
 }
 
-// problem names the id and all keys if key is empty.
+// problem builds the error for a named problem. If key is empty, the message lists the id and all
+// keys.
 func (t *transaction) problem(name, key, detail string, cause error) error {
 	at := slices.IndexFunc(sqlProblems, func(p sqlProblem) bool { return p.name == name })
 	if at < 0 {

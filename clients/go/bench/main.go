@@ -1,9 +1,10 @@
-// The worker of the benchmark for Go, which compares WithLock with redsync. Its argument is the URL
-// of a Redis server, and LEASEHOLD_PROGRAM names an optimised program.
+// This is the Go benchmark worker, which compares WithLock with redsync. Its argument is a Redis
+// URL, and LEASEHOLD_PROGRAM must point to an optimized build.
 //
-// Each line of its input is a turn: "ours" or "theirs", the number of callers, and the milliseconds.
-// Each caller locks a new key and releases it until the time is over. The answer has the pairs in a
-// second, and the median and the 99th percentile of their microseconds.
+// Each input line describes one round: "ours" or "theirs", the number of callers, and the duration
+// in milliseconds. Each caller repeatedly locks and releases a new key until the time is up. The
+// output line contains the lock-release pairs per second, and their median and 99th percentile
+// latency in microseconds.
 //
 //	echo ours 64 1000 | go run . redis://127.0.0.1:6379
 package main
@@ -39,7 +40,7 @@ func must[T any](value T, err error) T {
 	return value
 }
 
-// turn returns the line with the result.
+// turn runs one round and returns its output line.
 func turn(callers int, length time.Duration, pair func(key string)) string {
 	var group sync.WaitGroup
 	times := make([][]time.Duration, callers)
@@ -70,8 +71,8 @@ func main() {
 	ctx := context.Background()
 	client := must(leasehold.Open(ctx, os.Args[1]))
 	defer client.Close()
-	// go-redis sizes its pool by the processors and not by the callers: ten connections for each
-	// (Options.PoolSize). So all turns use this default.
+	// Every round uses go-redis's default pool size, which is ten connections per processor
+	// regardless of the number of callers (Options.PoolSize).
 	peer := redsync.New(goredis.NewPool(redis.NewClient(must(redis.ParseURL(os.Args[1])))))
 	pairs := map[string]func(string){
 		"ours": func(key string) {

@@ -1,12 +1,14 @@
-// Package embedded puts the program that a leasehold client starts into your binary. Import it for
-// its side effect, with the name _. A binary gets only the program of its own GOOS and GOARCH.
+// Package embedded bundles the executable that a leasehold client runs as its child process. Import
+// it for its side effect, with the blank identifier. Your binary includes only the executable for
+// its own GOOS and GOARCH.
 //
-// The program is unpacked once, and checked against its SHA-256 before each start. The folder is
-// LEASEHOLD_CACHE_DIR. Without that variable, it is the user's cache, or else the temporary folder.
-// If neither works, Linux runs the program from memory, which needs /proc.
+// The executable is unpacked once, and its SHA-256 hash is verified before each start. It is
+// unpacked into LEASEHOLD_CACHE_DIR if that variable is set. Otherwise the package tries the user's
+// cache directory and then the temporary directory. If neither works, on Linux it runs the
+// executable from memory, which requires /proc.
 //
-// Config.Command and LEASEHOLD_PROGRAM take precedence. On a platform for which this package has no
-// program, the client looks in PATH.
+// Config.Command and LEASEHOLD_PROGRAM take precedence over the bundled executable. If this package
+// has none for the platform, the client searches PATH.
 package embedded
 
 import (
@@ -17,7 +19,7 @@ import (
 	"leasehold"
 )
 
-// carried is the program for this platform, or nil. tools/go-modules.sh generates a file for each
+// carried is the executable for this platform, or nil. tools/go-modules.sh generates one file per
 // platform, which calls carry before init runs.
 var carried *program
 
@@ -35,8 +37,12 @@ func init() {
 	}
 }
 
-// Unpack unpacks the program as a client would, and returns its path. Call it while an image is
-// built, so that the application needs no writable folder. The command unpack of this module does so.
+// Unpack unpacks the executable as a client would, and returns its path. Call it while building a
+// container image, or run this module's unpack command, so that the application needs no writable
+// directory.
+//
+// It returns [leasehold.ErrProgram] if there is no executable for this platform, or no usable
+// directory.
 func Unpack() (path string, err error) {
 	if carried == nil {
 		return "", fmt.Errorf("%w: this build of the embedded package has no executable for %s/%s. "+
@@ -44,7 +50,7 @@ func Unpack() (path string, err error) {
 	}
 	err = carried.tryPlaces(folders(), func(cmd *exec.Cmd) error {
 		path = cmd.Path
-		_, err := exec.LookPath(path) // it fails on a noexec mount
+		_, err := exec.LookPath(path) // fails on a noexec mount
 		return err
 	})
 	if err != nil {

@@ -7,10 +7,12 @@ import (
 	"path/filepath"
 )
 
-// The functions here return paths without symbolic links, so that nobody can redirect a path after
-// its check.
+// The functions in this file create and check the directories that the executable is unpacked into.
+// They return paths without symbolic links, so that a path cannot be redirected after it is
+// checked.
 
-// namedFolder provides the folder that the user has named. The user answers for the folders above it.
+// namedFolder creates and checks the directory that the user configured. The user is responsible
+// for its ancestors.
 func namedFolder(path string) (string, error) {
 	path, err := filepath.Abs(path)
 	if err != nil {
@@ -25,7 +27,8 @@ func namedFolder(path string) (string, error) {
 	return path, checkFolder(path, true)
 }
 
-// folderBelow provides a folder in parent, if no other user can replace it or a folder above it.
+// folderBelow creates a directory in parent. It fails if another user could replace that directory
+// or any of its ancestors.
 func folderBelow(parent, name string, mode fs.FileMode) (string, error) {
 	parent, err := safePath(parent)
 	if err != nil {
@@ -41,7 +44,7 @@ func folderBelow(parent, name string, mode fs.FileMode) (string, error) {
 	return safePath(path)
 }
 
-// resolveOwn refuses the link of another user, which could send the program into any folder.
+// resolveOwn resolves path, but rejects another user's symlink, which could point to any directory.
 func resolveOwn(path string) (string, error) {
 	info, err := os.Lstat(path)
 	if err == nil {
@@ -53,7 +56,7 @@ func resolveOwn(path string) (string, error) {
 	return resolve(path)
 }
 
-// safePath checks a folder and all folders above it.
+// safePath resolves path, and checks that directory and all its ancestors.
 func safePath(path string) (string, error) {
 	path, err := filepath.Abs(path)
 	if err == nil {
@@ -67,8 +70,8 @@ func safePath(path string) (string, error) {
 	return path, err
 }
 
-// makeFolder writes nothing if the path exists. It overrides the umask, so that another user can run
-// what root has unpacked into an image.
+// makeFolder creates a directory, and writes nothing if path exists. It overrides the umask, so
+// that other users can run an executable that root unpacked into an image.
 func makeFolder(path string, mode fs.FileMode) error {
 	if _, err := os.Lstat(path); err == nil {
 		return nil

@@ -1,5 +1,7 @@
 package embedded
 
+// This file chooses where to run the executable from, trying each location in turn.
+
 import (
 	"errors"
 	"fmt"
@@ -15,19 +17,20 @@ import (
 
 const (
 	cacheVariable = "LEASEHOLD_CACHE_DIR"
-	// A file stays busy until a process that was forked during the write has called exec.
+	// The file stays busy until any process that was forked while it was being written has called
+	// exec.
 	busyPause, busyTries = 10 * time.Millisecond, 1000
-	// A cleaner of the temporary folder may delete the file between its check and its start.
+	// A temporary file cleaner may delete the executable after it is checked but before it starts.
 	goneTries = 3
 )
 
-// A place is a folder, or the memory, from which the program may run.
+// A place is a location that the executable can run from: a directory, or memory.
 type place struct {
 	name string
 	run  func(p *program, start func(*exec.Cmd) error) error
 }
 
-// launch starts the program from the first place that works.
+// launch starts the executable from the first place that works.
 func (p *program) launch(start func(*exec.Cmd) error) error {
 	places := folders()
 	if os.Getenv(cacheVariable) == "" {
@@ -40,7 +43,7 @@ func (p *program) tryPlaces(places []place, start func(*exec.Cmd) error) error {
 	var reasons []string
 	for _, place := range places {
 		err := place.run(p, start)
-		if err == nil || errors.Is(err, leasehold.ErrUnavailable) { // that is no fault of the place
+		if err == nil || errors.Is(err, leasehold.ErrUnavailable) { // ErrUnavailable is not specific to this place
 			return err
 		}
 		reasons = append(reasons, fmt.Sprintf("%s: %v", place.name, err))
@@ -50,7 +53,8 @@ func (p *program) tryPlaces(places []place, start func(*exec.Cmd) error) error {
 		strings.Join(reasons, "; "), cacheVariable)
 }
 
-// folders never include the working directory, which may be a source tree or be served to the public.
+// folders returns the directories to try. They never include the working directory, which may be a
+// source tree or be served publicly.
 func folders() []place {
 	if named := os.Getenv(cacheVariable); named != "" {
 		return []place{inFolder(cacheVariable+"="+named, func() (string, error) { return namedFolder(named) })}
@@ -61,7 +65,8 @@ func folders() []place {
 			if cacheErr != nil {
 				return "", cacheErr
 			}
-			// A new user has no cache yet. A home that does not exist is not created.
+			// Create the cache directory, which a new user does not have yet, but not a missing home
+			// directory.
 			if _, err := os.Stat(cache); errors.Is(err, fs.ErrNotExist) {
 				if _, err := folderBelow(filepath.Dir(cache), filepath.Base(cache), 0o700); err != nil {
 					return "", err
@@ -75,7 +80,7 @@ func folders() []place {
 	}
 }
 
-// inFolder is the place in the folder that prepare returns.
+// inFolder returns a place that runs the executable from the directory that prepare returns.
 func inFolder(name string, prepare func() (string, error)) place {
 	once := func(p *program, start func(*exec.Cmd) error) error {
 		folder, err := prepare()

@@ -1,5 +1,7 @@
 package embedded
 
+// This file runs the executable from a sealed memfd, without writing it to disk.
+
 import (
 	"errors"
 	"fmt"
@@ -10,7 +12,7 @@ import (
 	"unsafe"
 )
 
-// The package syscall lacks these constants of linux/memfd.h and linux/fcntl.h.
+// These constants from linux/memfd.h and linux/fcntl.h are missing from package syscall.
 const (
 	mfdCloexec, mfdAllowSealing, mfdExec = 0x1, 0x2, 0x10
 
@@ -18,7 +20,7 @@ const (
 	allSeals = 0x1 | 0x2 | 0x4 | 0x8 // F_SEAL_SEAL, F_SEAL_SHRINK, F_SEAL_GROW and F_SEAL_WRITE
 )
 
-// memory serves an image that has no writable folder, or only mounts with noexec.
+// memory is the fallback for a container that has no writable directory, or only noexec mounts.
 var memory = []place{{"in memory", (*program).runFromMemory}}
 
 func (p *program) runFromMemory(start func(*exec.Cmd) error) error {
@@ -39,7 +41,7 @@ func (p *program) runFromMemory(start func(*exec.Cmd) error) error {
 	if _, _, errno := syscall.Syscall(syscall.SYS_FCNTL, file.Fd(), addSeals, allSeals); errno != 0 {
 		return os.NewSyscallError("fcntl", errno)
 	}
-	// The first extra file has the number 3 in the child.
+	// The first extra file becomes file descriptor 3 in the child.
 	return start(&exec.Cmd{Path: "/proc/self/fd/3", Args: []string{programName}, ExtraFiles: []*os.File{file}})
 }
 
@@ -54,7 +56,7 @@ func createInMemory() (*os.File, error) {
 		return fd, errno
 	}
 	fd, errno := create(mfdCloexec | mfdAllowSealing | mfdExec)
-	if errno == syscall.EINVAL { // Linux before 6.3 does not know the flag, and does not need it
+	if errno == syscall.EINVAL { // Linux before 6.3 rejects MFD_EXEC, and does not need it
 		fd, errno = create(mfdCloexec | mfdAllowSealing)
 	}
 	if errno != 0 {

@@ -2,5 +2,5 @@
 
 package embedded
 
-// Only Linux runs a program from memory.
+// Only Linux can run an executable from memory.
 var memory []place

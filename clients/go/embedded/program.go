@@ -1,5 +1,7 @@
 package embedded
 
+// This file unpacks the executable and verifies its checksum.
+
 import (
 	"compress/gzip"
 	"crypto/sha256"
@@ -17,17 +19,18 @@ import (
 const (
 	programName = "leasehold-pipe"
 	partPrefix  = "unpacking-"
-	// A temporary file of this age belongs to a process that was killed.
+	// A temporary file this old was left behind by a process that was killed.
 	abandonedAfter = time.Hour
 )
 
-// A program is an executable file, compressed, with the hex SHA-256 of its uncompressed bytes.
+// A program is a compressed executable and the hex SHA-256 hash of its uncompressed bytes.
 type program struct{ gzipped, sha256 string }
 
-// unpacking keeps the clients of one process from all writing the same file.
+// unpacking prevents several clients in one process from writing the same file at once.
 var unpacking sync.Mutex
 
-// unpackInto returns the path of the program below folder. It writes only if no intact file is there.
+// unpackInto returns the executable's path under folder, unpacking it unless an intact copy is
+// there.
 func (p *program) unpackInto(folder string) (string, error) {
 	folder = filepath.Join(folder, p.sha256)
 	if err := makeFolder(folder, 0o755); err != nil {
@@ -43,14 +46,14 @@ func (p *program) unpackInto(folder string) (string, error) {
 		return path, nil
 	}
 	removeAbandoned(folder)
-	// Windows does not replace the file that another process has just unpacked and started.
+	// On Windows, the rename fails if another process has just unpacked and started the same file.
 	if err := p.replace(path); err != nil && !p.isAt(path) {
 		return "", err
 	}
 	return path, nil
 }
 
-// isAt reports whether path is the program, and no other user can change it.
+// isAt reports whether path is an intact copy of the executable that no other user can modify.
 func (p *program) isAt(path string) bool {
 	if info, err := os.Lstat(path); err != nil || !info.Mode().IsRegular() || !isSafeProgram(info) {
 		return false
@@ -63,7 +66,8 @@ func (p *program) isAt(path string) bool {
 	return p.copyChecked(io.Discard, file) == nil
 }
 
-// replace needs no fsync, because a file that a crash has cut fails its next check.
+// replace writes the executable to path through a temporary file. It needs no fsync, because a file
+// truncated by a crash fails its next check.
 func (p *program) replace(path string) error {
 	part, err := os.CreateTemp(filepath.Dir(path), partPrefix)
 	if err != nil {

@@ -9,12 +9,12 @@ import (
 	"syscall"
 )
 
-// Of these systems, only Windows has a program. Its folders for a user are private by their access
-// control lists, which are not checked here.
+// Windows is the only non-Unix system with an executable. Its per-user directories are protected by
+// access control lists, which are not checked here.
 
 const (
 	programSuffix = ".exe"
-	// sharingViolation is ERROR_SHARING_VIOLATION of Microsoft's "System Error Codes".
+	// sharingViolation is ERROR_SHARING_VIOLATION from Microsoft's "System Error Codes".
 	sharingViolation = syscall.Errno(32)
 )
 
@@ -22,7 +22,8 @@ func userID() string { return os.Getenv("USERNAME") }
 
 func resolve(path string) (string, error) { return path, nil }
 
-// isBusy is true while another process renames the file, or a virus scanner reads it.
+// isBusy reports whether the file is in use, because another process is renaming it or a virus
+// scanner is reading it.
 func isBusy(err error) bool { return errors.Is(err, sharingViolation) }
 
 func checkOwner(string, fs.FileInfo) error { return nil }

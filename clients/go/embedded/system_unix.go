@@ -30,8 +30,9 @@ func checkOwner(path string, info fs.FileInfo) error {
 	return nil
 }
 
-// checkFolder fails if another user can replace what is in a folder. In a sticky folder, others can
-// only add entries. That is harmless above the folder of the program, whose owner is checked too.
+// checkFolder fails if another user can replace a directory's contents. In a sticky directory,
+// other users can only add entries. That is harmless for ancestors of the executable's directory,
+// because that directory's owner is checked too.
 func checkFolder(path string, mayBeSticky bool) error {
 	info, err := os.Lstat(path)
 	switch {

@@ -1,5 +1,5 @@
-// Package idempotency is a middleware for the HTTP header Idempotency-Key. It is a package of its
-// own, so that other users of the client do not link net/http.
+// Package idempotency provides net/http middleware for the Idempotency-Key header. It is a separate
+// package so that applications that do not need it do not link net/http.
 package idempotency
 
 import (
@@ -20,25 +20,29 @@ import (
 	"leasehold"
 )
 
-// Config describes a middleware. Only Caller is required.
+// Config configures [Middleware]. Only Caller is required.
 type Config struct {
-	// Caller returns the id of the authenticated user. A request with a key and an empty id is refused.
+	// Caller returns the authenticated user's id. A request with an idempotency key is rejected if
+	// the id is empty.
 	Caller func(*http.Request) string
-	// Required refuses a POST, PUT, PATCH or DELETE without the header.
+	// Required rejects POST, PUT, PATCH and DELETE requests that lack the header.
 	Required bool
-	// Stores says whether a response with this status is stored. Others free the key. By default,
-	// these are 307, 308, 401, 403, 408, 409, 421, 425, 429 and all from 500. A 504 or another known
-	// timeout never frees the key: if it is not stored, retries get 500 outcome-unknown.
+	// Stores reports whether to store a response with this status. A response that is not stored
+	// frees the key, so a retry runs the handler again. By default, every status is stored except
+	// 307, 308, 401, 403, 408, 409, 421, 425, 429, and 500 and above.
+	//
+	// A 504 or another recognized timeout never frees the key. If it is not stored, retries get a 500
+	// outcome-unknown response.
 	Stores func(status int) bool
-	// Headers are further names of headers to replay.
+	// Headers lists additional response headers to replay.
 	Headers []string
-	// MaxBody is the size of the largest request. The default is 1 MiB.
+	// MaxBody is the maximum request body size in bytes. The default is 1 MiB.
 	MaxBody int64
-	// Prefix begins each key in the store. The default is "http/".
+	// Prefix is prepended to each key in the store. The default is "http/".
 	Prefix string
-	// Options are those of [leasehold.Idempotent], such as [leasehold.Keep] and [leasehold.TTL].
+	// Options are passed to [leasehold.Idempotent], for example [leasehold.Keep] and [leasehold.TTL].
 	Options []leasehold.Option
-	// Logger receives failures of the store. The default is [slog.Default].
+	// Logger receives store errors. The default is [slog.Default].
 	Logger *slog.Logger
 }
 
@@ -47,8 +51,15 @@ var (
 	errNotStored = errors.New("responses with this status are not stored")
 )
 
-// Middleware runs a request with an Idempotency-Key once, and replays its response to each retry.
-// A wrong config gives [leasehold.ErrInvalid].
+// Middleware returns middleware that handles a request with an Idempotency-Key header once, and
+// replays the response to every retry. It returns [leasehold.ErrInvalid] if Config.Caller is nil,
+// or if Config.Headers includes a header that must not be replayed.
+//
+//	once, err := idempotency.Middleware(client, idempotency.Config{Caller: authenticatedUser})
+//	if err != nil {
+//		return err
+//	}
+//	return http.ListenAndServe(":8080", once(mux))
 func Middleware(client *leasehold.Client, config Config) (func(http.Handler) http.Handler, error) {
 	if config.Caller == nil {
 		return nil, fmt.Errorf("%w: %s", leasehold.ErrInvalid, needsCaller)
@@ -80,7 +91,8 @@ type handler struct {
 	next   http.Handler
 }
 
-// running marks the context of the work for a key.
+// running is the context key that marks a request as already being handled under an idempotency
+// key.
 type running string
 
 func (h *handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
@@ -98,7 +110,7 @@ func (h *handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// serve returns nil if the next handler has answered.
+// serve returns the response to send, or nil if the next handler has already responded.
 func (h *handler) serve(w http.ResponseWriter, r *http.Request) *response {
 	if r.Header.Values(keyHeader) == nil {
 		return &keyMissing
@@ -139,12 +151,13 @@ func (h *handler) serve(w http.ResponseWriter, r *http.Request) *response {
 }
 
 func (h *handler) once(w http.ResponseWriter, r *http.Request, key, query string, body []byte) *response {
-	// A handler that is cancelled in its commit answers 500, and the retry would repeat the work.
+	// Delay cancellation when the client disconnects. A handler that is canceled during its commit
+	// responds with 500, and the retry would then repeat the work.
 	ctx, cancel := context.WithCancel(context.WithValue(context.WithoutCancel(r.Context()), running(key), true))
 	defer cancel()
 	defer context.AfterFunc(r.Context(), func() { time.AfterFunc(graceSeconds*time.Second, cancel) })()
 
-	// The hold has its own goroutine, because its record may outlast the request.
+	// Hold the key in a separate goroutine, because recording the result may outlast the request.
 	granted, result, ended := make(chan context.Context), make(chan string, 1), make(chan *response, 1)
 	accepted := strings.Join(r.Header.Values("Accept-Encoding"), ",")
 	if w.Header().Get("Content-Encoding") != "" { // an outer handler would compress the replay a second time
@@ -178,7 +191,8 @@ func (h *handler) once(w http.ResponseWriter, r *http.Request, key, query string
 	}
 }
 
-// run calls the next handler. It gives a result and waits for its record, also after a panic.
+// run calls the next handler, sends its result, and waits for the result to be recorded, even if
+// the handler panics.
 func (h *handler) run(w http.ResponseWriter, r *http.Request, result chan<- string, ended <-chan *response) {
 	rec, text := &recorder{ResponseWriter: w, names: h.Headers}, storedFormat
 	if w.Header().Get("Content-Encoding") != "" { // an outer handler compresses after the recorder
@@ -193,7 +207,7 @@ func (h *handler) run(w http.ResponseWriter, r *http.Request, result chan<- stri
 		if rec.last != nil {
 			_, _ = w.Write(rec.last)
 		}
-		if r.MultipartForm != nil { // the server knows only the original request
+		if r.MultipartForm != nil { // the server cleans up only the original request
 			_ = r.MultipartForm.RemoveAll()
 		}
 	}()
@@ -205,7 +219,7 @@ func (h *handler) run(w http.ResponseWriter, r *http.Request, result chan<- stri
 			result <- text
 		} else if r.Context().Err() != nil || rec.status == timeoutStatus ||
 			rec.status == http.StatusServiceUnavailable && reflect.TypeOf(h.next) == timeoutHandler {
-			result <- storedFormat // after a timeout, the handler or its commit may go on
+			result <- storedFormat // after a timeout, the handler or its commit may still be running
 		}
 	}()
 	h.next.ServeHTTP(rec, r)
@@ -235,5 +249,6 @@ func (h *handler) answer(hasRun bool, stored, accepted string, err error) *respo
 	return &storeAway
 }
 
-// timeoutHandler answers 503 while its inner handler goes on.
+// timeoutHandler is http.TimeoutHandler's type, which responds with 503 while its inner handler
+// keeps running.
 var timeoutHandler = reflect.TypeOf(http.TimeoutHandler(nil, 0, ""))

@@ -9,13 +9,14 @@ import (
 	"strings"
 )
 
-// A recorder passes a response on and copies it. The client must not see its end before the record.
-// Without a length, the server ends it after the middleware. With a length, its last byte waits.
+// A recorder forwards a response and keeps a copy. The HTTP client must not see the end of the
+// response before the result is recorded. Without a Content-Length, the server finishes the
+// response only after the middleware returns. With one, the recorder holds back the last byte.
 type recorder struct {
 	http.ResponseWriter
 	response
-	names   []string // of the headers to copy
-	missing int64    // bytes of the body; negative without a length
+	names   []string // headers to copy
+	missing int64    // body bytes still expected; negative without a Content-Length
 	last    []byte
 }
 
@@ -57,7 +58,8 @@ func (r *recorder) Write(chunk []byte) (int, error) {
 	if r.missing -= int64(size); r.missing == 0 && size > 0 {
 		chunk, r.last = chunk[:size-1], []byte{chunk[size-1]}
 	}
-	// After the client has left, the handler goes on while its response may still be stored.
+	// If the client has disconnected, hide the error so that the handler continues, as long as the
+	// response may still be stored.
 	if n, err := r.ResponseWriter.Write(chunk); err != nil && len(r.body) > maxStoredBody {
 		return n, err
 	}
@@ -75,5 +77,5 @@ func (r *recorder) Hijack() (net.Conn, *bufio.ReadWriter, error) {
 	return nil, nil, http.ErrNotSupported
 }
 
-// Unwrap serves [http.ResponseController].
+// Unwrap supports [http.ResponseController].
 func (r *recorder) Unwrap() http.ResponseWriter { return r.ResponseWriter }

@@ -1,6 +1,7 @@
 package idempotency
 
-// The stored form of a response, which the middleware of Python and Node shares.
+// This file encodes and decodes stored responses, in the same format as the Python and Node
+// middleware.
 
 import (
 	"bytes"
@@ -42,7 +43,7 @@ func onlyLocation(headers []field) []field {
 func (r response) encode() string {
 	text := func(format string, kept []field, content string) (string, bool) {
 		var lines []byte
-		for _, f := range kept { // net/http also sends a space for a line break
+		for _, f := range kept { // net/http also replaces line breaks with spaces
 			lines = fmt.Appendf(lines, "%s:%s\n", f.name, strings.NewReplacer("\n", " ", "\r", " ").Replace(f.value))
 		}
 		form := fmt.Sprintf("%s %d %s %s", format, r.status, base64.StdEncoding.EncodeToString(lines), content)
@@ -84,7 +85,7 @@ func decompress(packed []byte) ([]byte, error) {
 	return body, err
 }
 
-// decode returns the response for a client with this Accept-Encoding.
+// decode rebuilds a stored response for a client whose Accept-Encoding header is accepted.
 func decode(stored, accepted string) (r response) {
 	parts := storedSyntax.FindStringSubmatch(stored)
 	if parts == nil {

@@ -1,4 +1,4 @@
-// Package leaseholdotel gives the metrics and the waits of a leasehold client to OpenTelemetry:
+// Package leaseholdotel exports a leasehold client's metrics and lock waits to OpenTelemetry:
 //
 //	reader := metric.NewPeriodicReader(exporter, metric.WithProducer(leaseholdotel.NewProducer(client)))
 //	leaseholdotel.Trace(client, otel.GetTracerProvider())
@@ -24,8 +24,9 @@ import (
 
 const scope = "leasehold"
 
-// Trace records each request for a hold as the span "leasehold.wait", below the span in the context
-// of the call. The span ends before the work begins. It uses [leasehold.Client.OnWait].
+// Trace records each lock request as a "leasehold.wait" span, whose parent is the span in the
+// call's context. The span ends before the work starts. Trace replaces any listener that was set
+// with [leasehold.Client.OnWait].
 func Trace(client *leasehold.Client, provider trace.TracerProvider) {
 	tracer := provider.Tracer(scope)
 	client.OnWait(func(ctx context.Context, wait leasehold.WaitReport) {
@@ -40,15 +41,17 @@ func Trace(client *leasehold.Client, provider trace.TracerProvider) {
 			span.SetAttributes(attribute.String("leasehold.fence", strconv.FormatUint(wait.Fence, 10)))
 		case "failed":
 			span.SetAttributes(attribute.String("error.type", wait.Problem))
-			span.SetStatus(codes.Error, "") // the message may have the note of a holder
+			span.SetStatus(codes.Error, "") // omit the message, which may contain a holder's note
 		}
 	})
 }
 
-// NewProducer makes the client count from now on. Its metrics are cumulative, and views do not apply
-// to them. Several clients in one reader need attributes that tell them apart.
+// NewProducer returns a producer for the client's metrics, and starts collecting them. The metrics
+// are cumulative, and views do not apply to them. If several clients share a reader, pass
+// attributes that distinguish them.
 //
-// If the child does not answer, the export lacks these metrics, and [otel.Handle] gets the error.
+// If the child process does not respond, the export omits these metrics and the error is passed to
+// [otel.Handle].
 func NewProducer(client *leasehold.Client, attributes ...attribute.KeyValue) metric.Producer {
 	p := &producer{client, slices.Clone(attributes)}
 	_, _ = p.Produce(context.Background())
@@ -60,7 +63,8 @@ type producer struct {
 	attributes []attribute.KeyValue
 }
 
-// Produce returns no error, because a reader may then export none of the application's metrics.
+// Produce never returns an error, because the reader might then drop the application's other
+// metrics.
 func (p *producer) Produce(ctx context.Context) ([]metricdata.ScopeMetrics, error) {
 	metrics, err := p.client.Metrics(ctx)
 	if err != nil && !errors.Is(err, leasehold.ErrClosed) {
@@ -68,7 +72,7 @@ func (p *producer) Produce(ctx context.Context) ([]metricdata.ScopeMetrics, erro
 	}
 	produced, now := metricdata.ScopeMetrics{Scope: instrumentation.Scope{Name: scope}}, time.Now()
 	for _, m := range metrics {
-		// The name has the unit already.
+		// Unit is left empty because the name already includes it.
 		produced.Metrics = append(produced.Metrics, metricdata.Metrics{Name: m.Name, Description: m.Help, Data: p.convert(m, now)})
 	}
 	return []metricdata.ScopeMetrics{produced}, nil

@@ -1,4 +1,4 @@
-// Package leaseholdprom gives the metrics of a leasehold client to Prometheus:
+// Package leaseholdprom exports a leasehold client's metrics to Prometheus:
 //
 //	prometheus.MustRegister(leaseholdprom.NewCollector(client))
 package leaseholdprom
@@ -13,10 +13,12 @@ import (
 	"leasehold"
 )
 
-// NewCollector makes the client count from now on. Several clients in one registry need a label
-// that tells them apart, as from [prometheus.WrapRegistererWith].
+// NewCollector returns a collector for the client's metrics, and starts collecting them. If several
+// clients share a registry, distinguish them with a label, for example by using
+// [prometheus.WrapRegistererWith].
 //
-// If the child does not answer, the scrape lacks these metrics, and [slog.Default] gets a warning.
+// If the child process does not respond, the scrape omits these metrics and a warning is logged to
+// [slog.Default].
 func NewCollector(client *leasehold.Client) prometheus.Collector {
 	c := &collector{client}
 	c.read()
@@ -25,7 +27,8 @@ func NewCollector(client *leasehold.Client) prometheus.Collector {
 
 type collector struct{ client *leasehold.Client }
 
-// read returns no error, because promhttp would then serve none of the application's metrics.
+// read logs errors instead of returning them, because promhttp would otherwise fail the whole
+// scrape.
 func (c *collector) read() []leasehold.Metric {
 	metrics, err := c.client.Metrics(context.Background())
 	if err != nil && !errors.Is(err, leasehold.ErrClosed) {
@@ -34,7 +37,8 @@ func (c *collector) read() []leasehold.Metric {
 	return metrics
 }
 
-// Describe makes this an unchecked collector, because only the child knows the metrics.
+// Describe sends nothing, which makes this an unchecked collector. Only the child knows which
+// metrics exist.
 func (*collector) Describe(chan<- *prometheus.Desc) {}
 
 func (c *collector) Collect(to chan<- prometheus.Metric) {

@@ -1,5 +1,5 @@
-// Unpack unpacks the embedded program into LEASEHOLD_CACHE_DIR or the user's cache, and prints its
-// path. Run it while an image is built, for the platform of the image.
+// Unpack unpacks the embedded executable into LEASEHOLD_CACHE_DIR or the user's cache directory,
+// and prints its path. Run it while building a container image, on the image's platform.
 package main
 
 import (

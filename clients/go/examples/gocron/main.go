@@ -1,4 +1,5 @@
-// A service with gocron. However many instances run, each job runs once.
+// This example service schedules jobs with gocron. Each job runs once, however many instances are
+// running.
 //
 //	go run . redis://localhost
 package main
@@ -40,24 +41,24 @@ func serve(ctx context.Context, store string) error {
 	if err != nil {
 		return err
 	}
-	// Each instance asks often, and the store decides whether a job is due.
+	// Every instance triggers the jobs frequently, and the store decides whether a job is due.
 	often, yearly := gocron.DurationJob(200*time.Millisecond), leasehold.Cron("0 0 1 1 *")
 	listeners := gocron.WithEventListeners(gocron.AfterLockError(func(_ uuid.UUID, name string, err error) {
 		fmt.Println("skipped", name, err)
 	}))
 
-	// The scheduler's locker keeps the runs of a long job from overlapping.
+	// The scheduler's locker prevents overlapping runs of a long job.
 	_, importErr := scheduler.NewJob(often, gocron.NewTask(func(ctx context.Context) {
 		fmt.Println("ran import")
 		<-ctx.Done()
 	}), gocron.WithName("import"), listeners)
 
-	// A locker with a schedule also keeps a short job from being repeated.
+	// A locker with a schedule also prevents a short job from running twice in one period.
 	_, cleanupErr := scheduler.NewJob(often, gocron.NewTask(func() { fmt.Println("ran cleanup") }),
 		gocron.WithName("cleanup"), listeners,
 		gocron.WithDistributedJobLocker(leasehold.Locker[gocron.Lock](client, yearly)))
 
-	// RunJob also records a failure, and gives the work a fencing token and the signal of a loss.
+	// RunJob also records failures, passes a fencing token, and cancels ctx if the lock is lost.
 	_, reportErr := scheduler.NewJob(often, gocron.NewTask(func(ctx context.Context) {
 		ran, err := client.RunJob(ctx, "report", yearly, func(ctx context.Context, fence uint64) error {
 			fmt.Println("ran report with the token", fence)

@@ -1,5 +1,5 @@
-// Exports prints the exported API of the package in a folder, with a line for each declaration and
-// field. tools/client-api.sh compares these lines with those of each release.
+// Exports prints the exported API of the package in a directory, one line per declaration or field.
+// tools/client-api.sh compares the output with each release's API.
 package main
 
 import (
@@ -41,7 +41,7 @@ func main() {
 	}
 }
 
-// A caller does not depend on the names of parameters and results.
+// Parameter and result names are omitted, because callers do not depend on them.
 func dropParameterNames(node ast.Node) bool {
 	if function, ok := node.(*ast.FuncType); ok {
 		for _, list := range []*ast.FieldList{function.Params, function.Results} {
@@ -89,7 +89,7 @@ func printSpec(kind token.Token, spec ast.Spec) {
 	}
 }
 
-// An interface is one line, because a new method breaks the types that implement it.
+// An interface is printed as one line, because adding a method breaks the types that implement it.
 func printType(spec *ast.TypeSpec) {
 	head := spec.Name.Name + typeParameters(spec.TypeParams)
 	if spec.Assign.IsValid() {

@@ -1,4 +1,5 @@
-// The app for clients/header/play.py. The middleware is before or after a compression.
+// Shop is the test application for clients/header/play.py. It installs the idempotency middleware
+// either before or after compression.
 package main
 
 import (

@@ -1,7 +1,7 @@
 //go:build ignore
 
-// The service of try-package.sh. With a store alone, it takes one lock. With a name too, it runs a
-// job each second until SIGTERM, and prints when each run begins and ends.
+// Trial is the test service for try-package.sh. Given only a store, it acquires one lock. Given a
+// name too, it runs a job every second until SIGTERM, and prints when each run starts and finishes.
 package main
 
 import (
@@ -40,7 +40,7 @@ func serve(stopping context.Context, store string, name []string) error {
 		})
 	}
 	fmt.Println("ready", name[0])
-	// A run that has begun is finished, so its context is not that of the signal.
+	// Do not use the signal's context, so that a run that has started can finish.
 	for ; stopping.Err() == nil; time.Sleep(50 * time.Millisecond) {
 		asked := time.Now().Unix()
 		_, err := client.RunJob(ctx, "report", leasehold.Every(time.Second), func(_ context.Context, fence uint64) error {
