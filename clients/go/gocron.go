@@ -38,7 +38,8 @@ func Locker[L Unlocker](client *Client, options ...Option) *JobLocker[L] {
 	return &JobLocker[L]{client, slices.Clone(options)}
 }
 
-// Lock acquires the lock on key without waiting. If it returns an error, gocron skips the run.
+// Lock acquires the lock on key, or returns an error so that gocron skips the run. By default it
+// does not wait for a busy lock.
 func (l *JobLocker[L]) Lock(ctx context.Context, key string) (lock L, err error) {
 	if err := l.client.enter(); err != nil {
 		return lock, err

@@ -66,8 +66,8 @@ func (c *Client) Acquire(ctx context.Context, key string, options ...Option) (*H
 	return c.acquire(ctx, onKey("acquire", key), options)
 }
 
-// TryAcquire acquires the lock on key without waiting, and returns [ErrNotAcquired] if the lock is
-// busy. Otherwise it behaves like [Client.Acquire].
+// TryAcquire acquires the lock on key if it is free, and returns [ErrNotAcquired] if it is busy. It
+// behaves like [Client.Acquire], except that [Wait] defaults to zero.
 //
 //	hold, err := client.TryAcquire(ctx, "orders/42")
 //	if errors.Is(err, leasehold.ErrNotAcquired) {
