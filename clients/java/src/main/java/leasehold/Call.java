@@ -13,14 +13,17 @@ import leasehold.internal.Problem;
 import leasehold.internal.Threads;
 
 /**
- * A request that a thread waits for. Either its answer or its cancellation settles it, and never both.
+ * A request that a thread waits for. It is settled exactly once, by either its response or a cancellation.
  *
- * <p>It is no {@code CompletableFuture}, because a thread of a {@code ForkJoinPool} runs other tasks while it waits for
- * one. These tasks would enter the re-entrant locks of the thread.
+ * <p>It is not a {@code CompletableFuture}, because a {@code ForkJoinPool} thread runs other tasks while it waits for
+ * one, and those tasks could enter the thread's re-entrant locks.
  */
 final class Call {
     private static final long CANCELLED = -1;
-    /** A caller that gave up on one of the last four after a short stall would lose its result. */
+    /**
+     * Operations with no timeout unless they set {@code wait_ms}. The last four are included because a caller that gave
+     * up after a brief stall would lose their result.
+     */
     private static final Set<String> UNLIMITED = Set.of("acquire", "acquire_all", "acquire_any", "campaign", "begin",
             "idempotent", "take", "next", "end", "finish", "detach", "fence_write");
 
@@ -30,7 +33,7 @@ final class Call {
     private final boolean lasts;
     private final AtomicBoolean isSettled = new AtomicBoolean();
     private final CountDownLatch done = new CountDownLatch(1);
-    /** The id of the request; 0 before it is sent, and {@code CANCELLED} after a cancellation. */
+    /** The request's id: 0 before it is sent, and {@code CANCELLED} after a cancellation. */
     private final AtomicLong id = new AtomicLong();
     private final AtomicReference<Runnable> listener = new AtomicReference<>();
     private Object result;
@@ -45,31 +48,31 @@ final class Call {
                 + (request.get("wait_ms") instanceof Long millis ? TimeUnit.MILLISECONDS.toNanos(millis) : wait);
     }
 
-    /** Returns a call that is in {@code open} until it is settled. */
+    /** Creates a call that stays in {@code open} until it is settled. */
     static Call of(Pipe pipe, Set<Call> open, Fields request) {
         Call call = new Call(pipe, open, request);
         open.add(call);
         return call;
     }
 
-    /** Whether the wait that its request allows has ended. */
+    /** Whether the request's wait has timed out. */
     boolean isDue(long now) {
         return now - due >= 0;
     }
 
-    /** Whether it goes on while the client closes. */
+    /** Whether the call continues while the client is closing. */
     boolean lasts() {
         return lasts;
     }
 
-    /** Another thread may have cancelled the call while it was sent. */
+    /** Records the request's id, and sends the cancellation if another thread cancelled the call during the send. */
     void sentAs(long requestId) {
         if (id.getAndSet(requestId) == CANCELLED) {
             pipe.cancel(requestId);
         }
     }
 
-    /** Returns false if the call was settled before. */
+    /** Settles the call. Returns false if it was already settled. */
     boolean settle(Object answer) {
         if (!isSettled.compareAndSet(false, true)) {
             return false;
@@ -96,7 +99,7 @@ final class Call {
         }
     }
 
-    /** Returns false if the answer came first. */
+    /** Cancels the call. Returns false if it was already settled, for example by its response. */
     boolean cancel(Problem why) {
         if (!settle(why)) {
             return false;
@@ -112,7 +115,7 @@ final class Call {
         return done.await(nanos, TimeUnit.NANOSECONDS);
     }
 
-    /** Waits for the value, or for the {@link Watchdog}. An interrupt cancels the call, unless it has its answer. */
+    /** Waits for the response, or until the {@link Watchdog} fails the call. An interrupt cancels an unsettled call. */
     Object get() throws InterruptedException {
         try {
             done.await();
@@ -125,9 +128,9 @@ final class Call {
         return join();
     }
 
-    /** The same through interrupts. */
+    /** Like {@link #get}, but uninterruptible. */
     Object join() {
-        // A wait without a limit needs no timer of the system.
+        // An untimed wait avoids an operating system timer.
         Threads.uninterruptibly(Fields.FOREVER, nanos -> {
             done.await();
             return true;
@@ -138,7 +141,9 @@ final class Call {
         return result;
     }
 
-    /** The same with a limit, for a request with which the child may wait for the store until the hold is lost. */
+    /**
+     * Like {@link #join} with a timeout, for requests where the child may wait for the store until the lock is lost.
+     */
     Object joinWithin(Duration limit) {
         if (!Threads.uninterruptibly(limit, this::await)) {
             cancel(new Problem("store-away", "timed out after " + limit.toSeconds() + " s with no answer from the"

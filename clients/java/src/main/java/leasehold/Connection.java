@@ -21,15 +21,18 @@ import leasehold.internal.Telemetry;
 import leasehold.internal.ThreadSet;
 import leasehold.internal.Threads;
 
-/** The requests of a client. If the child has ended or does not answer, the next request starts a new child. */
+/**
+ * Routes a client's requests to its child process. If the child has exited or stopped responding, the next request
+ * starts a new one.
+ */
 final class Connection {
-    /** A grant can be lost before it arrives, for example during a pause. It is then asked for again. */
+    /** Attempts per acquisition. A grant can expire before it arrives, for example during a pause, and is retried. */
     private static final int TRIES = 3;
-    /** A machine may stall again and again. */
+    /** Limits the number of children on a machine that stalls repeatedly. */
     private static final int MOST_CHILDREN = 4;
     private static final Duration TIME_TO_STOP = Duration.ofSeconds(3);
     private static final Duration LOOK_AT_HOLDS = Duration.ofMillis(50);
-    /** How long {@link #close} waits for listeners that block, and again for a logger that blocks. */
+    /** How long {@link #close} waits for blocked listeners, and then again for a blocked logger. */
     private static final Duration TIME_TO_JOIN = Duration.ofSeconds(2);
     private static final Duration TIME_TO_SCRAPE = Duration.ofSeconds(5);
 
@@ -37,7 +40,7 @@ final class Connection {
     private final Log log;
     private final Telemetry telemetry;
     private final ThreadSet threads = new ThreadSet();
-    /** The present child, and the stalled children that keep their holds. */
+    /** The current child, and any stalled children that keep their holds. */
     private final List<Session> sessions = new CopyOnWriteArrayList<>();
     private final List<Consumer<Hold>> releaseListeners = new CopyOnWriteArrayList<>();
     private final Scopes scopes = new Scopes();
@@ -50,7 +53,7 @@ final class Connection {
         Object await(Call call) throws E;
     }
 
-    /** The constructor of a kind of hold. */
+    /** A constructor for {@link Hold} or one of its subclasses. */
     interface Kind<H> {
         H of(Session session, Lease lease);
     }
@@ -96,7 +99,7 @@ final class Connection {
         try {
             session().tell(request);
         } catch (LeaseholdException e) {
-            // The client is closed, or its program does not start. The next call reports this.
+            // The client is closed or the child cannot start. The next call reports that.
         }
     }
 
@@ -144,7 +147,10 @@ final class Connection {
         return session().send(request).join();
     }
 
-    /** Before its answer, the child reports neither a detached hold nor the hold of a child that it has replaced. */
+    /**
+     * Force-releases a key and marks this client's own holds on it as lost. Before it responds, the child reports
+     * neither a detached hold nor one that belongs to a replaced child.
+     */
     List<Party> breakLock(String key, String reason) {
         List<Lease> own = sessions.stream().flatMap(each -> each.leasesOf(key)).toList();
         List<Party> holders = Party.all(ask(Fields.op("break", key).with("reason", reason)));
@@ -162,7 +168,7 @@ final class Connection {
         return claim(request, keys, options.waitOr(Fields.FOREVER), Hold::new, Call::get).get(0);
     }
 
-    /** Takes the locks of an {@code acquire}, an {@code acquire_all} or a {@code campaign}. */
+    /** Acquires the locks for an {@code acquire}, {@code acquire_all} or {@code campaign} request. */
     <H, E extends Exception> List<H> lock(Fields request, List<String> keys, LockOptions options, Kind<H> kind,
             Waiter<E> waiter) throws E {
         scopes.refuseNested(keys, options.isExclusive());
@@ -182,7 +188,7 @@ final class Connection {
         return runs.stream().findAny();
     }
 
-    /** An answer without a grant goes to {@code otherwise}, and the result is then empty. A lock has no such answer. */
+    /** If the response has no grant, passes it to {@code otherwise} and returns no holds. Plain locks never do this. */
     <H, E extends Exception> List<H> claim(Fields request, List<String> keys, Duration wait, Kind<H> kind,
             Waiter<E> waiter, Consumer<Map<String, Object>> otherwise) throws E {
         Telemetry.Wait span = wait == null ? null : telemetry.beginWait(keys);
@@ -229,13 +235,13 @@ final class Connection {
         }
     }
 
-    /** Takes locks without a thread. {@code result} gives their holds the form that the caller gets. */
+    /** Acquires locks asynchronously. {@code result} converts the holds to the type that the caller gets. */
     <T> Pending<T> lockAsync(Fields request, List<String> keys, LockOptions options,
             Function<CompletableFuture<List<Hold>>, CompletableFuture<T>> result) {
         return lockAsync(request, keys, options, null, result);
     }
 
-    /** The same for a request whose answer may have no grant, as in {@link #claim}. */
+    /** Acquires locks asynchronously, for a request whose response may have no grant, as in {@link #claim}. */
     <T> Pending<T> lockAsync(Fields request, List<String> keys, LockOptions options,
             Consumer<Map<String, Object>> otherwise,
             Function<CompletableFuture<List<Hold>>, CompletableFuture<T>> result) {
@@ -250,7 +256,7 @@ final class Connection {
                 grant -> all.thenAccept(holds -> holds.forEach(Hold::releaseAsync)));
     }
 
-    /** The tries of {@link #lockAsync}. */
+    /** Sends a {@link #lockAsync} request, and retries it if the grant has expired on arrival. */
     private final class AsyncClaim {
         private final long start = System.nanoTime();
         private final Fields request;
@@ -278,7 +284,7 @@ final class Connection {
         }
     }
 
-    /** Sends a request that grants no hold. An early end of the future cancels it. */
+    /** Sends a request that does not acquire a lock. Completing the future early cancels the request. */
     <T> CompletableFuture<T> askAsync(Fields request, Function<Object, T> reader) {
         return inSession(asked -> {
             Call call = asked.send(request);
@@ -296,7 +302,7 @@ final class Connection {
         }
     }
 
-    /** Returns null, and releases the grant, if one of its holds is lost already. */
+    /** Converts a response to holds. If one of them is already lost, releases the whole grant and returns null. */
     private static <H> List<H> holdsOf(Session asked, Object answer, Kind<H> kind,
             Consumer<Map<String, Object>> otherwise) {
         if (!(answer instanceof Session.Grant grant)) {
@@ -314,7 +320,7 @@ final class Connection {
         return null;
     }
 
-    /** Throws if a grant that arrived lost was the last try. */
+    /** Returns the wait that is left for a retry after an expired grant, or throws if there are no attempts left. */
     private static Duration waitOfNextTry(List<String> keys, Duration wait, long start, int tries) {
         if (tries == TRIES || wait == null) {
             throw new LostException("lost", "the lock on " + keys + " expired before the call could return it. Use a"
@@ -373,9 +379,9 @@ final class Connection {
         log.close(TIME_TO_JOIN);
     }
 
-    /** Throws the error that an answer to {@code begin} names, or returns why the caller skips the work. */
+    /** Returns the skip reason from a {@code begin} response, or throws the error that the response names. */
     private static Skip skipOf(String key, Map<String, Object> answer) {
-        // The program of 0.2.0 sends only the outcome.
+        // A 0.2.0 child sends only the outcome.
         String outcome = String.valueOf(answer.get("outcome"));
         String message = (String) answer.getOrDefault("message", "job \"" + key + "\" did not run: " + outcome);
         String usual = List.of("ran", "running", "too_soon", "paused").contains(outcome) ? "skip" : "error";

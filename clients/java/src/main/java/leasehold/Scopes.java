@@ -8,22 +8,22 @@ import java.util.WeakHashMap;
 import leasehold.internal.Fields;
 
 /**
- * The holds that belong to each thread: those of a {@link FencedLock}, of a block and of a task. A hold from
+ * Tracks the holds that belong to each thread: those from a {@link FencedLock}, a block or a task. A hold from
  * {@code acquire} belongs to no thread, because any thread may release it.
  */
 final class Scopes {
-    /** A {@code ThreadLocal} would let a pooled thread keep the class loader of an application that has ended. */
+    /** Not a {@code ThreadLocal}, which would let a pooled thread retain an undeployed application's class loader. */
     private final Map<Thread, List<Scope>> scopes = Collections.synchronizedMap(new WeakHashMap<>());
 
-    /** A hold of this thread. A {@link FencedLock} counts its entries here. */
+    /** A hold that belongs to this thread. {@link FencedLock} keeps its re-entrancy counts here. */
     static final class Scope {
         private final Hold hold;
         private final LockOptions options;
         private int exclusiveEntries;
         private int otherEntries;
-        /** Whether it ends with its hold, which any thread may end. */
+        /** Whether the scope lasts until its hold is released, which any thread may do. */
         private boolean isBound;
-        /** Whether the thread has been told that it does not hold the lock, so that it may never unlock. */
+        /** Whether the thread was told that it no longer holds the lock, in which case it might never unlock. */
         private boolean isKnownLost;
 
         private Scope(Hold hold, LockOptions options) {
@@ -52,7 +52,7 @@ final class Scopes {
             return !isKnownLost;
         }
 
-        /** Changes the number of entries of one kind, and returns it. */
+        /** Adds {@code change} to the exclusive or non-exclusive entry count, and returns the new count. */
         int count(boolean exclusive, int change) {
             exclusiveEntries += exclusive ? change : 0;
             otherEntries += exclusive ? 0 : change;
@@ -60,7 +60,7 @@ final class Scopes {
         }
     }
 
-    /** The scopes of this thread, the innermost last. */
+    /** Returns this thread's scopes, with the innermost last. */
     List<Scope> all() {
         List<Scope> own = ofThisThread();
         own.removeIf(scope -> scope.isBound && scope.hold.lease().hasEnded());
@@ -77,7 +77,7 @@ final class Scopes {
         return scope;
     }
 
-    /** Does work under a hold that belongs to this thread for that time. */
+    /** Runs work with the hold bound to this thread. */
     <T, E extends Exception> T inside(Hold hold, LockOptions options, Leasehold.Block<T, E> work) throws E {
         Scope scope = enter(hold, options);
         try {
@@ -95,7 +95,10 @@ final class Scopes {
         ofThisThread().remove(scope);
     }
 
-    /** Otherwise {@code if (lock.isHeldByCurrentThread()) lock.unlock()} would leave a lost hold in a pooled thread. */
+    /**
+     * Releases holds that this thread knows are lost. Otherwise {@code if (lock.isHeldByCurrentThread()) lock.unlock()}
+     * would leave a lost hold behind on a pooled thread.
+     */
     void forgetKnownLosses() {
         for (Scope scope : List.copyOf(all())) {
             if (scope.isKnownLost) {
@@ -122,7 +125,7 @@ final class Scopes {
         }
     }
 
-    /** Throws if this thread would wait for itself at each member of a pool. */
+    /** Throws if this thread would wait for itself on every key in a pool. */
     void refuseNestedPool(List<String> keys, boolean isExclusive) {
         forgetKnownLosses();
         if (all().stream().filter(scope -> scope.keepsOut(isExclusive)).map(scope -> scope.hold.key()).toList()
@@ -131,7 +134,7 @@ final class Scopes {
         }
     }
 
-    /** Throws if this thread holds the key of a job. The job would count as running elsewhere. */
+    /** Throws if this thread holds a job's key, because the job would appear to be running elsewhere. */
     void refuseNestedJob(String key) {
         if (has(key)) {
             throw new NotAcquiredException("nested", "job \"" + key + "\" is nested inside a lock on the same key, so"
@@ -139,7 +142,7 @@ final class Scopes {
         }
     }
 
-    /** Names the holds that this thread keeps while it waits, so that the child can find a deadlock. */
+    /** Lists the holds that this thread keeps while it waits, so that the child can detect deadlocks. */
     Fields within(Session session) {
         List<Long> numbers = new ArrayList<>();
         for (Scope scope : all()) {

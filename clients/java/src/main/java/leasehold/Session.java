@@ -32,10 +32,10 @@ import leasehold.internal.Telemetry;
 import leasehold.internal.ThreadSet;
 import leasehold.internal.Threads;
 
-/** One child process with its holds. This class and its {@link Watchdog} have the rules of docs/pipe.md. */
+/** One child process and its holds. Together with {@link Watchdog}, it implements the rules in docs/pipe.md. */
 final class Session {
     private static final long PROTOCOL = 1;
-    /** The timer sleeps by the monotonic clock. So it sees the end of a suspend after this time at most. */
+    /** The timer sleeps on the monotonic clock, so this bounds how late it notices a resume from suspend. */
     private static final long LONGEST_SLEEP = TimeUnit.MILLISECONDS.toNanos(100);
     private static final long SHORTEST_SLEEP = TimeUnit.MILLISECONDS.toNanos(5);
     private static final int HOLDS_IN_A_QUESTION = 10_000;
@@ -46,7 +46,7 @@ final class Session {
     private final Pipe pipe;
     private final Log log;
     private final Telemetry telemetry;
-    /** The keys of lost holds, until {@link #reportLosses} knows who counts them. */
+    /** Keys of lost holds, queued until {@link #reportLosses} knows which child should count them. */
     private final Queue<String> losses = new ConcurrentLinkedQueue<>();
     private final Consumer<Hold> onRelease;
     private final LongSupplier wallClock;
@@ -57,25 +57,25 @@ final class Session {
     private final Thread timer;
     private final Watchdog watchdog;
     private final CountDownLatch opening = new CountDownLatch(1);
-    /** The name of the store; null unless the child has opened it. */
+    /** The store's name, or null until the child has opened it. */
     private volatile String store;
-    /** Why new requests fail; null until then. */
+    /** The error for new requests, or null while they are accepted. */
     private volatile Problem refusal;
-    /** False while only {@link #awaitOpen} waits, which has its own limit. */
+    /** False until the first call. Before that, only {@link #awaitOpen} waits, and it has its own timeout. */
     private volatile boolean isCalled;
     private volatile boolean isRetired;
     private volatile boolean hasToldItsEnd;
     private volatile boolean areAllLost;
-    // Only the timer thread uses these.
+    // Accessed only by the timer thread.
     private boolean hasHolds;
     private boolean hasLostHolds;
     private long busyAt = System.nanoTime();
 
-    /** The answer to a request that got its holds. */
+    /** The response to a successful lock request. */
     record Grant(List<Lease> leases) {
     }
 
-    /** What all children of a client have in common. {@code credentials} may be null. */
+    /** The settings shared by all of a client's children. {@code credentials} may be null. */
     record Settings(Program program, Fields open, Duration responseTimeout, LongSupplier wallClock,
             CredentialsProvider credentials) {
     }
@@ -93,8 +93,8 @@ final class Session {
     }
 
     /**
-     * Starts a child, and does not wait for it. The store goes through the pipe, because every user can read the
-     * arguments of a process.
+     * Starts a child without waiting for it. The store URL is sent through the pipe, because any user can read a
+     * process's arguments.
      */
     static Session start(Settings settings, Telemetry telemetry, ThreadSet threads, Consumer<Hold> onRelease) {
         Session session = new Session(settings, telemetry, threads, onRelease);
@@ -110,7 +110,7 @@ final class Session {
         return session;
     }
 
-    /** Waits for the first answer of the child. */
+    /** Waits for the child's response to {@code open}. */
     void awaitOpen() {
         if (!Threads.uninterruptibly(TIME_TO_START, nanos -> opening.await(nanos, TimeUnit.NANOSECONDS))) {
             open(new Problem("child-away", pipe + " timed out at startup, with no answer in "
@@ -139,12 +139,15 @@ final class Session {
         return !isRetired && !pipe.hasEnded();
     }
 
-    /** Another child would have another {@code memory:} store, and a child that still starts is only slow. */
+    /**
+     * Whether the child has stalled and should be replaced. A child that is still starting is merely slow, and one with
+     * a {@code memory:} store cannot be replaced, because its replacement would have a separate store.
+     */
     boolean needsReplacement() {
         return watchdog.isStalled() && store != null && !store.startsWith("memory:");
     }
 
-    /** Gets no new calls, and ends after its last hold. */
+    /** Stops routing new calls to this child. It is shut down after its last hold. */
     void retire() {
         if (takesCalls()) {
             log.write("warn", pipe + " is not responding. New calls will use a new child process");
@@ -175,7 +178,7 @@ final class Session {
         return call;
     }
 
-    /** Sends a request whose answer may be a {@link Grant}. */
+    /** Sends a request whose response may be a {@link Grant}. */
     Call claim(Fields request, List<String> keys) {
         Moment asked = now();
         return send(request, (call, answer) -> {
@@ -193,7 +196,7 @@ final class Session {
         return finish(hold.lease(), request);
     }
 
-    /** Sends the {@code release}, {@code end} or {@code finish} of a lease that has ended, also in a closed client. */
+    /** Sends {@code release}, {@code end} or {@code finish} for a finished lease, even if the client is closed. */
     Call finish(Lease lease, Fields request) {
         Call call = Call.of(pipe, calls, request);
         Consumer<Object> settle = answer -> {
@@ -209,14 +212,14 @@ final class Session {
                 settle.accept(answer);
             }
         });
-        // Otherwise each of many releases would wait for the watchdog.
+        // Fail now if the child is stalled, so that a series of releases does not wait once per key.
         if (watchdog.isStalled() && call.isDue(System.nanoTime())) {
             call.settle(watchdog.problem());
         }
         return call;
     }
 
-    /** Reads a call once it is settled. The future completes on a thread that may run code of the user. */
+    /** Applies {@code reader} once the call is settled. The future completes on a thread that may run user code. */
     <T> CompletableFuture<T> later(Call call, Function<Call, T> reader) {
         CompletableFuture<T> future = new CompletableFuture<>();
         call.whenSettled(() -> threads.execute(() -> {
@@ -241,13 +244,13 @@ final class Session {
         }
     }
 
-    /** Fails all waits and later requests, and signals the loss of all holds. */
+    /** Fails all current waits and later requests, and signals to every holder that its lock is lost. */
     void recall(Problem why) {
         refuse(why);
         leases.values().forEach(Lease::recall);
     }
 
-    /** Fails all waits and later requests. The holds go on, and a grant that is on its way is released. */
+    /** Fails all current waits and later requests. Existing holds are kept, and a grant in flight is released. */
     void refuse(Problem why) {
         refusal = why;
         calls.stream().filter(call -> !call.lasts()).forEach(call -> call.cancel(why));
@@ -257,18 +260,18 @@ final class Session {
         return (int) leases.values().stream().filter(lease -> !lease.hasEnded() && lease.whyLost() == null).count();
     }
 
-    /** Gives the work under recalled holds time to stop, and then lets the child release them and exit. */
+    /** Waits for the work under recalled holds to stop, and then tells the child to release the rest and exit. */
     void close(long untilNanos) {
         for (Lease lease : leases.values()) {
             long left = pipe.hasEnded() ? 0 : untilNanos - System.nanoTime();
             Threads.uninterruptibly(Duration.ofNanos(left), lease::awaitRelease);
         }
-        // The child releases the other holds in bulk, but would take a run that is left for a death.
+        // The child releases other holds in bulk, but it would record an unreleased run as "died".
         leases.values().stream().filter(Lease::isRun).forEach(lease -> finish(lease, Fields.op("release")));
         pipe.close();
     }
 
-    /** The watchdog kills a child that is silent. */
+    /** Waits for the child to exit. No timeout is needed, because the watchdog kills an unresponsive child. */
     void awaitExit() {
         pipe.exitCode(Fields.FOREVER);
     }
@@ -277,10 +280,10 @@ final class Session {
         return new Moment(System.nanoTime(), wallClock.getAsLong());
     }
 
-    /** Runs on the reader thread, so the leases are known before the next line can tell of their loss. */
+    /** Registers a grant's leases. It runs on the reader thread, before the next line can report one as lost. */
     private void accept(Call call, Moment reported, List<Map<String, Object>> holds, List<String> keys, boolean isRun) {
         Moment now = now();
-        // The clock of a child in a virtual machine may gain during a long wait.
+        // Cap the reported time, because the clock of a child in a virtual machine can run ahead during a long wait.
         Moment granted = reported.noLaterThan(now);
         List<Lease> all = new ArrayList<>();
         List<Lease> late = new ArrayList<>();
@@ -357,7 +360,7 @@ final class Session {
 
     private void end(Problem why) {
         leases.values().forEach(lease -> lease.lose(why.detail()));
-        // Programs that do not tell their end have only their exit code.
+        // If the child did not report whether it released its locks, rely on its exit code.
         if (store != null && !hasToldItsEnd && !(pipe.isClosing() && pipe.exitCode(Duration.ZERO) == 0)) {
             log.write("error", why.detail() + ". Its locks stay taken until their TTL expires");
         }
@@ -365,7 +368,7 @@ final class Session {
         LockSupport.unpark(timer);
     }
 
-    /** The timer thread. It waits neither for the pipe nor for code of the user. */
+    /** The timer thread's loop. It never waits for the pipe or for user code. */
     private void keepDeadlines() {
         while (true) {
             boolean isLast = areAllLost;
@@ -380,16 +383,19 @@ final class Session {
                     return;
                 }
             } catch (OutOfMemoryError e) {
-                // A program can survive a lack of memory or threads. Without this thread, it would hear of no loss.
+                // The application may survive running out of memory or threads, and needs this thread to signal losses.
                 sleep = LONGEST_SLEEP;
             }
             LockSupport.parkNanos(Math.max(sleep, SHORTEST_SLEEP));
-            // With its interrupt status set, the thread would never sleep again.
+            // Clear the interrupt status, or parkNanos would never sleep again.
             Thread.interrupted();
         }
     }
 
-    /** A child that answers counts its own losses. A stalled child may still do so, unless it is replaced. */
+    /**
+     * Reports losses that the child cannot count. A responsive child counts its own, and a stalled one may still do so
+     * until it is replaced.
+     */
     private void reportLosses() {
         while (!losses.isEmpty() && !(takesCalls() && watchdog.isStalled())) {
             String key = losses.remove();
@@ -399,7 +405,7 @@ final class Session {
         }
     }
 
-    /** Ends a child without holds that has long been silent, or retired and idle. */
+    /** Shuts down a child that has no holds, if it has been silent for too long or is retired and idle. */
     private void endIfUseless() {
         if (hasHolds || !calls.isEmpty() || !isRetired) {
             busyAt = System.nanoTime();
@@ -411,7 +417,7 @@ final class Session {
             pipe.abort(watchdog.problem());
         } else if (System.nanoTime() - busyAt >= Watchdog.STALL_LIMIT && !watchdog.isStalled()) {
             recall(REPLACED);
-            // The end of its input would release a hold whose work may still run.
+            // Closing stdin would release a hold whose work may still be running.
             if (hasLostHolds || !leases.isEmpty()) {
                 pipe.abort(REPLACED);
             } else {
@@ -420,7 +426,7 @@ final class Session {
         }
     }
 
-    /** Returns the nanoseconds until the next look. */
+    /** Checks each lease's deadline and queries the child where due. Returns the nanoseconds until the next check. */
     private long lookAtLeases() {
         Moment now = now();
         long sleep = LONGEST_SLEEP;
@@ -433,7 +439,7 @@ final class Session {
             if (next == 0) {
                 due.add(lease);
             } else if (lease.whyLost() != null && refusal == null) {
-                // If the user never releases it, the child does so after a TTL without a question.
+                // If the user never releases it, the child does so once it has not been queried for a TTL.
                 hasLostHolds = true;
                 leases.remove(lease.number());
             }

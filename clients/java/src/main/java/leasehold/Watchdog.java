@@ -8,9 +8,9 @@ import leasehold.internal.Fields;
 import leasehold.internal.Pipe;
 import leasehold.internal.Problem;
 
-/** Judges the silence of the child, as docs/pipe.md describes. Only the timer thread calls {@link #look}. */
+/** Detects an unresponsive child, as described in docs/pipe.md. Only the timer thread calls {@link #look}. */
 final class Watchdog {
-    /** A child that is silent for so much longer than the response timeout is given up. */
+    /** A child is abandoned once its silence exceeds the response timeout by this much. */
     static final long STALL_LIMIT = TimeUnit.SECONDS.toNanos(10);
 
     /** During unlimited waits, the child is probed this often. */
@@ -26,7 +26,7 @@ final class Watchdog {
     private long probedAt = lookedAt;
     private volatile long linesSeen;
     private volatile boolean isProbed;
-    /** The nanoseconds since the last line, while the child owed one. */
+    /** Nanoseconds without output while the child owed a response. */
     private volatile long silence;
 
     Watchdog(Pipe pipe, Set<Call> calls, Duration timeout) {
@@ -36,7 +36,7 @@ final class Watchdog {
         tick = Math.min(Math.max(this.timeout / 10, SHORTEST_TICK), LONGEST_TICK);
     }
 
-    /** This allows for the tick that passes before the probe. */
+    /** Whether the child has been silent for the response timeout, including the tick before the probe is sent. */
     boolean isStalled() {
         return isSilentFor(Math.max(1, timeout - tick));
     }
@@ -50,7 +50,7 @@ final class Watchdog {
                 + " ms. Check whether it is suspended, or increase `responseTimeout`");
     }
 
-    /** Fails the calls that a silent child has kept too long. Returns the nanoseconds until the next look. */
+    /** Fails calls that have waited too long for a stalled child. Returns the nanoseconds until the next check. */
     long look() {
         long now = System.nanoTime();
         long lines = pipe.linesRead();
@@ -58,7 +58,7 @@ final class Watchdog {
             silence = 0;
             linesSeen = lines;
         } else if (isProbed || pipe.isClosing()) {
-            // A late tick shows a pause of this JVM, during which it could not read.
+            // A late tick means that this JVM was paused and could not read, so do not blame the child.
             silence += Math.min(now - lookedAt, 2 * tick);
         }
         lookedAt = now;

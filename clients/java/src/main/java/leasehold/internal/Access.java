@@ -13,7 +13,7 @@ import java.nio.file.attribute.PosixFilePermission;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Set;
 
-/** The owners and modes of files on Unix. On Windows, a file has the rights of its folder, and all checks pass. */
+/** Checks file ownership and modes on Unix. On Windows, files inherit their directory's rights and all checks pass. */
 final class Access {
     static final boolean UNIX = FileSystems.getDefault().supportedFileAttributeViews().contains("unix");
     static final Set<PosixFilePermission> CLOSED = PosixFilePermissions.fromString("rwx------");
@@ -26,7 +26,7 @@ final class Access {
     private Access() {
     }
 
-    /** The effective user id of this process, or the name of the user on Windows. */
+    /** Returns this process's effective user id, or the user name on Windows. */
     static String user() throws IOException {
         if (user == null) {
             user = UNIX ? userId() : System.getProperty("user.name", "");
@@ -34,7 +34,7 @@ final class Access {
         return user;
     }
 
-    /** The JDK's {@code UnixSystem} is in an optional module, and needs an entry in /etc/passwd. */
+    /** Avoids the JDK's {@code UnixSystem}, which is in an optional module and needs an /etc/passwd entry. */
     private static String userId() throws IOException {
         Path status = Path.of("/proc/self/status");
         if (Files.isReadable(status)) {
@@ -54,12 +54,15 @@ final class Access {
         }
     }
 
-    /** Windows may refuse to list a folder above the user's own. */
+    /** Resolves symbolic links, except on Windows, which may deny listing the ancestors of the user's directory. */
     static Path resolve(Path path) throws IOException {
         return UNIX ? path.toRealPath() : path;
     }
 
-    /** No umask lets others write the folder, or keeps the user of an image out of a folder that root has made. */
+    /**
+     * Creates a directory with an explicit mode. The umask must neither make it writable by others, nor lock a
+     * container's user out of a directory that root created.
+     */
     static void createFolder(Path path, boolean isClosed) throws IOException {
         if (!UNIX) {
             Files.createDirectory(path);
@@ -77,13 +80,13 @@ final class Access {
         }
     }
 
-    /** Whether only this user can use the file to which a link leads. */
+    /** Whether the link's target is accessible only to this user. */
     static boolean isOwnAndClosed(Path link) throws IOException {
         return Integer.toUnsignedString((Integer) Files.getAttribute(link, "unix:uid")).equals(user())
                 && Files.getPosixFilePermissions(link).equals(CLOSED);
     }
 
-    /** Throws unless the file, folder or link belongs to this user or to root. */
+    /** Throws unless the file, directory or link belongs to this user or to root. */
     static void checkOwner(Path path) throws IOException {
         String owner = UNIX ? owner(path) : user();
         if (!owner.equals("0") && !owner.equals(user())) {
@@ -91,7 +94,7 @@ final class Access {
         }
     }
 
-    /** Throws if another user can change the file or folder. */
+    /** Throws if another user can modify the file or directory. */
     static void checkPrivate(Path path) throws IOException {
         if (Files.isSymbolicLink(path)) {
             throw new IOException(path + " is a symbolic link. Delete it");
@@ -99,7 +102,7 @@ final class Access {
         check(path, 0);
     }
 
-    /** Throws if another user can replace this user's entries in the folder. */
+    /** Throws if another user can replace this user's entries in the directory. */
     static void checkAbove(Path folder) throws IOException {
         check(folder, STICKY);
     }

@@ -2,9 +2,9 @@ package leasehold.internal;
 
 
 /**
- * The private parts of the package {@code leasehold} that its adapters need. The packages are apart so that
- * plain locks work in a runtime without {@code java.sql}, Micrometer and OpenTelemetry. That package imports this one,
- * so its types appear here as {@code Object}. The class {@code Leasehold} installs the bridge.
+ * Gives the adapters access to package-private parts of {@code leasehold}. The adapters are in separate packages so
+ * that plain locks work without {@code java.sql}, Micrometer or OpenTelemetry. Because {@code leasehold} imports this
+ * package, its types appear here as {@code Object}. The {@code Leasehold} class installs the bridge.
  */
 public abstract class Bridge {
     private static volatile Bridge installed;
@@ -17,15 +17,15 @@ public abstract class Bridge {
         installed = bridge;
     }
 
-    /** The kind chooses the class. {@code value} is for the kind {@code no-result}. */
+    /** Creates the exception class that matches {@code kind}. {@code value} is used only for {@code no-result}. */
     public abstract RuntimeException exception(String kind, Problem problem, Object value);
 
-    /** The fields of a {@code LockOptions}. These include {@code wait_ms} if the wait has a limit. */
+    /** Returns the request fields for a {@code LockOptions}, including {@code wait_ms} if it has a timeout. */
     public abstract Fields fieldsOfOptions(Object options);
 
     public abstract Object withoutMaxHold(Object options);
 
-    /** The fields of an {@code IdempotencyKey}. */
+    /** Returns the request fields for an {@code IdempotencyKey}. */
     public abstract Fields fieldsOfId(Object id);
 
     public abstract <T> T replay(Object id, String stored, ResultText.Reader<T> reader);
@@ -34,7 +34,7 @@ public abstract class Bridge {
 
     protected abstract Telemetry telemetryOrNull(Object client);
 
-    /** An application's test may replace the client by a mock. A mock has the telemetry of a closed client. */
+    /** Returns the client's telemetry. If a test has mocked the client, returns that of a closed client. */
     public final Telemetry telemetry(Object client) {
         Telemetry telemetry = telemetryOrNull(client);
         if (telemetry == null) {

@@ -21,20 +21,20 @@ import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
 
-/** A folder into which the packaged program is unpacked. "The packaged program" in docs/pipe.md has the rules. */
+/** A directory that the bundled binary is unpacked into. See "The packaged program" in docs/pipe.md for the rules. */
 public final class Cache {
     private static final String VARIABLE = "LEASEHOLD_CACHE_DIR";
 
     private final Path folder;
-    /** The user answers for the folders above a folder that they have named. */
+    /** Whether the user configured this directory, and is therefore responsible for its ancestors. */
     private final boolean isNamed;
 
-    /** Opens the bytes of a program. */
+    /** Opens a stream of the binary's contents. */
     public interface Source {
         InputStream open() throws IOException;
     }
 
-    /** A program with the name of its file, and its SHA-256 in hexadecimal digits. */
+    /** A binary, with its file name and its SHA-256 hash in hex. */
     public record Content(String name, String sha256, Source source) {
     }
 
@@ -43,7 +43,7 @@ public final class Cache {
         this.isNamed = isNamed;
     }
 
-    /** The folders to try, in their order. {@code named} is the setting of the builder, or null. */
+    /** Returns the directories to try, in order. {@code named} is the builder's setting, or null. */
     static List<Cache> candidates(Path named) throws IOException {
         if (isChosen(named)) {
             try {
@@ -55,18 +55,18 @@ public final class Cache {
         List<Cache> all = new ArrayList<>();
         try {
             Path own = usersCache();
-            // A user without an entry in /etc/passwd has the home "?".
+            // For a user without an /etc/passwd entry, the home directory is "?".
             if (own.isAbsolute()) {
                 all.add(new Cache(own.resolve(Program.NAME), false));
             }
         } catch (InvalidPathException e) {
-            // In the locale C, the JVM cannot name a home with letters outside ASCII.
+            // In the C locale, the JVM cannot represent a home directory with non-ASCII characters.
         }
         all.add(new Cache(Path.of(System.getProperty("java.io.tmpdir"), Program.NAME + "-" + Access.user()), false));
         return all;
     }
 
-    /** Whether the user has chosen the folder, so that no other place may be used. */
+    /** Whether the user configured a directory, in which case no other location may be used. */
     static boolean isChosen(Path named) {
         return named != null || !variable(VARIABLE).isEmpty();
     }
@@ -87,13 +87,13 @@ public final class Cache {
         return System.getenv(name) == null ? "" : System.getenv(name);
     }
 
-    /** The message of some exceptions is only a path. */
+    /** Describes an exception, adding the cause for those whose message is only a path. */
     static String reason(IOException e) {
         return e.getMessage() + (e instanceof AccessDeniedException ? ": permission denied"
                 : e instanceof NoSuchFileException ? ": no such file or directory" : "");
     }
 
-    /** Returns the file of the program, which no other user can replace. If it is there, this writes nothing. */
+    /** Returns the binary's path, which no other user can replace. Writes nothing if an intact copy is there. */
     public Path provide(Content content) throws IOException {
         if (!content.sha256().matches("[0-9a-f]{64}")) {
             throw new IOException("the leasehold jar is corrupt: it has no SHA-256 checksum. Download it again");
@@ -114,15 +114,15 @@ public final class Cache {
     }
 
     /**
-     * Creates the folder, and returns its path without symbolic links. The program is started by this path, so a later
-     * change of a link has no effect.
+     * Creates the directory and returns its path without symbolic links. The binary is started through this path, so
+     * changing a link later has no effect.
      */
     private Path enterFolder() throws IOException {
         Path reached = folder.getRoot();
         for (int i = 0; i < folder.getNameCount(); i++) {
             Path next = reached.resolve(folder.getName(i));
             boolean isAbove = i < folder.getNameCount() - 1;
-            // The specification of XDG asks that a new ~/.cache is closed to others.
+            // The XDG specification requires a new ~/.cache to be private.
             create(next, isAbove && !isNamed);
             reached = Access.resolve(next);
             if (!isNamed || !isAbove) {
@@ -140,7 +140,7 @@ public final class Cache {
             try {
                 Access.createFolder(path, isClosed);
             } catch (FileAlreadyExistsException e) {
-                // Another start was faster. The caller checks the folder.
+                // Created concurrently. The caller checks the directory.
             }
         }
     }
@@ -151,7 +151,7 @@ public final class Cache {
             if (!Files.isRegularFile(file, NOFOLLOW_LINKS) || !Files.isExecutable(file)) {
                 return false;
             }
-            // An interrupt does not close the streams of java.io, and `lock()` goes on through interrupts.
+            // Use java.io streams, which an interrupt does not close, because lock() must be uninterruptible.
             try (InputStream bytes = new FileInputStream(file.toFile())) {
                 return copy(bytes, OutputStream.nullOutputStream()).equals(content.sha256());
             }
@@ -167,7 +167,7 @@ public final class Cache {
             fill(part, content);
             Files.move(part, file, StandardCopyOption.ATOMIC_MOVE);
         } catch (IOException e) {
-            // Another start may have been faster, and Windows does not replace a file that is in use.
+            // Another client may have unpacked it first, and Windows cannot replace a file that is in use.
             if (!isIntact(file, content)) {
                 throw e;
             }
@@ -176,7 +176,7 @@ public final class Cache {
         }
     }
 
-    /** Writes the program into an empty file that has the mode of a program. */
+    /** Writes the binary into an empty file that already has an executable mode. */
     static void fill(Path file, Content content) throws IOException {
         if (Access.UNIX && !Files.isExecutable(file)) {
             throw new IOException("files there are not executable. It may be mounted with noexec");
@@ -189,7 +189,7 @@ public final class Cache {
         }
     }
 
-    /** Returns the SHA-256 of the bytes. */
+    /** Copies the stream and returns its SHA-256 hash. */
     private static String copy(InputStream from, OutputStream to) throws IOException {
         try {
             MessageDigest digest = MessageDigest.getInstance("SHA-256");

@@ -13,22 +13,22 @@ import java.util.concurrent.Future;
 import java.util.stream.BaseStream;
 import java.util.stream.Stream;
 
-/** Looks for unfinished work in a result. It reads only the containers of the JDK, so JPA loads nothing. */
+/** Searches a result for unfinished work. It inspects only JDK containers, so it never triggers JPA lazy loading. */
 public final class Contents {
-    /** This bounds the cost of a call, and ends the search in a value that contains itself. */
+    /** Bounds the cost of a search, and makes it terminate on cyclic values. */
     private static final int MAX_VALUES = 1000;
 
     private Contents() {
     }
 
-    /** Returns the value first, and then its contents at any depth, without null. */
+    /** Returns the value followed by its contents at any depth, omitting nulls. */
     public static List<Object> of(Object value) {
         List<Object> all = new ArrayList<>(Stream.ofNullable(value).toList());
         for (int i = 0; i < all.size(); i++) {
             try {
                 partsOf(all.get(i)).filter(Objects::nonNull).limit(MAX_VALUES - all.size()).forEach(all::add);
             } catch (RuntimeException e) {
-                // Another thread changes the collection. The call must not fail.
+                // Another thread is modifying the collection, which must not fail the call.
             }
         }
         return all;
@@ -38,7 +38,7 @@ public final class Contents {
         return value instanceof Future<?> future && !future.isDone();
     }
 
-    /** A stream may be over finished values, and a future may be unrelated to the work, so this only warns. */
+    /** Warns instead of failing, because a stream may be over finished values and a future may be unrelated. */
     public static void warnIfLazy(Object result, String key, Log log) {
         if (of(result).stream().anyMatch(part -> isPending(part) || part instanceof BaseStream
                 || part instanceof Iterator || part instanceof Flow.Publisher)) {

@@ -6,13 +6,13 @@ import java.util.Objects;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/** The fields of a request. It is immutable, and has no {@code toString} because it may contain a password. */
+/** A request's fields. It is immutable, and has no {@code toString} because it may contain a password. */
 public final class Fields {
     public static final Fields NONE = new Fields();
-    /** A longer time counts as this time, so that no sum of nanoseconds overflows. */
+    /** Longer durations are capped at this value, so that nanosecond arithmetic cannot overflow. */
     public static final Duration FOREVER = Duration.ofDays(36_500);
 
-    /** Names and values in turns, in the order in which they were added. */
+    /** Alternating names and values, in insertion order. */
     private final Object[] pairs;
 
     private Fields(Object... pairs) {
@@ -27,7 +27,7 @@ public final class Fields {
         return new Fields("op", op, "key", Objects.requireNonNull(key, "key"));
     }
 
-    /** Refuses a negative time, and shortens a time that is longer than {@link #FOREVER}. */
+    /** Rejects a negative duration, and caps a long one at {@link #FOREVER}. */
     public static Duration bounded(String name, Duration time) {
         if (time.isNegative()) {
             throw new IllegalArgumentException("`" + name + "` must not be negative, but is " + time);
@@ -57,7 +57,7 @@ public final class Fields {
         return new Fields(size == all.length ? all : Arrays.copyOf(all, size));
     }
 
-    /** Adds a time in milliseconds, rounded up. */
+    /** Adds a duration in milliseconds, rounded up. */
     public Fields withTime(String name, Duration time) {
         return with(name + "_ms", bounded(name, time).plusNanos(999_999).toMillis());
     }
@@ -84,7 +84,10 @@ public final class Fields {
         return -1;
     }
 
-    /** The id stands first, so that the child can answer a malformed request. No name needs an escape. */
+    /**
+     * Encodes the request. The id comes first so that the child can respond even if the rest is malformed. Field names
+     * never need escaping.
+     */
     public String line(long id) {
         StringBuilder line = new StringBuilder(96).append("{\"id\":").append(id);
         for (int at = 0; at < pairs.length; at += 2) {

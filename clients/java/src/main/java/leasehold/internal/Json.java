@@ -7,7 +7,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/** JSON as maps, lists, strings, booleans, numbers and null. The client has no dependency that could read it. */
+/** A minimal JSON codec for maps, lists, strings, booleans, numbers and null, so the client needs no dependency. */
 public final class Json {
     private final String text;
     private int at;
@@ -16,7 +16,7 @@ public final class Json {
         this.text = text;
     }
 
-    /** Throws an {@link IllegalArgumentException} if the text is not JSON. An integer becomes a {@code Long}. */
+    /** Parses JSON, with integers as {@code Long}. Throws {@link IllegalArgumentException} if it is malformed. */
     public static Object parse(String text) {
         Json json = new Json(text);
         try {
@@ -38,7 +38,7 @@ public final class Json {
         return (List<Map<String, Object>>) value;
     }
 
-    /** Appends a value that is no map and contains none. {@link Fields} writes the only objects. */
+    /** Appends a value, which must not be or contain a map. Only {@link Fields} writes JSON objects. */
     public static StringBuilder write(StringBuilder out, Object value) {
         if (value instanceof String string) {
             return writeString(out, string);
@@ -62,12 +62,12 @@ public final class Json {
         out.append('"').append(string.substring(0, plain));
         for (int at = plain; at < string.length(); at = string.offsetByCodePoints(at, 1)) {
             int c = string.codePointAt(at);
-            // The short forms matter, because the size of a stored result is that of its JSON.
+            // Use short escapes, because the size limit for a stored result applies to its JSON.
             int escape = "\"\\\n\r\t".indexOf(c);
             if (escape >= 0) {
                 out.append('\\').append("\"\\nrt".charAt(escape));
             } else if (c < ' ' || Character.getType(c) == Character.SURROGATE) {
-                // UTF-8 would turn half of a surrogate pair into "?", and so two keys into one.
+                // UTF-8 encoding turns an unpaired surrogate into "?", which would make distinct keys collide.
                 out.append("\\u").append(Integer.toHexString(0x10000 | c), 1, 5);
             } else {
                 out.appendCodePoint(c);
@@ -158,7 +158,7 @@ public final class Json {
         return out.toString();
     }
 
-    /** Skips white space, and returns the character after it. */
+    /** Skips whitespace and returns the next character. */
     private char next() {
         while (Character.isWhitespace(text.charAt(at))) {
             at++;

@@ -8,7 +8,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
-/** The one deadline of a hold. No method blocks or runs code of the user while it has the monitor. */
+/** Tracks a hold's deadline and whether it is lost. No method blocks or runs user code while holding the monitor. */
 public final class Lease {
     private final long number;
     private final String key;
@@ -19,15 +19,15 @@ public final class Lease {
     private final Consumer<String> onLoss;
     private final CountDownLatch released = new CountDownLatch(1);
     private final List<CompletableFuture<Void>> listeners = new ArrayList<>();
-    /** Null until the first call of {@link #extend}. */
+    /** Null until the first call to {@link #extend}. */
     private Moment deadline;
-    /** When to ask the child again. Null while a question is under way. */
+    /** When to query the child next, or null while a query is in flight. */
     private Moment question;
     private String whyLost;
     private boolean hasEnded;
     private boolean isRecalled;
     private boolean mayBeKnown;
-    /** Null after the loss or the end, because the thread is the weak key of a map that has this lease. */
+    /** Cleared on loss or release, because the thread is the weak key of a map that references this lease. */
     private Thread owner;
 
     public Lease(long number, String key, long fence, boolean isRun, Supplier<Moment> clock,
@@ -53,17 +53,17 @@ public final class Lease {
         return fence;
     }
 
-    /** Whether it is the run of a job. */
+    /** Whether the hold is a job run. */
     public boolean isRun() {
         return isRun;
     }
 
-    /** Only this thread can release the hold, so the end of the thread ends the hold. */
+    /** Marks the thread as the only one that can release the hold, so the hold is lost if that thread exits. */
     public synchronized void belongTo(Thread thread) {
         owner = thread;
     }
 
-    /** Moves the deadline, unless it has passed: a loss is final. */
+    /** Updates the deadline, unless it has already passed, because a loss is final. */
     public synchronized void extend(Moment asked, long leftMillis) {
         Moment now = clock.get();
         if (deadline != null && left(now) == 0) {
@@ -73,7 +73,7 @@ public final class Lease {
         question = now.plusMillis(TimeUnit.NANOSECONDS.toMillis(left(now)) / 3);
     }
 
-    /** The nanoseconds until the loss. This reads the clocks, so it is right directly after a pause. */
+    /** Returns the nanoseconds until the hold is lost. It checks the clocks, so it is accurate right after a pause. */
     public synchronized long left() {
         long left = left(clock.get());
         mayBeKnown |= left == 0;
@@ -88,7 +88,7 @@ public final class Lease {
         return hasEnded || whyLost != null ? 0 : left;
     }
 
-    /** Looks at the deadline. Returns the nanoseconds until the next look, or 0 if the child must be asked now. */
+    /** Checks the deadline. Returns the nanoseconds until the next check, or 0 if the child must be queried now. */
     public synchronized long look(Moment now) {
         long left = left(now);
         if (left == 0) {
@@ -113,7 +113,7 @@ public final class Lease {
         }
     }
 
-    /** Signals the loss because the client closes. The child still has the hold. */
+    /** Signals a loss because the client is closing. The child still has the hold. */
     public synchronized void recall() {
         isRecalled |= left(clock.get()) > 0;
         lose("its client was closed");
@@ -123,7 +123,7 @@ public final class Lease {
         return isRecalled;
     }
 
-    /** Whether the work has asked for the signal of the loss, or has seen the loss. */
+    /** Whether the work has requested the loss signal or has observed the loss. */
     public synchronized boolean mayKnowOfLoss() {
         return mayBeKnown;
     }
@@ -132,7 +132,7 @@ public final class Lease {
         return hasEnded;
     }
 
-    /** Null unless the hold was lost before its end. */
+    /** Returns why the hold was lost, or null if it was not lost before {@link #end}. */
     public synchronized String whyLost() {
         return whyLost;
     }
@@ -149,7 +149,7 @@ public final class Lease {
         return future;
     }
 
-    /** Stops the deadline, so that {@link #whyLost} is final. Returns false if the hold had ended before. */
+    /** Stops tracking the deadline, so that {@link #whyLost} is final. Returns false if it was already called. */
     public synchronized boolean end() {
         left();
         boolean isFirst = !hasEnded;

@@ -10,7 +10,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 
-/** Logs on a thread of its own. If the logger blocks, lines are dropped, and no hold is affected. */
+/** Logs on a dedicated thread. If the logger blocks, messages are dropped and no hold is affected. */
 public final class Log {
     private final Logger logger;
     private final Set<String> warnings = ConcurrentHashMap.newKeySet();
@@ -19,7 +19,7 @@ public final class Log {
             new ArrayBlockingQueue<>(1000), work -> threads.create("log", work),
             new ThreadPoolExecutor.DiscardPolicy());
 
-    /** Null is the logger {@code leasehold}. The first line looks it up, because this starts the logging framework. */
+    /** Null selects the {@code leasehold} logger. It is looked up lazily, because that initializes logging. */
     public Log(Logger logger) {
         this.logger = logger;
     }
@@ -33,7 +33,7 @@ public final class Log {
         thread.execute(() -> logger().log(level, text));
     }
 
-    /** Logs a warning only for the first key that it concerns. */
+    /** Logs each distinct warning once, naming the first key that triggered it. */
     public void warnOnce(String text, String key) {
         if (warnings.add(text)) {
             write("warn", text + " (key \"" + key + "\")");
@@ -48,7 +48,7 @@ public final class Log {
         return logger == null ? System.getLogger("leasehold") : logger;
     }
 
-    /** Waits until the logger has got all lines, and the thread has ended. */
+    /** Waits up to {@code limit} for the queued messages to be logged and the thread to exit. */
     public void close(Duration limit) {
         thread.shutdown();
         threads.join(limit);

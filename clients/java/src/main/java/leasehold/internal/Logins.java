@@ -6,12 +6,12 @@ import java.util.Objects;
 import leasehold.credentials.Credentials;
 import leasehold.credentials.CredentialsProvider;
 
-/** Answers a child's requests for credentials. The child has the cache, the time limit and the retries. */
+/** Responds to a child's requests for credentials. The child handles caching, timeouts and retries. */
 public final class Logins {
     private Logins() {
     }
 
-    /** Serves the child until it ends. */
+    /** Serves the child's requests until it exits. */
     public static void serve(Pipe pipe, CredentialsProvider provider) {
         serve(pipe, provider, null);
     }
@@ -19,7 +19,7 @@ public final class Logins {
     private static void serve(Pipe pipe, CredentialsProvider provider, Thread earlier) {
         pipe.listen(Fields.op("credentials_wanted"), answer -> {
             if (earlier != null && earlier.isAlive()) {
-                // An interrupt closes the thread's channel, which may block. The reader thread must not block.
+                // Interrupting closes the thread's channel, which may block, so do it off the reader thread.
                 Threads.create("credentials", earlier::interrupt).start();
             }
             if (answer instanceof Long ticket) {

@@ -4,14 +4,16 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** A metric that has counted since {@code startMillis}. Its type is counter, gauge or histogram. */
+/** A counter, gauge or histogram, collected since {@code startMillis}. */
 public record Metric(String name, String help, String type, long startMillis, List<Double> bounds,
         List<Series> series) {
-    /** A histogram has its sum as the value. Its counts are not cumulative, and the last is above all bounds. */
+    /**
+     * For a histogram, the value is its sum. Counts are not cumulative, and the last is for values above all bounds.
+     */
     public record Series(Map<String, String> labels, double value, List<Long> counts) {
     }
 
-    /** Reads the metrics that have series from an answer to {@code metrics}. */
+    /** Parses a {@code metrics} response, omitting metrics that have no series. */
     static List<Metric> all(Map<String, Object> answer) {
         List<Double> bounds = numbers(answer.get("bounds")).stream().map(Number::doubleValue).toList();
         return Json.objects(answer.get("metrics")).stream()
@@ -21,7 +23,7 @@ public record Metric(String name, String help, String type, long startMillis, Li
                 .filter(metric -> !metric.series.isEmpty()).toList();
     }
 
-    /** Micrometer and the Prometheus client add the suffix of a counter themselves. */
+    /** Returns the name without {@code _total}, which Micrometer and the Prometheus client add themselves. */
     public String nameWithoutTotal() {
         return name.replaceFirst("_total$", "");
     }

@@ -3,8 +3,9 @@ package leasehold.internal;
 import java.util.concurrent.TimeUnit;
 
 /**
- * A time on two clocks. The monotonic clock misses a suspend on Linux and macOS, where HotSpot reads
- * {@code CLOCK_MONOTONIC} and {@code mach_absolute_time} ({@code os::javaTimeNanos}). The wall clock can be set back.
+ * An instant on both the monotonic and the wall clock, because neither is enough alone. The wall clock can be set back.
+ * The monotonic clock stops during suspend on Linux and macOS, where HotSpot uses {@code CLOCK_MONOTONIC} and
+ * {@code mach_absolute_time} (see {@code os::javaTimeNanos}).
  */
 public record Moment(long nanos, long wallMillis) {
     public Moment plusMillis(long millis) {
@@ -15,7 +16,7 @@ public record Moment(long nanos, long wallMillis) {
         return new Moment(nanos + Math.min(0, limit.nanos - nanos), Math.min(wallMillis, limit.wallMillis));
     }
 
-    /** The nanoseconds until a later moment, by the clock that reaches it first. */
+    /** Returns the nanoseconds until a later moment, on whichever clock reaches it first. */
     public long until(Moment later) {
         return Math.min(later.nanos - nanos, TimeUnit.MILLISECONDS.toNanos(later.wallMillis - wallMillis));
     }

@@ -19,20 +19,20 @@ import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
 import java.util.function.Function;
 
-/** The child process, and the lines to and from it (docs/pipe.md). No method waits for room in the pipe. */
+/** Runs the child process and exchanges lines with it (see docs/pipe.md). No method blocks on a full pipe. */
 public final class Pipe {
     private static final int LONGEST_LINE = 1 << 20;
     private static final String SYSTEM = System.getProperty("os.name", "");
     private static final boolean WINDOWS = SYSTEM.startsWith("Windows");
-    /** Every pipe has room for so many bytes. Only Linux promises more than the 512 bytes of POSIX (pipe(7)). */
+    /** The guaranteed capacity of a pipe. Only Linux promises more than the POSIX minimum of 512 (see pipe(7)). */
     private static final int ROOM = SYSTEM.equals("Linux") ? 4096 : 512;
-    /** With more bytes behind the last answered request, many callers are active. These are about five requests. */
+    /** More unacknowledged bytes than this, or about five requests, means that many callers are active. */
     private static final int BUSY = 256;
     private static final byte[] END = {};
     private static final int EXIT_USAGE = 64;
-    /** On Unix, the JVM adds the number of a signal to this, as a shell does. */
+    /** On Unix, the JVM reports death by a signal as this value plus the signal number, like a shell. */
     private static final int EXIT_SIGNAL = 128;
-    /** How long the end of the output waits for the exit code. */
+    /** How long to wait for the exit code after stdout closes. */
     private static final Duration TIME_TO_EXIT = Duration.ofSeconds(1);
 
     private final Program program;
@@ -41,27 +41,27 @@ public final class Pipe {
     private final AtomicLong ids = new AtomicLong();
     private final ReentrantLock sending = new ReentrantLock();
     private final BlockingQueue<byte[]> backlog = new LinkedBlockingQueue<>();
-    /** The lines that are in the backlog, or that the writer thread is writing. At zero, all are flushed. */
+    /** The number of lines that are queued or being written. Zero means that everything is flushed. */
     private final AtomicInteger unwritten = new AtomicInteger();
     private long bytesSent;
-    /** The child has read at least so many bytes, because it has answered the request that ends there. */
+    /** A lower bound on the bytes that the child has read: it has responded to the request at this offset. */
     private volatile long bytesRead;
     private final AtomicLong linesRead = new AtomicLong();
-    /** The id of the last request of {@link #listen}. */
+    /** The id of the latest {@link #listen} request. */
     private volatile long listening;
     private volatile boolean isClosing;
-    /** Why this client has killed the child. */
+    /** Why this client killed the child, or null. */
     private volatile Problem abortedBy;
     private volatile Problem end;
 
     private record Request(long endsAt, Consumer<Object> answer) {
     }
 
-    /** Throws the exception that {@code failure} makes if the program does not start. */
+    /** Starts the child process, and throws the exception that {@code failure} creates if it cannot. */
     public Pipe(Program program, Function<Problem, RuntimeException> failure) {
         this.program = program;
-        // On Windows, a child that inherits a stream shares the console, and so its Ctrl-C and its end. Any other
-        // child gets a console of its own, without a window (the JDK's ProcessImpl_md.c).
+        // On Windows, a child that inherits a stream shares the console, so Ctrl-C or closing the console would reach
+        // it. Any other child gets its own hidden console (see the JDK's ProcessImpl_md.c).
         Redirect errors = WINDOWS ? Redirect.PIPE : Redirect.INHERIT;
         try {
             process = program.start(errors);
@@ -70,7 +70,7 @@ public final class Pipe {
         }
     }
 
-    /** Starts the threads. The reader thread runs both callbacks and all answers, so none of them may block. */
+    /** Starts the I/O threads. Both callbacks and all response handlers run on the reader, so they must not block. */
     public void start(ThreadSet threads, Consumer<Map<String, Object>> onNotice, Consumer<Problem> onEnd) {
         threads.create("writer", this::writeBacklog).start();
         threads.create("reader", () -> read(onNotice, onEnd)).start();
@@ -83,7 +83,7 @@ public final class Pipe {
         try (InputStream errors = process.getErrorStream()) {
             errors.transferTo(System.err);
         } catch (IOException e) {
-            // The reader thread reports the end of the child.
+            // The reader thread reports the child's exit.
         }
     }
 
@@ -112,7 +112,7 @@ public final class Pipe {
         return linesRead.get();
     }
 
-    /** Sends a request, and returns its id. {@code answer} is called once, with the value or a {@link Problem}. */
+    /** Sends a request and returns its id. {@code answer} is called once, with the value or a {@link Problem}. */
     public long send(Fields request, Consumer<Object> answer) {
         long id = ids.incrementAndGet();
         byte[] line = request.line(id).getBytes(UTF_8);
@@ -133,12 +133,12 @@ public final class Pipe {
         return id;
     }
 
-    /** Sends the one request whose answer the child does not owe, so that an idle child is not probed. */
+    /** Sends the one request that may stay pending indefinitely. It does not cause an idle child to be probed. */
     public void listen(Fields request, Consumer<Object> answer) {
         listening = send(request, answer);
     }
 
-    /** Sends a request whose answer nobody needs. */
+    /** Sends a request and ignores the response. */
     public void tell(Fields request) {
         send(request, answer -> { });
     }
@@ -147,37 +147,37 @@ public final class Pipe {
         write(Fields.op("cancel").line(id).getBytes(UTF_8));
     }
 
-    /** Ends the child's input, so that it releases all holds and exits. */
+    /** Closes the child's stdin, which makes it release all holds and exit. */
     public void close() {
         isClosing = true;
         unwritten.incrementAndGet();
         backlog.add(END);
     }
 
-    /** Kills the child, which frees no lock. All open requests then fail with this problem. */
+    /** Kills the child, which does not release any locks. All pending requests then fail with this problem. */
     public void abort(Problem why) {
         abortedBy = why;
         kill();
     }
 
-    /** {@link Process#destroyForcibly} would also close the streams, and wait for the threads that use them. */
+    /** Avoids {@link Process#destroyForcibly}, which also closes the streams and waits for threads that use them. */
     private void kill() {
         if (WINDOWS && process.isAlive()) {
-            // A script has no `exec` there, so leasehold may be its child.
+            // Windows scripts cannot exec, so leasehold may be a descendant of the process.
             process.descendants().forEach(ProcessHandle::destroyForcibly);
         }
         process.toHandle().destroyForcibly();
     }
 
-    /** The exit code, or -1 if the child still runs after the limit. A code of Windows has 32 bits. */
+    /** Returns the exit code, or -1 on timeout. It is a long because Windows exit codes are unsigned 32-bit values. */
     public long exitCode(Duration limit) {
         return Threads.uninterruptibly(limit, left -> process.waitFor(left, TimeUnit.NANOSECONDS))
                 ? Integer.toUnsignedLong(process.exitValue()) : -1;
     }
 
     /**
-     * The caller writes a line itself if few callers are active and the line is sure to fit. This saves a switch of
-     * threads. Otherwise the writer thread writes many lines with one system call.
+     * Writes the line directly if few callers are active and it is certain to fit, which saves a thread switch.
+     * Otherwise queues it for the writer thread, which batches lines into one system call.
      */
     private void write(byte[] line) {
         sending.lock();
@@ -200,7 +200,7 @@ public final class Pipe {
             boolean isFlushed = true;
             for (byte[] line = backlog.take(); line != END; line = backlog.take()) {
                 if (isFlushed) {
-                    // This thread often preempts the caller that wakes it. Other callers then have no line ready yet.
+                    // This thread often preempts the caller that woke it. Yield so that others can join the batch.
                     Thread.yield();
                 }
                 isFlushed = backlog.isEmpty();
@@ -213,7 +213,7 @@ public final class Pipe {
         }
     }
 
-    /** The stream of a process has a buffer. */
+    /** Writes to the child's stdin, which is buffered. */
     private void put(byte[] line, boolean flushes) {
         try {
             OutputStream input = process.getOutputStream();
@@ -222,7 +222,7 @@ public final class Pipe {
                 input.flush();
             }
         } catch (IOException e) {
-            // The reader thread then sees the end, and fails the requests.
+            // The reader thread then sees EOF and fails the pending requests.
             kill();
         }
     }
@@ -238,7 +238,7 @@ public final class Pipe {
         } catch (IOException | RuntimeException e) {
             why = new Problem(why.name(), why.detail() + " (" + e + ")");
         } finally {
-            // The end of its input would make a child that still lives release locks whose work may still run.
+            // Kill the child in case it is alive. Closing stdin would release locks whose work may still be running.
             kill();
             end = why;
             onEnd.accept(end);
@@ -256,7 +256,7 @@ public final class Pipe {
         return new Problem("child-away", this + " " + how + (isClosing ? "" : ". The next call restarts it"));
     }
 
-    /** The protocol tells a client to ignore the lines that it does not know. */
+    /** Returns an empty map for an unrecognized line, which the protocol requires clients to ignore. */
     private static Map<String, Object> parse(String line) {
         try {
             return Json.parse(line) instanceof Map<?, ?> message ? Json.object(message) : Map.of();
@@ -273,7 +273,7 @@ public final class Pipe {
             if (request != null) {
                 bytesRead = Math.max(bytesRead, request.endsAt());
                 Object problem = message.get("problem");
-                // If the callback cannot use the answer, the request stays open and fails with the pipe.
+                // If the callback throws, the request stays pending and fails along with the pipe.
                 request.answer().accept(problem == null ? message.get("value") : Problem.of(Json.object(problem)));
                 open.remove(id);
             }

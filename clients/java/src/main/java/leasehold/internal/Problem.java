@@ -3,7 +3,7 @@ package leasehold.internal;
 import java.util.Map;
 import java.util.Objects;
 
-/** A failure on its way to the thread that throws it, so that the stack trace is that of the caller. */
+/** An error passed as a value to the calling thread, which throws it so that it has the caller's stack trace. */
 public record Problem(String name, String detail) {
     public static final Problem CLOSED = new Problem("closed", "the client is closed. Open a new one");
     public static final Problem CANCELLED = new Problem("cancelled", "the request was cancelled");

@@ -14,35 +14,36 @@ import java.util.Locale;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 
-/** Finds and starts the program of the child, in the order of "The packaged program" in docs/pipe.md. */
+/** Finds and starts the child's binary, in the order given under "The packaged program" in docs/pipe.md. */
 public final class Program {
-    /** The platform of this JVM, as the artifacts name it. */
+    /** This JVM's platform, as it appears in artifact names. */
     public static final String PLATFORM = platform(System.getProperty("os.name", ""),
             System.getProperty("os.arch", ""));
     /**
-     * The resource of the packaged program. Its SHA-256 is beside it. tools/maven.sh writes both. The name is one text,
-     * because a build that relocates the package also rewrites each text that begins with the name of the package.
+     * The bundled binary's resource path. tools/maven.sh writes it, with its SHA-256 hash alongside. The path is a
+     * single literal, because a build that relocates the package rewrites every literal that starts with the package
+     * name.
      */
     public static final String RESOURCE = "META-INF/leasehold/PLATFORM/leasehold-pipe".replace("PLATFORM", PLATFORM)
             + (PLATFORM.startsWith("windows") ? ".exe" : "");
-    /** The word "leasehold", which such a build does not rewrite here. */
+    /** The string "leasehold", derived so that package relocation does not rewrite it. */
     static final String NAME = RESOURCE.split("/")[1];
 
     private static final Duration LONGEST_BUSY = Duration.ofSeconds(10);
     private static final Duration PAUSE = Duration.ofMillis(20);
-    /** The JDK has the code only in the message: ETXTBSY, or ERROR_SHARING_VIOLATION while a virus scanner reads. */
+    /** Matches ETXTBSY, or ERROR_SHARING_VIOLATION from a virus scanner. The JDK has the code only in the message. */
     private static final String BUSY = "(?s).*error(=|: )" + (PLATFORM.startsWith("windows") ? 32 : 26) + "\\b.*";
     private static final String NAME_IT = "set LEASEHOLD_PROGRAM or `Leasehold.builder().program(...)` to a leasehold"
             + " binary, version 0.2.0 or later (see docs/install.md)";
     private static final String NO_PACKAGE = "No jar on the class path contains the binary for " + PLATFORM + ". Add"
             + " the dependency `leasehold:leasehold`, which covers Linux, macOS and Windows";
 
-    /** Null for the packaged program. */
+    /** Null for the bundled binary. */
     private final List<String> command;
     private final Path cacheDir;
     private final String cure;
 
-    /** What a caller does with an unpacked program. After an exception, the next folder is tried. */
+    /** An action on the binary in one cache directory. If it throws, the next directory is tried. */
     private interface Use<T> {
         T of(Cache cache, Cache.Content content) throws IOException;
     }
@@ -57,7 +58,7 @@ public final class Program {
         this.cure = cure;
     }
 
-    /** The arguments are the settings of the builder, or null. */
+    /** Chooses the binary. The arguments are the builder's settings, and may be null. */
     public static Program find(List<String> named, Path cacheDir) {
         String variable = System.getenv().getOrDefault("LEASEHOLD_PROGRAM", "");
         if (named != null || !variable.isEmpty()) {
@@ -72,7 +73,7 @@ public final class Program {
         return new Program(List.of(NAME), null, NO_PACKAGE + ". You can also put leasehold on the PATH, or " + NAME_IT);
     }
 
-    /** Unpacks the packaged program, and returns its file. */
+    /** Unpacks the bundled binary and returns its path. */
     public static Path unpack() throws IOException {
         if (!isPackaged()) {
             throw new IOException(NO_PACKAGE);
@@ -84,7 +85,7 @@ public final class Program {
         }
     }
 
-    /** Starts {@code PROGRAM pipe}. The packaged program is checked for each child, and unpacked again if need be. */
+    /** Starts {@code PROGRAM pipe}. The bundled binary is verified for each child, and unpacked again if needed. */
     public Process start(Redirect errors) throws IOException {
         if (command != null) {
             return start(command, errors);
@@ -105,13 +106,13 @@ public final class Program {
         }
     }
 
-    /** Returns the message for a program that is of no use. */
+    /** Returns the error message for an unusable binary. */
     public String explain(String why) {
         return (command == null ? "the bundled binary " : "the program `" + command.get(0) + "` ") + why + ". "
                 + cure;
     }
 
-    /** The arguments are the properties {@code os.name} and {@code os.arch}. */
+    /** Returns the platform name for the {@code os.name} and {@code os.arch} property values. */
     public static String platform(String name, String architecture) {
         String system = name.startsWith("Mac") ? "darwin" : name.toLowerCase(Locale.ROOT).split(" ")[0];
         return system + "-" + switch (architecture) {
@@ -134,7 +135,7 @@ public final class Program {
             try {
                 return start(List.of(file.toString()), errors);
             } catch (IOException e) {
-                // The new child of another thread may still have the file open for writing.
+                // A process that another thread just forked may still have the file open for writing.
                 boolean isBusy = String.valueOf(e.getMessage()).matches(BUSY);
                 if (System.nanoTime() - end > 0 || !isBusy && Files.exists(file)) {
                     throw e;
@@ -172,7 +173,7 @@ public final class Program {
         return loader().getResource(RESOURCE) != null;
     }
 
-    /** In a jar that is inside another jar, only a stream works. */
+    /** Opens a resource as a stream, which is the only access that works in a nested jar. */
     private static InputStream open(String resource) throws IOException {
         InputStream stream = loader().getResourceAsStream(resource);
         if (stream == null) {

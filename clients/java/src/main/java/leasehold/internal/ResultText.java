@@ -6,9 +6,9 @@ import java.util.concurrent.Callable;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** The result of an idempotency key as it is stored. If it cannot be stored, it has a failure and no text. */
+/** An idempotency key's result in its stored form. If it cannot be stored, it has a failure and no text. */
 public record ResultText(String text, Throwable failure) {
-    /** Other languages name the types of a result in this line. Java takes the type from its caller. */
+    /** The header line in which other languages record a result's types. Java gets the type from the caller. */
     private static final Pattern TYPES = Pattern.compile("leasehold-result/(\\d+)(?: [^\\n]*)?\\n");
 
     /** The reading half of a serializer. */
@@ -16,7 +16,7 @@ public record ResultText(String text, Throwable failure) {
         T read(String text) throws Exception;
     }
 
-    /** The work is done, so no failure of its serializer may prevent the record. */
+    /** Serializes a result and captures any failure, because the finished work must still be recorded as done. */
     public static ResultText of(Callable<String> serializer, boolean storesNul) {
         try {
             String text = serializer.call();

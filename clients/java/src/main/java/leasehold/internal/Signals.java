@@ -7,8 +7,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * Completes the futures of losses. Their listeners are code of the user, and may block. So one thread completes all
- * futures while it is quick, and the number of threads doubles while a future has to wait.
+ * Completes the futures that signal lost locks. Their listeners are user code and may block. One thread completes all
+ * futures as long as it keeps up, and the number of threads doubles whenever a future has waited too long.
  */
 public final class Signals {
     private static final long PATIENCE = TimeUnit.MILLISECONDS.toNanos(20);
@@ -29,7 +29,7 @@ public final class Signals {
         queue.add(new Signal(future, System.nanoTime()));
     }
 
-    /** Starts the threads that are needed. Returns whether futures wait. Only one thread calls this. */
+    /** Starts threads as needed, and returns whether any futures are queued. Only one thread may call this. */
     public boolean dispatch() {
         Signal first = queue.peek();
         if (first == null) {

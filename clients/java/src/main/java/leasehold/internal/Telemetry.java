@@ -10,26 +10,26 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Function;
 
-/** The metrics and the spans of a client, without the types of an optional library. Both are off at first. */
+/** A client's metrics and spans, independent of any optional library's types. Both are initially disabled. */
 public final class Telemetry {
     private final Function<Fields, Object> ask;
     private final Consumer<Fields> tell;
     private final Log log;
     private final ThreadSet threads;
     private final CountDownLatch closed = new CountDownLatch(1);
-    /** The keys of holds that were lost with an earlier child. */
+    /** Keys of holds that were lost along with an earlier child. */
     private final Queue<String> orphans = new ConcurrentLinkedQueue<>();
     private final Totals totals = new Totals();
     private volatile boolean isCounting;
     private volatile boolean hasWarned;
     private volatile Function<List<String>, Wait> tracer;
 
-    /** The span of a wait. The fence is null without a grant, and the problem is null unless the wait has failed. */
+    /** A wait's span. The fence is null unless the lock was granted, and the problem is null unless the wait failed. */
     public interface Wait {
         void end(String outcome, Long fence, String problem);
     }
 
-    /** {@code ask} waits for the child's answer for a limited time. {@code tell} neither waits nor throws. */
+    /** {@code ask} waits for the child's response with a timeout. {@code tell} neither waits nor throws. */
     public Telemetry(Function<Fields, Object> ask, Consumer<Fields> tell, Log log, ThreadSet threads) {
         this.ask = ask;
         this.tell = tell;
@@ -45,7 +45,7 @@ public final class Telemetry {
         tracer = spans;
     }
 
-    /** Returns null if spans are off. A tracer that throws must not cost a grant. */
+    /** Starts a span, or returns null if tracing is off. An error in ending the span must not leak a granted lock. */
     public Wait beginWait(List<String> keys) {
         Function<List<String>, Wait> spans = tracer;
         if (spans == null || keys.isEmpty()) {
@@ -65,21 +65,23 @@ public final class Telemetry {
         return isCounting;
     }
 
-    /** Reports an event that the child cannot know. */
+    /** Counts an event that the child cannot observe. */
     public void count(String key, String event) {
         if (isCounting) {
             tell.accept(Fields.op("count", key).with("event", event));
         }
     }
 
-    /** The next child may not exist yet, so {@link #read} tells it. */
+    /** Queues a loss for {@link #read} to report, because the next child may not exist yet. */
     public void lostWithChild(String key) {
         if (isCounting) {
             orphans.add(key);
         }
     }
 
-    /** The first call switches the metrics on. A silent child and a closed client have no metrics. */
+    /**
+     * Returns the metrics, enabling them on the first call. Empty if the child is unresponsive or the client closed.
+     */
     public List<Metric> read() {
         if (isClosed()) {
             return List.of();
@@ -102,7 +104,7 @@ public final class Telemetry {
         }
     }
 
-    /** Reads the metrics now and in each period, on a thread that ends with the client. The last list is empty. */
+    /** Polls the metrics now and once per period until the client closes, and then passes an empty list. */
     public void poll(Duration period, Consumer<List<Metric>> reader) {
         threads.create("metrics", () -> {
             do {

@@ -8,7 +8,7 @@ import java.util.concurrent.SynchronousQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 
-/** Threads whose end the client waits for. A container such as Tomcat reports a thread that outlives its program. */
+/** Threads that the client joins on close, because containers such as Tomcat report leaked threads. */
 public final class ThreadSet {
     private final Set<Thread> threads = ConcurrentHashMap.newKeySet();
     private final ExecutorService pool = new ThreadPoolExecutor(0, Integer.MAX_VALUE, 10, TimeUnit.SECONDS,
@@ -21,17 +21,17 @@ public final class ThreadSet {
         return thread;
     }
 
-    /** Runs code of the user, which may block. So no work waits for other work. */
+    /** Runs user code. It may block, so tasks never queue behind each other. */
     public void execute(Runnable work) {
         pool.execute(work);
     }
 
-    /** Waits for all threads but the caller. The limit is for code of the user, which may block. */
+    /** Waits for all threads except the caller's. The timeout is needed because user code may block. */
     public void join(Duration limit) {
         pool.shutdown();
         Threads.uninterruptibly(limit, nanos -> {
             long end = System.nanoTime() + nanos;
-            // A thread may start another thread before it ends.
+            // A thread may start another before it exits.
             for (Thread next = anyOther(); next != null && end - System.nanoTime() > 0; next = anyOther()) {
                 TimeUnit.NANOSECONDS.timedJoin(next, end - System.nanoTime());
             }

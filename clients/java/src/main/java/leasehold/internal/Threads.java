@@ -2,9 +2,9 @@ package leasehold.internal;
 
 import java.time.Duration;
 
-/** Threads and waits. No thread of the client keeps the JVM running. */
+/** Helpers for threads and waits. All of the client's threads are daemons, so they never keep the JVM alive. */
 public final class Threads {
-    /** A wait for at most so many nanoseconds. It returns whether the event has happened. */
+    /** A wait with a timeout in nanoseconds, which returns whether the event happened. */
     public interface Wait {
         boolean await(long nanos) throws InterruptedException;
     }
@@ -18,14 +18,14 @@ public final class Threads {
         return thread;
     }
 
-    /** A thread that is interrupted already sends no request. */
+    /** Throws if the thread is already interrupted, so that it sends no request. */
     public static void checkInterrupt() throws InterruptedException {
         if (Thread.interrupted()) {
             throw new InterruptedException();
         }
     }
 
-    /** Waits through interrupts, and keeps the interrupt status. */
+    /** Waits uninterruptibly, and then restores the interrupt status. */
     public static boolean uninterruptibly(Duration limit, Wait wait) {
         long end = System.nanoTime() + limit.toNanos();
         boolean wasInterrupted = false;

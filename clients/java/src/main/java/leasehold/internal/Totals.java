@@ -6,14 +6,17 @@ import java.util.Map;
 import java.util.stream.IntStream;
 import leasehold.internal.Metric.Series;
 
-/** Adds up the children. From zero, the losses of a second crash would look like the first, and raise no alert. */
+/**
+ * Sums metrics across children. If the counters restarted at zero with each child, the losses from a second crash would
+ * look unchanged from the first, and no alert would fire.
+ */
 public final class Totals {
-    /** So many children stay apart, because two scrapes may bring their answers in either order. */
+    /** How many recent children are tracked separately, because concurrent scrapes may finish in either order. */
     private static final int RECENT = 4;
     private final Map<Long, List<Metric>> recent = new LinkedHashMap<>();
     private final Map<String, Metric> past = new LinkedHashMap<>();
 
-    /** Takes the metrics of the child that counts since {@code start}. The totals have only its gauges. */
+    /** Adds the metrics of the child identified by {@code start}, and returns totals with only that child's gauges. */
     public synchronized List<Metric> with(long start, List<Metric> metrics) {
         recent.put(start, metrics.stream().filter(metric -> !metric.type().equals("gauge")).toList());
         if (recent.size() > RECENT) {
@@ -29,7 +32,7 @@ public final class Totals {
     }
 
     private static Metric sum(Metric old, Metric next) {
-        if (!old.bounds().equals(next.bounds())) { // the program was upgraded
+        if (!old.bounds().equals(next.bounds())) { // the binary was upgraded
             return next;
         }
         Map<Map<String, String>, Series> all = new LinkedHashMap<>();

@@ -15,8 +15,8 @@ import java.util.Set;
 import java.util.UUID;
 
 /**
- * The packaged program as an open file without a name, on Linux. Kubernetes mounts an {@code emptyDir} with the mode
- * 777, so other users could replace any name in it. They cannot replace a file descriptor in {@code /proc}.
+ * Provides the bundled binary as an open, unlinked file on Linux. Kubernetes mounts an {@code emptyDir} with mode 777,
+ * so other users could replace any named file in it, but they cannot replace a file descriptor in {@code /proc}.
  */
 final class UnlinkedFile {
     /** Keeps the descriptor open for all children, until this class is unloaded. */
@@ -26,7 +26,7 @@ final class UnlinkedFile {
     private UnlinkedFile() {
     }
 
-    /** Returns the path by which a child of this process can run the program. */
+    /** Returns a path through which this process's children can execute the binary. */
     static synchronized Path provide(Path folder, Cache.Content content) throws IOException {
         if (descriptor != null) {
             return descriptor;
@@ -36,11 +36,11 @@ final class UnlinkedFile {
                 PosixFilePermissions.asFileAttribute(Access.CLOSED));
         try (writer) {
             Files.delete(folder.resolve(name));
-            // Another user may have given this name to another file that the JVM has open.
+            // Check more than the name, which another user could have given to a different file that the JVM has open.
             Path written = find(each -> Files.readSymbolicLink(each).toString().contains(name)
                     && Access.isOwnAndClosed(each) && Files.size(each) == 0);
             Cache.fill(written, content);
-            // Linux runs no file that is open for writing.
+            // Reopen it read-only, because Linux cannot execute a file that is open for writing.
             reader = new FileInputStream(written.toFile());
             Path target = Files.readSymbolicLink(written);
             descriptor = find(each -> !each.equals(written) && Files.readSymbolicLink(each).equals(target)
@@ -49,7 +49,10 @@ final class UnlinkedFile {
         }
     }
 
-    /** The JDK does not tell the number of a descriptor. For the child, {@code self} would be another process. */
+    /**
+     * Finds a descriptor by scanning {@code /proc}, because the JDK does not expose its number. The path is resolved
+     * because {@code self} would refer to a different process in the child.
+     */
     private static Path find(DirectoryStream.Filter<Path> wanted) throws IOException {
         try (DirectoryStream<Path> all = Files.newDirectoryStream(Path.of("/proc/self/fd").toRealPath())) {
             for (Path each : all) {
@@ -58,7 +61,7 @@ final class UnlinkedFile {
                         return each;
                     }
                 } catch (NoSuchFileException e) {
-                    // Another thread has closed this descriptor.
+                    // Another thread closed this descriptor.
                 }
             }
         }

@@ -1,5 +1,5 @@
 /**
- * Deadlines, threads, JSON and the program of the child. This package uses no other part of the client, and is no API:
- * it may change.
+ * Internal support for deadlines, threads, JSON and the child's binary. This package depends on no other part of the
+ * client except {@code leasehold.credentials}. It is not public API, and may change.
  */
 package leasehold.internal;

@@ -31,19 +31,19 @@ import leasehold.internal.Contents;
 import leasehold.internal.Fields;
 import leasehold.internal.ResultText;
 
-/** One call of a {@link Database}. It follows the steps of crates/operations/TRANSACTIONS.md. */
+/** One call on a {@link Database}, following the steps in crates/operations/TRANSACTIONS.md. */
 final class Attempt<T> {
     private static final Bridge BRIDGE = Bridge.get();
     private static final List<Class<?>> LAZY = List.of(Future.class, CompletionStage.class, Flow.Publisher.class,
             BaseStream.class, Iterator.class, ResultSet.class);
 
     private final Leasehold client;
-    /** Null for a transaction without an id, and so is the serializer. */
+    /** Both the id and the serializer are null for a transaction without an id. */
     private final IdempotencyKey id;
     private final IdempotencyKey.Serializer<T> serializer;
     private final List<String> ids;
     private final List<String> keys;
-    /** The keys and the id, each once. */
+    /** The keys and the id, without duplicates. */
     private final List<String> all;
     private final LockOptions options;
     private final Statements statements;
@@ -119,7 +119,7 @@ final class Attempt<T> {
         ids.forEach(key -> BRIDGE.telemetry(client).count(key, event));
     }
 
-    /** The locks are re-entrant, so that the work can call code which takes one of them. */
+    /** Acquires the id and then the keys. The locks are re-entrant, so the work can call code that locks them again. */
     private void lock() throws InterruptedException {
         for (String key : all) {
             FencedLock outer = client.lock(key);
@@ -130,7 +130,7 @@ final class Attempt<T> {
         }
         long start = System.nanoTime();
         try {
-            // The wait for the keys must not use up the time of the id.
+            // The wait for the keys must not count against the id's maxHold.
             locks.addAll(client.lockAll(ids, all.size() == 1 ? options : (LockOptions) BRIDGE.withoutMaxHold(options)));
         } catch (NotAcquiredException e) {
             if (!e.problem().equals("held")) {
@@ -194,7 +194,7 @@ final class Attempt<T> {
     }
 
     private void commit(Adapter adapter, T result) throws SQLException {
-        // An interrupted virtual thread would close its socket.
+        // Clear the interrupt during the commit, because an interrupted virtual thread would close its socket.
         boolean wasInterrupted = Thread.interrupted();
         try {
             adapter.commit(() -> {

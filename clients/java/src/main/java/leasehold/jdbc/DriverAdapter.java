@@ -9,17 +9,17 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import javax.sql.DataSource;
 
-/** A transaction by the calls of JDBC, on the caller's connection or on a connection of a pool. */
+/** Runs a transaction with plain JDBC, on the caller's connection or one borrowed from a pool. */
 final class DriverAdapter implements Adapter {
     private static final String ACTIVE_TRANSACTION = "25001";
-    /** Two calls on one connection would commit each other's work. */
+    /** The connections that calls are using. Two calls on one connection would commit each other's work. */
     private static final Set<Connection> IN_USE =
             Collections.synchronizedSet(Collections.newSetFromMap(new IdentityHashMap<>()));
-    /** An inner transaction would commit alone, or wait for the connection of the outer one. */
+    /** Detects nested calls on a pool, which would commit independently or wait for the outer call's connection. */
     private static final Set<Borrower> BORROWERS = ConcurrentHashMap.newKeySet();
 
     private final Statements statements;
-    /** Null if the caller gave a connection. */
+    /** Null if the caller passed a connection. */
     private final DataSource pool;
     private Connection connection;
     private boolean isReserved;
@@ -36,7 +36,7 @@ final class DriverAdapter implements Adapter {
         this.connection = connection;
     }
 
-    /** The outcome of the transaction is settled, and must reach the caller. */
+    /** Runs a cleanup step and only logs a failure, which must not hide the transaction's outcome from the caller. */
     static void ignoringFailure(AutoCloseable cleanup) {
         try {
             cleanup.close();
@@ -63,7 +63,7 @@ final class DriverAdapter implements Adapter {
             return statements.findsOpenTransaction();
         }
         try {
-            // The probe would begin a transaction. JDBC forbids this call during a transaction.
+            // The SQL probe would begin a transaction. Use a call that JDBC forbids during a transaction instead.
             connection.setReadOnly(connection.isReadOnly());
             return false;
         } catch (SQLException e) {
@@ -83,7 +83,7 @@ final class DriverAdapter implements Adapter {
     public Connection begin() throws SQLException {
         if (pool != null) {
             connection = pool.getConnection();
-            // The data source of a framework may hand out the connection of the caller's transaction.
+            // A framework's DataSource may return the connection of the caller's open transaction.
             statements.refuseOpenTransaction(this);
         }
         hadAutoCommit = connection.getAutoCommit();
@@ -101,7 +101,8 @@ final class DriverAdapter implements Adapter {
     public void commit(LastStep lastStep) throws SQLException {
         lastStep.run();
         if (statements.isDialect("sqlite")) {
-            // This driver begins again inside `commit`. In its mode IMMEDIATE, a good commit could so look refused.
+            // The SQLite driver begins a new transaction inside commit(). In IMMEDIATE mode that can fail and make a
+            // successful commit look rejected, so send the two statements separately.
             try (Statement statement = connection.createStatement()) {
                 statement.execute("COMMIT");
                 statement.execute("BEGIN");

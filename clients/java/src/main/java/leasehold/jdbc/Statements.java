@@ -21,7 +21,7 @@ import leasehold.LeaseholdException;
 import leasehold.internal.Bridge;
 import leasehold.internal.Problem;
 
-/** Runs the statements of {@link Sql} for one transaction, and reads their answers and errors. */
+/** Runs the statements in {@link Sql} for one transaction, and interprets their results and errors. */
 final class Statements {
     private static final int LONGEST_CHAIN = 32;
 
@@ -32,11 +32,11 @@ final class Statements {
     private Sql.Dialect dialect;
     private Transaction transaction;
 
-    /** The id is done. Its result is null if it is not stored. */
+    /** Indicates that the id is already done. {@code result} is null if it was not stored. */
     record Done(String result) {
     }
 
-    /** {@code ids} has one id or none. */
+    /** {@code ids} contains at most one id. */
     Statements(List<String> ids, List<String> keys, Map<String, Object> parameters) {
         this.ids = ids;
         this.keys = keys.stream().sorted(Comparator.comparing(key -> key.getBytes(UTF_8), Arrays::compareUnsigned))
@@ -80,7 +80,7 @@ final class Statements {
         }
     }
 
-    /** Returns null if the work may begin. */
+    /** Runs the checks before the work. Returns null if the work should run, or the id's stored outcome. */
     Done before(Transaction begun) throws SQLException {
         transaction = begun;
         use(begun.connection());
@@ -96,7 +96,10 @@ final class Statements {
         run("after", dialect.after());
     }
 
-    /** Work may have committed by itself, so only the database can confirm a rollback. Call this before it. */
+    /**
+     * Returns the exception for a lost lock. Call it before rolling back: the work may have committed by itself, so
+     * only the database can confirm that there is still a transaction to roll back.
+     */
     RuntimeException lost(boolean hasWorked, LeaseholdException loss) {
         String name = "lost";
         try {
@@ -170,7 +173,7 @@ final class Statements {
         }
     }
 
-    /** Returns only if the database has refused the commit for a reason that the caller gets unchanged. */
+    /** Classifies a commit error. Returns only if it proves a rejected commit and should reach the caller unchanged. */
     void judgeCommit(Exception error) {
         throwIfKnown("commit", error, null);
         if (dialect.refusedCommits().stream().noneMatch(describe(error)::contains)) {
@@ -178,7 +181,7 @@ final class Statements {
         }
     }
 
-    /** A framework wraps the error of the driver. A chain of causes may be a circle. */
+    /** Formats the driver's error, which a framework may have wrapped. The limit guards against cyclic causes. */
     private String describe(Throwable error) {
         return Stream.iterate(error, Objects::nonNull, Throwable::getCause).limit(LONGEST_CHAIN)
                 .filter(SQLException.class::isInstance).map(SQLException.class::cast).findFirst()
@@ -190,7 +193,7 @@ final class Statements {
         return problem(name, null, "", null, null);
     }
 
-    /** Without a key, the message names the id and all keys. */
+    /** Builds the exception for a named problem. If {@code key} is null, the message lists the id and all keys. */
     RuntimeException problem(String name, String key, String detail, Object value, Throwable cause) {
         Sql.Problem row = row(name);
         Stream<String> names = key == null ? Stream.concat(ids.stream(), keys.stream()).distinct() : Stream.of(key);

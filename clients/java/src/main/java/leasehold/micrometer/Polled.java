@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.Map;
 import leasehold.internal.Metric;
 
-/** The meters in a registry other than that of Prometheus. A histogram becomes two counters. */
+/** Copies polled metrics into a non-Prometheus registry. Each histogram becomes two counters. */
 final class Polled {
     private final MeterRegistry registry;
     private final Tags common;

@@ -21,9 +21,9 @@ import java.util.concurrent.ConcurrentHashMap;
 import leasehold.internal.Metric;
 import leasehold.internal.Telemetry;
 
-/** Micrometer has no meter for a histogram that is counted elsewhere. So its Prometheus registry gets a collector. */
+/** A Prometheus collector for the metrics, because Micrometer has no meter for externally aggregated histograms. */
 final class Scraped implements MultiCollector {
-    /** Two collectors with the same names would fail the whole scrape. */
+    /** One collector per registry, because two with the same metric names would fail the whole scrape. */
     private static final Map<PrometheusRegistry, Scraped> ALL = new WeakHashMap<>();
 
     private final Map<List<Tag>, Telemetry> clients = new ConcurrentHashMap<>();

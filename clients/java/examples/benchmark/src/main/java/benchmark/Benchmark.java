@@ -18,9 +18,10 @@ import java.util.stream.LongStream;
 import leasehold.Leasehold;
 
 /**
- * The worker of the benchmark for Java: {@code Benchmark URL}. For each line {@code ours|theirs CALLERS
- * MILLISECONDS} of its input, so many threads lock and release new keys, with this client or with its peer. It answers
- * with the pairs per second, and with the median and the 99th percentile of a pair in microseconds.
+ * The Java benchmark worker, run as {@code Benchmark URL}. For each input line
+ * {@code ours|theirs CALLERS MILLISECONDS}, that many threads lock and release new keys, using either this client or
+ * the competing library. It prints the lock-release pairs per second, and their median and 99th percentile latency in
+ * microseconds.
  */
 final class Benchmark {
     private static final String PREFIX = "orders/" + ProcessHandle.current().pid() + "/";
@@ -48,7 +49,7 @@ final class Benchmark {
         }
     }
 
-    /** The time begins after the start of all threads. */
+    /** Runs one round. Timing starts once all threads have started. */
     private static String turn(Consumer<String> pair, int callers, long millis)
             throws InterruptedException, ExecutionException {
         CountDownLatch go = new CountDownLatch(1);
@@ -74,7 +75,7 @@ final class Benchmark {
                 nanos[(int) (nanos.length * 0.99)] / 1e3);
     }
 
-    /** Returns the nanoseconds of each lock with its release. */
+    /** Returns the latency of each lock-release pair, in nanoseconds. */
     private static LongStream pairs(Consumer<String> pair, long end) {
         LongStream.Builder nanos = LongStream.builder();
         long now;

@@ -15,7 +15,7 @@ import org.redisson.api.RedissonClient;
 import org.redisson.config.Config;
 import org.springframework.jdbc.core.JdbcTemplate;
 
-/** The lock of another project. {@code pair} locks a key, and releases it. */
+/** The competing lock library. {@code pair} locks a key and releases it. */
 record Peer(Consumer<String> pair, Runnable shutdown) {
     static Peer of(String url) {
         return url.startsWith("redis") ? redisson(url) : shedLock(URI.create(url));
@@ -29,7 +29,7 @@ record Peer(Consumer<String> pair, Runnable shutdown) {
         };
     }
 
-    /** Redisson has its default pool of 64 connections. */
+    /** Uses Redisson's default pool of 64 connections. */
     private static Peer redisson(String url) {
         Config config = new Config();
         config.useSingleServer().setAddress(url);
@@ -37,7 +37,7 @@ record Peer(Consumer<String> pair, Runnable shutdown) {
         return new Peer(pairOf(redisson::getLock), redisson::shutdown);
     }
 
-    /** ShedLock has the default pool of Spring Boot, with ten connections. */
+    /** Uses Spring Boot's default pool of ten connections. */
     private static Peer shedLock(URI url) {
         HikariDataSource pool = new HikariDataSource();
         pool.setJdbcUrl("jdbc:mysql://" + url.getHost() + ":" + url.getPort() + url.getPath());

@@ -4,7 +4,7 @@ import leasehold.boot.OncePerPeriod;
 import org.springframework.scheduling.annotation.Scheduled;
 import org.springframework.stereotype.Component;
 
-/** One of the instances writes the report of each period. */
+/** Writes each period's report on only one instance. */
 @Component
 class Reports {
     @Scheduled(cron = "${reports.cron:0 * * * * *}")
