@@ -1,5 +1,5 @@
 /** Distributed locks with fencing tokens. {@link leasehold.Leasehold} is the entry point. */
-// The libraries of the adapters are automatic modules, and the modules of the platforms are compiled later.
+// The adapters' libraries are automatic modules, and the platform modules are compiled after this one.
 @SuppressWarnings({"requires-automatic", "module"})
 module leasehold {
     requires static io.opentelemetry.api;

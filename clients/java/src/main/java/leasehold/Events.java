@@ -7,23 +7,35 @@ import leasehold.internal.Fields;
 import leasehold.internal.Json;
 import leasehold.internal.Problem;
 
-/** The present state of a key, and then each change. One thread at a time reads it, and any thread may close it. */
+/**
+ * A stream that reports a key's current state and then each change. Only one thread may read it at a time, but any
+ * thread may close it.
+ *
+ * <pre>{@code
+ * try (Events events = client.events("orders/42")) {
+ *     while (true) {
+ *         System.out.println(events.next().type());
+ *     }
+ * }
+ * }</pre>
+ */
 public final class Events implements AutoCloseable {
     private static final Problem CLOSED = new Problem("closed", "the event stream is closed");
 
     private final Session session;
     private final Object stream;
-    /** A wait that ends early leaves its request open, so that no event is lost. */
+    /** The request stays pending after a timeout or an interrupt, so that no event is lost. */
     private volatile Call pending;
     private volatile boolean isClosed;
 
     /**
-     * A change.
+     * A change to a lock or an election.
      *
-     * @param type for a lock {@code held}, {@code ended}, {@code waiting}, {@code gave_up} or {@code free}; for an
-     *     election {@code leads}, {@code vacant} or {@code missed}; {@code trouble} if the store does not answer
-     * @param key the key of the lock or the election
-     * @param party the holder, the waiter or the leader, if the event has one
+     * @param type {@code held}, {@code ended}, {@code waiting}, {@code gave_up} or {@code free} for a lock, and
+     *     {@code leads}, {@code vacant} or {@code missed} for an election. Either can report {@code trouble} if the
+     *     store is not responding
+     * @param key the lock's or election's key
+     * @param party the holder, waiter or leader that the event is about, if any
      */
     public record Event(String type, String key, Optional<Party> party) {
     }
@@ -33,18 +45,22 @@ public final class Events implements AutoCloseable {
         stream = session.send(request).join();
     }
 
-    /** Waits for the next event. After an {@link UnavailableException}, open a new stream. */
+    /**
+     * Waits for the next event and returns it.
+     *
+     * @throws UnavailableException if the stream has failed. Open a new one
+     */
     public Event next() throws InterruptedException {
         return poll(Fields.FOREVER).orElseThrow();
     }
 
-    /** Waits for the next event, for this time at most. */
+    /** Waits up to the given time for the next event, and returns empty if there is none. */
     public Optional<Event> poll(Duration wait) throws InterruptedException {
         return pollDetails(wait).map(event -> new Event(event.event(), event.key(),
                 event.json().containsKey("owner") ? Optional.of(Party.of(event.json())) : Optional.empty()));
     }
 
-    /** The same as {@link #poll}, with all fields of the event. */
+    /** Waits for the next event like {@link #poll}, and returns all of its fields. */
     public Optional<EventDetails> pollDetails(Duration wait) throws InterruptedException {
         if (pending == null && !isClosed) {
             pending = session.send(Fields.op("next").with("stream", stream));
@@ -60,7 +76,7 @@ public final class Events implements AutoCloseable {
         return Optional.of(EventDetails.of(Json.object(call.join())));
     }
 
-    /** Ends the stream. A thread that waits for an event gets a {@link LeaseholdException}. */
+    /** Closes the stream. A thread that is waiting for an event gets a {@link LeaseholdException}. */
     @Override
     public void close() {
         isClosed = true;

@@ -10,11 +10,22 @@ import leasehold.internal.Fields;
 import leasehold.internal.Threads;
 
 /**
- * A distributed {@link Lock} that belongs to a thread, and is re-entrant for it. All instances of one client and one
- * key are the same lock. A writer may also enter as a reader, and then stays exclusive until its last unlock.
+ * A re-entrant, distributed {@link Lock} that is owned by a thread. All instances for the same client and key represent
+ * the same lock. A writer may also acquire the read lock, and the lock then stays exclusive until the thread's last
+ * unlock.
  *
- * <p>The lock can be lost while it is held: {@link #hold} has the signal and the fencing token. Trouble with the store
- * is an {@link UnavailableException}, and never the result {@code false}.
+ * <pre>{@code
+ * FencedLock lock = client.lock("orders/42");
+ * lock.lock();
+ * try {
+ *     ship(lock.hold().fence());
+ * } finally {
+ *     lock.unlock(); // throws LostException if the lock was lost
+ * }
+ * }</pre>
+ *
+ * <p>Unlike a local lock, it can be lost while it is held. Use {@link #hold} to detect that and to get the fencing
+ * token. If the store does not respond, {@code tryLock} throws {@link UnavailableException} instead of returning false.
  */
 public final class FencedLock implements Lock {
     private final Connection connection;
@@ -49,7 +60,12 @@ public final class FencedLock implements Lock {
         return tryEnter(Duration.ofNanos(Math.max(0, unit.toNanos(time))), Call::get);
     }
 
-    /** The last unlock releases the hold, and then throws a {@link LostException} if it was lost. */
+    /**
+     * Decrements this thread's hold count, and releases the lock on the last unlock.
+     *
+     * @throws LostException from the last unlock, after releasing, if the lock was lost
+     * @throws IllegalMonitorStateException if this thread has not locked it
+     */
     @Override
     public void unlock() {
         Scopes.Scope scope = ownScope();
@@ -60,32 +76,36 @@ public final class FencedLock implements Lock {
         }
     }
 
-    /** Throws an {@link UnsupportedOperationException}. */
+    /** Always throws {@link UnsupportedOperationException}, because conditions are not supported. */
     @Override
     public Condition newCondition() {
         throw new UnsupportedOperationException("a distributed lock does not support conditions");
     }
 
-    /** The hold of this thread. Throws an {@link IllegalMonitorStateException} if the thread has not locked. */
+    /**
+     * Returns this thread's hold, which provides the fencing token and signals a lost lock.
+     *
+     * @throws IllegalMonitorStateException if this thread has not locked it
+     */
     public Hold hold() {
         return ownScope().hold();
     }
 
-    /** How often this thread has to unlock. A loss does not change it. */
+    /** Returns how many times this thread must still call {@link #unlock}. Losing the lock does not change it. */
     public int getHoldCount() {
         Scopes.Scope scope = scope();
         return scope == null ? 0 : scope.count(options.isExclusive(), 0);
     }
 
     /**
-     * Whether this thread has locked, and the lock is not lost. This sends no request. A thread that has learnt of a
-     * loss in this way may skip {@link #unlock}: its next wait for a lock forgets the lost hold.
+     * Returns whether this thread holds the lock and has not lost it. This does not send a request. A thread that finds
+     * out about a loss this way may skip {@link #unlock}, because its next wait for a lock discards the lost hold.
      */
     public boolean isHeldByCurrentThread() {
         return getHoldCount() > 0 && scope().checkHeld();
     }
 
-    /** Asks the store whether the key {@linkplain Inspection#isLocked is locked} by anybody, also by a reader. */
+    /** Queries the store for whether the key {@linkplain Inspection#isLocked is locked}, even if only by a reader. */
     public boolean isLocked() {
         return Inspection.of(connection.ask(Fields.op("inspect", key))).isLocked();
     }
@@ -108,7 +128,7 @@ public final class FencedLock implements Lock {
         enterAll(connection, List.of(this), timed, waiter);
     }
 
-    /** Enters locks with different keys, all or none. One request takes the keys that this thread lacks. */
+    /** Locks distinct keys, all or none. A single request acquires the keys that this thread does not hold yet. */
     static <E extends Exception> void enterAll(Connection connection, List<FencedLock> locks, LockOptions options,
             Connection.Waiter<E> waiter) throws E {
         connection.scopes().forgetKnownLosses();

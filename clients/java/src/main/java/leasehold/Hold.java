@@ -9,15 +9,22 @@ import leasehold.internal.Fields;
 import leasehold.internal.Lease;
 
 /**
- * A lock that this process holds. It is renewed until it is released or lost. Any thread may use and release it.
+ * An acquired lock. It is renewed automatically until it is released or lost. Any thread may use or release it.
  *
- * <p>A process can be paused directly after {@link #check}. So send {@link #fence} with each write, and let the
- * database refuse a smaller fencing token than it has seen.
+ * <pre>{@code
+ * try (Hold hold = client.acquire("orders/42")) {
+ *     hold.check(); // call before each step; throws if the lock is lost
+ *     ship(hold.fence());
+ * }
+ * }</pre>
+ *
+ * <p>A process can be paused right after {@link #check} succeeds, and resume after losing the lock. To guard against
+ * this, send {@link #fence} with every write, and have the database reject a token smaller than one it has seen.
  */
 public sealed class Hold implements AutoCloseable permits Leader, Run {
     static final Duration LONGEST_REQUEST = Duration.ofSeconds(30);
 
-    /** A lost hold is released too, but its caller does not wait long for a store that may be away. */
+    /** A lost hold is still released, but with a short timeout, because the store may be unreachable. */
     private static final Duration RELEASE_AFTER_LOSS = Duration.ofSeconds(1);
 
     private final Session session;
@@ -28,27 +35,31 @@ public sealed class Hold implements AutoCloseable permits Leader, Run {
         this.lease = lease;
     }
 
-    /** The key of the lock. */
+    /** Returns the locked key. */
     public final String key() {
         return lease.key();
     }
 
-    /** The fencing token. It is greater for each later holder of the key. */
+    /** Returns the fencing token, a number that is greater for each later holder of the key. */
     public final long fence() {
         return lease.fence();
     }
 
-    /** The time until the loss if no renewal succeeds. It is zero after the loss and after the release. */
+    /** Returns the time until the lock is lost if no renewal succeeds, or zero once it is lost or released. */
     public final Duration remaining() {
         return Duration.ofNanos(lease.left());
     }
 
-    /** Whether the hold is neither lost nor released. This sends no request. */
+    /** Returns whether the lock is neither lost nor released. This does not send a request. */
     public final boolean isHeld() {
         return lease.left() > 0;
     }
 
-    /** Throws a {@link LostException} unless the hold {@linkplain #isHeld is held}. Call it before each step. */
+    /**
+     * Checks that the lock {@linkplain #isHeld is still held}. Call it before each step of the work.
+     *
+     * @throws LostException if the lock was lost or released
+     */
     public final void check() {
         if (!isHeld()) {
             throw lostException();
@@ -56,24 +67,28 @@ public sealed class Hold implements AutoCloseable permits Leader, Run {
     }
 
     /**
-     * Returns a new future that completes when the hold is lost. It never completes if the hold is released first. A
-     * listener that blocks does not hold up the futures of other calls. To poll, use {@link #isHeld}.
+     * Returns a new future that completes when the lock is lost. It never completes if the lock is released first. A
+     * listener that blocks does not delay the futures returned by other calls. To poll, use {@link #isHeld}.
      */
     public final CompletableFuture<Void> lost() {
         return lease.lost();
     }
 
-    /** Releases the hold, also in a thread that is interrupted. Returns whether it was held until now. */
+    /** Releases the lock, even if this thread is interrupted, and returns whether it was still held. */
     public final boolean release() {
         return lease.end() && sendRelease();
     }
 
-    /** The same as {@link #release}, without a wait. The release goes on if the future is cancelled. */
+    /** Releases the lock asynchronously, like {@link #release}. Cancelling the future does not stop the release. */
     public final CompletableFuture<Boolean> releaseAsync() {
         return lease.end() ? sendReleaseAsync() : CompletableFuture.completedFuture(false);
     }
 
-    /** Releases the hold, and throws a {@link LostException} if it was lost. After a release, this does nothing. */
+    /**
+     * Releases the lock. Does nothing if it was already released.
+     *
+     * @throws LostException if the lock was lost
+     */
     @Override
     public final void close() {
         if (lease.end() && !sendRelease()) {
@@ -82,8 +97,10 @@ public sealed class Hold implements AutoCloseable permits Leader, Run {
     }
 
     /**
-     * Ends the renewals of a hold that was taken with {@link LockOptions#detached}. Returns a secret token, with which
-     * another process must {@linkplain Leasehold#adopt adopt} the hold within one TTL.
+     * Stops renewing a lock that was acquired with {@link LockOptions#detached}, and returns a secret token. Another
+     * process must use the token to {@linkplain Leasehold#adopt adopt} the lock within one TTL.
+     *
+     * @throws LostException if the lock is no longer held
      */
     public final String detach() {
         String token = (String) ask(Fields.op("detach"));
@@ -116,7 +133,7 @@ public sealed class Hold implements AutoCloseable permits Leader, Run {
                 + " protects");
     }
 
-    /** Closes the hold when the stage of the work has ended, as {@code try} with a resource does. */
+    /** Runs the work and closes the hold when its stage completes, like an asynchronous try-with-resources. */
     final <T> CompletableFuture<T> closeAfter(Function<? super Hold, ? extends CompletionStage<T>> work) {
         CompletableFuture<T> done = CompletableFuture.completedFuture(this).thenCompose(work);
         return done.handle((value, failure) -> lease.end())
@@ -133,7 +150,10 @@ public sealed class Hold implements AutoCloseable permits Leader, Run {
                 });
     }
 
-    /** Releases the hold and throws if its work has heard that the client closes. It may have returned early. */
+    /**
+     * Releases the hold and throws if the client is closing and the work may have noticed the loss. That work may have
+     * returned early, so it must not be recorded as done.
+     */
     final void refuseEarlyReturn() {
         if (lease.isRecalled() && lease.mayKnowOfLoss()) {
             release();
@@ -141,7 +161,7 @@ public sealed class Hold implements AutoCloseable permits Leader, Run {
         }
     }
 
-    /** Ends the hold with a request that writes a record. {@code what} stands before the key in an error. */
+    /** Releases the hold with a request that writes a record. {@code what} precedes the key in error messages. */
     final void end(Fields request, String what) {
         if (!lease.end()) {
             throw lostException();
@@ -153,7 +173,7 @@ public sealed class Hold implements AutoCloseable permits Leader, Run {
         try {
             session.finish(this, request).joinWithin(LONGEST_REQUEST);
         } catch (UnavailableException e) {
-            // The hold has ended, so the caller cannot try again.
+            // Report a loss, because the hold is gone and the caller cannot retry.
             throw new LostException("lost", what + " \"" + key() + "\" may not have been recorded, so another process"
                     + " may run it again: " + e.getMessage());
         }
@@ -168,7 +188,7 @@ public sealed class Hold implements AutoCloseable permits Leader, Run {
         return lease.whyLost() == null ? session.later(call, this::wasHeld) : CompletableFuture.completedFuture(false);
     }
 
-    /** Waits for the answer to the release. Without one, the deadline decides whether the hold lasted until its end. */
+    /** Waits for the release and returns whether the lock was still held. Without a response, the deadline decides. */
     private boolean wasHeld(Call call) {
         boolean wasHeld = lease.whyLost() == null;
         try {

@@ -26,11 +26,18 @@ import leasehold.internal.Telemetry;
 import leasehold.internal.Threads;
 
 /**
- * The id of work that is done once, such as the handling of a message. Later callers get the stored result. It is
- * immutable: each method returns a copy.
+ * An id for work that should run once, such as handling a message. Later callers get the stored result. Instances are
+ * immutable, so each option method returns a copy.
  *
- * <p>The work and its record are two steps. After a death between them, the next caller does the work again.
- * {@code leasehold.jdbc.Database} makes them one transaction.
+ * <pre>{@code
+ * String receipt = client.idempotencyKey("webhooks/evt_42").keep(Duration.ofDays(3)).run(hold -> {
+ *     hold.check();
+ *     return charge("evt_42"); // forward the id, because a crash can repeat the work
+ * });
+ * }</pre>
+ *
+ * <p>Running the work and recording it are separate steps. If the process crashes between them, the next caller runs
+ * the work again. Use {@code leasehold.jdbc.Database} to commit both in one transaction.
  */
 public final class IdempotencyKey {
     private final Connection connection;
@@ -38,7 +45,7 @@ public final class IdempotencyKey {
     private final Fields request;
     private final Runnable onReplay;
 
-    /** What the adapters in other packages may use. */
+    /** Exposes package-private operations to the adapters in other packages. */
     static final class Internals extends Bridge {
         private final Function<Object, Telemetry> telemetries;
 
@@ -83,7 +90,10 @@ public final class IdempotencyKey {
         }
     }
 
-    /** A call from inside a hold of its own key. It gets its result after that hold, unless the holder waits for it. */
+    /**
+     * The future for a call made while holding the same key. It completes after that hold is released, or fails if the
+     * holder blocks on it.
+     */
     private final class Nested<T> extends CompletableFuture<T> {
         Nested(CompletableFuture<T> call) {
             call.whenComplete((value, failure) -> {
@@ -117,9 +127,9 @@ public final class IdempotencyKey {
         }
     }
 
-    /** Converts a result to the stored text and back. Write JSON if other languages read the result. */
+    /** Converts a result to and from its stored string. Use JSON if clients in other languages read the result. */
     public interface Serializer<T> {
-        /** The default, which stores a text or null as JSON. It reads any other stored value as its text. */
+        /** The default serializer. It stores a string or null as JSON, and reads any other stored value verbatim. */
         Serializer<String> STRING = new Serializer<>() {
             @Override
             public String write(String value) {
@@ -137,10 +147,10 @@ public final class IdempotencyKey {
             }
         };
 
-        /** After an exception the work still counts as done, and its callers get {@link NoResult}. */
+        /** Encodes a result. If this throws, the work is still recorded as done, and callers get {@link NoResult}. */
         String write(T value) throws Exception;
 
-        /** After an exception the caller gets {@link NoResult}. */
+        /** Decodes a stored result. If this throws, the caller gets {@link NoResult}. */
         T read(String text) throws Exception;
     }
 
@@ -161,7 +171,10 @@ public final class IdempotencyKey {
 
     // END options
 
-    /** A caller with another payload gets {@link LeaseholdException.PayloadMismatch}. Only its SHA-256 is stored. */
+    /**
+     * Sets the payload, so that reusing the key with a different one throws {@link LeaseholdException.PayloadMismatch}.
+     * Only the payload's SHA-256 hash is stored.
+     */
     public IdempotencyKey payload(byte[] payload) {
         try {
             return with("fingerprint", HexFormat.of().formatHex(MessageDigest.getInstance("SHA-256").digest(payload)));
@@ -170,36 +183,39 @@ public final class IdempotencyKey {
         }
     }
 
-    /** The same for the UTF-8 of a text. */
+    /** Sets the payload to a string's UTF-8 bytes. See {@link #payload(byte[])}. */
     public IdempotencyKey payload(String payload) {
         return payload(payload.getBytes(UTF_8));
     }
 
-    /** Calls the listener if the work was done before, and before the call returns the stored result. */
+    /** Sets a listener to call when the work was already done. It runs before the stored result is returned. */
     public IdempotencyKey onReplay(Runnable listener) {
         return new IdempotencyKey(connection, key, request, Objects.requireNonNull(listener, "listener"));
     }
 
-    /** Does the work unless it is done, and waits for as long as another caller does it. */
+    /** Runs the work or returns its stored result, waiting indefinitely while another caller is running it. */
     public <E extends Exception> String run(Leasehold.Block<String, E> work) throws E, InterruptedException {
         return run(LockOptions.defaults(), work);
     }
 
     /**
-     * Does the work unless it is done, and returns its result or the stored one. An exception of the work frees the id.
-     * Work that returns is recorded, also in a thread that is interrupted. Work that stops early must throw.
+     * Runs the work and stores its result, or returns the stored result if the work is already done.
      *
-     * @param options may have {@code waitAtMost}, {@code ttl}, {@code maxHold} and {@code owner}
-     * @throws NotAcquiredException.InProgress if another caller still works at the end of the wait
-     * @throws LostException if the work may not be recorded, so that another caller may repeat it
-     * @throws NoResult if the work is done, but its result is not available
+     * <p>If the work throws, the key is freed. If it returns, it is recorded as done even if the thread is interrupted,
+     * so work that stops early must throw.
+     *
+     * @param options may set {@code waitAtMost}, {@code ttl}, {@code maxHold} and {@code owner}
+     * @throws NotAcquiredException.InProgress if another caller is still running the work when the wait times out
+     * @throws LeaseholdException.PayloadMismatch if the key was used with a different payload
+     * @throws LostException if the work may not have been recorded, so another caller may repeat it
+     * @throws NoResult if the work is done, but its result is unavailable
      */
     public <E extends Exception> String run(LockOptions options, Leasehold.Block<String, E> work)
             throws E, InterruptedException {
         return run(options, Serializer.STRING, work);
     }
 
-    /** The same as {@link #run(LockOptions, Leasehold.Block)}, for a result of any type. */
+    /** Runs the work like {@link #run(LockOptions, Leasehold.Block)}, with a serializer for any result type. */
     public <T, E extends Exception> T run(LockOptions options, Serializer<T> serializer, Leasehold.Block<T, E> work)
             throws E, InterruptedException {
         Objects.requireNonNull(serializer, "serializer");
@@ -223,21 +239,21 @@ public final class IdempotencyKey {
         }
     }
 
-    /** The same as {@link #run(Leasehold.Block)}, for asynchronous work. */
+    /** Runs asynchronous work or returns its stored result, like {@link #run(Leasehold.Block)}. */
     public CompletableFuture<String> runAsync(Function<? super Hold, ? extends CompletionStage<String>> work) {
         return runAsync(LockOptions.defaults(), work);
     }
 
     /**
-     * The same as {@link #run(LockOptions, Leasehold.Block)}, for asynchronous work. Cancelling the result ends the
-     * wait. Work that has begun goes on, and is recorded.
+     * Runs asynchronous work or returns its stored result, like {@link #run(LockOptions, Leasehold.Block)}. Cancelling
+     * the returned future stops the wait, but work that has started continues and is recorded.
      */
     public CompletableFuture<String> runAsync(LockOptions options,
             Function<? super Hold, ? extends CompletionStage<String>> work) {
         return runAsync(options, Serializer.STRING, work);
     }
 
-    /** The same as {@link #runAsync(LockOptions, Function)}, for a result of any type. */
+    /** Runs the work like {@link #runAsync(LockOptions, Function)}, with a serializer for any result type. */
     public <T> CompletableFuture<T> runAsync(LockOptions options, Serializer<T> serializer,
             Function<? super Hold, ? extends CompletionStage<T>> work) {
         Objects.requireNonNull(serializer, "serializer");
@@ -307,7 +323,7 @@ public final class IdempotencyKey {
                 + " the id of the new record", value);
     }
 
-    /** The caller would take the exception of an inner id for that of this id, and acknowledge its message. */
+    /** Wraps a nested key's NoResult. Otherwise the caller would think that this key is done, and acknowledge it. */
     private static LeaseholdException notDone(String key, RuntimeException inner) {
         return new LeaseholdException("invalid", "the work for \"" + key + "\" is not done, because a nested"
                 + " idempotency key threw NoResult. Catch NoResult inside the work").causedBy(inner);

@@ -5,11 +5,11 @@ import java.util.Map;
 import leasehold.internal.Json;
 
 /**
- * The state of a key. It may be outdated as soon as it is read.
+ * A snapshot of a key's holders and waiters. It may already be out of date when it is returned.
  *
  * @param holders the clients that hold the key
- * @param waiters the clients that wait for the key, in their order
- * @param inQuarantine whether the store may have forgotten holders, so that the key is not known to be free
+ * @param waiters the clients that are waiting for the key, in queue order
+ * @param inQuarantine whether the store may have lost track of holders, so that the key is not known to be free
  */
 public record Inspection(List<Party> holders, List<Party> waiters, boolean inQuarantine) {
     static Inspection of(Object json) {
@@ -18,7 +18,7 @@ public record Inspection(List<Party> holders, List<Party> waiters, boolean inQua
                 answer.containsKey("quarantine_ms"));
     }
 
-    /** Whether the key has a holder of any kind, or may have one that the store has forgotten. */
+    /** Returns whether the key has any holder, or may have one that the store has lost track of. */
     public boolean isLocked() {
         return !holders.isEmpty() || inQuarantine;
     }

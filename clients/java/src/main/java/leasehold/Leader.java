@@ -3,13 +3,24 @@ package leasehold;
 import leasehold.internal.Fields;
 import leasehold.internal.Lease;
 
-/** The hold of the leader of an election. Its fencing token is the term, and its release is the resignation. */
+/**
+ * An elected leader's hold. Its fencing token identifies the term, and releasing it resigns.
+ *
+ * <pre>{@code
+ * try (Leader leader = client.campaign("scheduler", "10.0.0.7:8080", LockOptions.defaults())) {
+ *     while (true) {
+ *         leader.check(); // throws LostException if leadership is lost
+ *         schedule(leader.fence());
+ *     }
+ * }
+ * }</pre>
+ */
 public final class Leader extends Hold {
     Leader(Session session, Lease lease) {
         super(session, lease);
     }
 
-    /** Changes the address that the observers see. */
+    /** Updates the address that observers see. Throws {@link LostException} if this process is no longer the leader. */
     public void proclaim(String address) {
         ask(Fields.op("proclaim").with("note", address));
     }

@@ -32,13 +32,12 @@ import leasehold.internal.Telemetry;
 import leasehold.internal.Threads;
 
 /**
- * A client of one store. It is thread-safe, and one client is enough for a program.
+ * A client for one store. It is thread-safe, so an application needs only one. See the
+ * {@linkplain leasehold package documentation} for examples and for the exceptions that any call can throw.
  *
- * <p>An interrupt cancels each wait that declares {@link InterruptedException}. The client has no shutdown hook, so
- * the hooks of the program can use it. When the JVM ends, the child process releases all holds.
- *
- * <p>The holds of the methods that return a future belong to no thread. Threads of the client complete these futures,
- * and a callback that blocks holds up nothing else.
+ * <p>An interrupt cancels any wait that declares {@link InterruptedException}. The client has no shutdown hook, so your
+ * own hooks can still use it. When the JVM exits, the child process releases all locks. Locks acquired through a future
+ * belong to no thread. Callbacks run on the client's threads, and may block without delaying anything else.
  */
 public final class Leasehold implements AutoCloseable {
     private final Connection connection;
@@ -47,17 +46,17 @@ public final class Leasehold implements AutoCloseable {
         Bridge.install(new IdempotencyKey.Internals(client -> ((Leasehold) client).telemetry()));
     }
 
-    /** Work under a lock. */
+    /** Work that runs under a lock and returns a result. */
     @FunctionalInterface
     public interface Block<T, E extends Exception> {
-        /** Does the work, and returns its result. */
+        /** Runs the work and returns its result. */
         T apply(Hold hold) throws E;
     }
 
-    /** The work of a job. */
+    /** Work without a result, for a job or for {@link Leasehold#runWithLock}. */
     @FunctionalInterface
     public interface Task<E extends Exception> {
-        /** Does the work. An exception counts as a failure. */
+        /** Runs the work. For a job, an exception is recorded as a failure. */
         void run(Hold hold) throws E;
     }
 
@@ -68,33 +67,39 @@ public final class Leasehold implements AutoCloseable {
         this.connection = connection;
     }
 
-    /** Opens the store at a URL such as {@code redis://localhost}. No server is contacted yet. */
+    /** Opens a client for a URL such as {@code redis://localhost}. It does not connect to a server yet. */
     public static Leasehold open(String url) {
         return builder().store(url).open();
     }
 
-    /** Returns a builder for a client with further settings. */
+    /** Returns a builder for a client with custom settings. */
     public static Builder builder() {
         return new Builder();
     }
 
-    /** Waits for an exclusive lock. It is not re-entrant. */
+    /** Acquires an exclusive lock, waiting as long as necessary. The lock is not re-entrant. */
     public Hold acquire(String key) throws InterruptedException {
         return acquire(key, LockOptions.defaults());
     }
 
-    /** Waits for a lock. Throws a {@link NotAcquiredException} that names the holder if the wait has ended. */
+    /**
+     * Acquires a lock, waiting until it is available or the wait times out. Close the {@link Hold} to release it.
+     *
+     * @throws NotAcquiredException if the wait times out (the message names the holder), if this thread would wait for
+     *     itself, or on a deadlock with {@link LockOptions#failOnDeadlock}
+     * @throws LeaseholdException.Superseded if {@code newest} or {@code sequence} is set and a newer request arrived
+     */
     public Hold acquire(String key, LockOptions options) throws InterruptedException {
         Threads.checkInterrupt();
         return connection.acquire(key, options, Call::get);
     }
 
-    /** Takes an exclusive lock if it is free. Trouble with the store is an exception, and never an empty result. */
+    /** Acquires an exclusive lock, or returns empty if it is busy. Store errors are thrown, never reported as empty. */
     public Optional<Hold> tryAcquire(String key) {
         return tryAcquire(key, LockOptions.defaults());
     }
 
-    /** Takes a lock if it is free. The wait in the options does not count. */
+    /** Acquires a lock without waiting, or returns empty if it is busy. Any timeout in the options is ignored. */
     public Optional<Hold> tryAcquire(String key, LockOptions options) {
         try {
             return Optional.of(connection.acquire(key, options.waitAtMost(Duration.ZERO), Call::join));
@@ -103,7 +108,7 @@ public final class Leasehold implements AutoCloseable {
         }
     }
 
-    /** Waits for several locks, and takes all or none. Such calls never deadlock with each other. */
+    /** Acquires all the given keys or none, waiting if necessary. These calls never deadlock with each other. */
     public Holds acquireAll(Collection<String> keys, LockOptions options) throws InterruptedException {
         Threads.checkInterrupt();
         List<String> all = List.copyOf(keys);
@@ -111,14 +116,19 @@ public final class Leasehold implements AutoCloseable {
                 Call::get));
     }
 
-    /** Does work under an exclusive lock. */
+    /** Runs work under an exclusive lock, waiting as long as necessary, and returns the work's result. */
     public <T, E extends Exception> T withLock(String key, Block<T, E> work) throws E, InterruptedException {
         return withLock(key, LockOptions.defaults(), work);
     }
 
     /**
-     * Does work under a lock, and throws a {@link LostException} afterwards if the lock was lost. The hold belongs to
-     * this thread, so a deadlock of a wait inside the work is noticed.
+     * Acquires a lock, runs the work, releases the lock and returns the work's result. The lock belongs to this thread,
+     * so waits inside the work take part in deadlock detection.
+     * <pre>{@code
+     * String receipt = client.withLock("orders/42", options, hold -> ship(hold.fence()));
+     * }</pre>
+     * @throws NotAcquiredException if the lock is not acquired, as for {@link #acquire(String, LockOptions)}
+     * @throws LostException after the work returns, if the lock was lost
      */
     public <T, E extends Exception> T withLock(String key, LockOptions options, Block<T, E> work)
             throws E, InterruptedException {
@@ -127,12 +137,12 @@ public final class Leasehold implements AutoCloseable {
         }
     }
 
-    /** Does work without a result under an exclusive lock. An overload would make {@code withLock} ambiguous. */
+    /** Runs work that has no result under an exclusive lock. (A {@code withLock} overload would be ambiguous.) */
     public <E extends Exception> void runWithLock(String key, Task<E> work) throws E, InterruptedException {
         runWithLock(key, LockOptions.defaults(), work);
     }
 
-    /** The same as {@link #withLock(String, LockOptions, Block)}, for work without a result. */
+    /** Runs work that has no result under a lock, like {@link #withLock(String, LockOptions, Block)}. */
     public <E extends Exception> void runWithLock(String key, LockOptions options, Task<E> work)
             throws E, InterruptedException {
         withLock(key, options, hold -> {
@@ -141,23 +151,23 @@ public final class Leasehold implements AutoCloseable {
         });
     }
 
-    /** Waits for an exclusive lock without a thread. {@link Pending} says how to give up. */
+    /** Acquires an exclusive lock asynchronously. See {@link Pending} for how to cancel the wait safely. */
     public Pending<Hold> acquireAsync(String key) {
         return acquireAsync(key, LockOptions.defaults());
     }
 
-    /** The same as {@link #acquire(String, LockOptions)}, without a thread. */
+    /** Acquires a lock asynchronously. Otherwise like {@link #acquire(String, LockOptions)}. */
     public Pending<Hold> acquireAsync(String key, LockOptions options) {
         return connection.lockAsync(Fields.op("acquire", key), List.of(key), options,
                 all -> all.thenApply(holds -> holds.get(0)));
     }
 
-    /** The same as {@link #tryAcquire(String)}, without a thread. */
+    /** Tries to acquire an exclusive lock asynchronously. Otherwise like {@link #tryAcquire(String)}. */
     public Pending<Optional<Hold>> tryAcquireAsync(String key) {
         return tryAcquireAsync(key, LockOptions.defaults());
     }
 
-    /** The same as {@link #tryAcquire(String, LockOptions)}, without a thread. */
+    /** Tries to acquire a lock asynchronously. Otherwise like {@link #tryAcquire(String, LockOptions)}. */
     public Pending<Optional<Hold>> tryAcquireAsync(String key, LockOptions options) {
         return connection.lockAsync(Fields.op("acquire", key), List.of(key), options.waitAtMost(Duration.ZERO),
                 all -> all.thenApply(holds -> Optional.of(holds.get(0))).exceptionally(failure -> {
@@ -168,23 +178,23 @@ public final class Leasehold implements AutoCloseable {
                 }));
     }
 
-    /** The same as {@link #acquireAll}, without a thread. */
+    /** Acquires several locks asynchronously. Otherwise like {@link #acquireAll}. */
     public Pending<Holds> acquireAllAsync(Collection<String> keys, LockOptions options) {
         List<String> names = List.copyOf(keys);
         return connection.lockAsync(Fields.op("acquire_all").with("keys", names), names, options,
                 all -> all.thenApply(Holds::new));
     }
 
-    /** Does asynchronous work under an exclusive lock. */
+    /** Runs asynchronous work under an exclusive lock, and releases the lock when the work's stage completes. */
     public <T> CompletableFuture<T> withLockAsync(String key,
             Function<? super Hold, ? extends CompletionStage<T>> work) {
         return withLockAsync(key, LockOptions.defaults(), work);
     }
 
     /**
-     * Does asynchronous work under a lock, and releases the lock when the stage of the work has ended. The result
-     * follows the release, and is a {@link LostException} if the work has succeeded and the lock was lost. Cancelling
-     * the result ends the wait for the lock. Work that has begun goes on, and keeps the lock until its end.
+     * Runs asynchronous work under a lock, and releases the lock when the work's stage completes. The returned future
+     * completes after the release, and fails with {@link LostException} if the work succeeded but the lock was lost.
+     * Cancelling it stops the wait, but work that has started continues and keeps the lock until it completes.
      */
     public <T> CompletableFuture<T> withLockAsync(String key, LockOptions options,
             Function<? super Hold, ? extends CompletionStage<T>> work) {
@@ -192,20 +202,20 @@ public final class Leasehold implements AutoCloseable {
         return acquireAsync(key, options).thenCompose(hold -> hold.closeAfter(work));
     }
 
-    /** Waits for the first member of a pool that is free. {@link Hold#key} names it. */
+    /** Locks the first available key in a pool, waiting if all are busy. {@link Hold#key} returns that key. */
     public Hold acquireAny(Collection<String> keys, LockOptions options) throws InterruptedException {
         Threads.checkInterrupt();
         return connection.acquireAny(List.copyOf(keys), options);
     }
 
-    /** The same as {@link #acquireAny}, without a thread. */
+    /** Locks the first available key in a pool asynchronously. Otherwise like {@link #acquireAny}. */
     public Pending<Hold> acquireAnyAsync(Collection<String> keys, LockOptions options) {
         List<String> names = List.copyOf(keys);
         return connection.lockAsync(Fields.op("acquire_any").with("keys", names), names, options,
                 all -> all.thenApply(holds -> holds.get(0)));
     }
 
-    /** The same as {@link #withLock(String, LockOptions, Block)}, for the first member of a pool that is free. */
+    /** Runs work under the first available key in a pool, like {@link #withLock(String, LockOptions, Block)}. */
     public <T, E extends Exception> T withAny(Collection<String> keys, LockOptions options, Block<T, E> work)
             throws E, InterruptedException {
         try (Hold hold = acquireAny(keys, options)) {
@@ -213,34 +223,34 @@ public final class Leasehold implements AutoCloseable {
         }
     }
 
-    /** Joins a group as one worker. The partition {@code NAME} is the lock {@code GROUP/NAME}, with these options. */
+    /** Joins a group as a worker. Each partition is the lock {@code GROUP/NAME}, acquired with these options. */
     public Partitions partitions(String group, Collection<String> names, LockOptions options, Partitions.Work work)
             throws InterruptedException {
         return Partitions.join(connection, group, Fields.NONE.with("names", List.copyOf(names)), options, work);
     }
 
-    /** The same for so many partitions, which are named from {@code 0} on. */
+    /** Joins a group as a worker, with {@code count} partitions named {@code 0}, {@code 1} and so on. */
     public Partitions partitions(String group, int count, LockOptions options, Partitions.Work work)
             throws InterruptedException {
         return Partitions.join(connection, group, Fields.NONE.with("count", count), options, work);
     }
 
-    /** Returns the id of work that is done once. This sends no request. */
+    /** Returns an idempotency key, which runs work once and stores its result. This does not send a request. */
     public IdempotencyKey idempotencyKey(String key) {
         return new IdempotencyKey(connection, key, Fields.op("idempotent", key), () -> { });
     }
 
-    /** Returns the re-entrant, exclusive lock of a key. This sends no request. */
+    /** Returns a re-entrant, exclusive lock for a key. This does not acquire it or send a request. */
     public FencedLock lock(String key) {
         return lock(key, LockOptions.defaults());
     }
 
-    /** Returns the re-entrant lock of a key. This sends no request. */
+    /** Returns a re-entrant lock for a key, with these options. This does not acquire it or send a request. */
     public FencedLock lock(String key, LockOptions options) {
         return new FencedLock(connection, Objects.requireNonNull(key, "key"), options);
     }
 
-    /** As {@link #acquireAll}, but re-entrant. Returns one lock for each different key. Unlock each of them. */
+    /** Acquires re-entrant locks like {@link #acquireAll}, and returns one per distinct key. Unlock each of them. */
     public List<FencedLock> lockAll(Collection<String> keys, LockOptions options) throws InterruptedException {
         Threads.checkInterrupt();
         List<FencedLock> locks = keys.stream().distinct().map(key -> lock(key, options)).toList();
@@ -248,46 +258,45 @@ public final class Leasehold implements AutoCloseable {
         return locks;
     }
 
-    /** Returns the locks for the readers and the writer of a key. Both are a {@link FencedLock}. */
+    /** Returns a read-write lock for a key. Its read lock and write lock are both {@link FencedLock}s. */
     public ReadWriteLock readWriteLock(String key) {
         return new ReadersAndWriter(lock(key, LockOptions.defaults().shared()), lock(key));
     }
 
-    /** Goes on with the hold of a token from {@link Hold#detach}. */
+    /** Takes over a lock using the token from {@link Hold#detach}. Throws {@link LostException} if it is too late. */
     public Hold adopt(String key, String token) {
         Fields request = Fields.op("adopt", key).with("token", token);
         return connection.claim(request, List.of(key), null, Hold::new, Call::join).get(0);
     }
 
-    /** Waits until this process is the leader of an election. Observers see the address. */
+    /** Waits until this process is elected leader, and publishes its address to observers. See {@link Leader}. */
     public Leader campaign(String key, String address, LockOptions options) throws InterruptedException {
         Threads.checkInterrupt();
         return connection.lock(Fields.op("campaign", key), List.of(key), options.note(address), Leader::new, Call::get)
                 .get(0);
     }
 
-    /** Returns the present leader of an election. Its note is its address. */
+    /** Returns an election's current leader, if any. The leader's note is its address. */
     public Optional<Party> leader(String key) {
         return leaderDetails(key).map(leader -> Party.of(leader.json()));
     }
 
-    /** The same as {@link #leader}, with all fields of the answer. */
+    /** Returns the current leader like {@link #leader}, with all response fields. */
     public Optional<LeaderDetails> leaderDetails(String key) {
         return Optional.ofNullable(Json.object(connection.ask(Fields.op("leader", key)))).map(LeaderDetails::of);
     }
 
-    /** Follows the leaders of an election. */
+    /** Opens a stream of an election's leadership changes. */
     public Events observe(String key) {
         return new Events(connection.session(), Fields.op("observe", key));
     }
 
     /**
-     * Begins a run of a job. The result is empty if the caller skips the work: it is done, another process runs it, or
-     * its period is paused or too soon. {@link Schedule#onSkip} tells which. A job that is due within 30 seconds may be
-     * waited for.
+     * Starts a run of a job, or returns empty if the job is already done, is running elsewhere, is paused, or ran too
+     * recently. {@link Schedule#onSkip} reports the reason. The call may wait for a job that is due within 30 seconds.
      *
-     * @throws LeaseholdException with the problem {@code job-failed} or {@code job-missed} if nobody will run the job,
-     *     and {@code nested} if this thread holds the key
+     * @throws LeaseholdException with the problem {@code job-failed} or {@code job-missed} if no process will run the
+     *     job, or {@code nested} if this thread holds the key
      */
     public Optional<Run> begin(String key, Schedule schedule, LockOptions options) throws InterruptedException {
         Threads.checkInterrupt();
@@ -296,17 +305,17 @@ public final class Leasehold implements AutoCloseable {
         return connection.begin(request, key, options.waitOr(Duration.ZERO), schedule.onSkip());
     }
 
-    /** Returns only when the version is done, and waits for as long as another process runs it. */
+    /** Runs work once for a version, or waits while another process does. Returns only when the version is done. */
     public <E extends Exception> boolean migrate(String key, String version, Task<E> work)
             throws E, InterruptedException {
         return migrate(key, Schedule.version(version), LockOptions.defaults(), work);
     }
 
     /**
-     * Returns only when a {@linkplain Schedule#version version} is done: by this work, or by another process that this
-     * call has waited for. The result says whether this call has done the work. The rest is as for {@link #runJob}.
+     * Runs work once for a {@linkplain Schedule#version version}, or waits while another process does. It returns only
+     * when the version is done, with true if this call ran the work. Otherwise it behaves like {@link #runJob}.
      *
-     * @throws NotAcquiredException if another process still runs the job at the end of the wait in the options
+     * @throws NotAcquiredException if another process is still running the job when the wait times out
      */
     public <E extends Exception> boolean migrate(String key, Schedule version, LockOptions options, Task<E> work)
             throws E, InterruptedException {
@@ -314,82 +323,85 @@ public final class Leasehold implements AutoCloseable {
     }
 
     /**
-     * Lets a hold belong to this thread until the hold ends, as in {@link #withLock}. A call of this thread that needs
-     * the same key then gets the problem {@code nested}. This is for adapters that take a hold before a task.
+     * Binds a hold to this thread until it is released, as {@link #withLock} does. A call on this thread that needs the
+     * same key then fails with {@code nested}. This is for adapters that acquire a lock before running a task.
      */
     public void bindToThread(Hold hold) {
         connection.scopes().bind(hold);
     }
 
-    /** Adds a listener for adapters. The thread that releases a hold or records its work calls it just before. */
+    /** Adds a listener for adapters. A thread calls it just before releasing a hold or recording its work. */
     public void onRelease(Consumer<Hold> listener) {
         connection.onRelease(Objects.requireNonNull(listener, "listener"));
     }
 
-    /** Runs a job if it is due, and does not wait for another process that runs it. */
+    /** Runs a job if it is due, and returns whether it ran. Does not wait if another process is running the job. */
     public <E extends Exception> boolean runJob(String key, Schedule schedule, Task<E> work)
             throws E, InterruptedException {
         return runJob(key, schedule, LockOptions.defaults(), work);
     }
 
     /**
-     * Runs a job if {@link #begin} allows it, and records the result. Returns whether this call has done the work. An
-     * exception of the work is thrown when no retry is possible, and an {@link Error} at once. Another process may take
-     * a retry. After an interrupt, the job is given back, also if the work returns.
+     * Runs a job if it is due, records the outcome, and returns whether this call did the work. See {@link Schedule}
+     * for an example, and {@link #begin} for skips and errors. An exception from the work is rethrown once no retry is
+     * possible, and an {@link Error} immediately. Another process may take over a retry. If the thread is interrupted,
+     * the job is released for another process to run, even if the work returns normally.
+     *
+     * @throws LostException if the outcome may not have been recorded, so the job may run again
      */
     public <E extends Exception> boolean runJob(String key, Schedule schedule, LockOptions options, Task<E> work)
             throws E, InterruptedException {
         return Run.<E>repeat(() -> begin(key, schedule, options), schedule.retries(), run -> runInScope(run, work));
     }
 
-    /** Returns the limiter of a key, for a rate such as {@code 100/s}. This sends no request. */
+    /** Returns a rate limiter for a key, with a rate such as {@code 100/s}. This does not send a request. */
     public RateLimiter rateLimiter(String key, String rate) {
         return new RateLimiter(connection, Fields.op("take", key).with("rate", rate));
     }
 
-    /** Returns the holders and the waiters of a key. */
+    /** Returns a snapshot of a key's holders and waiters. */
     public Inspection inspect(String key) {
         return Inspection.of(connection.ask(Fields.op("inspect", key)));
     }
 
-    /** The same as {@link #inspect}, with all fields of the answer. */
+    /** Returns a key's holders and waiters like {@link #inspect}, with all response fields. */
     public Line inspectDetails(String key) {
         return Line.of(Json.object(connection.ask(Fields.op("inspect", key))));
     }
 
-    /** The same as {@link #inspect}, without a wait. */
+    /** Fetches a key's holders and waiters asynchronously. Otherwise like {@link #inspect}. */
     public CompletableFuture<Inspection> inspectAsync(String key) {
         return connection.askAsync(Fields.op("inspect", key), Inspection::of);
     }
 
-    /** Follows the holders and the waiters of a key. */
+    /** Opens a stream of changes to a key's holders and waiters. */
     public Events events(String key) {
         return new Events(connection.session(), Fields.op("events", key));
     }
 
-    /** Ends all holds of a key, and returns their holders. Those of other clients work on until a renewal. */
+    /** Force-releases a key and returns its holders. Other clients' holders keep working until their next renewal. */
     public List<Party> breakLock(String key, String reason) {
         return connection.breakLock(key, reason);
     }
 
-    /** Keeps new holders from a key until {@link #unfreeze}, or for 366 days. Its present holders go on. */
+    /** Blocks new acquisitions of a key until {@link #unfreeze}, or for 366 days. Current holders keep the lock. */
     public Frozen freeze(String key, String reason) {
         return Frozen.of(Json.object(connection.ask(Fields.op("freeze", key).with("reason", reason))));
     }
 
-    /** The same for this time at most. A second freeze replaces the first. */
+    /** Blocks new acquisitions of a key for at most the given time. A second freeze replaces the first. */
     public Frozen freeze(String key, String reason, Duration time) {
         Fields request = Fields.op("freeze", key).with("reason", reason).withTime("for", time);
         return Frozen.of(Json.object(connection.ask(request)));
     }
 
-    /** Ends a freeze, and returns whether the key was frozen. */
+    /** Lifts a freeze, and returns whether the key was frozen. */
     public boolean unfreeze(String key) {
         return (Boolean) connection.ask(Fields.op("unfreeze", key));
     }
 
     /**
-     * Lets a file refuse smaller fencing tokens from now on. Call it before you read the file.
+     * Records a fencing token for a file, so that smaller tokens are rejected from now on. Call it before reading.
      *
      * @throws LostException with the problem {@code stale} if the file has seen a greater token
      */
@@ -397,10 +409,10 @@ public final class Leasehold implements AutoCloseable {
         connection.ask(Fields.op("fence_check").with("path", file.toAbsolutePath().toString()).with("fence", fence));
     }
 
-    /** Replaces a file as a whole, in one step with the check of {@link #checkFenced}. */
+    /** Replaces a file's contents, atomically with the fencing token check of {@link #checkFenced}. */
     public void writeFenced(Path file, long fence, byte[] contents) throws IOException {
         Path path = file.toAbsolutePath();
-        // The temporary folder of a container may be read-only.
+        // Create it next to the target, because a container's temporary directory may be read-only.
         Path from = Files.createTempFile(path.getParent(), ".leasehold-", null);
         try {
             Files.write(from, contents);
@@ -411,31 +423,31 @@ public final class Leasehold implements AutoCloseable {
         }
     }
 
-    /** Returns the jobs whose keys begin with a prefix, as JSON. {@link leasehold.answers.Job#of} reads one. */
+    /** Returns the jobs whose keys start with a prefix, as JSON. Convert each with {@link leasehold.answers.Job#of}. */
     public List<Map<String, Object>> jobs(String prefix) {
         return Json.objects(connection.ask(Fields.op("jobs").with("prefix", prefix)));
     }
 
-    /** Returns the last holds and runs of a key, as JSON. {@link leasehold.answers.History#of} reads it. */
+    /** Returns a key's recent holds and job runs, as JSON. Convert it with {@link leasehold.answers.History#of}. */
     public Map<String, Object> history(String key) {
         return Json.object(connection.ask(Fields.op("history", key)));
     }
 
-    /** Returns the holds and runs of a key that went on at this time. */
+    /** Returns a key's holds and job runs that were active at the given time. */
     public Map<String, Object> historyAt(String key, Instant at) {
         return history(key, "at", at);
     }
 
-    /** Returns the holds and runs of a key that went on at this time or later. */
+    /** Returns a key's holds and job runs that were active at or after the given time. */
     public Map<String, Object> historySince(String key, Instant since) {
         return history(key, "since", since);
     }
 
     /**
-     * Ends all waits, and signals the loss of all holds. Their work has three seconds to stop and release them, and
-     * a job that finishes in this time is recorded. Then the child process releases the rest, for as long as the store
-     * makes progress. If locks may stay for their TTL, the logger gets an error. This returns after the child and the
-     * threads of the client have ended, unless a listener or the logger blocks.
+     * Closes the client, failing all waits and signalling to every holder that its lock is lost. Holders have three
+     * seconds to stop and release, and a job that finishes in that time can still be recorded. The child process then
+     * releases the rest, for as long as the store makes progress, and an error is logged if locks may stay until their
+     * TTL expires. Returns once the child and the client's threads have exited, unless a listener or the logger blocks.
      */
     @Override
     public void close() {
@@ -443,17 +455,17 @@ public final class Leasehold implements AutoCloseable {
     }
 
     /**
-     * Closes the client without taking a lock from work that still runs. All waits end and later calls fail, but the
-     * holds are renewed until they are released or lost, or until the JVM ends. The client closes after the last hold.
+     * Closes the client once all its locks are released, so running work keeps its locks. Current waits and later calls
+     * fail, but existing locks are renewed until they are released or lost, or until the JVM exits.
      *
-     * @param wait how long this call waits for that
-     * @return false if holds remain, so that the client closes in the background
+     * @param wait how long this call waits for the last lock to be released
+     * @return false if locks are still held, in which case the client closes in the background
      */
     public boolean closeAfterRelease(Duration wait) {
         return connection.closeAfterRelease(Fields.bounded("wait", wait));
     }
 
-    /** The number of holds of this client that are neither released nor lost. This sends no request. */
+    /** Returns how many of this client's holds are neither released nor lost. This does not send a request. */
     public int openHolds() {
         return connection.openHolds();
     }
@@ -476,7 +488,7 @@ public final class Leasehold implements AutoCloseable {
         });
     }
 
-    /** The settings of a client. */
+    /** Configures and opens a client. */
     public static final class Builder {
         private Fields settings = Fields.NONE;
         private List<String> program;
@@ -489,52 +501,52 @@ public final class Leasehold implements AutoCloseable {
         private Builder() {
         }
 
-        /** The URL of the store. The default is the store of {@code leasehold run}. */
+        /** Sets the store's URL. The default is the store that {@code leasehold run} uses. */
         public Builder store(String url) {
             settings = settings.with("store", url);
             return this;
         }
 
-        /** Takes the password, and perhaps the user, from a callback. The client asks again when they may be old. */
+        /** Sets a callback that supplies the password and optional user. It is called again when they may be stale. */
         public Builder credentials(CredentialsProvider provider) {
             credentials = Objects.requireNonNull(provider, "provider");
             settings = settings.with("credentials", true);
             return this;
         }
 
-        /** Takes the credentials from the output of a program with its arguments. It runs without a shell. */
+        /** Sets a command, with its arguments, that prints the credentials. It runs without a shell. */
         public Builder credentialsCommand(String... words) {
             settings = settings.with("credentials_command", List.of(words));
             return this;
         }
 
-        /** The keys, or groups such as {@code jobs/*}, that have their own label in the metrics. */
+        /** Sets the keys, or groups such as {@code jobs/*}, that get their own label in the metrics. */
         public Builder metricKeys(String... keys) {
             settings = settings.with("metric_keys", List.of(keys));
             return this;
         }
 
-        /** Refuses a store that lacks these properties, such as {@code survives-failover}. */
+        /** Rejects a store that lacks these properties, such as {@code survives-failover}. */
         public Builder demand(String properties) {
             settings = settings.with("demand", properties);
             return this;
         }
 
-        /** With {@code true} the history also has locks, and with {@code false} nothing. Default: only job runs. */
+        /** Sets what the history records: locks and job runs if true, or nothing if false. Default: only job runs. */
         public Builder history(boolean isKept) {
             settings = settings.with("history", isKept);
             return this;
         }
 
-        /** Keeps a released lock for this time, so that the next lock of this client needs no request to the store. */
+        /** Caches a released lock for this long, so that this client can reacquire it without a store request. */
         public Builder linger(Duration time) {
             settings = settings.withTime("linger", time);
             return this;
         }
 
         /**
-         * How long the store or the child process may be silent after the end of a limited wait or a try. The call then
-         * throws an {@link UnavailableException}. The default is one second.
+         * Sets how long to wait for the store or the child process to respond after a wait times out, or in a call that
+         * does not wait. The call then throws {@link UnavailableException}. The default is one second.
          */
         public Builder responseTimeout(Duration time) {
             if (time.isZero() || time.isNegative()) {
@@ -546,10 +558,9 @@ public final class Leasehold implements AutoCloseable {
         }
 
         /**
-         * The command that starts leasehold, to which the client appends {@code pipe}. The default is the program in
-         * the variable {@code LEASEHOLD_PROGRAM}, then the packaged program, and then {@code leasehold} in
-         * {@code PATH}. A script of Unix must start leasehold with {@code exec}, because the JVM closes the pipe when
-         * the script is killed.
+         * Sets the command for the child process, to which the client appends {@code pipe}. By default, the client uses
+         * {@code LEASEHOLD_PROGRAM}, then the bundled binary, and then {@code leasehold} in {@code PATH}. On Unix, a
+         * wrapper script must use {@code exec}, because the JVM closes the pipe when the script is killed.
          */
         public Builder program(String path, String... arguments) {
             program = new ArrayList<>(List.of(path));
@@ -558,16 +569,16 @@ public final class Leasehold implements AutoCloseable {
         }
 
         /**
-         * The folder into which the packaged program is unpacked. The default is the variable
-         * {@code LEASEHOLD_CACHE_DIR}, then the user's cache, and then the temporary folder. The client does not check
-         * the folders above a folder that you name, so choose a place where no other user can rename it.
+         * Sets the directory that the bundled binary is unpacked into. The default is {@code LEASEHOLD_CACHE_DIR}, then
+         * the user's cache directory, and then the temporary directory. The client does not check the ancestors of a
+         * directory that you set, so choose one that no other user can rename.
          */
         public Builder cacheDir(Path folder) {
             cacheDir = Objects.requireNonNull(folder, "folder");
             return this;
         }
 
-        /** The logger for the lines of the child process. The default has the name {@code leasehold}. */
+        /** Sets the logger for the child process's messages. The default is the logger named {@code leasehold}. */
         public Builder logger(System.Logger destination) {
             logger = Objects.requireNonNull(destination, "logger");
             return this;
@@ -578,7 +589,7 @@ public final class Leasehold implements AutoCloseable {
             return this;
         }
 
-        /** Starts the child process. No server is contacted yet. */
+        /** Starts the child process, which validates the URL but does not connect to a server yet. */
         public Leasehold open() {
             Program found = Program.find(program, cacheDir);
             return new Leasehold(new Connection(

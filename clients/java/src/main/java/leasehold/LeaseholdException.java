@@ -2,13 +2,13 @@ package leasehold;
 
 import leasehold.internal.Problem;
 
-/** A failure of the client, its child process or the store. The message contains no password. */
+/** An error in the client, its child process or the store. The message never contains a password. */
 public class LeaseholdException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
     private final String problem;
 
-    /** A request with {@code newest} or {@code sequence} has given way to a newer one. Do not try again. */
+    /** Thrown when a newer request supersedes one that set {@code newest} or {@code sequence}. Do not retry. */
     public static final class Superseded extends LeaseholdException {
         private static final long serialVersionUID = 1L;
 
@@ -17,7 +17,7 @@ public class LeaseholdException extends RuntimeException {
         }
     }
 
-    /** An idempotency key is done or in progress with another payload. */
+    /** Thrown when an idempotency key is already done or in progress with a different payload. */
     public static final class PayloadMismatch extends LeaseholdException {
         private static final long serialVersionUID = 1L;
 
@@ -26,7 +26,7 @@ public class LeaseholdException extends RuntimeException {
         }
     }
 
-    /** The work for an idempotency key is done, but its result is not available. Acknowledge the message. */
+    /** Thrown when an idempotency key's work is done, but its result is unavailable. Acknowledge the message. */
     public static final class NoResult extends LeaseholdException {
         private static final long serialVersionUID = 1L;
 
@@ -37,13 +37,13 @@ public class LeaseholdException extends RuntimeException {
             this.value = value;
         }
 
-        /** The result of the work, if this call has done it. Otherwise null. */
+        /** Returns the work's result if this call ran the work, and otherwise null. */
         public Object value() {
             return value;
         }
     }
 
-    /** Another transaction was in the way. The call has not committed, so retry it. */
+    /** Thrown when a fenced transaction conflicts with another transaction. It did not commit, so retry it. */
     public static final class Conflict extends LeaseholdException {
         private static final long serialVersionUID = 1L;
 
@@ -52,7 +52,7 @@ public class LeaseholdException extends RuntimeException {
         }
     }
 
-    /** A commit was not confirmed, and may have taken effect. Only a call with an id is safe to repeat. */
+    /** Thrown when a commit was not confirmed and may have taken effect. Retry only with an idempotency key. */
     public static final class CommitUnknown extends LeaseholdException {
         private static final long serialVersionUID = 1L;
 
@@ -61,7 +61,7 @@ public class LeaseholdException extends RuntimeException {
         }
     }
 
-    /** A fenced transaction is used or set up wrongly. The message has the cure. */
+    /** Thrown when a fenced transaction is misused or misconfigured. The message explains the fix. */
     public static final class TransactionError extends LeaseholdException {
         private static final long serialVersionUID = 1L;
 
@@ -101,7 +101,18 @@ public class LeaseholdException extends RuntimeException {
         return this;
     }
 
-    /** The name of the failure, such as {@code invalid}, {@code unsupported}, {@code job-failed} or {@code program}. */
+    /**
+     * Returns a code that identifies the error. Besides those of the subclasses, the codes include:
+     * <ul>
+     * <li>{@code invalid}: a key, an option or a URL is invalid.
+     * <li>{@code unsupported}: the store lacks a required feature.
+     * <li>{@code disagrees}: other callers use a different number of slots.
+     * <li>{@code store-failed}: the store rejected the login, or contains corrupt data.
+     * <li>{@code job-failed}, {@code job-missed}: a job is not done, and no process will run it.
+     * <li>{@code program}: the leasehold binary is missing, is too old, or fails to start.
+     * <li>{@code closed}: the client is closed.
+     * </ul>
+     */
     public String problem() {
         return problem;
     }

@@ -4,7 +4,14 @@ import java.time.Duration;
 import java.util.Objects;
 import leasehold.internal.Fields;
 
-/** The options of a hold. They are immutable: each method returns a copy. */
+/**
+ * Options for acquiring a lock. Instances are immutable, so each method returns a copy.
+ *
+ * <pre>{@code
+ * var options = LockOptions.defaults().slots(3).waitAtMost(Duration.ofSeconds(10));
+ * client.runWithLock("exports", options, hold -> export(hold.fence()));
+ * }</pre>
+ */
 public final class LockOptions {
     private static final LockOptions DEFAULTS = new LockOptions(Fields.NONE, null);
 
@@ -16,17 +23,17 @@ public final class LockOptions {
         this.wait = wait;
     }
 
-    /** An exclusive hold with a TTL of 30 seconds. */
+    /** Returns the default options: an exclusive lock with a TTL of 30 seconds. */
     public static LockOptions defaults() {
         return DEFAULTS;
     }
 
-    /** The longest wait. Zero tries once. By default, a lock waits for ever and a job does not wait. */
+    /** Sets the wait timeout. Zero makes one attempt. By default, a lock waits indefinitely and a job does not wait. */
     public LockOptions waitAtMost(Duration time) {
         return new LockOptions(fields, Fields.bounded("wait", time));
     }
 
-    /** Waits without a limit, also while the store is away. */
+    /** Waits indefinitely, even while the store is unreachable. */
     public LockOptions waitForever() {
         return waitAtMost(Fields.FOREVER);
     }
@@ -100,7 +107,7 @@ public final class LockOptions {
 
     // END options
 
-    /** Lets a wait that is part of a deadlock throw a {@link NotAcquiredException}. By default it logs a warning. */
+    /** Makes a wait that is part of a deadlock throw {@link NotAcquiredException}. By default it logs a warning. */
     public LockOptions failOnDeadlock() {
         return with("on_deadlock", "fail");
     }
@@ -109,7 +116,7 @@ public final class LockOptions {
         return fields;
     }
 
-    /** Returns the options with only these fields, and without a wait. */
+    /** Returns a copy with only these fields, and no wait timeout. */
     LockOptions only(String... names) {
         LockOptions some = DEFAULTS;
         for (String name : names) {
@@ -132,7 +139,7 @@ public final class LockOptions {
                 && (fields.get("slots") == null || fields.get("slots").equals(1));
     }
 
-    /** Whether a hold with these options keeps out everybody whom a hold with the other options would keep out. */
+    /** Whether a hold with these options excludes every caller that a hold with {@code other} would exclude. */
     boolean covers(LockOptions other) {
         return isExclusive() || Objects.equals(fields.get("shared"), other.fields.get("shared"))
                 && Objects.equals(fields.get("stored_slots"), other.fields.get("stored_slots"))

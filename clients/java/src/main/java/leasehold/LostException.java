@@ -1,6 +1,6 @@
 package leasehold;
 
-/** The hold is lost, and another process may have the lock. Stop the work that the hold protects. */
+/** Thrown when a lock is lost, and another process may hold it. Stop the work that the lock protects. */
 public final class LostException extends LeaseholdException {
     private static final long serialVersionUID = 1L;
 
@@ -8,7 +8,7 @@ public final class LostException extends LeaseholdException {
         super(problem, message);
     }
 
-    /** Returns the exception with the problem {@code stale}, for a resource that has refused a fencing token. */
+    /** Creates an exception with the problem {@code stale}, for a resource that has rejected a fencing token. */
     public static LostException stale(String refusal) {
         return new LostException("stale", refusal + ". A later holder has already written, so do not retry with this"
                 + " token");

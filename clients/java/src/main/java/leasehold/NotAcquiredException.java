@@ -1,10 +1,16 @@
 package leasehold;
 
-/** The lock was not granted. The problem is {@code held}, {@code nested}, {@code deadlock} or {@code in-progress}. */
+/**
+ * Thrown when a lock is not acquired. The problem is {@code held} if the wait timed out, {@code nested} if the thread
+ * would wait for itself, {@code deadlock} if the wait was part of a deadlock, or {@code in-progress} for
+ * {@link InProgress}.
+ */
 public sealed class NotAcquiredException extends LeaseholdException {
     private static final long serialVersionUID = 1L;
 
-    /** Another caller does the work for an idempotency key, and may still fail. Do not acknowledge the message. */
+    /**
+     * Thrown when another caller is processing the idempotency key and may still fail. Do not acknowledge the message.
+     */
     public static final class InProgress extends NotAcquiredException {
         private static final long serialVersionUID = 1L;
 

@@ -17,8 +17,18 @@ import leasehold.internal.Json;
 import leasehold.internal.Threads;
 
 /**
- * One worker of a group that shares some partitions. It runs the work for each partition that it gains on a thread of
- * its own, until it is closed. These threads do not keep the JVM running, so call {@link #await}.
+ * A worker in a group that shares a set of partitions. Until it is closed, it runs the work for each partition that it
+ * owns on a separate thread. These threads do not keep the JVM alive, so call {@link #await}.
+ *
+ * <pre>{@code
+ * try (Partitions worker = client.partitions("orders", 4, LockOptions.defaults(), partition -> {
+ *     while (!partition.isRevoked()) { // until it is handed over or lost
+ *         consume(partition.name(), partition.hold().fence());
+ *     }
+ * })) {
+ *     worker.await();
+ * }
+ * }</pre>
  */
 public final class Partitions implements AutoCloseable {
     private static final Duration PAUSE_AFTER_TROUBLE = Duration.ofMillis(500);
@@ -31,17 +41,17 @@ public final class Partitions implements AutoCloseable {
     private final Work work;
     private final Thread loop;
     private final Map<Thread, Partition> running = new ConcurrentHashMap<>();
-    /** The loss of the membership ends the pause, so that a client that closes need not wait for it. */
+    /** Wakes the loop when the membership is lost, so that closing the client need not wait for the next round. */
     private final Semaphore wake = new Semaphore(0);
     private volatile Throwable failure;
-    // Only the loop uses these.
+    // Accessed only by the loop thread.
     private String state = "";
     private Hold joined;
 
     /** The work for one partition. */
     @FunctionalInterface
     public interface Work {
-        /** Works until the partition is revoked. The partition is released when this has returned or thrown. */
+        /** Processes a partition until it is revoked. The partition is released when this returns or throws. */
         void run(Partition partition) throws Exception;
     }
 
@@ -59,25 +69,25 @@ public final class Partitions implements AutoCloseable {
             hold.lost().thenRun(this::revoke);
         }
 
-        /** The name, without that of the group. */
+        /** Returns the partition's name, without the group prefix. */
         public String name() {
             return name;
         }
 
-        /** The hold, with the fencing token of this owner. */
+        /** Returns the partition's hold, which has this owner's fencing token. */
         public Hold hold() {
             return hold;
         }
 
         /**
-         * Whether the work has to stop. If the hold {@linkplain Hold#isHeld is still held}, this is a hand-over, and
-         * the work may finish first. Otherwise the partition is lost, and the work must stop at once.
+         * Returns whether the work must stop. If the lock {@linkplain Hold#isHeld is still held}, this is a handover,
+         * and the work may finish first. Otherwise the partition is lost, and the work must stop immediately.
          */
         public boolean isRevoked() {
             return revocation.isDone() || !hold.isHeld();
         }
 
-        /** Returns a new future that completes when the work has to stop. To poll, use {@link #isRevoked}. */
+        /** Returns a new future that completes when the work must stop. To poll, use {@link #isRevoked}. */
         public CompletableFuture<Void> revoked() {
             return isRevoked() ? CompletableFuture.completedFuture(null)
                     : revocation.thenRunAsync(() -> { }, listeners);
@@ -108,7 +118,7 @@ public final class Partitions implements AutoCloseable {
         Threads.checkInterrupt();
         Partitions worker = new Partitions(connection, group, names, options, work);
         try {
-            // The question only reads. The caller thus hears of wrong names, and of a store without partitions.
+            // This request is read-only. It reports invalid names or an unsupported store to the caller right away.
             connection.session().send(worker.question).get();
         } catch (UnavailableException e) {
             worker.logTrouble(e);
@@ -118,10 +128,10 @@ public final class Partitions implements AutoCloseable {
     }
 
     /**
-     * Waits until the worker has left the group, and all its work has returned.
+     * Waits until the worker has left the group and all its work has returned.
      *
-     * @throws LeaseholdException if the worker has left for a problem that does not go away by waiting, such as a
-     *     refused login or a closed client
+     * @throws LeaseholdException if the worker left because of an error that a retry would not fix, such as a rejected
+     *     login or a closed client
      */
     public void await() throws InterruptedException {
         loop.join();
@@ -134,8 +144,8 @@ public final class Partitions implements AutoCloseable {
     }
 
     /**
-     * Leaves the group, revokes all partitions, and waits until their work has returned, however long that takes. A
-     * call from the work itself does not wait.
+     * Leaves the group, revokes all partitions, and waits without a timeout for their work to return. If it is called
+     * from the work itself, it does not wait.
      */
     @Override
     public void close() {
@@ -181,7 +191,7 @@ public final class Partitions implements AutoCloseable {
         }
     }
 
-    /** Does what the child says, and returns the pause before the next question. */
+    /** Requests a plan from the child and carries it out. Returns the delay before the next round. */
     private Duration rebalance() throws InterruptedException {
         running.keySet().removeIf(thread -> !thread.isAlive());
         List<String> owned = new ArrayList<>();

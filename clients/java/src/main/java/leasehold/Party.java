@@ -9,9 +9,9 @@ import leasehold.internal.Json;
 /**
  * A holder, a waiter or a leader.
  *
- * @param owner its name, or an empty text if the store does not know it
- * @param note its note, which is the address of a leader
- * @param fence the fencing token of a holder, if the store keeps it
+ * @param owner its name, or an empty string if the store does not know it
+ * @param note its note, which for a leader is its address
+ * @param fence a holder's fencing token, if the store records it
  */
 public record Party(String owner, String note, OptionalLong fence) {
     static Party of(Map<String, Object> json) {

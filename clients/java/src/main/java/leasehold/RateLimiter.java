@@ -7,17 +7,29 @@ import leasehold.internal.Fields;
 import leasehold.internal.Json;
 import leasehold.internal.Threads;
 
-/** A rate that all callers of a key share. It is immutable, and any thread may use it. */
+/**
+ * A rate limit that is shared by all callers of a key. Instances are immutable and thread-safe.
+ *
+ * <pre>{@code
+ * RateLimiter api = client.rateLimiter("api", "100/s");
+ * if (!api.tryAcquire(1, Duration.ofSeconds(10))) {
+ *     throw new IllegalStateException("no permit within 10 seconds");
+ * }
+ * }</pre>
+ *
+ * <p>Being denied is not an exception. A call throws {@link UnavailableException} if the store does not respond (but
+ * see {@link #failOpen}), and {@link LeaseholdException} with the problem {@code invalid} for a malformed rate.
+ */
 public final class RateLimiter {
     private final Connection connection;
     private final Fields request;
 
     /**
-     * The answer to a request for permits.
+     * The result of a request for permits.
      *
      * @param allowed whether the caller got the permits
-     * @param remaining how many permits could be taken now
-     * @param retryAfter the time until the permits can be there, or zero if the caller got them
+     * @param remaining how many permits are available now
+     * @param retryAfter the time until enough permits may be available, or zero if the caller got them
      */
     public record Decision(boolean allowed, long remaining, Duration retryAfter) {
     }
@@ -27,44 +39,47 @@ public final class RateLimiter {
         this.request = request;
     }
 
-    /** Returns a limiter with so many permits after an idle time. The default is the permits of one period. */
+    /** Returns a limiter that allows this many permits at once after an idle period. Default: one period's permits. */
     public RateLimiter burst(int permits) {
         return new RateLimiter(connection, request.with("burst", permits));
     }
 
-    /** Returns a limiter that keeps to the rate alone while the store is away. By default it throws then. */
+    /** Returns a limiter that enforces the rate locally while the store is unreachable, instead of throwing. */
     public RateLimiter failOpen() {
         return new RateLimiter(connection, request.with("away", "open"));
     }
 
-    /** Waits for permits. The callers of a client get them in their order. */
+    /** Takes permits, waiting as long as necessary. Callers on the same client are served in order. */
     public void acquire(int permits) throws InterruptedException {
         tryAcquire(permits, Fields.FOREVER);
     }
 
-    /** Takes permits, all or none, if they are there within this time. */
+    /** Takes all the permits or none, waiting up to the given time, and returns whether it got them. */
     public boolean tryAcquire(int permits, Duration wait) throws InterruptedException {
         Threads.checkInterrupt();
         return take(permits, Fields.bounded("wait", wait), Call::get).allowed();
     }
 
-    /** The same without a thread. A cancellation ends the wait, and gives no permits back. */
+    /**
+     * Takes permits asynchronously, like {@link #tryAcquire(int, Duration)}. Cancelling the future stops the wait, but
+     * does not return any permits.
+     */
     public CompletableFuture<Boolean> tryAcquireAsync(int permits, Duration wait) {
         return connection.askAsync(request(permits, Fields.bounded("wait", wait)), answer -> read(answer).allowed());
     }
 
-    /** Takes one permit if it is there now. */
+    /** Takes one permit if it is available now, and returns whether it did. */
     public boolean tryAcquire() {
         return decide(1).allowed();
     }
 
-    /** Takes permits if they are there now, and otherwise says when to ask again. */
+    /** Takes permits if they are available now, and otherwise reports when to retry. */
     public Decision decide(int permits) {
         DecisionDetails decision = decideDetails(permits);
         return new Decision(decision.allowed(), decision.remaining(), decision.retryAfter());
     }
 
-    /** The same as {@link #decide}, with all fields of the answer. */
+    /** Takes permits like {@link #decide}, and returns all response fields. */
     public DecisionDetails decideDetails(int permits) {
         return take(permits, Duration.ZERO, Call::join);
     }

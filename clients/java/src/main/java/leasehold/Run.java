@@ -9,17 +9,27 @@ import leasehold.internal.Fields;
 import leasehold.internal.Lease;
 
 /**
- * The hold of the process that runs a job. End it with {@link #succeed} or {@link #fail}. A release without them gives
- * the job back, and the next process that asks runs it.
+ * The hold on a running job. Finish it with {@link #succeed} or {@link #fail}. If it is released without an outcome,
+ * the next caller runs the job.
+ *
+ * <pre>{@code
+ * Optional<Run> begun = client.begin("report", Schedule.every(Duration.ofHours(1)), LockOptions.defaults());
+ * if (begun.isPresent()) {
+ *     try (Run run = begun.get()) {
+ *         sendReport(run.fence());
+ *         run.succeed();
+ *     }
+ * }
+ * }</pre>
  */
 public final class Run extends Hold {
     private static final int LONGEST_CHAIN = 32;
-    /** How many characters of a failure's reason are sent. The child stores fewer. */
+    /** How many characters of a failure reason are sent. The child truncates it further. */
     private static final int LONGEST_REASON = 4000;
 
     private volatile boolean hasSucceeded;
 
-    /** Asks for the next run of a job. */
+    /** Starts the next run of a job. */
     interface Source {
         Optional<Run> begin() throws InterruptedException;
     }
@@ -29,27 +39,28 @@ public final class Run extends Hold {
     }
 
     /**
-     * Records a success, and releases the hold. This is also possible while the client closes. After a
-     * {@link LostException}, the job may run again elsewhere.
+     * Records the run as successful and releases the lock. This works even while the client is closing.
+     *
+     * @throws LostException if the success may not have been recorded, so the job may run again elsewhere
      */
     public void succeed() {
         end(Fields.op("end").with("ok", true));
         hasSucceeded = true;
     }
 
-    /** Records a failure, and releases the hold. */
+    /** Records the run as failed and releases the lock. */
     public void fail() {
         end(Fields.op("end").with("ok", false));
     }
 
-    /** Records a failure with the exit code of a program, and releases the hold. */
+    /** Records the run as failed with a command's exit code, and releases the lock. */
     public void fail(int code) {
         end(Fields.op("end").with("ok", false).with("code", code));
     }
 
     /**
-     * Records a failure, and releases the hold. The class of {@code cause} and the first line of its message appear in
-     * the job's status and history.
+     * Records the run as failed and releases the lock. The class of {@code cause} and the first line of its message
+     * appear in the job's status and history.
      */
     public void fail(Throwable cause) {
         end(Fields.op("end").with("ok", false).with("failure_reason", describe(cause)));
@@ -69,7 +80,7 @@ public final class Run extends Hold {
         return new String(text.substring(0, Math.min(text.length(), LONGEST_REASON)).getBytes(UTF_8), UTF_8);
     }
 
-    /** Does the work in each run that the source gives, until it returns or no retry is left. */
+    /** Runs the work, retrying with new runs from {@code source} until it succeeds or no retries are left. */
     static <E extends Exception> boolean repeat(Source source, int retries, Leasehold.Task<E> work)
             throws E, InterruptedException {
         Optional<Run> begun = source.begin();
@@ -99,7 +110,7 @@ public final class Run extends Hold {
         return false;
     }
 
-    /** Reports work that has returned. If it has heard a request to stop, it may have returned early. */
+    /** Records a success, unless the work may have seen a request to stop and returned early. */
     void afterReturn() throws InterruptedException {
         if (hasSucceeded) {
             return;
@@ -112,7 +123,7 @@ public final class Run extends Hold {
         succeed();
     }
 
-    /** Reports work that has thrown. Returns whether this was recorded as a failure. */
+    /** Records a failure, unless the work was interrupted or the client is closing. Returns whether it did. */
     boolean afterFailure(Throwable failure) {
         if (isInterrupt(failure) || Thread.currentThread().isInterrupted() || lease().isRecalled()) {
             return false;
@@ -126,7 +137,7 @@ public final class Run extends Hold {
         }
     }
 
-    /** A chain of causes may be a circle. */
+    /** The search is bounded because a cause chain can be cyclic. */
     private static boolean isInterrupt(Throwable failure) {
         return Stream.iterate(failure, Objects::nonNull, Throwable::getCause).limit(LONGEST_CHAIN)
                 .anyMatch(InterruptedException.class::isInstance);

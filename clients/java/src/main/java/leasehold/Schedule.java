@@ -8,10 +8,22 @@ import java.util.Objects;
 import java.util.function.Consumer;
 import leasehold.internal.Fields;
 
-/** When a job is due, by the clock of the store. It is immutable: each method returns a copy. */
+/**
+ * Defines when a job is due, according to the store's clock. Instances are immutable, so each method returns a copy.
+ *
+ * <p>A schedule does not trigger anything. Call {@link Leasehold#runJob} from your scheduler on every instance, and
+ * only one of them runs the work. If your code depends on the work being done, use {@link Leasehold#migrate}.
+ *
+ * <pre>{@code
+ * Schedule daily = Schedule.cron("0 3 * * *", ZoneId.of("UTC"));
+ * boolean ran = client.runJob("report", daily, hold -> sendReport(hold.fence()));
+ *
+ * client.migrate("schema", "v42", hold -> applyMigrations());
+ * }</pre>
+ */
 public final class Schedule {
     private static final int SECONDS_IN_AN_HOUR = 3600;
-    /** The database has fixed zones only for whole hours. These regions have no daylight saving time. */
+    /** IANA has fixed-offset zones only for whole hours. These regions cover others and have no daylight saving. */
     private static final Map<String, String> REGIONS = Map.of("-09:30", "Pacific/Marquesas", "+03:30", "Asia/Tehran",
             "+04:30", "Asia/Kabul", "+05:30", "Asia/Kolkata", "+05:45", "Asia/Kathmandu", "+06:30", "Asia/Yangon",
             "+08:45", "Australia/Eucla", "+09:30", "Australia/Darwin");
@@ -28,20 +40,22 @@ public final class Schedule {
         this.onSkip = onSkip;
     }
 
-    /** Once in each period. Periods begin at multiples of their length since 1970. */
+    /** Returns a schedule that is due once per period. Periods are aligned to the Unix epoch. */
     public static Schedule every(Duration period) {
         return new Schedule(Fields.NONE.withTime("every", period));
     }
 
     /**
-     * Once for each time of a cron expression. Give {@link #noLaterThan}, or a first call at noon runs a night job. The
-     * zone is a region, or an offset that some region has all year.
+     * Returns a schedule that is due once for each occurrence of a cron expression. Set {@link #noLaterThan} if the job
+     * must not run late, because otherwise a first call at noon still runs a nightly job.
+     *
+     * @param zone a region, or an offset that some region uses all year
      */
     public static Schedule cron(String expression, ZoneId zone) {
         return new Schedule(cron(expression).fields.with("zone", nameOf(zone)));
     }
 
-    /** The store keeps the name that a zone has in the IANA database. */
+    /** Returns the zone's IANA name, which is the form that the store records. */
     private static String nameOf(ZoneId zone) {
         if (!(zone.normalized() instanceof ZoneOffset offset)) {
             return zone.getId();
@@ -50,16 +64,16 @@ public final class Schedule {
         if (seconds % SECONDS_IN_AN_HOUR != 0) {
             return REGIONS.getOrDefault(offset.getId(), zone.getId());
         }
-        // These names have the sign of POSIX, which is positive west of Greenwich.
+        // Etc/GMT names use the POSIX sign, which is positive west of Greenwich.
         return seconds == 0 ? "UTC" : "Etc/GMT" + (seconds > 0 ? "-" : "+") + Math.abs(seconds / SECONDS_IN_AN_HOUR);
     }
 
-    /** The same in UTC, or in the zone that the expression names with {@code CRON_TZ=}. */
+    /** Returns a cron schedule in UTC, or in the zone that the expression sets with {@code CRON_TZ=}. */
     public static Schedule cron(String expression) {
         return new Schedule(Fields.NONE.with("cron", expression));
     }
 
-    /** Once for each version. To rely on a version, use {@link Leasehold#migrate}. */
+    /** Returns a schedule that is due once per version. To depend on the result, use {@link Leasehold#migrate}. */
     public static Schedule version(String version) {
         return new Schedule(Fields.NONE.with("version", version));
     }
@@ -104,7 +118,7 @@ public final class Schedule {
 
     // END options
 
-    /** Tells the listener why a call skips the work, in the thread of that call. */
+    /** Sets a listener that receives the reason when a job is skipped. It runs on the calling thread. */
     public Schedule onSkip(Consumer<Skip> listener) {
         return new Schedule(fields, Objects.requireNonNull(listener, "listener"));
     }

@@ -1,13 +1,13 @@
 package leasehold;
 
 /**
- * Why a call got no run of a job, and no exception.
+ * The reason why a job was skipped.
  *
  * @param reason {@code done}, {@code running}, {@code too_soon} or {@code paused}
- * @param message the same as a sentence, for a log
+ * @param message a sentence that describes the reason, for logging
  */
 public record Skip(String reason, String message) {
-    /** Whether the work is done. After each other reason, it is not. */
+    /** Returns whether the job was skipped because it is done. With any other reason, the work is not done. */
     public boolean isDone() {
         return reason.equals("done");
     }

@@ -1,6 +1,6 @@
 package leasehold;
 
-/** The store ({@code store-away}) or the child process ({@code child-away}) did not answer. Try again later. */
+/** Thrown when the store ({@code store-away}) or child process ({@code child-away}) does not respond. Retry later. */
 public final class UnavailableException extends LeaseholdException {
     private static final long serialVersionUID = 1L;
 

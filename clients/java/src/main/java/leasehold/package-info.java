@@ -1,7 +1,34 @@
 /**
- * Distributed locks with fencing tokens. {@link leasehold.Leasehold} is the entry point.
+ * Distributed locks with fencing tokens. Start with {@link leasehold.Leasehold}, the client for a store (the backend
+ * that holds the locks, such as Redis).
  *
- * <p>The client starts the program {@code leasehold pipe} as a child process. The child speaks to the store and renews
- * the leases. The client keeps one deadline for each hold.
+ * <pre>{@code
+ * var options = LockOptions.defaults().waitAtMost(Duration.ofSeconds(10));
+ * try (Leasehold client = Leasehold.open("redis://localhost:6379");
+ *      Hold hold = client.acquire("orders/42", options)) {
+ *     hold.check(); // call before each step; throws if the lock is lost
+ *     ship(hold.fence());
+ * }
+ * }</pre>
+ *
+ * <p>There are more examples in {@link leasehold.FencedLock} (re-entrant locks), {@link leasehold.Holds} (several
+ * keys), {@link leasehold.Leader} (elections), {@link leasehold.Schedule} (jobs and migrations),
+ * {@link leasehold.IdempotencyKey}, {@link leasehold.RateLimiter}, {@link leasehold.Partitions},
+ * {@link leasehold.concurrent.Pending} (futures) and {@link leasehold.jdbc.Database} (fenced transactions).
+ *
+ * <h2>Leases</h2>
+ *
+ * <p>Every lock is a lease, which expires unless it is renewed within its TTL. The client runs {@code leasehold pipe}
+ * as a child process, which talks to the store and renews the leases. The client tracks a deadline for each acquired
+ * lock, or {@link leasehold.Hold}, and treats the lock as lost once that deadline passes.
+ *
+ * <h2>Exceptions</h2>
+ *
+ * <p>In addition to the exceptions that it lists, a call that sends a request can throw:
+ * <ul>
+ * <li>{@link leasehold.UnavailableException} if the store or the child process does not respond.
+ * <li>{@link leasehold.LeaseholdException} for other errors, such as an invalid key, a rejected login or a closed
+ *     client. Its {@link leasehold.LeaseholdException#problem problem()} identifies the error.
+ * </ul>
  */
 package leasehold;

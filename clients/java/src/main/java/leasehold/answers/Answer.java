@@ -9,7 +9,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.function.Function;
 
-/** A typed view of a JSON object. Two answers of one type are equal if all their fields are equal. */
+/** A typed view of a JSON response. Two instances of the same type are equal if all their fields are equal. */
 public abstract class Answer {
     private final Map<String, Object> json;
 
@@ -17,7 +17,7 @@ public abstract class Answer {
         this.json = Collections.unmodifiableMap(new LinkedHashMap<>(json));
     }
 
-    /** All fields with the names of the gateway, also those that this client does not know. */
+    /** Returns all fields under their gateway JSON names, including any that this client does not recognize. */
     public final Map<String, Object> json() {
         return json;
     }

@@ -1,2 +1,2 @@
-/** The answers of the child process with all their fields. They are immutable. */
+/** Immutable, typed responses from the child process, with all their fields. */
 package leasehold.answers;

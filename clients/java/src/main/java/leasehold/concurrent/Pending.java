@@ -10,21 +10,31 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 
 /**
- * The future of a grant. If {@code cancel}, {@code orTimeout} or {@code complete} ends it first, the wait ends, and a
- * grant that was on its way is released. Ending a dependent stage in these ways ends the wait too. If the grant came
- * first, the function of {@code thenApply}, {@code thenAccept}, {@code thenRun}, {@code thenCompose}, {@code handle} or
- * {@code whenComplete} still runs, and can release it.
+ * A future for a lock that is being acquired. Closing it stops the wait, or releases the lock if it was granted.
  *
- * <p>Cancelling a completed future releases nothing, because work may already run under the grant. Some callers give up
- * without knowing whether the grant has come: {@code get} with a timeout, {@code anyOf}, Kotlin's {@code await}, or a
- * timeout on a later stage that only passes the grant on. They must call {@link #close}.
+ * <pre>{@code
+ * try (Pending<Hold> pending = client.acquireAsync("orders/42")) {
+ *     Hold hold = pending.get(10, TimeUnit.SECONDS);
+ *     ship(hold.fence());
+ *     hold.check(); // close() does not report a lost lock
+ * }
+ * }</pre>
  *
- * @param <T> the type of the grant
+ * <p>If {@code cancel}, {@code orTimeout} or {@code complete} completes this future first, the wait stops, and a lock
+ * that is granted late is released. Completing a dependent stage in one of these ways also stops the wait. If the lock
+ * was granted first, a function passed to {@code thenApply}, {@code thenAccept}, {@code thenRun}, {@code thenCompose},
+ * {@code handle} or {@code whenComplete} still runs, and can release it.
+ *
+ * <p>Cancelling a completed future releases nothing, because work may already be running under the lock. You must call
+ * {@link #close} if you can give up without knowing whether the lock was granted. That applies to {@code get} with a
+ * timeout, {@code anyOf}, Kotlin's {@code await}, and a timeout on a later stage that only passes the lock on.
+ *
+ * @param <T> the type of the granted lock
  */
 public final class Pending<T> extends CompletableFuture<T> implements AutoCloseable {
-    /** Ends the wait. It does nothing after the grant. */
+    /** Stops the wait. Does nothing once the lock is granted. */
     private final Runnable stop;
-    /** Releases the grant, now or when it comes. */
+    /** Releases the lock, either now or when it is granted. */
     private final Runnable giveBack;
 
     private Pending(Runnable stop, Runnable giveBack) {
@@ -33,11 +43,11 @@ public final class Pending<T> extends CompletableFuture<T> implements AutoClosea
     }
 
     /**
-     * Returns the future of a wait. No function may block, and each may be called more than once.
+     * Creates a future for a pending acquisition. The callbacks must not block, and may be called more than once.
      *
-     * @param grant completes when the wait ends. Nobody else may use it
-     * @param stop ends the wait
-     * @param release releases a grant
+     * @param grant completes when the wait finishes. No other code may use it
+     * @param stop stops the wait
+     * @param release releases a granted lock
      */
     public static <T> Pending<T> of(CompletionStage<T> grant, Runnable stop, Consumer<? super T> release) {
         CompletableFuture<Void> stopped = new CompletableFuture<>();
@@ -56,8 +66,8 @@ public final class Pending<T> extends CompletableFuture<T> implements AutoClosea
     }
 
     /**
-     * Ends the wait, or releases the grant if it has come. This does not wait for the store, and does not report a
-     * loss. So check the hold after the last step of the work.
+     * Stops the wait, or releases the lock if it was granted. This does not wait for the store or report a lost lock,
+     * so check the hold after the last step of the work.
      */
     @Override
     public void close() {
@@ -177,7 +187,10 @@ public final class Pending<T> extends CompletableFuture<T> implements AutoClosea
         return shield(super.whenCompleteAsync(action, executor));
     }
 
-    /** The JDK skips the function of a stage that has ended. So the caller gets a copy, and cannot end the stage. */
+    /**
+     * Returns a copy of the stage, so that the caller cannot complete the original. The JDK skips the function of a
+     * stage that is already complete, which would leave the lock unreleased.
+     */
     private <U> CompletableFuture<U> shield(CompletableFuture<U> stage) {
         Pending<U> copy = new Pending<>(stop, giveBack);
         ((Pending<U>) stage).relayTo(copy);

@@ -6,17 +6,17 @@ import java.util.Objects;
 /**
  * A login for the store.
  *
- * @param password the password or the token
- * @param user the user, or null for the user of the URL
- * @param expiresAt when the password stops working, or null if this is unknown
+ * @param password the password or token
+ * @param user the user, or null to use the one in the URL
+ * @param expiresAt when the password expires, or null if unknown
  */
 public record Credentials(String password, String user, Instant expiresAt) {
-    /** Refuses a password that is null. */
+    /** Creates credentials. Throws {@link NullPointerException} if the password is null. */
     public Credentials {
         Objects.requireNonNull(password, "the password must not be null");
     }
 
-    /** Returns a password without a user and without an expiry. */
+    /** Returns credentials with only a password, and no user or expiry time. */
     public static Credentials of(String password) {
         return new Credentials(password, null, null);
     }
@@ -26,12 +26,12 @@ public record Credentials(String password, String user, Instant expiresAt) {
         return new Credentials(password, name, expiresAt);
     }
 
-    /** Returns a copy that the client replaces before this time. */
+    /** Returns a copy with an expiry time. The client refreshes the credentials before then. */
     public Credentials withExpiresAt(Instant time) {
         return new Credentials(password, user, time);
     }
 
-    /** Leaves out the password. */
+    /** Returns a description that omits the password. */
     @Override
     public String toString() {
         return "Credentials[user=" + user + ", expiresAt=" + expiresAt + "]";

@@ -1,11 +1,11 @@
 package leasehold.credentials;
 
-/** A source of credentials that rotate. */
+/** Supplies rotating credentials for the store. */
 @FunctionalInterface
 public interface CredentialsProvider {
     /**
-     * Returns the present credentials. Each call has a thread of its own, and may block. The thread is interrupted when
-     * the next call begins or the client closes. The class and the message of an exception are logged.
+     * Returns the current credentials. Each call runs on its own thread and may block. The thread is interrupted when
+     * the next call starts or the client closes. If this throws, the exception's class and message are logged.
      */
     Credentials get() throws Exception;
 }

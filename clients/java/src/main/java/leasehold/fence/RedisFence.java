@@ -6,7 +6,18 @@ import java.util.regex.Pattern;
 import leasehold.LostException;
 import leasehold.internal.Constants;
 
-/** The check of a fencing token in Redis, for any driver. */
+/**
+ * Checks fencing tokens in Redis, using a Lua script that you run with your own driver. With Jedis:
+ *
+ * <pre>{@code
+ * try {
+ *     jedis.eval(RedisFence.script(), List.of(RedisFence.keyOf("report:text"), "report:text"),
+ *             List.of(Long.toString(hold.fence()), "0", "SET", "report:text", text));
+ * } catch (JedisDataException e) {
+ *     throw RedisFence.refusal("report:text", e.getMessage()).orElseThrow(() -> e);
+ * }
+ * }</pre>
+ */
 public final class RedisFence {
     private static final Pattern TAGGED = Pattern.compile("[^{]*\\{[^}]+}");
     private static final Pattern REFUSAL = Pattern.compile("STALEFENCE (?:fence|token) (\\d+), greatest (\\d+)");
@@ -15,18 +26,21 @@ public final class RedisFence {
     }
 
     /**
-     * The script for {@code EVAL}. Its keys are the {@link #keyOf key of the token} and the keys of the command. Its
-     * arguments are the token, the milliseconds for which Redis keeps it (0 is for ever), and the words of one command.
-     * Without a command, it only checks and records the token: do this before you read.
+     * Returns the script for {@code EVAL}, which runs one command unless the fencing token is stale. Its keys are the
+     * {@linkplain #keyOf token's key} followed by the command's keys. Its arguments are the token, how many
+     * milliseconds Redis keeps it (0 means forever), and the command with its arguments.
+     *
+     * <p>Without a command, the script only checks and records the token. Run it that way before you read.
      */
     public static String script() {
         return Constants.REDIS_FENCE_SCRIPT;
     }
 
     /**
-     * The name of the key that keeps the greatest token of a key. Both keys are in the same slot of a cluster.
+     * Returns the Redis key that stores the greatest fencing token for {@code key}. Both keys map to the same Redis
+     * Cluster slot.
      *
-     * @throws IllegalArgumentException if the key is empty, or has a closing brace and no hash tag
+     * @throws IllegalArgumentException if the key is empty, or contains a closing brace without a hash tag
      */
     public static String keyOf(String key) {
         if (TAGGED.matcher(key).lookingAt()) {
@@ -40,7 +54,7 @@ public final class RedisFence {
         return "leasehold:fence:{" + key + "}";
     }
 
-    /** Reads the script's refusal from the message of the driver's error. The result is empty for other errors. */
+    /** Returns a {@link LostException} if a driver's error message reports a stale token, and otherwise empty. */
     public static Optional<LostException> refusal(String key, String message) {
         Matcher found = REFUSAL.matcher(String.valueOf(message));
         return found.find() ? Optional.of(LostException.stale("\"" + key + "\" rejected fencing token " + found.group(1)

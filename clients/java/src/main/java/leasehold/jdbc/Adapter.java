@@ -3,36 +3,39 @@ package leasehold.jdbc;
 import java.sql.Connection;
 import java.sql.SQLException;
 
-/** Begins and ends the transaction of one call. Only the integration of a framework needs this interface. */
+/** Begins and completes the database transaction for one call. Only framework integrations need to implement it. */
 public interface Adapter {
-    /** The last checks and statements of a transaction. */
+    /** The final checks and statements that run before the commit. */
     @FunctionalInterface
     interface LastStep {
-        /** An exception must prevent the commit. */
+        /** Runs the step. If it throws, the adapter must not commit. */
         void run() throws SQLException;
     }
 
-    /** Whether the caller has an open transaction. A call asks before and after its wait for the locks. */
+    /** Returns whether the caller has an open transaction. It is called before and after waiting for the locks. */
     boolean isInTransaction() throws SQLException;
 
-    /** Tells the user of this framework how to leave an open transaction. */
+    /** Returns advice for the error message on how to avoid an open transaction in this framework. */
     String cure();
 
     /** Begins a transaction, and returns its connection. */
     Connection begin() throws SQLException;
 
-    /** Writes all pending changes, runs the last step, and commits. It returns only after a commit. */
+    /** Flushes pending changes, runs the last step, and commits. It must return normally only after a commit. */
     void commit(LastStep lastStep) throws SQLException;
 
-    /** Whether the framework knows the outcome in spite of this exception of {@link #commit}. The caller gets it. */
+    /**
+     * Returns whether the transaction's outcome is known even though {@link #commit} threw this exception. If it is,
+     * the caller gets the exception unchanged.
+     */
     default boolean knowsOutcome(Exception failure) {
         return false;
     }
 
-    /** Ends each call. It rolls back a transaction that it has begun and not committed, and throws nothing. */
+    /** Cleans up after every call, rolling back any transaction that it began and did not commit. Must not throw. */
     void end();
 
-    /** Rolls back. If this fails, it closes the connection, because its next user could commit the work. */
+    /** Rolls back, and closes the connection if that fails, because its next user could otherwise commit the work. */
     static void rollBackOrClose(Connection connection) {
         try {
             if (!connection.getAutoCommit()) {

@@ -6,17 +6,22 @@ import java.sql.Statement;
 import java.util.List;
 import java.util.Locale;
 
-/** The tables of fencing tokens and idempotency keys. */
+/** Creates the tables in which fenced transactions store fencing tokens and idempotency keys. */
 public final class Tables {
     private Tables() {
     }
 
-    /** The statements for a migration, in the dialect {@code postgres}, {@code mysql} or {@code sqlite}. */
+    /**
+     * Returns the SQL that creates the tables, for use in a migration.
+     *
+     * @param dialect {@code postgres}, {@code mysql} or {@code sqlite}
+     * @throws IllegalArgumentException if the dialect is not supported
+     */
     public static List<String> statements(String dialect) {
         return dialect(dialect).tables();
     }
 
-    /** Creates the tables unless they exist. If auto-commit is off, the caller commits. */
+    /** Creates the tables if they do not exist. If auto-commit is off, the caller must commit. */
     public static void create(Connection connection) throws SQLException {
         try (Statement statement = connection.createStatement()) {
             for (String sql : statements(connection.getMetaData().getDatabaseProductName())) {

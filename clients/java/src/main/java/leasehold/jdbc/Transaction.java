@@ -14,7 +14,7 @@ public final class Transaction {
         this.holds = holds;
     }
 
-    /** The connection for all statements of the work. Do not close it, or keep it after the work. */
+    /** Returns the connection that the work must use for all statements. Do not close it or use it after the work. */
     public Connection connection() {
         Connection open = connection;
         if (open == null) {
@@ -24,12 +24,12 @@ public final class Transaction {
         return open;
     }
 
-    /** The holds of the keys in their order, and then the hold of the id. Do not release them. */
+    /** Returns the holds for the keys, in order, followed by the id's hold. Do not release them. */
     public List<Hold> holds() {
         return holds;
     }
 
-    /** The fencing token of one of the keys, or of the id. */
+    /** Returns the fencing token for one of the keys, or for the id. */
     public long fence(String key) {
         return holds.stream().filter(hold -> hold.key().equals(key)).findAny()
                 .orElseThrow(() -> new IllegalArgumentException(

@@ -16,7 +16,7 @@ import leasehold.Leasehold;
 import leasehold.internal.Bridge;
 import leasehold.internal.Telemetry;
 
-/** The metrics of a client in Micrometer: {@code new LeaseholdMetrics(client).bindTo(registry)}. */
+/** Exports a client's metrics to Micrometer: {@code new LeaseholdMetrics(client).bindTo(registry)}. */
 public final class LeaseholdMetrics implements MeterBinder {
     private static final String PROMETHEUS = "io.micrometer.prometheusmetrics.PrometheusMeterRegistry";
     private static final Duration POLL_EVERY = Duration.ofSeconds(5);
@@ -25,21 +25,25 @@ public final class LeaseholdMetrics implements MeterBinder {
     private final Tags tags;
     private final Set<MeterRegistry> bound = Collections.newSetFromMap(new WeakHashMap<>());
 
-    /** The client counts from now on. The tags are names and values in turns, and tell several clients apart. */
+    /**
+     * Creates a binder and starts collecting the client's metrics.
+     *
+     * @param tags alternating names and values, to distinguish several clients
+     */
     public LeaseholdMetrics(Leasehold client, String... tags) {
         this.tags = Tags.of(tags);
         telemetry = Bridge.get().telemetry(client);
         telemetry.read();
     }
 
-    /** A composite registry must have its members already. */
+    /** Registers the metrics. A composite registry must already contain its members. */
     @Override
     public synchronized void bindTo(MeterRegistry registry) {
         bind(registry, tags);
     }
 
     private void bind(MeterRegistry registry, Tags own) {
-        // A registry shows its common tags and its filters only by what it does to a meter.
+        // A registry does not expose its common tags or filters, so register a probe and see what happens to it.
         Gauge probe = Gauge.builder("leasehold.engine", () -> Double.NaN).tags(own).register(registry);
         registry.remove(probe);
         if (probe instanceof NoopMeter || !bound.add(registry)) {

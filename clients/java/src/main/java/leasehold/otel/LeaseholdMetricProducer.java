@@ -23,26 +23,32 @@ import leasehold.internal.Bridge;
 import leasehold.internal.Metric;
 import leasehold.internal.Telemetry;
 
-/** The metrics of a client, for {@code SdkMeterProviderBuilder.registerMetricProducer} of the SDK 1.50 or later. */
+/**
+ * Exports a client's metrics to the OpenTelemetry SDK, version 1.50 or later.
+ *
+ * <pre>{@code
+ * meterProviderBuilder.registerMetricProducer(new LeaseholdMetricProducer(client));
+ * }</pre>
+ */
 public final class LeaseholdMetricProducer implements MetricProducer {
     private final Telemetry telemetry;
     private final Attributes common;
 
-    /** The SDK has no public class for this interface. */
+    /** The SDK has no public implementation of this interface. */
     private record Produced(Resource getResource, InstrumentationScopeInfo getInstrumentationScopeInfo, String getName,
             String getDescription, String getUnit, MetricDataType getType, Data<?> getData) implements MetricData {
-        /** The name has the unit already. */
+        /** The unit is empty because the name already includes it. */
         Produced(Resource resource, Metric metric, MetricDataType type, Data<?> data) {
             this(resource, InstrumentationScopeInfo.create("leasehold"), metric.name(), metric.help(), "", type, data);
         }
     }
 
-    /** The client counts from now on. */
+    /** Creates a producer and starts collecting the client's metrics. */
     public LeaseholdMetricProducer(Leasehold client) {
         this(client, Attributes.empty());
     }
 
-    /** The same with attributes that tell several clients apart. */
+    /** Creates a producer with attributes that distinguish several clients, and starts collecting metrics. */
     public LeaseholdMetricProducer(Leasehold client, Attributes attributes) {
         common = attributes;
         telemetry = Bridge.get().telemetry(client);

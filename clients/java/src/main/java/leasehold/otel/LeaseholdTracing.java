@@ -7,12 +7,12 @@ import io.opentelemetry.api.trace.Tracer;
 import leasehold.Leasehold;
 import leasehold.internal.Bridge;
 
-/** The spans of a client in OpenTelemetry. This class needs only {@code opentelemetry-api}. */
+/** Traces a client's lock waits with OpenTelemetry. This class requires only {@code opentelemetry-api}. */
 public final class LeaseholdTracing {
     private LeaseholdTracing() {
     }
 
-    /** Makes each later wait a span {@code leasehold.wait} in its caller's trace. A second call replaces the first. */
+    /** Records each later wait as a {@code leasehold.wait} span in the caller's trace. Replaces any earlier tracer. */
     public static void enable(Leasehold client, OpenTelemetry openTelemetry) {
         Tracer tracer = openTelemetry.getTracer("leasehold");
         Bridge.get().telemetry(client).traceWith(keys -> {

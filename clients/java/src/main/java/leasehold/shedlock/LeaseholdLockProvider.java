@@ -20,23 +20,27 @@ import net.javacrumbs.shedlock.core.LockingTaskExecutor.TaskWithResult;
 import net.javacrumbs.shedlock.core.SimpleLock;
 
 /**
- * A {@link LockProvider} of ShedLock. Each task is a job whose key is the name of the lock.
+ * A ShedLock {@link LockProvider} that runs each task as a job, with the lock's name as its key.
  *
- * <p>{@code lockAtLeastFor} counts from the beginning of the last run that ended under its lock. In the last tenth of
- * this time, and for 30 seconds at most, a trigger waits and then runs the task, where other providers skip it.
- * ShedLock does not say whether a task has thrown, so a run is recorded as a success unless the task throws inside
+ * <p>{@code lockAtLeastFor} is measured from the start of the last run that finished while holding its lock. A trigger
+ * in the last tenth of that time (at most 30 seconds) waits and then runs the task, whereas other providers skip it.
+ *
+ * <p>ShedLock does not report whether a task threw, so a run is recorded as a success unless the task throws inside
  * {@link #recordingFailure}.
  */
 public final class LeaseholdLockProvider implements LockProvider {
-    /** The loss comes a twentieth of the TTL before {@code maxHold}, and a task must have all of its time. */
+    /** Added to {@code maxHold}, whose loss signal comes a twentieth of the TTL early, so a task gets its full time. */
     private static final Duration MARGIN = Duration.ofSeconds(2);
-    /** A {@code ThreadLocal} would let a pooled thread keep the class loader of an application that has ended. */
+    /** Not a {@code ThreadLocal}, which would let a pooled thread retain an undeployed application's class loader. */
     private static final Map<Thread, List<TaskLock>> LOCKS = Collections.synchronizedMap(new WeakHashMap<>());
 
     private final Leasehold client;
     private final boolean keepsAlive;
 
-    /** A task loses its lock after {@code lockAtMostFor}, and another instance may run two seconds later. */
+    /**
+     * Creates a provider whose tasks lose their lock after {@code lockAtMostFor}. Another instance may run the task two
+     * seconds later.
+     */
     public LeaseholdLockProvider(Leasehold client) {
         this(client, false);
     }
@@ -46,12 +50,16 @@ public final class LeaseholdLockProvider implements LockProvider {
         this.keepsAlive = keepsAlive;
     }
 
-    /** Replaces a {@code KeepAliveLockProvider}: a task keeps its lock for as long as it runs. */
+    /** Returns a provider whose tasks keep their lock while they run. It replaces {@code KeepAliveLockProvider}. */
     public static LeaseholdLockProvider keepingAlive(Leasehold client) {
         return new LeaseholdLockProvider(client, true);
     }
 
-    /** The hold of the task that runs in this thread, with its fencing token and the signal of its loss. */
+    /**
+     * Returns the hold for the task running on this thread, which provides the fencing token and signals a lost lock.
+     *
+     * @throws IllegalStateException if this thread is not running a ShedLock task
+     */
     public static Hold currentHold() {
         List<TaskLock> locks = openLocks();
         if (locks.isEmpty()) {
@@ -62,8 +70,8 @@ public final class LeaseholdLockProvider implements LockProvider {
     }
 
     /**
-     * Does the work of the task that runs in this thread. If the work throws, the run is recorded as a failure, and
-     * {@code lockAtLeastFor} still holds. Outside a task of this provider, this only does the work.
+     * Runs the current task's work, and records the run as failed if the work throws. {@code lockAtLeastFor} still
+     * applies to a failed run. Outside one of this provider's tasks, it just runs the work.
      */
     public static <T> T recordingFailure(TaskWithResult<T> work) throws Throwable {
         List<TaskLock> locks = openLocks();
@@ -83,12 +91,12 @@ public final class LeaseholdLockProvider implements LockProvider {
 
     @Override
     public Optional<SimpleLock> lock(LockConfiguration task) {
-        // This is ShedLock's own second try, and no mistake of a task.
+        // ShedLock itself can request the same lock twice, so this is not a nesting mistake in the task.
         if (openLocks().stream().anyMatch(lock -> lock.client == client && lock.run.key().equals(task.getName()))) {
             return Optional.empty();
         }
-        // ShedLock does not tell the schedule. With a period of our own, monitors would report the job as overdue. The
-        // child takes a UUID for a trigger, which is skipped if it comes too soon.
+        // ShedLock does not pass the schedule, and a made-up period would make monitors report the job as overdue. Use
+        // a random UUID as the version, which the child treats as a trigger and skips if it comes too soon.
         Schedule schedule = Schedule.version(UUID.randomUUID().toString()).atLeast(task.getLockAtLeastFor());
         LockOptions options = LockOptions.defaults();
         try {
@@ -107,7 +115,7 @@ public final class LeaseholdLockProvider implements LockProvider {
         return lock;
     }
 
-    /** Another thread may unlock, so each thread removes its own closed locks. */
+    /** Returns this thread's open locks. It prunes them here, because {@code unlock} may run on another thread. */
     private static List<TaskLock> openLocks() {
         List<TaskLock> locks = LOCKS.computeIfAbsent(Thread.currentThread(), thread -> new ArrayList<>());
         locks.removeIf(lock -> lock.isUnlocked);

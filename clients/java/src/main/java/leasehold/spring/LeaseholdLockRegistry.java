@@ -7,18 +7,18 @@ import leasehold.Leasehold;
 import leasehold.LockOptions;
 import org.springframework.integration.support.locks.LockRegistry;
 
-/** A {@link LockRegistry} of Spring Integration 7. It caches no locks, so it needs no expiry. */
+/** A {@link LockRegistry} for Spring Integration 7. It does not cache locks, so it needs no expiry. */
 public final class LeaseholdLockRegistry implements LockRegistry<Lock> {
     private final Leasehold client;
     private final String prefix;
     private final LockOptions options;
 
-    /** The key of a lock is the prefix, followed by the {@code toString} of the registry's key. */
+    /** Creates a registry. Each lock's key is the prefix followed by the registry key's {@code toString()}. */
     public LeaseholdLockRegistry(Leasehold client, String prefix) {
         this(client, prefix, LockOptions.defaults());
     }
 
-    /** The same, with options for all locks. */
+    /** Creates a registry that uses these options for all locks. */
     public LeaseholdLockRegistry(Leasehold client, String prefix, LockOptions options) {
         this.client = Objects.requireNonNull(client, "client");
         this.prefix = Objects.requireNonNull(prefix, "prefix");
