@@ -21,7 +21,7 @@ import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Role;
 import org.springframework.integration.support.locks.LockRegistry;
 
-/** The beans for ShedLock, Spring Integration, Micrometer, OpenTelemetry and the Actuator. */
+/** Configures the beans for ShedLock, Spring Integration, Micrometer, OpenTelemetry and Actuator. */
 @Configuration(proxyBeanMethods = false)
 class AdapterConfiguration {
     @Configuration(proxyBeanMethods = false)
@@ -44,7 +44,7 @@ class AdapterConfiguration {
     @Configuration(proxyBeanMethods = false)
     @ConditionalOnClass(LockRegistry.class)
     static class WithIntegration {
-        /** Spring Integration 6 cannot use the generic {@code LeaseholdLockRegistry}. A raw type suits 6 and 7. */
+        /** Uses the raw type, because the generic {@code LeaseholdLockRegistry} needs Spring Integration 7, not 6. */
         @Bean
         @ConditionalOnMissingBean
         @ConditionalOnSingleCandidate(Leasehold.class)
@@ -74,7 +74,7 @@ class AdapterConfiguration {
     @Configuration(proxyBeanMethods = false)
     @ConditionalOnClass(OpenTelemetry.class)
     static class WithOpenTelemetry {
-        /** This waits for all beans, because the bean of OpenTelemetry may need the client for its metrics. */
+        /** Runs after all beans are created, because the OpenTelemetry bean may need the client for its metrics. */
         @Bean
         SmartInitializingSingleton leaseholdTracing(ObjectProvider<Leasehold> clients,
                 ObjectProvider<OpenTelemetry> openTelemetry, LeaseholdProperties properties) {
@@ -89,7 +89,7 @@ class AdapterConfiguration {
     @Configuration(proxyBeanMethods = false)
     @ConditionalOnClass(SanitizingFunction.class)
     static class WithActuator {
-        /** With {@code show-values}, the endpoints {@code env} and {@code configprops} would show the password. */
+        /** Hides the password, which {@code env} and {@code configprops} would expose with {@code show-values}. */
         @Bean
         SanitizingFunction leaseholdSanitizer() {
             return data -> data.getKey().matches("(?i)leasehold[._]password")

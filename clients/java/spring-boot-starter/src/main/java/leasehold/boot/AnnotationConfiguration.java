@@ -15,7 +15,7 @@ import org.springframework.core.env.Environment;
 import org.springframework.core.type.AnnotationMetadata;
 import org.springframework.transaction.ConfigurableTransactionManager;
 
-/** The beans behind the annotations. They have no switch, which would unlock the methods. */
+/** Configures the advice for the annotations. It cannot be disabled, because methods would then run without locks. */
 @Configuration(proxyBeanMethods = false)
 @Import(AnnotationConfiguration.Proxies.class)
 class AnnotationConfiguration {
@@ -43,7 +43,7 @@ class AnnotationConfiguration {
         return new EffectInterceptor(plans, beans).advisor();
     }
 
-    /** Spring Boot makes no proxies after {@code spring.aop.auto=false}. */
+    /** Registers a proxy creator, because Spring Boot does not if {@code spring.aop.auto=false}. */
     static class Proxies implements ImportBeanDefinitionRegistrar {
         @Override
         public void registerBeanDefinitions(AnnotationMetadata metadata, BeanDefinitionRegistry registry) {

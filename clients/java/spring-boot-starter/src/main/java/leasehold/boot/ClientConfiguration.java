@@ -31,16 +31,16 @@ import org.springframework.core.env.Environment;
 import org.springframework.util.ClassUtils;
 import org.springframework.util.StringUtils;
 
-/** The client, and the order of its shutdown. */
+/** Configures the client and its place in the shutdown order. */
 @Configuration(proxyBeanMethods = false)
 class ClientConfiguration {
-    /** These names stay unbound only if another source, such as a profile, replaces them. */
+    /** List properties that are left unbound only when another source, such as a profile, overrides them. */
     private static final String OVERRIDDEN_LIST = "leasehold\\.(demand|metric-?keys)(\\[\\d+])?";
 
     @Bean
     @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
     static ShutdownOrder leaseholdShutdownOrder(Environment environment) {
-        // A post-processor is made before the bean of the properties can be bound.
+        // Bind directly, because post-processors are created before the properties bean can be bound.
         return new ShutdownOrder(Binder.get(environment).bindOrCreate("leasehold", LeaseholdProperties.class)
                 .shutdownTimeout());
     }
@@ -57,7 +57,8 @@ class ClientConfiguration {
         if (properties.history() || Binder.get(environment).bind("leasehold.history", Boolean.class).isBound()) {
             builder.history(properties.history());
         }
-        // A test keeps the login of its application. And a URL may refer to ${leasehold.password}.
+        // Local stores get no login, because a test inherits its application's. A URL may also already contain
+        // ${leasehold.password}.
         if (!address.url().strip().matches("(memory|sqlite):.*")) {
             CredentialsProvider bean = providers.getIfAvailable();
             if (bean != null || address.password() != null && !address.hasOwnLogin()) {
@@ -85,7 +86,7 @@ class ClientConfiguration {
         Leasehold client = builder.open();
         if (ClassUtils.isPresent("io.micrometer.core.instrument.MeterRegistry", getClass().getClassLoader())
                 && environment.getProperty(Meters.ENGINE_SWITCH, Boolean.class, true)) {
-            // This starts the counting. Other beans may take locks before Spring makes the binder.
+            // Start collecting now, because other beans may acquire locks before Spring creates the binder.
             new LeaseholdMetrics(client);
         }
         return client;
@@ -103,7 +104,8 @@ class ClientConfiguration {
         return switch (source) {
             case "spring.datasource" -> JdbcAddress.of(binder);
             case "spring.data.redis" -> RedisAddress.of(binder);
-            // The default store of the client is a file of this machine, so each replica would lock only for itself.
+            // Do not fall back to the client's default store. It is a local file, so replicas would not exclude each
+            // other.
             default -> throw new IllegalStateException("leasehold.store is not set. Set it to a store that all"
                     + " instances share, such as redis://localhost:6379, or to memory: in a test. You can also set"
                     + " leasehold.store-from to spring.datasource or spring.data.redis");
@@ -115,7 +117,7 @@ class ClientConfiguration {
         return login != null && login.user() == null ? login.withUser(address.user()) : login;
     }
 
-    /** An application may keep properties of its own below the prefix, so this only warns. */
+    /** Warns about unknown properties instead of failing, because an application may have its own under the prefix. */
     private static void reportUnbound(Environment environment) {
         try {
             Binder.get(environment).bind("leasehold", Bindable.of(LeaseholdProperties.class),
@@ -134,9 +136,9 @@ class ClientConfiguration {
         }
     }
 
-    /** Keeps the packaged program and its SHA-256 in a native image. */
+    /** Includes the bundled binary and its SHA-256 hash in a native image. */
     static final class ProgramHints implements RuntimeHintsRegistrar {
-        /** The pattern has all platforms, because a build on macOS may make an image for Linux. */
+        /** The pattern matches all platforms, because a build on macOS may target Linux. */
         @Override
         public void registerHints(RuntimeHints hints, ClassLoader loader) {
             hints.resources().registerPattern("META-INF/leasehold/*/*");

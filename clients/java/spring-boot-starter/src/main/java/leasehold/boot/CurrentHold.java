@@ -6,7 +6,15 @@ import java.util.List;
 import leasehold.Hold;
 import org.aopalliance.intercept.Joinpoint;
 
-/** The hold of the {@link Locked}, {@link Idempotent} or {@link OncePerPeriod} method that runs in this thread. */
+/**
+ * Provides the hold (the acquired lock) for the {@link Locked}, {@link Idempotent} or {@link OncePerPeriod} method that
+ * is running on this thread.
+ *
+ * <pre>{@code
+ * CurrentHold.get().check(); // call before each step; throws if the lock is lost
+ * warehouse.ship(id, CurrentHold.get().fence());
+ * }</pre>
+ */
 public final class CurrentHold {
     private static final ThreadLocal<Deque<List<Hold>>> HOLDS = new ThreadLocal<>();
 
@@ -14,14 +22,20 @@ public final class CurrentHold {
     }
 
     /**
-     * The hold of the innermost such method, with its fencing token and the signal of its loss. Do not release it. If
-     * the method has several keys, this is the hold of the first key.
+     * Returns the innermost annotated method's hold, which provides the fencing token and signals a lost lock. Do not
+     * release it. If the method has several keys, this is the first key's hold.
+     *
+     * @throws IllegalStateException if this thread is not inside an annotated method
      */
     public static Hold get() {
         return all().get(0);
     }
 
-    /** The holds of the innermost such method, in the order of its keys. Each key has its own fencing token. */
+    /**
+     * Returns the innermost annotated method's holds, in the order of its keys. Each has its own fencing token.
+     *
+     * @throws IllegalStateException if this thread is not inside an annotated method
+     */
     public static List<Hold> all() {
         Deque<List<Hold>> holds = HOLDS.get();
         if (holds == null) {
@@ -31,7 +45,7 @@ public final class CurrentHold {
         return holds.getFirst();
     }
 
-    /** Throws if a hold of this thread's methods is lost. */
+    /** Throws if any annotated method on this thread has lost its lock. */
     static void checkAll() {
         Deque<List<Hold>> holds = HOLDS.get();
         if (holds != null) {

@@ -14,12 +14,12 @@ import org.aopalliance.intercept.MethodInvocation;
 import org.springframework.aop.support.AopUtils;
 import org.springframework.beans.factory.BeanFactory;
 
-/** The advice of the methods whose effect is recorded: those with {@link Idempotent}, a fenced transaction, or both. */
+/** The advice for methods whose effect is recorded: those with {@link Idempotent}, a fenced transaction, or both. */
 final class EffectInterceptor extends Interceptor {
     private final Plans plans;
     private final BeanFactory beans;
 
-    /** Carries a checked exception of the method, which must not be taken for an exception of the client. */
+    /** Wraps the method's checked exception, so that it is not mistaken for one from the client. */
     private static final class Checked extends RuntimeException {
         private static final long serialVersionUID = 1L;
 
@@ -28,7 +28,7 @@ final class EffectInterceptor extends Interceptor {
         }
     }
 
-    /** It is outside a plain {@link Locked}, so a replay waits for no lock. */
+    /** This advice runs outside a plain {@link Locked}, so a replay does not wait for that lock. */
     EffectInterceptor(Plans plans, BeanFactory beans) {
         super(Idempotent.class, LockedInterceptor.ORDER - 1, beans);
         this.plans = plans;

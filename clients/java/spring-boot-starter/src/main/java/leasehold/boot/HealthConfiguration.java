@@ -7,7 +7,7 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnSingleCandi
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 
-/** The health indicator. Spring Boot 4 has moved the classes, and kept their names. */
+/** Configures the health indicator twice, because Spring Boot 4 moved its classes to different packages. */
 @Configuration(proxyBeanMethods = false)
 class HealthConfiguration {
     private static final String NAME = "leaseholdHealthIndicator";

@@ -7,37 +7,54 @@ import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
 
 /**
- * Runs a method of a bean once for each id. Later calls get its stored result. A method that returns is done, and any
- * exception frees the id. The rules of {@link Locked} for proxies, keys and times apply.
+ * Runs a bean method once per id, and returns the stored result to later calls. If the method returns, it is recorded
+ * as done. If it throws, the id is freed for a retry. The {@link Locked} rules for proxies, keys and durations apply.
+ *
+ * <pre>
+ * &#64;Idempotent(key = "deposits/#{#id}", transaction = true)
+ * public void deposit(String id, long account, long amount) {
+ *     jdbc.update("UPDATE accounts SET balance = balance + ? WHERE id = ?", amount, account);
+ * }
+ * </pre>
+ *
+ * <p>In addition to the exceptions of {@link Locked}, a call can throw:
+ * <ul>
+ * <li>{@link leasehold.NotAcquiredException.InProgress} if another caller is still processing the id.
+ * <li>{@link leasehold.LeaseholdException.PayloadMismatch} if the id was used with a different payload.
+ * <li>{@link leasehold.LeaseholdException.NoResult} if the work is done, but its result is unavailable.
+ * </ul>
  */
 @Documented
 @Retention(RetentionPolicy.RUNTIME)
 @Target({ElementType.METHOD, ElementType.ANNOTATION_TYPE})
 public @interface Idempotent {
-    /** The id, which names the work and the message, as in <code>payments/#{#event.id}</code>. */
+    /** The id, which should identify both the operation and the message, as in <code>payments/#{#event.id}</code>. */
     String key();
 
-    /** SpEL for a {@code String} or a {@code byte[]}, such as {@code #body}. A call with another payload is refused. */
+    /**
+     * SpEL for a {@code String} or {@code byte[]} payload, such as {@code #body}. A call that reuses the id with a
+     * different payload is rejected.
+     */
     String payload() default "";
 
-    /** How long the id is remembered after its work is done. The default is a day. */
+    /** How long the id is remembered after its work is done. The default is one day. */
     String keep() default "";
 
     /**
-     * Whether the id commits in one transaction with the writes of the method. This transaction also checks the keys
-     * of a {@link Locked} on the method. Otherwise the store records the id after the method.
+     * Whether to commit the id in the same transaction as the method's writes. That transaction also checks the keys of
+     * any {@link Locked} on the method. If false, the store records the id after the method returns.
      */
     boolean transaction() default false;
 
-    /** SpEL that is evaluated if the work was done before, such as <code>&#64;audit.repeated(#id)</code>. */
+    /** SpEL to evaluate when the work was already done, such as <code>&#64;audit.repeated(#id)</code>. */
     String onReplay() default "";
 
-    /** The longest wait, or {@code forever}. See {@link leasehold.NotAcquiredException.InProgress}. */
+    /** The wait timeout, or {@code forever}. See {@link leasehold.NotAcquiredException.InProgress}. */
     String waitAtMost() default "30s";
 
-    /** The same as {@link Locked#ttl}. */
+    /** The lease duration. See {@link Locked#ttl}. */
     String ttl() default "";
 
-    /** The same as {@link Locked#maxHold}. */
+    /** The maximum hold time. See {@link Locked#maxHold}. */
     String maxHold() default "";
 }

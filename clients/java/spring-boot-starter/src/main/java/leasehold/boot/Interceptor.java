@@ -14,7 +14,7 @@ import org.springframework.beans.factory.BeanFactory;
 import org.springframework.util.ReflectionUtils;
 import org.springframework.util.function.SingletonSupplier;
 
-/** The common part of the advice of all annotations. */
+/** The base class for the annotations' advice. */
 abstract class Interceptor implements MethodInterceptor {
     private final Class<? extends Annotation> annotation;
     private final int order;
@@ -28,7 +28,7 @@ abstract class Interceptor implements MethodInterceptor {
         meters = Meters.of(beans);
     }
 
-    /** {@code method} is that of the bean's class, also behind the proxy of an interface. */
+    /** {@code method} is the bean class's method, even behind an interface proxy. */
     abstract Object invoke(MethodInvocation call, Method method) throws Throwable;
 
     @Override
@@ -50,7 +50,7 @@ abstract class Interceptor implements MethodInterceptor {
         return meters.get();
     }
 
-    /** The exception for the caller. Spring would wrap an undeclared exception, and lose the interrupt. */
+    /** Returns an exception that the method may throw. Spring would wrap an undeclared one and lose the interrupt. */
     static Exception forCaller(InterruptedException interrupt, Method method, String key) {
         if (ReflectionUtils.declaresException(method, InterruptedException.class)) {
             return interrupt;

@@ -13,7 +13,7 @@ import org.apache.commons.logging.LogFactory;
 import org.springframework.aop.ProxyMethodInvocation;
 import org.springframework.beans.factory.BeanFactory;
 
-/** The advice of {@link OncePerPeriod}. It is outside {@link Locked}, so an instance that skips waits for no lock. */
+/** The advice for {@link OncePerPeriod}. It runs outside {@link Locked}, so a skipped run does not wait for a lock. */
 final class JobInterceptor extends Interceptor {
     private static final Log LOG = LogFactory.getLog(OncePerPeriod.class);
 
@@ -41,7 +41,7 @@ final class JobInterceptor extends Interceptor {
         } catch (InterruptedException e) {
             throw forCaller(e, method, plan.key());
         } catch (LeaseholdException e) {
-            // The call whose run has failed throws. A retry around that call ends here, so this must not be silent.
+            // Only the call whose run failed throws. A retry around that call lands here, so log a warning.
             if (hasBegun.get() || !e.problem().equals("job-failed")) {
                 throw e;
             }
@@ -53,7 +53,7 @@ final class JobInterceptor extends Interceptor {
         return null;
     }
 
-    /** A retry needs a copy of the invocation, or it would pass over the inner advice. */
+    /** Proceeds on a copy of the invocation, because a retry would otherwise skip the inner advice. */
     private static void proceed(Hold hold, MethodInvocation call) throws Exception {
         try {
             CurrentHold.proceedUnder(List.of(hold), ((ProxyMethodInvocation) call).invocableClone());

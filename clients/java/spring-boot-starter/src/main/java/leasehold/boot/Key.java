@@ -39,13 +39,13 @@ import org.springframework.util.ClassUtils;
 import org.springframework.util.ObjectUtils;
 
 /**
- * The key of an annotated method. SpEL turns an unknown variable into null, and null into the text "null". Two
- * callers would then disagree about the key of one thing, so each part of a key is checked by itself.
+ * Builds an annotated method's key from its expression. SpEL evaluates an unknown variable to null, and null to the
+ * string "null". Two callers could then compute different keys for one resource, so each part is checked separately.
  */
 final class Key {
     private static final SpelExpressionParser PARSER = new SpelExpressionParser();
     private static final ParameterNameDiscoverer NAMES = new DefaultParameterNameDiscoverer();
-    /** Only for a warning: a null, an identity hash, a nested collection, or a collection that SpEL has joined. */
+    /** Triggers a warning for a null, an identity hash, a nested collection, or a collection that SpEL has joined. */
     private static final Pattern SUSPICIOUS = Pattern.compile("null(?![a-z])|@[0-9a-f]{6}|[ =\\[][\\[{][^]}]*,|,\\S");
 
     private final Method method;
@@ -88,7 +88,7 @@ final class Key {
         }
     }
 
-    /** Reads another expression of the same method. Returns null for an empty text. */
+    /** Parses another expression for the same method. Returns null for an empty string. */
     Expression expression(String text) {
         if (text.isEmpty()) {
             return null;
@@ -104,7 +104,7 @@ final class Key {
         return context;
     }
 
-    /** Returns the keys of one call. With {@code splits}, a collection gives one key for each element. */
+    /** Returns the keys for one call. If {@code splits} is set, a collection yields one key per element. */
     List<String> of(Object bean, Object[] arguments, BeanFactory beans, boolean splits) {
         var context = context(bean, arguments, beans);
         List<String> keys = List.of("");
@@ -131,7 +131,7 @@ final class Key {
             throw new IllegalArgumentException(refusal(name + " is null"));
         }
         Collection<?> elements = elementsOf(value);
-        // An array has no text of its own, so a list around one cannot be a composite key.
+        // An array has no useful toString(), so a list that contains one cannot be a composite key.
         if (form != Form.KEYS && isInlineList(node)
                 && (elements == null || elements.stream().noneMatch(ObjectUtils::isArray))) {
             return List.of(textOf(name, value));
@@ -148,7 +148,7 @@ final class Key {
                 && IntStream.range(0, node.getChildCount()).mapToObj(node::getChild).anyMatch(Key::isInlineList);
     }
 
-    /** Returns null for a single value. Bytes and characters are one value, such as a hash. */
+    /** Returns null for a single value. A byte or char array, such as a hash, is treated as a single value. */
     private static Collection<?> elementsOf(Object value) {
         if (ObjectUtils.isArray(value) && !(value instanceof byte[] || value instanceof char[])) {
             return Arrays.asList(ObjectUtils.toObjectArray(value));
@@ -165,7 +165,7 @@ final class Key {
     private String textOf(String name, Object value) {
         requireToString(name, value);
         String text = String.valueOf(value);
-        // A string that the expression only reads is data, whatever it looks like. Calls and operators have brackets.
+        // A string that is only read is data, whatever it looks like. Calls and operators print with parentheses.
         boolean isData = value instanceof CharSequence && !name.contains("(");
         if (!isData && SUSPICIOUS.matcher(text).find() || value instanceof Map && !(value instanceof SortedMap)) {
             warnings.once("The key \"" + source + "\" of " + Plans.nameOf(method) + " seems to include a null, a"
@@ -199,7 +199,7 @@ final class Key {
         }
     }
 
-    /** The form of a route, {@code orders/{id}}, would give all orders one lock. */
+    /** Rejects route syntax such as {@code orders/{id}}, which would make all orders share one lock. */
     private void addText(String text) {
         for (String name : Objects.requireNonNullElse(NAMES.getParameterNames(method), new String[0])) {
             if (text.contains("{" + name + "}")) {
@@ -219,7 +219,7 @@ final class Key {
         }
     }
 
-    /** Any other {@code +} may be a sum. */
+    /** Whether the node is a string concatenation. Any other {@code +} may be numeric addition. */
     private static boolean isJoinedText(SpelNode node) {
         return node instanceof OpPlus && node.getChildCount() == 2 && (isText(node.getChild(0))
                 || isText(node.getChild(1)));

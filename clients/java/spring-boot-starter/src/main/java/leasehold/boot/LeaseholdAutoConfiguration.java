@@ -4,7 +4,7 @@ import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
 import org.springframework.context.annotation.Import;
 
-/** The beans of the starter. The conditions of the imports need the client, so it is the first import. */
+/** Auto-configures the starter's beans. The client is imported first, because the others are conditional on it. */
 @AutoConfiguration
 @EnableConfigurationProperties(LeaseholdProperties.class)
 @Import({ClientConfiguration.class, AnnotationConfiguration.class, AdapterConfiguration.class,

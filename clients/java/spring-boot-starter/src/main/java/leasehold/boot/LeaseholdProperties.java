@@ -7,40 +7,40 @@ import org.springframework.boot.context.properties.bind.ConstructorBinding;
 import org.springframework.boot.context.properties.bind.DefaultValue;
 
 /**
- * The properties of the starter.
+ * The {@code leasehold.*} configuration properties.
  *
  * @param store URL of the store that all instances share, such as redis://localhost:6379. There is no default. Tests
  *     can use "memory:".
  * @param demand Properties that the store must have, such as "survives-failover".
  * @param history Whether to record locks and job runs in the history. If unset, only job runs are recorded.
- * @param linger Time for which a released lock is kept, so that the next lock of this instance needs no request.
- * @param responseTimeout Time for which the store may be silent after the end of a limited wait. The default is 1s.
- * @param program Path of a leasehold program that replaces the packaged program.
- * @param cacheDir Folder into which the packaged program is unpacked.
- * @param registryPrefix Text that the LockRegistry puts before each key.
- * @param healthTimeout Time after which the health is DOWN if the store has not answered.
- * @param shutdownTimeout Time that the end of the shutdown waits for locks that are still held. They stay held
- *     afterwards, until their work or the JVM ends.
- * @param storeFrom Properties that give the address and the login if no store is set: "spring.datasource" or
+ * @param linger How long to cache a released lock, so that this instance can reacquire it without a store request.
+ * @param responseTimeout How long to wait for the store's response after a wait times out. The default is 1s.
+ * @param program Path to a leasehold binary to use instead of the bundled one.
+ * @param cacheDir Directory that the bundled binary is unpacked into.
+ * @param registryPrefix Prefix for LockRegistry keys.
+ * @param healthTimeout How long the health check waits for the store before it reports DOWN.
+ * @param shutdownTimeout How long the last step of shutdown waits for locks that are still held. After that, they stay
+ *     held until their work finishes or the JVM exits.
+ * @param storeFrom Properties to take the address and login from if no store is set: "spring.datasource" or
  *     "spring.data.redis".
- * @param username User that belongs to the password, or to credentials without a user.
- * @param password Password of the store, if its URL has none.
- * @param metricKeys Keys, or groups such as "jobs/*", that have their own label in the metrics.
- * @param tracing Whether each wait is a span, if the application has an OpenTelemetry bean.
+ * @param username User name for the password, or for credentials that have no user.
+ * @param password Password for the store, if its URL does not contain one.
+ * @param metricKeys Keys, or groups such as "jobs/*", that get their own label in the metrics.
+ * @param tracing Whether to create a span for each wait, if the application has an OpenTelemetry bean.
  */
 @ConfigurationProperties("leasehold")
 public record LeaseholdProperties(String store, String demand, boolean history, Duration linger,
         Duration responseTimeout, String program, String cacheDir, String registryPrefix, Duration healthTimeout,
         Duration shutdownTimeout, String storeFrom, String username, String password, List<String> metricKeys,
         boolean tracing) {
-    /** The same with the defaults of the last five properties. */
+    /** Creates the properties with default values for the last five. */
     public LeaseholdProperties(String store, String demand, boolean history, Duration linger, Duration responseTimeout,
             String program, String cacheDir, String registryPrefix, Duration healthTimeout, Duration shutdownTimeout) {
         this(store, demand, history, linger, responseTimeout, program, cacheDir, registryPrefix, healthTimeout,
                 shutdownTimeout, null, null, null, null, true);
     }
 
-    /** Spring binds both a text and a list of YAML to a {@code List}. For a {@code String}, it would drop the list. */
+    /** Binds {@code demand} as a list, which also accepts a string. A {@code String} would drop a YAML list. */
     @ConstructorBinding
     LeaseholdProperties(String store, List<String> demand, boolean history, Duration linger, Duration responseTimeout,
             String program, String cacheDir, @DefaultValue("") String registryPrefix,
@@ -51,7 +51,7 @@ public record LeaseholdProperties(String store, String demand, boolean history, 
                 tracing);
     }
 
-    /** Leaves out the password, and the URL of the store, which may have a password too. */
+    /** Returns only the class name, to hide the password and the store URL, which may also contain one. */
     @Override
     public String toString() {
         return "LeaseholdProperties";

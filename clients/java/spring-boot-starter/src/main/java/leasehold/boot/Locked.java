@@ -7,42 +7,54 @@ import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
 
 /**
- * Runs a method of a bean under a distributed lock, which is re-entrant for its thread. Inside a transaction, the lock
- * is released after the commit or the rollback. {@link CurrentHold#get} has the fencing token.
+ * Runs a bean method under a distributed lock, which is re-entrant within a thread. If the method is called inside a
+ * transaction, the lock is released after the commit or rollback. Get the fencing token from {@link CurrentHold#get}.
  *
- * <p>Like {@code @Transactional}, this has no effect on a call through {@code this}. The times are written as
- * {@code 500ms}, {@code 30s} or {@code PT30S}. Each text may contain <code>${property}</code>.
+ * <pre>
+ * &#64;Locked(key = "orders/#{#id}", waitAtMost = "5s")
+ * public void ship(long id) {
+ *     CurrentHold.get().check(); // call before each step
+ *     warehouse.ship(id, CurrentHold.get().fence());
+ * }
+ * </pre>
+ *
+ * <p>A call throws {@link leasehold.NotAcquiredException} if the wait times out, {@link leasehold.LostException} if the
+ * lock is lost, and {@link leasehold.UnavailableException} if the store does not respond.
+ *
+ * <p>As with {@code @Transactional}, a call through {@code this} bypasses the proxy and takes no lock. Durations are
+ * written as {@code 500ms}, {@code 30s} or {@code PT30S}. Every string may contain <code>${property}</code>.
  */
 @Documented
 @Retention(RetentionPolicy.RUNTIME)
 @Target({ElementType.METHOD, ElementType.ANNOTATION_TYPE})
 public @interface Locked {
     /**
-     * The key: a plain text such as {@code reports}, a template such as <code>orders/#{#order.id}</code>, or SpEL such
-     * as {@code 'orders/' + #order.id}. It is SpEL if it contains {@code #} or {@code (}, or begins with {@code '} or
-     * {@code @}. A collection or an array gives one key for each element, as in <code>orders/#{#ids}</code>. An
-     * inline list such as <code>{#tenant, #day}</code> is one composite key.
+     * The key to lock: a plain string such as {@code reports}, a template such as <code>orders/#{#order.id}</code>, or
+     * SpEL such as {@code 'orders/' + #order.id}. It is treated as SpEL if it contains {@code #} or {@code (}, or
+     * starts with {@code '} or {@code @}. A collection or an array yields one key per element, as in
+     * <code>orders/#{#ids}</code>. An inline list such as <code>{#tenant, #day}</code> is one composite key.
      */
     String key() default "";
 
-    /** Several keys in place of {@link #key}, each in one of its forms. The call takes all of them or none. */
+    /** Several keys to lock instead of {@link #key}, in the same syntax. The call acquires all of them or none. */
     String[] keys() default {};
 
-    /** The longest wait, or {@code forever}. After it, the call throws a {@link leasehold.NotAcquiredException}. */
+    /** The wait timeout, or {@code forever}. On timeout, the call throws {@link leasehold.NotAcquiredException}. */
     String waitAtMost() default "30s";
 
-    /** The length of the lease. The default is that of {@link leasehold.LockOptions#defaults}. */
+    /** The lease duration, which is renewed while the method runs. See {@link leasehold.LockOptions#defaults}. */
     String ttl() default "";
 
-    /** The lock is lost after this time, so that a method that hangs does not keep it. By default there is no limit. */
+    /** The time after which the lock is lost, so that a hung method cannot keep it. By default there is no limit. */
     String maxHold() default "";
 
-    /** Whether the method is a reader, which runs together with other readers. */
+    /** Whether to take a read lock, which can be held together with other readers. */
     boolean shared() default false;
 
     /**
-     * Whether the method is a fenced transaction: lock, begin, check the fencing tokens in the database, call, commit
-     * and release. Any exception rolls back, and a call inside an open transaction is refused.
+     * Whether to run the method as a fenced transaction. The starter acquires the locks, begins a transaction, has the
+     * database check the fencing tokens, calls the method, commits and releases the locks. Any exception causes a
+     * rollback, and a call inside an open transaction is rejected.
      */
     boolean transaction() default false;
 }

@@ -14,9 +14,11 @@ import org.springframework.beans.factory.BeanFactory;
 import org.springframework.core.Ordered;
 import org.springframework.util.ClassUtils;
 
-/** The advice of {@link Locked}. */
+/** The advice for {@link Locked}. */
 final class LockedInterceptor extends Interceptor {
-    /** Outside a transaction of the same method, which would read old data and keep a connection during the wait. */
+    /**
+     * Runs before the method's transaction, which would otherwise read stale data and hold a connection in the wait.
+     */
     static final int ORDER = Ordered.LOWEST_PRECEDENCE - 100;
 
     static final boolean HAS_TRANSACTIONS = has("org.springframework.transaction.TransactionManager");
@@ -38,7 +40,7 @@ final class LockedInterceptor extends Interceptor {
     Object invoke(MethodInvocation call, Method method) throws Throwable {
         Plans.Lock plan = plans.lock(method);
         if (plan.isFenced()) {
-            // The advice of the id has taken these keys too.
+            // With an id, the @Idempotent advice has already locked these keys.
             return plan.hasId() ? call.proceed() : fenced.invoke(call, method);
         }
         List<String> keys = plan.keysOf(call, method, beans);
@@ -57,7 +59,7 @@ final class LockedInterceptor extends Interceptor {
             if (isLeftToTransaction && takesKey) {
                 transactions().warnOnce(keys.get(0));
             }
-            // A key that the thread had already may have been lost during the wait for the others.
+            // A key that the thread already held may have been lost while it waited for the others.
             holds.forEach(Hold::check);
             result = CurrentHold.proceedUnder(holds, call);
             Results.checkFinished(method, result, false, plans.warnings());
@@ -74,7 +76,7 @@ final class LockedInterceptor extends Interceptor {
         return result;
     }
 
-    /** A lookup by name is fast, and loads no class before it is needed. */
+    /** Looks the bean up by name, which is fast and does not load its class before it is needed. */
     private Transactions transactions() {
         return beans.getBean("leaseholdTransactions", Transactions.class);
     }

@@ -9,7 +9,7 @@ import java.util.concurrent.CopyOnWriteArraySet;
 import java.util.concurrent.TimeUnit;
 import leasehold.Leasehold;
 
-/** The meters in Micrometer. */
+/** The Micrometer implementation of {@link Meters}. */
 final class MicrometerMeters implements MeterBinder, Meters {
     private final Leasehold client;
     private final Set<MeterRegistry> registries = new CopyOnWriteArraySet<>();

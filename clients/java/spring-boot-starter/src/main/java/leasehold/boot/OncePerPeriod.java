@@ -7,29 +7,40 @@ import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
 
 /**
- * Lets one instance run a {@code @Scheduled} method in each period of its {@code cron} or its {@code fixedRate}. The
- * other instances skip the call. The method is a job of {@link leasehold.Leasehold#runJob}, so an exception is recorded
- * as a failure. {@link CurrentHold#get} has the fencing token.
+ * Runs a {@code @Scheduled} method on only one instance in each {@code cron} or {@code fixedRate} period. The other
+ * instances skip the call. The method runs through {@link leasehold.Leasehold#runJob}, so an exception is recorded as a
+ * failure. Get the fencing token from {@link CurrentHold#get}.
+ *
+ * <pre>
+ * &#64;Scheduled(cron = "0 0 3 * * *", zone = "Europe/Berlin")
+ * &#64;OncePerPeriod(key = "report", waitAtMost = "10m")
+ * public void write() {
+ *     sendReport(CurrentHold.get().fence());
+ * }
+ * </pre>
+ *
+ * <p>A trigger throws {@link leasehold.UnavailableException} if the store does not respond, and
+ * {@link leasehold.LostException} if the outcome may not have been recorded, so the job may run again.
  */
 @Documented
 @Retention(RetentionPolicy.RUNTIME)
 @Target({ElementType.METHOD, ElementType.ANNOTATION_TYPE})
 public @interface OncePerPeriod {
-    /** The key of the job. It is a plain text, which may contain <code>${property}</code>. */
+    /** The job's key. It is a plain string, which may contain <code>${property}</code>. */
     String key();
 
-    /** How often a run that failed is repeated in its period. */
+    /** How many times to retry a failed run within its period. */
     int retries() default 0;
 
     /**
-     * How long a trigger waits for a store that is away, and for the run of another instance. It takes the job over if
-     * that instance dies. The wait keeps the thread of the scheduler. The text is as for {@link Locked#waitAtMost}.
+     * How long a trigger waits for an unreachable store or for another instance's run. If that instance crashes, this
+     * one takes over the job. Waiting occupies a scheduler thread. The format is the same as {@link Locked#waitAtMost}.
      */
     String waitAtMost() default "0";
 
-    /** As {@link Locked#ttl}. */
+    /** The lease duration. See {@link Locked#ttl}. */
     String ttl() default "";
 
-    /** As {@link Locked#maxHold}. A run that reaches it is recorded as a failure. */
+    /** The maximum hold time, as in {@link Locked#maxHold}. A run that reaches it is recorded as a failure. */
     String maxHold() default "";
 }

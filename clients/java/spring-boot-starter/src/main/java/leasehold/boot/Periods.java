@@ -15,7 +15,7 @@ import org.springframework.scheduling.annotation.Scheduled;
 import org.springframework.scheduling.annotation.Schedules;
 import org.springframework.util.StringUtils;
 
-/** Translates {@code @Scheduled} into the schedule of a job. */
+/** Translates {@code @Scheduled} into a job schedule. */
 final class Periods {
     private static final int FIELDS = 6;
     private static final int DAY_OF_MONTH = 3;
@@ -25,7 +25,7 @@ final class Periods {
     private Periods() {
     }
 
-    /** The result is empty if the method is switched off. */
+    /** Returns the schedule, or empty if the method is disabled. */
     static Optional<Schedule> of(Method method, UnaryOperator<String> placeholders) {
         Set<Scheduled> all = AnnotatedElementUtils.getMergedRepeatableAnnotations(method, Scheduled.class,
                 Schedules.class);
@@ -56,7 +56,10 @@ final class Periods {
                 : DurationFormatterUtils.detectAndParse(rate, DurationFormat.Unit.fromChronoUnit(unit))));
     }
 
-    /** docs/job.md lists the differences between the dialects. With them, a trigger would find its period done. */
+    /**
+     * Converts Spring's cron dialect to leasehold's (see docs/job.md for the differences). If the two disagreed, a
+     * trigger could find its period already done.
+     */
     private static String inOurDialect(String cron) {
         if (cron.contains("#{")) {
             throw new IllegalArgumentException("its cron uses SpEL, which is not supported. Use a literal cron"

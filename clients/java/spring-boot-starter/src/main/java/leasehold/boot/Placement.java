@@ -15,7 +15,7 @@ import org.springframework.core.annotation.MergedAnnotations;
 import org.springframework.util.ClassUtils;
 import org.springframework.util.ObjectUtils;
 
-/** Warns of an annotation in a place where the proxy of the bean may not apply it. */
+/** Warns about annotations in places where the bean's proxy may not apply them. */
 final class Placement {
     private static final List<String> CALLBACKS = List.of("jakarta.annotation.PostConstruct",
             "jakarta.annotation.PreDestroy", "jakarta.annotation.Resource", "jakarta.inject.Inject",
@@ -27,7 +27,7 @@ final class Placement {
     private Placement() {
     }
 
-    /** This includes inherited, composed and repeated annotations. */
+    /** Returns the element's annotations, including inherited, composed and repeated ones. */
     static MergedAnnotations annotations(AnnotatedElement element) {
         return MergedAnnotations.from(element, MergedAnnotations.SearchStrategy.TYPE_HIERARCHY);
     }
@@ -54,7 +54,7 @@ final class Placement {
         }
     }
 
-    /** Spring also takes {@code close} and {@code shutdown} for destroy methods. */
+    /** Warns about annotated init and destroy methods, including an inferred {@code close} or {@code shutdown}. */
     static void checkDefinition(Method method, Class<?> bean, RootBeanDefinition definition, Consumer<String> warn) {
         RootBeanDefinition copy = definition.cloneBeanDefinition();
         copy.setTargetType(bean);

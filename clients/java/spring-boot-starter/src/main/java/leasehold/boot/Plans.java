@@ -45,12 +45,12 @@ import org.springframework.expression.ExpressionException;
 import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
 
-/** Reads the annotations of each bean when it is made, and reports mistakes at startup. */
+/** Parses each bean's annotations when the bean is created, and reports mistakes at startup. */
 final class Plans implements BeanPostProcessor, PriorityOrdered, BeanFactoryAware, SmartInitializingSingleton {
     static final String SCHEDULER_LOCK = "net.javacrumbs.shedlock.spring.annotation.SchedulerLock";
-    /** Its advice is outside all others. That of Spring Retry is inside the job, where it works. */
+    /** Spring 7's retry advice runs outside all other advice. Spring Retry's runs inside the job, where it works. */
     private static final String RETRYABLE = "org.springframework.resilience.annotation.Retryable";
-    /** Their advice is inside a fenced transaction. */
+    /** Retry annotations whose advice runs inside a fenced transaction. */
     private static final List<String> INNER_RETRIES = List.of("org.springframework.retry.annotation.Retryable",
             "io.github.resilience4j.retry.annotation.Retry");
     private static final List<Class<? extends Annotation>> TYPES = List.of(Locked.class, OncePerPeriod.class,
@@ -58,13 +58,13 @@ final class Plans implements BeanPostProcessor, PriorityOrdered, BeanFactoryAwar
 
     private final Environment environment;
     private final Map<Class<?>, List<Use>> uses = new ConcurrentHashMap<>();
-    /** The annotated beans that were made during the start. */
+    /** The annotated beans that were created during startup. */
     private final Set<String> names = ConcurrentHashMap.newKeySet();
     private final Map<Method, Lock> locks = new ConcurrentHashMap<>();
     private final Map<Method, Job> jobs = new ConcurrentHashMap<>();
     private final Map<Method, Id> ids = new ConcurrentHashMap<>();
     private final Map<MethodClassKey, Effect> effects = new ConcurrentHashMap<>();
-    /** The bean and the method that have the key of a job. */
+    /** The bean and method that own each job key. */
     private final Map<String, String> jobOwners = new ConcurrentHashMap<>();
     private final Set<Use> judgedByEngine = ConcurrentHashMap.newKeySet();
     private final Warnings warnings = new Warnings();
@@ -88,14 +88,14 @@ final class Plans implements BeanPostProcessor, PriorityOrdered, BeanFactoryAwar
         }
     }
 
-    /** An option that the annotation does not set is null. */
+    /** A parsed {@link Idempotent}. Options that the annotation does not set are null. */
     record Id(Key key, Expression payload, Expression onReplay, Duration keep, LockOptions options) {
         IdempotencyKey named(Leasehold client, String name) {
             return keep == null ? client.idempotencyKey(name) : client.idempotencyKey(name).keep(keep);
         }
     }
 
-    /** An id, a fenced transaction with its locks, or both. A part that the method lacks is null. */
+    /** An id, a fenced transaction with its locks, or both. Parts that the method does not use are null. */
     record Effect(Id id, Serializer<Object> serializer, FencedMethod fenced, Lock lock, boolean hasOwnTransaction) {
         LockOptions options() {
             return id != null ? id.options() : lock.options();
@@ -108,7 +108,7 @@ final class Plans implements BeanPostProcessor, PriorityOrdered, BeanFactoryAwar
         }
     }
 
-    /** The schedule is empty if the method is switched off. */
+    /** A parsed {@link OncePerPeriod}. The schedule is empty if the method is disabled. */
     record Job(String key, Optional<Schedule> schedule, LockOptions options) {
     }
 
@@ -154,7 +154,7 @@ final class Plans implements BeanPostProcessor, PriorityOrdered, BeanFactoryAwar
     public Object postProcessBeforeInitialization(Object bean, String name) {
         Class<?> type = ClassUtils.getUserClass(bean);
         for (Use use : uses.computeIfAbsent(type, this::readAll)) {
-            // A proxy arrives here if a second definition hands out a finished bean.
+            // The bean is already a proxy if a second definition returns a fully initialized bean.
             if (beans.containsBeanDefinition(name) && !AopUtils.isAopProxy(bean)) {
                 checkBean(use, name);
             }
@@ -251,16 +251,16 @@ final class Plans implements BeanPostProcessor, PriorityOrdered, BeanFactoryAwar
             if (isEffect) {
                 throw use.refusal(e);
             }
-            // The rest of the application works, and may never call this method.
+            // Only warn, because the rest of the application works and may never call this method.
             warner(use).accept("every call will fail: " + e.getMessage());
         }
         judgedByEngine.add(use);
     }
 
     /**
-     * Lets the engine judge the options of a request, because their limits depend on the store. The engine checks the
-     * key last, and before it contacts the store. So a request with an illegal key has no effect. If two keys that are
-     * illegal for different reasons get the same error, that error is about the options.
+     * Has the engine validate a request's options, because their limits depend on the store. The engine validates the
+     * key last, and before it contacts the store, so a request with an invalid key has no effect. If two keys that are
+     * invalid for different reasons produce the same error, that error must be about the options.
      */
     private static void dryRun(Request request) {
         String error = errorOf(request, "");
@@ -269,7 +269,7 @@ final class Plans implements BeanPostProcessor, PriorityOrdered, BeanFactoryAwar
         }
     }
 
-    /** Returns null if the engine gave no verdict. Each real call is checked in any case. */
+    /** Returns the engine's validation error, or null if there is none. Real calls are validated regardless. */
     private static String errorOf(Request request, String key) {
         try {
             request.send(key);
@@ -368,7 +368,7 @@ final class Plans implements BeanPostProcessor, PriorityOrdered, BeanFactoryAwar
         LockOptions options = locked == null ? options(id.waitAtMost(), id.ttl(), id.maxHold())
                 : options(either("waitAtMost", id, locked), either("ttl", id, locked), either("maxHold", id, locked));
         Duration keep = resolve(id.keep()).isEmpty() ? null : time("keep", resolve(id.keep()));
-        // The engine checks this only for a legal key, so a dry run cannot ask it.
+        // The engine validates this only for a valid key, so a dry run cannot check it.
         if (keep != null && (keep.toMillis() < 100 || keep.compareTo(Duration.ofDays(3653)) > 0)) {
             throw new IllegalArgumentException("`keep` must be between 100 ms and ten years, but is " + keep);
         }
@@ -376,7 +376,7 @@ final class Plans implements BeanPostProcessor, PriorityOrdered, BeanFactoryAwar
                 options);
     }
 
-    /** The id and the keys of a transaction have one wait and one TTL, which either annotation may set. */
+    /** A transaction's id and keys share one wait and one TTL, which either annotation may set. */
     private static String either(String name, Idempotent id, Locked locked) {
         Object usual = AnnotationUtils.getDefaultValue(id, name);
         return (String) Stream.of(id, locked).map(annotation -> AnnotationUtils.getValue(annotation, name))
@@ -412,7 +412,7 @@ final class Plans implements BeanPostProcessor, PriorityOrdered, BeanFactoryAwar
         return resolve(maxHold).isEmpty() ? options : options.maxHold(time("maxHold", resolve(maxHold)));
     }
 
-    /** Spring would take "30" for milliseconds, which is seldom meant. */
+    /** Requires a unit, because Spring would read "30" as milliseconds, which is rarely intended. */
     private static Duration time(String name, String text) {
         if (text.matches("|\\d*[1-9]\\d*")) {
             throw new IllegalArgumentException("`" + name + "` is \"" + text + "\". Write it with a unit, such as 30s");

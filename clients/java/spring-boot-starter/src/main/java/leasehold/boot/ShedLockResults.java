@@ -16,8 +16,9 @@ import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
 
 /**
- * Tells the provider whether a {@code @SchedulerLock} method has thrown. The advice must be directly inside that of
- * ShedLock, which has the lowest precedence. No order can express this, so it is inserted into the finished proxy.
+ * Tells the lock provider whether a {@code @SchedulerLock} method threw. This advice must run directly inside
+ * ShedLock's, which has the lowest precedence. No order value can express that, so it is inserted into the finished
+ * proxy.
  */
 final class ShedLockResults implements SmartInstantiationAwareBeanPostProcessor {
     private static final String ADVISOR = "net.javacrumbs.shedlock.spring.aop.MethodProxyScheduledLockAdvisor";
@@ -30,7 +31,7 @@ final class ShedLockResults implements SmartInstantiationAwareBeanPostProcessor 
         this.beans = beans;
     }
 
-    /** A bean in a circle of references gets its proxy here. */
+    /** A bean with circular references gets its proxy here. */
     @Override
     public Object getEarlyBeanReference(Object bean, String name) {
         return postProcessAfterInitialization(bean, name);

@@ -13,11 +13,11 @@ import org.springframework.beans.factory.support.RootBeanDefinition;
 import org.springframework.core.PriorityOrdered;
 
 /**
- * Closes the clients of the context in place of Spring, including those that the application declares.
+ * Takes over from Spring in closing the context's clients, including those that the application declares.
  *
- * <p>Spring stops all lifecycles, and then destroys the beans in the reverse order of their creation. This bean is
- * among the first that it creates, so schedulers, executors, listeners and the web server end before it. They may leave
- * a task behind, and that task keeps its lock.
+ * <p>Spring stops all lifecycle beans, and then destroys beans in reverse order of creation. This bean is among the
+ * first to be created, so schedulers, executors, listeners and the web server shut down before it. If one of them
+ * leaves a task running, that task keeps its lock.
  */
 final class ShutdownOrder implements MergedBeanDefinitionPostProcessor, PriorityOrdered, DisposableBean {
     private final Duration timeout;

@@ -9,9 +9,9 @@ import java.util.concurrent.TimeoutException;
 import leasehold.Leasehold;
 import leasehold.LeaseholdException;
 
-/** Asks whether the store answers. Callers share a request, so a silent store does not collect threads. */
+/** Checks whether the store responds. Callers share one request, so threads cannot pile up during an outage. */
 final class StoreProbe {
-    /** The readiness probe of the gateway reads this key too. */
+    /** The same key that the gateway's readiness probe reads. */
     private static final String KEY = "leasehold-readyz";
 
     private final Leasehold client;

@@ -23,9 +23,12 @@ import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.util.function.SingletonSupplier;
 
-/** Watches the transactions beside plain locks and ids, and lets none commit under a lost lock. It needs spring-tx. */
+/**
+ * Monitors transactions that overlap with plain (unfenced) locks and ids, and prevents them from committing under a
+ * lost lock. Requires spring-tx.
+ */
 final class Transactions implements BeanPostProcessor, PriorityOrdered, TransactionExecutionListener {
-    /** Whether the last transaction of this thread was rolled back. It is set only inside a plain id. */
+    /** Whether this thread's last transaction was rolled back. Set only inside an unfenced {@link Idempotent} call. */
     private static final ThreadLocal<Boolean> WAS_ROLLED_BACK = new ThreadLocal<>();
 
     private final AtomicBoolean hasWarned = new AtomicBoolean();
@@ -39,7 +42,9 @@ final class Transactions implements BeanPostProcessor, PriorityOrdered, Transact
         return new AnnotationTransactionAttributeSource(false).getTransactionAttribute(method, bean) != null;
     }
 
-    /** After {@code setRollbackOnly}, a {@code @Transactional} method returns as if its work were done. */
+    /**
+     * Throws after {@code setRollbackOnly}, because a {@code @Transactional} method then returns as if it succeeded.
+     */
     static Object refuseSilentRollback(Method method, Supplier<Object> body) {
         boolean isOutermost = WAS_ROLLED_BACK.get() == null;
         WAS_ROLLED_BACK.set(false);
@@ -57,7 +62,9 @@ final class Transactions implements BeanPostProcessor, PriorityOrdered, Transact
         }
     }
 
-    /** The transaction of a test would keep each lock until the test ends, and does not count. */
+    /**
+     * Whether a transaction is open. A test's transaction is ignored, or it would keep every lock for the whole test.
+     */
     private boolean isOpen() {
         return TransactionSynchronizationManager.isSynchronizationActive()
                 && TransactionSynchronizationManager.isActualTransactionActive()
@@ -73,7 +80,7 @@ final class Transactions implements BeanPostProcessor, PriorityOrdered, Transact
         }
     }
 
-    /** Leaves the release to the transaction around the call. Returns false if there is none. */
+    /** Defers the release until the enclosing transaction completes. Returns false if there is none. */
     boolean releaseAfterCompletion(List<Hold> holds, Runnable release) {
         if (!isOpen()) {
             return false;
@@ -89,7 +96,7 @@ final class Transactions implements BeanPostProcessor, PriorityOrdered, Transact
                 try {
                     release.run();
                 } catch (LostException e) {
-                    // Spring logs the exception. After a rollback, the loss has done no harm.
+                    // Spring logs what is thrown here. After a rollback, the loss was harmless.
                     if (status != STATUS_ROLLED_BACK) {
                         throw e;
                     }
@@ -110,7 +117,7 @@ final class Transactions implements BeanPostProcessor, PriorityOrdered, Transact
             manager.addListener(this);
         } else if (bean instanceof Leasehold client) {
             client.onRelease(hold -> {
-                // The new option is no cure for a job or a leader.
+                // Skip jobs and leaders, for which the suggested `transaction = true` is not a fix.
                 if (hold.getClass() == Hold.class && isOpen()) {
                     warnOnce(hold.key());
                 }
@@ -119,7 +126,7 @@ final class Transactions implements BeanPostProcessor, PriorityOrdered, Transact
         return bean;
     }
 
-    /** This covers the transactions that begin inside a method. The manager answers an exception with a rollback. */
+    /** Covers transactions that start inside an annotated method. If this throws, the manager rolls back. */
     @Override
     public void beforeCommit(TransactionExecution transaction) {
         CurrentHold.checkAll();

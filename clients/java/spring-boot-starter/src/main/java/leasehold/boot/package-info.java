@@ -1,2 +1,5 @@
-/** The starter for Spring Boot: {@link leasehold.boot.Locked}, {@link leasehold.boot.OncePerPeriod}, and the beans. */
+/**
+ * The Spring Boot starter, which provides {@link leasehold.boot.Locked}, {@link leasehold.boot.Idempotent} and
+ * {@link leasehold.boot.OncePerPeriod}, and auto-configures a {@link leasehold.Leasehold} bean.
+ */
 package leasehold.boot;

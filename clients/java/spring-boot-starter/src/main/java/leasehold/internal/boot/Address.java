@@ -9,13 +9,13 @@ import java.util.regex.Pattern;
 import org.springframework.boot.context.properties.bind.Bindable;
 import org.springframework.boot.context.properties.bind.Binder;
 
-/** The URL of a store and its login. The user and the password may be null. */
+/** A store's URL and login. The user and the password may be null. */
 public record Address(String url, String user, String password) {
     static final String HOST = "(?:[\\w.-]+|\\[[\\p{XDigit}:.]+])(?::\\d+)?";
     static final String HOSTS = HOST + "(?:," + HOST + ")*";
     private static final Pattern LOGIN = Pattern.compile("://[^/@]*:[^/]*@|[?&](password(_file)?|credentials_file)=");
 
-    /** Whether the URL has a password, or names a file with a password. */
+    /** Whether the URL contains a password or names a password file. */
     public boolean hasOwnLogin() {
         return LOGIN.matcher(url).find();
     }
@@ -50,13 +50,13 @@ public record Address(String url, String user, String password) {
         return query.toString();
     }
 
-    /** The child process would trust the authorities of the system, and not those that the application has chosen. */
+    /** Rejects a custom JVM trust store, because the child process would use the system's authorities instead. */
     static void refuseOwnTrustStore(String option) {
         require(System.getProperty("javax.net.ssl.trustStore") == null, "javax.net.ssl.trustStore is not supported."
                 + " Pass the CA certificate as a PEM file in the option `" + option + "`");
     }
 
-    /** The reason must not have the value of a property, which may contain a password. */
+    /** Throws unless valid. The reason must not include a property's value, which may contain a password. */
     static void require(boolean isValid, String reason) {
         if (!isValid) {
             throw new IllegalStateException("Cannot use leasehold.store-from: " + reason + ". Instead, set"

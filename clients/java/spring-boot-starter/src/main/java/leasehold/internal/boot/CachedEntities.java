@@ -7,16 +7,17 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 import org.springframework.util.ClassUtils;
 
 /**
- * Spring Boot keeps one persistence context for a whole web request. A new transaction then gets the entities that the
- * request has read before its lock, and overwrites the changes of other holders. Only this class needs Hibernate.
+ * Guards against stale JPA entities. Spring Boot keeps one persistence context for a whole web request, so a new
+ * transaction gets the entities that were read before the lock, and overwrites other holders' changes. Only this class
+ * requires Hibernate.
  */
 public final class CachedEntities {
     private CachedEntities() {
     }
 
     /**
-     * Throws if a persistence context outside a transaction has entities. Clearing it would silently drop the changes
-     * that the caller makes to them.
+     * Throws if a persistence context outside a transaction contains entities. Clearing it instead would silently drop
+     * the caller's changes to them.
      */
     public static void refuse(Method method) {
         if (TransactionSynchronizationManager.isActualTransactionActive()) {

@@ -33,7 +33,7 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 import org.springframework.util.ClassUtils;
 import org.springframework.util.StringUtils;
 
-/** A method with {@code transaction = true}. Its {@code @Transactional} gives the manager and the settings. */
+/** Runs a method with {@code transaction = true}, using the manager and settings from its {@code @Transactional}. */
 public final class FencedMethod {
     private static final List<Integer> JOINING = List.of(TransactionDefinition.PROPAGATION_REQUIRED,
             TransactionDefinition.PROPAGATION_SUPPORTS, TransactionDefinition.PROPAGATION_MANDATORY);
@@ -65,7 +65,7 @@ public final class FencedMethod {
         tests = beans.getBeanProvider(TestTransactions.class).getIfUnique();
     }
 
-    /** This is the order in which {@code @Transactional} looks for its manager. Returns null if there is none. */
+    /** Finds the manager in the same order as {@code @Transactional}. Returns null if there is none. */
     private static TransactionManager managerOf(String qualifier, Class<?> bean, BeanFactory beans) {
         boolean isNamed = StringUtils.hasText(qualifier);
         String name = isNamed ? qualifier : BeanFactoryAnnotationUtils.getQualifierValue(bean);
@@ -116,7 +116,7 @@ public final class FencedMethod {
                 || !(TransactionSynchronizationManager.getResource(source) instanceof ConnectionHolder holder)) {
             return manager;
         }
-        // This status only takes part in the test's transaction, so it needs no commit.
+        // This status only joins the test's transaction, so it needs no commit.
         TransactionStatus test = manager.getTransaction(
                 new DefaultTransactionDefinition(TransactionDefinition.PROPAGATION_MANDATORY));
         return new SavepointManager(test, source, holder, () -> {

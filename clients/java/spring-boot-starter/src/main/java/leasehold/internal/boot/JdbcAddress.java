@@ -18,18 +18,18 @@ import java.util.regex.Pattern;
 import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.util.StringUtils;
 
-/** Translates {@code spring.datasource}. An option that may concern TLS or the login is never dropped. */
+/** Translates {@code spring.datasource} to a store URL. It never drops an option that may affect TLS or the login. */
 public final class JdbcAddress {
     private static final String PREFIX = "spring.datasource.";
     private static final Pattern URL = Pattern.compile("jdbc:(?<driver>postgresql|mysql|mariadb)://(?<hosts>"
             + Address.HOSTS + ")/(?<database>[^?/;@#]+)\\??(?<query>(?<=\\?).*|)");
-    /** The options of pgJDBC that mean nothing for locks. The store has its own schema and time limits. */
+    /** pgJDBC options that are irrelevant to locks. The store has its own schema and timeouts. */
     private static final Set<String> WITHOUT_EFFECT = Set.of(("ApplicationName assumeMinServerVersion autosave"
             + " binaryTransfer cancelSignalTimeout cleanupSavepoints connectTimeout currentSchema defaultRowFetchSize"
             + " escapeSyntaxCallMode hostRecheckSeconds loadBalanceHosts logServerErrorDetail loggerLevel loginTimeout"
             + " preferQueryMode prepareThreshold preparedStatementCacheQueries preparedStatementCacheSizeMiB"
             + " reWriteBatchedInserts socketTimeout stringtype targetServerType tcpKeepAlive tcpNoDelay").split(" "));
-    /** The options of pgJDBC, and their names in libpq. */
+    /** Maps pgJDBC options to their libpq names. */
     private static final Map<String, String> LIBPQ = Map.of("user", "user", "options", "options", "sslmode", "sslmode",
             "sslrootcert", "sslrootcert", "sslcert", "sslcert", "sslkey", "sslkey",
             "channelBinding", "channel_binding", "gssEncMode", "gssencmode");
@@ -48,14 +48,14 @@ public final class JdbcAddress {
         require(url.matches(), PREFIX + "url does not have the form jdbc:DRIVER://HOST:PORT/DATABASE with the driver"
                 + " postgresql, mysql or mariadb");
         String driver = url.group("driver");
-        // Only the driver of MariaDB does not decode its URL.
+        // Unlike the other drivers, MariaDB's does not percent-decode its URL.
         UnaryOperator<String> decode = driver.equals("mariadb") ? part -> part : JdbcAddress::decode;
         Map<String, String> options = new TreeMap<>(Address.below(binder, PREFIX + "hikari.data-source-properties"));
         add(options, "user", text(binder, PREFIX + "hikari.username", PREFIX + "username"));
         add(options, "password", text(binder, PREFIX + "hikari.password", PREFIX + "password"));
         for (String option : StringUtils.tokenizeToStringArray(url.group("query"), "&")) {
             String[] parts = option.split("=", 2);
-            // The rest of a password with an `&` must not appear in an error as the name of an option.
+            // Do not name the option in the error, because it may be the tail of a password that contains `&`.
             require(parts.length == 2 || option.equals("ssl"), PREFIX + "url has an option without a value");
             add(options, parts[0], parts.length == 2 ? decode.apply(parts[1]) : "");
         }
@@ -68,7 +68,7 @@ public final class JdbcAddress {
         return new Address(driver + "://" + store, null, StringUtils.hasLength(password) ? password : null);
     }
 
-    /** The drivers disagree about which of two values counts. */
+    /** Rejects conflicting values for an option, because the drivers disagree about which one wins. */
     private static void add(Map<String, String> options, String name, String value) {
         require(value == null || value.equals(options.computeIfAbsent(name, absent -> value)),
                 "spring.datasource has two values for `" + name + "`");
@@ -99,14 +99,17 @@ public final class JdbcAddress {
         return Address.query(options);
     }
 
-    /** The store reads the options of both drivers, and refuses unknown options. It would read a few as weaker. */
+    /**
+     * The store accepts both drivers' options and rejects unknown ones. This handles the few that it would interpret
+     * less strictly than the driver does.
+     */
     private static String mysql(Map<String, String> given, boolean isMariaDb) {
         Map<String, String> options = new TreeMap<>();
         given.forEach((name, value) -> {
             String option = name + "=" + value;
             require(!option.matches("(?i)(tlsVersions|enabledTLSProtocols)=(?!.*TLSv1\\.2).*"),
                     "the store also accepts TLS 1.2, which `" + name + "` forbids");
-            // Only `useSSL` and `sslMode`, in these spellings, switch off the TLS that Connector/J prefers.
+            // Connector/J prefers TLS, and only `useSSL` and `sslMode`, spelled exactly like this, disable it.
             boolean disables = option.matches("(?i)(requireSSL|verifyServerCertificate|useSSL|ssl|tls)=false"
                     + "|ssl.?mode=disabled?");
             if (isMariaDb && option.matches("(?i)useSsl=true")) {

@@ -17,7 +17,7 @@ import org.springframework.transaction.UnexpectedRollbackException;
 import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
-/** One fenced transaction of a transaction manager, in which {@code JdbcTemplate} and JPA take part. */
+/** Runs one fenced transaction through a transaction manager, so that {@code JdbcTemplate} and JPA join it. */
 final class ManagerAdapter implements Adapter, TransactionSynchronization {
     private final PlatformTransactionManager manager;
     private final DataSource source;
@@ -25,7 +25,7 @@ final class ManagerAdapter implements Adapter, TransactionSynchronization {
     private TransactionStatus status;
     private Connection connection;
     private boolean isCommitted;
-    /** Spring would replace this exception by that of a failed rollback. */
+    /** The exception that prevented the commit. It is saved because Spring replaces it if the rollback fails. */
     private RuntimeException refusal;
 
     ManagerAdapter(PlatformTransactionManager manager, DataSource source, TransactionDefinition definition) {
@@ -67,7 +67,7 @@ final class ManagerAdapter implements Adapter, TransactionSynchronization {
     @Override
     public void commit(LastStep lastStep) {
         refuseRollbackOnly();
-        // Being registered last, this follows the callbacks of the application, which may still write.
+        // Register this last, so that it runs after the application's callbacks, which may still write.
         TransactionSynchronizationManager.registerSynchronization(new TransactionSynchronization() {
             @Override
             public void beforeCommit(boolean isReadOnly) {
@@ -87,7 +87,7 @@ final class ManagerAdapter implements Adapter, TransactionSynchronization {
         try {
             manager.commit(status);
         } catch (RuntimeException e) {
-            // The exception of a callback's own call would say that nothing is written.
+            // Wrap a leasehold exception from a callback, which would wrongly imply that nothing was written.
             if (isCommitted && e instanceof LeaseholdException) {
                 throw new IllegalStateException("The transaction in " + definition.getName() + " is committed, but a"
                         + " callback failed afterwards. Do not repeat the work", e);
@@ -103,7 +103,7 @@ final class ManagerAdapter implements Adapter, TransactionSynchronization {
         }
     }
 
-    /** Spring also reports a rollback after a commit without an answer, so that status proves nothing. */
+    /** Ignores Spring's rolled-back status, which it also reports after a commit that got no response. */
     @Override
     public boolean knowsOutcome(Exception failure) {
         return isCommitted || failure instanceof LostException || failure instanceof UnexpectedRollbackException
@@ -114,7 +114,7 @@ final class ManagerAdapter implements Adapter, TransactionSynchronization {
     public void afterCompletion(int outcome) {
         isCommitted = outcome == STATUS_COMMITTED;
         if (outcome == STATUS_UNKNOWN) {
-            // Spring next turns auto-commit on, which would commit a transaction that is still open.
+            // Spring turns auto-commit back on next, which would commit a transaction that is still open.
             Adapter.rollBackOrClose(connection);
         }
     }

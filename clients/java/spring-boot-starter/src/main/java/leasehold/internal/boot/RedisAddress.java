@@ -15,7 +15,7 @@ import java.util.regex.Pattern;
 import org.springframework.boot.context.properties.bind.Bindable;
 import org.springframework.boot.context.properties.bind.Binder;
 
-/** Translates {@code spring.data.redis}. As in Spring Boot, the sentinels come first, and then the cluster. */
+/** Translates {@code spring.data.redis} to a store URL. As in Spring Boot, Sentinel takes precedence over Cluster. */
 public final class RedisAddress {
     private static final String PREFIX = "spring.data.redis.";
     private static final Pattern URL = Pattern.compile("redis(?<tls>s)?://(?:(?:(?<user>[^:/@]*):)?"
@@ -63,7 +63,7 @@ public final class RedisAddress {
                     + Address.query(login);
         }
         String cluster = nodes(binder, "cluster");
-        // Spring's default is localhost, where each instance would lock only for itself.
+        // Require a host. With Spring's default of localhost, instances would not exclude each other.
         require(!cluster.isEmpty() || server.matches(Address.HOST), PREFIX + "host is missing or invalid");
         return cluster.isEmpty() ? scheme + "://" + server + "/" + database : scheme + "+cluster://" + cluster;
     }

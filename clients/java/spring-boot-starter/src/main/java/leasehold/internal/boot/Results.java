@@ -18,12 +18,12 @@ import org.springframework.scheduling.annotation.Async;
 import org.springframework.util.ClassUtils;
 
 /**
- * Checks for results whose work continues after the method has returned, and so after the release of its lock. An
- * asynchronous result is rejected. A lazy or wrapped one may be finished already, so a plain lock only warns of it.
- * An effect, which is an id or a fenced transaction, is stricter, because it would record unfinished work as done.
+ * Detects results whose work continues after the method returns, and therefore after its lock is released. An
+ * asynchronous result is rejected. A lazy or wrapped result may already be finished, so a plain lock only logs a
+ * warning. An effect (an id or a fenced transaction) is stricter, because it would record unfinished work as done.
  */
 public final class Results {
-    /** These are names, because most applications lack some of the classes. */
+    /** Asynchronous types, listed by name because most applications lack some of these classes. */
     private static final Set<String> NAMES = Set.of("java.util.concurrent.Future", "java.util.concurrent.Callable",
             "java.util.concurrent.CompletionStage", "java.util.concurrent.Flow$Publisher",
             "org.reactivestreams.Publisher", "kotlinx.coroutines.Job", "kotlinx.coroutines.flow.Flow",
@@ -63,7 +63,7 @@ public final class Results {
                 .equals("kotlin.coroutines.Continuation")) {
             throw new IllegalArgumentException("it is a suspend function" + CURE);
         }
-        // Such a method takes the lock in the thread of its executor, and returns a completed future.
+        // An @Async method acquires the lock on its executor's thread, and returns a completed future.
         boolean isAsync = Future.class.isAssignableFrom(method.getReturnType())
                 && (AnnotatedElementUtils.hasAnnotation(method, Async.class)
                 || AnnotatedElementUtils.hasAnnotation(method.getDeclaringClass(), Async.class));
@@ -78,10 +78,10 @@ public final class Results {
                 });
     }
 
-    /** {@code seen} ends the search in a type that contains itself. */
+    /** Returns the lazy or asynchronous types within a type. {@code seen} stops the search on recursive types. */
     private static Stream<Class<?>> deferredIn(ResolvableType type, Set<Type> seen) {
         Class<?> raw = type.toClass();
-        // An ordinary value may implement one of these two interfaces.
+        // Match these two interfaces only exactly, because an ordinary value may implement them.
         if (KINDS.get(raw) != Kind.FINISHED || raw == Supplier.class || raw == Runnable.class) {
             return Stream.of(raw);
         }
@@ -98,7 +98,7 @@ public final class Results {
         return seen.add(type.getType()) ? contents.flatMap(content -> deferredIn(content, seen)) : Stream.empty();
     }
 
-    /** The declared type may be as general as {@code Object}. */
+    /** Checks the actual result, because the declared type may be as general as {@code Object}. */
     public static void checkFinished(Method method, Object result, boolean isEffect, Warnings warnings) {
         for (Object part : Contents.of(result)) {
             Kind kind = part instanceof Future<?> task && task.isDone() ? Kind.FINISHED : KINDS.get(part.getClass());

@@ -11,8 +11,8 @@ import org.springframework.transaction.support.SmartTransactionObject;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /**
- * Presents a savepoint in a test's transaction as one new transaction, with callbacks of its own. Spring's propagation
- * {@code NESTED} would leave the callbacks to the test's transaction, and does not work with Hibernate.
+ * Presents a savepoint in a test's transaction as a new transaction with its own callbacks. Spring's {@code NESTED}
+ * propagation would defer the callbacks to the test's transaction, and does not work with Hibernate.
  */
 @SuppressWarnings("serial") // The superclass is serializable, but this object lives for one call.
 final class SavepointManager extends AbstractPlatformTransactionManager implements SmartTransactionObject {
@@ -20,7 +20,7 @@ final class SavepointManager extends AbstractPlatformTransactionManager implemen
     private final JdbcTemplate jdbc;
     private final ConnectionHolder holder;
     private final Runnable forgetEntities;
-    /** JPA cannot remove the mark that an earlier failure in the test has left. */
+    /** Whether an earlier failure in the test had already set the rollback-only mark, which JPA cannot clear. */
     private final boolean wasRollbackOnly;
 
     SavepointManager(TransactionStatus test, DataSource source, ConnectionHolder holder, Runnable forgetEntities) {
@@ -46,7 +46,7 @@ final class SavepointManager extends AbstractPlatformTransactionManager implemen
 
     @Override
     protected void doCommit(DefaultTransactionStatus status) {
-        // The savepoint ends with the test's transaction.
+        // The savepoint is discarded along with the test's transaction.
     }
 
     @Override

@@ -18,11 +18,11 @@ import org.springframework.core.ResolvableType;
 import org.springframework.core.convert.support.DefaultConversionService;
 import org.springframework.util.ClassUtils;
 
-/** Stores the result of a method as JSON. The declared type of the method decides how it is read. */
+/** Stores a method's result as JSON, and reads it back as the method's declared return type. */
 public final class Serializers {
-    /** Reflection serves Jackson 3 and 2, which have the same methods in different packages. */
+    /** Jackson 3 and 2 have the same methods in different packages, so both are called through reflection. */
     private static final List<String> JACKSONS = List.of("tools.jackson.databind.", "com.fasterxml.jackson.databind.");
-    /** A string of JSON, and the colon after it if it is a name. */
+    /** Matches a JSON string, and the following colon if it is a field name. */
     private static final Pattern STRING = Pattern.compile("(\"(?:[^\"\\\\]++|\\\\.)*+\")(\\s*:)?");
     private static final ClassLoader LOADER = Serializers.class.getClassLoader();
 
@@ -79,7 +79,7 @@ public final class Serializers {
                 + " String, boolean, int or long");
     }
 
-    /** Only the first caller has the true result, so only it can see that a replay would differ. */
+    /** Warns on write if a replay would differ, because only the first caller has the original result to compare. */
     private static Serializer<Object> checked(Serializer<Object> json, Method method, Warnings warnings) {
         return new Pair(value -> {
             String text = json.write(value);
@@ -105,7 +105,7 @@ public final class Serializers {
         Class<?> mappers = classes.apply("ObjectMapper");
         Class<?> readers = classes.apply("ObjectReader");
         Object javaType = mappers.getMethod("constructType", Type.class).invoke(mapper, type);
-        // A replay must not have other digits, another offset or another zone.
+        // A replay must preserve digits, offsets and time zones.
         Object writer = configured(mappers.getMethod("writerFor", classes.apply("JavaType")).invoke(mapper, javaType),
                 classes, Map.of("WRITE_DATES_WITH_ZONE_ID", true, "WRITE_DATES_AS_TIMESTAMPS", false,
                         "WRITE_DATES_WITH_CONTEXT_TIME_ZONE", false));
@@ -116,7 +116,7 @@ public final class Serializers {
         Method read = readers.getMethod("readValue", String.class);
         return new Pair(value -> (String) write.invoke(writer, value), text -> {
             Object value = read.invoke(reader, text);
-            // Spring Boot lets Jackson drop unknown fields, and fill missing fields with null or zero.
+            // Spring Boot configures Jackson to drop unknown fields and fill missing ones with null or zero.
             if (!namesIn(text).equals(namesIn((String) write.invoke(writer, value)))) {
                 throw new IllegalArgumentException("the fields of the stored result do not match " + type);
             }
@@ -124,7 +124,7 @@ public final class Serializers {
         });
     }
 
-    /** Switches features of a reader or a writer. Jackson 3 has those of dates in an enum of their own. */
+    /** Enables or disables features on a reader or writer. Jackson 3 has a separate enum for date features. */
     private static Object configured(Object usual, Function<String, Class<?>> classes, Map<String, Boolean> features)
             throws ReflectiveOperationException {
         boolean isJackson3 = classes.apply("ObjectMapper").getName().startsWith(JACKSONS.get(0));
@@ -140,7 +140,7 @@ public final class Serializers {
         return changed;
     }
 
-    /** The names of all fields in a text of JSON, at any depth. */
+    /** Returns all field names in a JSON document, at any depth. */
     private static Set<String> namesIn(String json) throws Exception {
         Set<String> names = new HashSet<>();
         for (Matcher found = STRING.matcher(json); found.find();) {

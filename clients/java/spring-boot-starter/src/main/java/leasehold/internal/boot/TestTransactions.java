@@ -6,14 +6,15 @@ import org.springframework.transaction.interceptor.TransactionAspectSupport;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.util.ClassUtils;
 
-/** A context has this bean if its test has {@code @AutoConfigureLeasehold}. */
+/** Detects a test's transaction. This bean exists only if the test has {@code @AutoConfigureLeasehold}. */
 public final class TestTransactions {
     private static final boolean HAS_TESTS = ClassUtils.isPresent(
             "org.springframework.test.context.transaction.TestTransaction", TestTransactions.class.getClassLoader());
 
-    /** Whether the thread is in its test's transaction, and in none that production code would have too. */
+    /** Whether the thread is in its test's transaction, and not in one that would also exist in production. */
     public boolean isCurrent() {
-        // A child thread inherits `TestTransaction`. But only the transaction of a test or an aspect has a name.
+        // Child threads inherit `TestTransaction`, so also check the name, which only a test's or an aspect's
+        // transaction has.
         if (!HAS_TESTS || !TestTransaction.isActive() || TransactionSynchronizationManager.hasResource(getClass())
                 || TransactionSynchronizationManager.getCurrentTransactionName() == null) {
             return false;

@@ -1,2 +1,2 @@
-/** The parts of the starter that need optional libraries. This package is no API, and changes without notice. */
+/** The parts of the starter that need optional libraries. This package is not public API, and may change. */
 package leasehold.internal.boot;
