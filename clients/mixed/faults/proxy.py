@@ -59,9 +59,10 @@ class Handler(http.server.BaseHTTPRequestHandler):
             return
         status, answer = response
         text = (answer if isinstance(answer, str) else json.dumps(answer)).encode()
-        self.wfile.write(b"HTTP/1.1 %d X\r\nContent-Length: %d\r\n\r\n%s" % (status, len(text), text))
+        head = f"HTTP/1.1 {status} X\r\nContent-Length: {len(text)}\r\n\r\n"
+        self.wfile.write(head.encode() + text)
 
-    do_GET = do_POST  # noqa: N815
+    do_GET = do_POST
 
 
 class Proxy(http.server.ThreadingHTTPServer):

@@ -29,7 +29,9 @@ class Doubt {
 
   /** @param {string} key @param {Answer} body The fields of the call's requests. */
   constructor(key, body) {
-    [this.#key, this.#body, this.#maxRetries] = [key, body, (body.retries ?? 0) + MAX_EXTRA_RETRIES];
+    this.#key = key;
+    this.#body = body;
+    this.#maxRetries = (body.retries ?? 0) + MAX_EXTRA_RETRIES;
     if (body.newest) newest = this;
   }
 
