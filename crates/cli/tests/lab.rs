@@ -132,6 +132,16 @@ impl Lab {
         Process::of(&mut self.leasehold(arguments))
     }
 
+    /// Starts a waiter that appears in its key's queue. Through a gateway, `once` only does that if
+    /// it is nested.
+    pub(crate) fn start_queued(&self, arguments: &[&str]) -> Process {
+        let mut command = self.leasehold(arguments);
+        if self.gateway.is_some() && arguments[0] == "once" {
+            command.env("LEASEHOLD_HOLDER", "outer:1");
+        }
+        Process::of(&mut command)
+    }
+
     /// Runs `leasehold` with these arguments to its end.
     pub(crate) fn run(&self, arguments: &[&str]) -> Finished {
         self.start(arguments).finish()

@@ -217,7 +217,7 @@ fn has_order(guardian: u32) -> bool {
 /// was stopped itself.
 fn stopped_before_the_command(lab: &Lab, verb: &[&str]) -> Option<Finished> {
     let holder = lab.start_holding(&[], "sleep 1000");
-    let mut late = lab.start(&[verb, &["--ttl", "6s", "--", "touch", "ran"]].concat());
+    let mut late = lab.start_queued(&[verb, &["--ttl", "6s", "--", "touch", "ran"]].concat());
     lab.wait_for_line("k", 1, 1);
     let guardian = eventually("the guardian", || children_of(late.id()).first().copied());
     let is_stopped = || state_of(&guardian.to_string()) == Some('T');

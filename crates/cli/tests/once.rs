@@ -130,9 +130,8 @@ fn who_waits_for_one_that_fails_is_told_or_tries_again() {
             let _ = std::fs::remove_file(lab.path(file));
         }
         let first = begin(&lab, &once(&flags, script));
-        let waiting = [(); 2].map(|()| lab.start(&once(&flags, script)));
-        // Through a gateway, the hosts poll instead of queueing.
-        lab.wait_for_line("job", 1, if lab.store() == lab.direct_store() { 2 } else { 0 });
+        let waiting = [(); 2].map(|()| lab.start_queued(&once(&flags, script)));
+        lab.wait_for_line("job", 1, 2);
         std::fs::write(lab.path("go"), "").unwrap();
         let [second, third] = waiting;
         let mut ended = [first, second, third].map(|host| host.finish().code.unwrap());

@@ -213,9 +213,16 @@ fn a_wait_that_a_signal_ends_ends_by_that_signal() {
         for verb in ["run", "acquire", "elect", "once"] {
             let waiting = match verb {
                 "acquire" => lab.start(&["acquire", "k"]),
-                "once" => {
-                    lab.start(&["once", "k", "--version", "v", "--wait", "--", "touch", "ran"])
-                }
+                "once" => lab.start_queued(&[
+                    "once",
+                    "k",
+                    "--version",
+                    "v",
+                    "--wait",
+                    "--",
+                    "touch",
+                    "ran",
+                ]),
                 verb => lab.start(&[verb, "k", "--", "touch", "ran"]),
             };
             lab.wait_for_line("k", 1, 1);

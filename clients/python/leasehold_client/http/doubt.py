@@ -22,7 +22,7 @@ class Doubt:
 
     def __init__(self, key: str | list[str], body: Answer, renewals: Renewals) -> None:
         self._key, self._body, self._renewals = key, body, renewals
-        self._max_retries = (body.get("retries") or 0) + MAX_EXTRA_RETRIES
+        self._retries = body.get("retries") or 0
         #: Whether a response was lost, and whether its request would have made a new claim.
         self.is_lost = self._has_lost_claim = False
         #: When a request that was lost, or repeated by a proxy, may last have taken the key.
@@ -81,7 +81,7 @@ class Doubt:
         if self._taken_at == -math.inf or not (run and has_fields(run, failures=int)):
             return False
         seen = (answer["outcome"], run.get("state"), run.get("owner"))
-        is_new = (body.get("retries") or 0) < run["failures"] <= self._max_retries
+        is_new = (body.get("retries") or 0) < run["failures"] <= self._retries + MAX_EXTRA_RETRIES
         if is_own := is_new and seen == ("failed", "died", body["owner"]):
             body["retries"] = run["failures"]
         return bool(is_own)
