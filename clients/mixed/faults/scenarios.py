@@ -19,35 +19,40 @@ TTL = 8
 LONG_WAIT = 12
 
 
-def wait_long(scene, rate=1.0, then=lambda: None):
-    """Makes the first claim wait for `LONG_WAIT`, as measured by a clock with this rate."""
+def wait_long(scene, wait=LONG_WAIT, rate=1.0, then=lambda: None):
+    """Makes the first claim wait, and reports that time as a clock with this rate would."""
     claims = itertools.count()
 
     def rule(request):
         if request.verb not in CLAIMS or next(claims) > 0:
             return request.forward()
-        time.sleep(LONG_WAIT)
+        time.sleep(wait)
         response = request.forward()
-        grant_in(response)["waited_ms"] += round(LONG_WAIT * rate * 1000)
+        grant_in(response)["waited_ms"] += round(wait * rate * 1000)
         then()
         return response
 
     scene.proxy.rule = rule
 
 
-def fast_clock(scene, renews=True):
-    def delay_the_grant():
-        if not renews:
-            scene.proxy.rule = lambda it: (502, "") if it.verb == "renew" else it.forward()
-        time.sleep(1.3)
-
-    wait_long(scene, 1.1, delay_the_grant)
+def fast_clock(scene, wait=LONG_WAIT):
+    """The store shares the gateway's clock, and the grant is delayed on its way back."""
+    wait_long(scene, wait, 1.1, lambda: time.sleep(1.3))
     client = scene.client(ttl=TTL, wait=60)
     eventually(client.lines, "the grant")
     extended = max(at for at, verb, _ in scene.proxy.log if verb in ("acquire", "renew"))
-    excess = float(client.lines()[0].removeprefix("deadline ")) - (extended + TTL)
+    excess = float(client.lines()[0].removeprefix("deadline ")) - (extended + TTL / 1.1)
     assert excess < 0, f"the client's deadline is {excess:.2f} s after its lease"
     return client.outcome()
+
+
+def outage_after_a_long_wait(scene):
+    def fail_for_a_while():
+        scene.proxy.rule = lambda _: (502, "")
+        threading.Timer(5.5, scene.proxy.heal).start()
+
+    wait_long(scene, then=fail_for_a_while)
+    return scene.client("echo began; sleep 8", ttl=TTL, wait=60).outcome()
 
 
 def long_wait(scene, is_broken=False):
@@ -114,6 +119,24 @@ def late_grant(scene):
     return older.outcome()
 
 
+def cut_after_a_long_wait(scene):
+    def rule(request):
+        response = request.forward()
+        if grant := grant_in(response):
+            grant["waited_ms"] = max(grant["waited_ms"], LONG_WAIT * 1000)
+            scene.proxy.cut()
+        return response
+
+    scene.proxy.rule = rule
+    holder, older = scene.rival(), scene.client(ttl=TTL, wait=80)
+    scene.until_waiting()
+    holder.finish()
+    eventually(lambda: ("acquire", 200) in [it[1:] for it in scene.proxy.log], "the grant")
+    assert scene.client(via=scene.direct, wait=80).outcome() == "ran"
+    scene.proxy.heal()
+    return older.outcome()
+
+
 def delayed_first_request(scene):
     delayed = []
 
@@ -128,6 +151,17 @@ def delayed_first_request(scene):
     eventually(lambda: ("acquire", 409) in [it[1:] for it in scene.proxy.log], "the supersession")
     holder.finish()
     return client.outcome()
+
+
+def same_owner_newer(scene):
+    scene.proxy.rule = lambda _: scene.proxy.heal() or (502, "")
+    holder, older = scene.rival(), scene.client(wait=80, owner="ci")
+    scene.until_waiting()
+    newer = scene.client(via=scene.direct, wait=80, owner="ci")
+    eventually(lambda: older.has_ended() or newer.has_ended(), "a loser")
+    holder.finish()
+    assert newer.outcome() == "ran", f"the newer caller was {newer.outcome()}"
+    return older.outcome()
 
 
 def interrupted_first_runner(scene, is_nested=False):
@@ -189,6 +223,16 @@ def status_during_the_wait(scene, status):
     holder, client = scene.rival(), scene.client(wait=80)
     eventually(lambda: len(scene.proxy.log) >= 2, "the wait")
     outage(scene, status)
+    holder.finish()
+    return client.outcome()
+
+
+def status_during_the_first_request(scene):
+    holder, client = scene.rival(), scene.client(wait=80)
+    scene.until_waiting()
+    scene.proxy.cut((404, "page not found"))
+    time.sleep(3)
+    scene.proxy.heal()
     holder.finish()
     return client.outcome()
 
@@ -258,6 +302,16 @@ def twin_at_work(scene):
     return scene.client(ttl=600, around=TWIN).outcome()
 
 
+def same_owner_wins_a_race(scene):
+    def rule(request):
+        scene.proxy.heal()
+        scene.client(scene.WAITS, via=scene.direct, ttl=600, owner="worker").began()
+        return request.forward()
+
+    scene.proxy.rule = rule
+    return scene.client(ttl=600, owner="worker").outcome()
+
+
 def lost_report(scene):
     lose(scene, lambda request, _: request.verb in ("end", "finish"))
     return is_not_repeated(scene, scene.client())
@@ -276,7 +330,8 @@ def lost_release(scene):
 
 SCENARIOS = {
     "fast clock": fast_clock,
-    "fast clock, then no renewals": partial(fast_clock, renews=False),
+    "fast clock, wait below the TTL": partial(fast_clock, wait=TTL - 1),
+    "long wait, then an outage": outage_after_a_long_wait,
     "long wait": long_wait,
     "long wait, then a break": partial(long_wait, is_broken=True),
     "network cut": network_cut,
@@ -286,7 +341,9 @@ SCENARIOS = {
     "expired place, newer has run": partial(expired_place, newer="has run"),
     "expired place, newer twin": partial(expired_place, newer="twin"),
     "late grant, newer has run": late_grant,
+    "long wait, cut, newer has run": cut_after_a_long_wait,
     "delayed first request": delayed_first_request,
+    "lost request, same owner newer": same_owner_newer,
     "interrupted first runner": interrupted_first_runner,
     "interrupted first runner, nested": partial(interrupted_first_runner, is_nested=True),
     "failing releases": failing_releases,
@@ -294,6 +351,7 @@ SCENARIOS = {
     **{f"{it} from the start": partial(status_from_the_start, status=it) for it in (404, 407)},
     **{f"{it} during the wait": partial(status_during_the_wait, status=it) for it in (403, 404)},
     **{f"{it} after the work": partial(status_after_the_work, status=it) for it in (403, 404, 429)},
+    "404 during the first request": status_during_the_first_request,
     "CA file removed": ca_file_removed,
     "lost grant": lost_grants,
     "lost grant, second address": partial(lost_grants, has_second_address=True),
@@ -301,6 +359,7 @@ SCENARIOS = {
     "four crashes of twins": four_crashes,
     "repeated request": repeated_request,
     "twin at work": twin_at_work,
+    "same owner wins a race": same_owner_wins_a_race,
     "lost report": lost_report,
     "no gateway for the report": no_gateway_for_the_report,
     "lost release": lost_release,

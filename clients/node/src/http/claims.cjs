@@ -118,7 +118,7 @@ class Claims {
     const body = { ...fields, ttl_ms: whole(ttl), owner, place: null };
     const late = (/** @type {Answer} */ answer) => this.#giveBack(kind, key, answer);
     const forget = endAtExit({ gateways, lastWords: () => body.place && ending(kind, key, body) });
-    const [nesting, doubt] = [new Nesting(key, options), new Doubt(key, body)];
+    const [nesting, doubt] = [new Nesting(key, options), new Doubt(key, body, options)];
     const refusal = (/** @type {Answer} */ answer) => doubt.orElse(notAcquired(key, wait, answer), answer);
     let pause = new Pause(2_000);
     try {
@@ -144,9 +144,13 @@ class Claims {
           body.place = answer.token; // released if the fence is too great
           const lease = new GatewayLease(this.#link, kind, answer, reply.sent, ttl);
           // After a late grant, a new claim would supersede the callers that have arrived since.
-          body.place = fields.newest && now() < until && lease.remaining() <= 0 ? place : null;
-          if (body.place) lease.detach();
-          else if (await this.#isUsable(lease, until, signal)) return lease.limit(maxHold);
+          const isLate = answer.waited_ms > ttl || lease.remaining() <= 0;
+          body.place = fields.newest && isLate && now() < until ? place : null;
+          if (body.place) {
+            lease.detach();
+            continue;
+          }
+          if (await this.#isUsable(lease, until, signal)) return lease.limit(maxHold);
         } else {
           body.place = answer.place;
           if (!body.wait_ms && now() >= until) throw refusal(answer);
@@ -172,7 +176,7 @@ class Claims {
     checkMaxHold(options);
     const late = (/** @type {Answer} */ { turn }) => turn && this.#giveBack("jobs", key, turn);
     const [asked, path, pause] = [now(), pathOf("jobs", key, "begin"), new Pause(2_000)];
-    const doubt = new Doubt(key, body);
+    const doubt = new Doubt(key, body, options);
     let until = asked + wait;
     for (; ; await sleep(Math.min(pause.next(), until - now()), signal)) {
       // The time spent waiting for another run does not count as lateness.
@@ -205,7 +209,7 @@ class Claims {
     const body = { ...plainFields("idempotent", options), fingerprint, ttl_ms: whole(ttl), owner };
     const late = (/** @type {Answer} */ { turn }) => turn && this.#giveBack("locks", key, turn);
     const [until, path, pause] = [now() + wait, pathOf("idempotency", key, "begin"), new Pause(2_000)];
-    const doubt = new Doubt(key, body);
+    const doubt = new Doubt(key, body, options);
     for (let next, end = until; ; await sleep(Math.min(next, end) - now(), signal)) {
       next = now() + pause.next(); // The wait at the gateway counts as a pause.
       const reply = await doubt.watch(() => this.#poll(path, body, signal, { until, late }, ID_POLL));
@@ -247,7 +251,7 @@ class Claims {
       return giveBack(places).finally(() => own.forEach((forget) => forget()));
     };
     const late = (/** @type {Answer} */ answer) => giveBack([...(answer.places ?? []), ...("token" in answer ? [answer] : [])]);
-    const [until, pause, doubt] = [now() + wait, new Pause(2_000), new Doubt(anyOf(keys), lock)];
+    const [until, pause, doubt] = [now() + wait, new Pause(2_000), new Doubt(anyOf(keys), lock, options)];
     try {
       for (;;) {
         const reply = await doubt.watch(() => this.#poll("acquire-any", body, signal, { until, late, again: leave }));
@@ -305,7 +309,7 @@ class Claims {
    * @param {number} until @param {AbortSignal} [signal]
    */
   async #isUsable(lease, until, signal) {
-    await lease.confirm();
+    await lease.confirm(signal);
     if (lease.remaining() > 0 && !signal?.aborted) return true;
     await this.#link.gateways.tidyUp(lease.release());
     signal?.throwIfAborted();

@@ -4,8 +4,11 @@
 const { Unavailable } = require("../errors.cjs");
 const { claims } = require("../farewell.cjs");
 const { PROMPT } = require("./gateways.cjs");
+const { builtin } = require("../host.cjs");
 const { GatewayLease, TRUSTED } = require("./leases.cjs");
 const { now } = require("../time.cjs");
+
+const { isMainThread } = builtin("worker_threads");
 
 /** @typedef {import("../way.js").Answer} Answer */
 
@@ -26,9 +29,12 @@ class Doubt {
   #key;
   #body;
   #maxRetries;
+  #hasOwnName;
 
-  /** @param {string} key @param {Answer} body The fields of the call's requests. */
-  constructor(key, body) {
+  /** @param {string} key @param {Answer} body The fields of the call's requests. @param {{ owner?: string }} options */
+  constructor(key, body, { owner }) {
+    // A whole fleet may share a chosen name, and worker threads share the default one.
+    this.#hasOwnName = owner === undefined && isMainThread;
     this.#key = key;
     this.#body = body;
     this.#maxRetries = (body.retries ?? 0) + MAX_EXTRA_RETRIES;
@@ -44,9 +50,9 @@ class Doubt {
     const reply = await send();
     const { isDoubtful = false, holder } = reply.answer;
     this.isLost ||= isDoubtful;
-    this.#hasLostClaim ||= isDoubtful && isClaim;
+    this.#hasLostClaim ||= isDoubtful && isClaim && this.#hasOwnName;
     // Containers can share a name, so only a hold that began during the request counts.
-    const isNew = (holder?.age_ms ?? Infinity) * TRUSTED <= now() - asked;
+    const isNew = this.#hasOwnName && (holder?.age_ms ?? Infinity) * TRUSTED <= now() - asked;
     if (isDoubtful || (isNew && this.#mayHold(reply.answer))) this.#takenAt = now();
     return reply;
   }

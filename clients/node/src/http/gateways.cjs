@@ -16,6 +16,8 @@ const PROMPT = 5_000;
 const SLOWEST = 5;
 /** @type {(number | null)[]} Answers of the store, and mistakes of the caller. */
 const SETTLED = [409, 410, 422, 429, 501];
+/** Statuses from a proxy that no retry changes. */
+const PERMANENT = [400, 401, 403, 407, 413, 414];
 /** Problems without an effect, except for a place. */
 const NOTHING_DONE = ["closing", "overloaded"];
 
@@ -51,7 +53,8 @@ class Gateways {
   #all;
   #best = 0; // the gateway that last carried out a request
   #isInTrouble = false;
-  #hasResponded = false;
+  /** @type {Set<string>} The first segments of the paths that are known to lead to a gateway. */
+  #routes = new Set();
   #responseTimeout;
 
   /**
@@ -107,7 +110,7 @@ class Gateways {
    */
   ask = async (path, body, patience, signal, manner = {}) => {
     const terms = body?.lock ?? body; // a pool has the options of its members in `lock`
-    const [begun, wait] = [now(), terms?.wait_ms ?? 0];
+    const [begun, wait, route] = [now(), terms?.wait_ms ?? 0, path.split("/")[0]];
     const turns = this.inTurn(manner.skip).map((gateway) => ({ gateway, isFresh: false }));
     let [trouble, refusal] = /** @type {LeaseholdError[]} */ ([]);
     let isDoubtful = false;
@@ -127,6 +130,7 @@ class Gateways {
         signal?.throwIfAborted();
         if (!(error instanceof Silence)) throw error;
         isDoubtful ||= error.isSent;
+        if (isDoubtful) this.#routes.add(route);
         const said = `no response from ${gateway.url.host}: ${error.message}`;
         trouble = new Unavailable(said, null, { isDoubtful });
         if (error.isStale) turns.splice(index + 1, 0, { gateway, isFresh: true });
@@ -134,8 +138,9 @@ class Gateways {
       }
       let { status, answer } = path === "renew" ? asOne(reply) : reply;
       isDoubtful ||= status >= 500 && status !== 501 && !NOTHING_DONE.includes(problemOf(answer));
-      if ([200, 202].includes(status) || String(answer.type).includes("#")) this.#hasResponded = true;
-      else if (this.#hasResponded && ![400, 401, 403, 407, ...AWAY].includes(status)) {
+      const isOfGateway = [200, 202].includes(status) || String(answer.type).includes("#");
+      if (isOfGateway || isDoubtful) this.#routes.add(route);
+      if (!isOfGateway && this.#routes.has(route) && ![...PERMANENT, ...AWAY].includes(status)) {
         // Traefik, for example, returns 404 while the gateway's container restarts.
         [status, answer] = [502, { detail: `a proxy returned HTTP ${status}` }];
       }

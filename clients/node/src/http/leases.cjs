@@ -41,7 +41,8 @@ class GatewayLease {
   #kind;
   #term;
   #forget;
-  #isShortened;
+  /** @type {number | undefined} */
+  #confirmBy;
   #isEnding = false;
   /** @type {import("../way.js").Outcome | undefined} */
   #outcome;
@@ -66,21 +67,29 @@ class GatewayLease {
     const granted = Math.min(sent + grant.waited_ms * TRUSTED, now());
     this.#term = new Term({ key, token, fence }, ttl, granted + grant.left_ms);
     this.#forget = endAtExit(this);
-    this.#isShortened = grant.waited_ms > ttl;
-    if (!this.#isShortened) link.renewals.add(this.#term);
+    if (grant.waited_ms > ttl) this.#confirmBy = now() + Math.min(grant.left_ms, ttl);
+    else link.renewals.add(this.#term);
   }
 
-  /** Renews a grant before its first use, if the margin for a long wait has shortened it. */
-  async confirm() {
-    if (!this.#isShortened) return;
+  /**
+   * Renews a grant before its first use, if the margin for a long wait has shortened it.
+   * @param {AbortSignal} [signal]
+   */
+  async confirm(signal) {
+    if (this.#confirmBy === undefined) return;
     const [term, path] = [this.#term, pathOf("locks", this.key, "renew")];
-    try {
-      const { sent, answer } = await this.#link.ask(path, { token: term.hold.token }, Math.min(ANSWER, term.ttl / 2));
-      [term.deadline, term.due] = [sent + answer.left_ms, sent + term.ttl / 3];
-    } catch (error) {
-      term.isLost ||= ours(error).status === 410;
+    while (now() < this.#confirmBy && !term.isLost && !signal?.aborted) {
+      try {
+        const { sent, answer } = await this.#link.ask(path, { token: term.hold.token }, Math.min(ANSWER, term.ttl / 2));
+        [term.deadline, term.due] = [sent + answer.left_ms, sent + term.ttl / 3];
+        return this.#link.renewals.add(term);
+      } catch (error) {
+        term.isLost ||= ours(error).status === 410;
+        this.gateways.outlasts(ours(error));
+        await sleep(term.pause.next());
+      }
     }
-    if (!term.isLost) this.#link.renewals.add(term);
+    term.isLost = true;
   }
 
   /** Signals the loss a grace before this time, and ends the hold then, even if its work hangs. */

@@ -8,6 +8,7 @@ from ..errors import Answer, Error, Unavailable, holder_in
 from ..process import this_process
 from ..steps import Steps
 from ..system import now
+from ..wishes import Terms
 from .answers import has_fields
 from .gateways import PROMPT
 from .renewals import TRUSTED, Renewals
@@ -20,8 +21,11 @@ class Doubt:
 
     _newest: Doubt | None = None  # the last call of this process with `newest`
 
-    def __init__(self, key: str | list[str], body: Answer, renewals: Renewals) -> None:
+    def __init__(
+        self, key: str | list[str], body: Answer, terms: Terms, renewals: Renewals
+    ) -> None:
         self._key, self._body, self._renewals = key, body, renewals
+        self._has_own_name = not terms.owner  # a whole fleet may share a chosen name
         self._retries = body.get("retries") or 0
         #: Whether a response was lost, and whether its request would have made a new claim.
         self.is_lost = self._has_lost_claim = False
@@ -43,10 +47,11 @@ class Doubt:
         finally:
             holder, is_lost = holder_in(answer), bool(answer.get("doubtful"))
             self.is_lost |= is_lost
-            self._has_lost_claim |= is_lost and is_claim
+            self._has_lost_claim |= is_lost and is_claim and self._has_own_name
             # Containers can share a name, so only a hold that began during the request counts.
             age = holder["age_ms"] / 1000 if has_fields(holder, age_ms=int) else math.inf
-            if is_lost or (age * TRUSTED <= now() - asked and self._may_hold(answer)):
+            is_new = self._has_own_name and age * TRUSTED <= now() - asked
+            if is_lost or (is_new and self._may_hold(answer)):
                 self._taken_at = now()
 
     def _may_hold(self, answer: Answer) -> bool:

@@ -34,6 +34,7 @@ MOST_LINGERING = 128  # connections that wait so long
 IDLE = 60.0  # seconds: a gateway closes an idle connection after 75
 MOST_BRIEF = 32  # requests at a time that do not wait. Each needs a descriptor
 SETTLED = (409, 410, 422, 429, 501)  # answers of the store, and mistakes of the caller
+PERMANENT = (400, 401, 403, 407, 413, 414)  # statuses from a proxy that no retry changes
 NOTHING_DONE = ("#closing", "#overloaded")  # problems without an effect, except for a place
 CLAIMS = ("/acquire", "/campaign", "/begin", f"/{ACQUIRE_ANY}")
 AGENT = f"leasehold-client/{__version__} (python {sys.version_info[0]}.{sys.version_info[1]})"
@@ -246,7 +247,9 @@ class Gateways:
         self.all = [Gateway(address, token, tls, timeout) for address in addresses]
         self.best = 0  # the gateway that last carried out a request
         self.response_timeout = timeout or RESPONSE
-        self._in_trouble = self._has_responded = False
+        self._in_trouble = False
+        #: The first segments of the paths that are known to lead to a gateway.
+        self._routes: set[str] = set()
         self._brief = Queues(MOST_BRIEF)
         #: For each queue and gateway: when a request last found it silent, and the error.
         self._silences: dict[tuple[str, int], tuple[float, str]] = {}
@@ -302,7 +305,7 @@ class Gateways:
         until: float,
         queued: tuple[str, float] | None,
     ) -> Steps[tuple[float, Answer]]:
-        first, doubtful, begun = self.best, False, now()
+        first, doubtful, begun, route = self.best, False, now(), path.partition("/")[0]
         wait = body.get("wait_ms", 0) / 1000 if body else 0.0
         refusal: Error | None = None
         for turn in range(len(self.all)):
@@ -319,14 +322,17 @@ class Gateways:
                     raise NoAnswer(GARBAGE)
             except NoAnswer as error:
                 doubtful = doubtful or not isinstance(error, Unreachable)
+                if doubtful:
+                    self._routes.add(route)
                 said = f"no response from {gateway.name}: {error}"
                 trouble: Error = Unavailable(said, answer={"doubtful": doubtful})
                 continue
             is_known = str(answer.get("type")).endswith(NOTHING_DONE)
             doubtful = doubtful or (status >= 500 and status != 501 and not is_known)
-            if status in (200, 202) or "#" in str(answer.get("type")):
-                self._has_responded = True
-            elif self._has_responded and status not in (400, 401, 403, 407, *AWAY):
+            is_of_gateway = status in (200, 202) or "#" in str(answer.get("type"))
+            if is_of_gateway or doubtful:
+                self._routes.add(route)
+            if not is_of_gateway and route in self._routes and status not in (*PERMANENT, *AWAY):
                 # Traefik, for example, returns 404 while the gateway's container restarts.
                 status, answer = 502, {"detail": f"a proxy returned HTTP {status}"}
             answer["doubtful"] = doubtful

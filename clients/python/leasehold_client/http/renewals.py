@@ -32,9 +32,10 @@ class Lease:
         self.fence: int = grant["fence"]
         self.token: str = grant["token"]
         self.ttl, self.pause = terms.ttl, Pause(terms.ttl / 20)
-        self._waited: float = grant["waited_ms"] / 1000
+        waited, left = grant["waited_ms"] / 1000, grant["left_ms"] / 1000
         # The gateway's clock measured the wait and may run fast, so the drift margin applies to it.
-        self.deadline: float = min(sent + self._waited * TRUSTED, now()) + grant["left_ms"] / 1000
+        self.deadline: float = min(sent + waited * TRUSTED, now()) + left
+        self._confirm_by: float = now() + min(left, self.ttl) if waited > self.ttl else -math.inf
         self.cap = math.inf if terms.max_hold is None else now() + terms.max_hold
         self.is_lost = False
         self.renew_at = now() + min(self.ttl / 3, self._left() / 2, RENEW_AT_LEAST)
@@ -47,15 +48,23 @@ class Lease:
 
     def confirm(self) -> Steps[None]:
         """Renews a grant before its first use, if the margin for a long wait has shortened it."""
-        if self._waited <= self.ttl:
-            return
         path, body = f"locks/{quoted(self.key)}/renew", {"token": self.token}
-        try:
-            sent, answer = yield from self._gateways.ask(path, body, min(ANSWER, self.ttl / 2))
-        except Error as error:
-            self.is_lost = error.status == 410
-        else:
-            self.deadline, self.renew_at = sent + answer["left_ms"] / 1000, sent + self.ttl / 3
+        while self._confirm_by > now():
+            try:
+                sent, answer = yield from self._gateways.ask(path, body, min(ANSWER, self.ttl / 2))
+            except Error as error:
+                if error.status == 410:
+                    self.is_lost = True
+                    return
+                self._gateways.outlast(error)
+                yield self.pause.rest()
+            else:
+                self.deadline, self.renew_at = sent + answer["left_ms"] / 1000, sent + self.ttl / 3
+                return
+
+    def is_usable(self) -> bool:
+        """Whether a new grant needs no confirmation, and has arrived in time."""
+        return self._confirm_by == -math.inf and self.left() > 0.0
 
     def _left(self) -> float:
         # The signal comes a little before the deadline, so that there is time to stop.

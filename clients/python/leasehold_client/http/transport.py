@@ -240,7 +240,7 @@ class GatewayWay:
         body: Answer = {**in_millis(wish.fields, millis), **terms_for_gateway(terms), "place": None}
         path = paths[0].format(quoted(key)) if isinstance(key, str) else paths[0]
         pause, nesting = Pause(2.0), Nesting(str(key), wish)
-        doubt, is_newest = Doubt(key, body, self._renewals), bool(body.get("newest"))
+        doubt, is_newest = Doubt(key, body, terms, self._renewals), bool(body.get("newest"))
         try:
             while True:
                 # Only a place tells a gateway that a retry is not the newest request.
@@ -266,7 +266,7 @@ class GatewayWay:
                     continue
                 if "token" in answer:
                     lease = Lease(self._renewals, answer, sent, terms, paths[1])
-                    if is_newest and body["place"] and now() < until and lease.left() <= 0.0:
+                    if is_newest and body["place"] and now() < until and not lease.is_usable():
                         continue  # a new claim would supersede the callers that have arrived since
                     body["place"] = None
                     self._leave_later(key, answer.pop("places", []))
@@ -346,7 +346,7 @@ class GatewayWay:
         self, key: str, wish: Fields, terms: Terms, wait: float | None
     ) -> Steps[Grip | Answer]:
         fields = {**in_millis(wish, millis), **terms_for_gateway(terms)}
-        asked, pause, doubt = now(), Pause(2.0), Doubt(key, fields, self._renewals)
+        asked, pause, doubt = now(), Pause(2.0), Doubt(key, fields, terms, self._renewals)
         until = end = end_of(wait, asked)
         while True:
             # The time spent waiting for another run does not count as lateness.
@@ -384,7 +384,7 @@ class GatewayWay:
         repeated, path = in_millis(wish, millis), f"idempotency/{quoted(key)}/begin"
         body: Answer = {**repeated, **terms_for_gateway(terms), "place": None}
         end, pause, nesting = end_of(wait, now()), Pause(0.5), Nesting(key, LockWish())
-        doubt = Doubt(key, body, self._renewals)
+        doubt = Doubt(key, body, terms, self._renewals)
         while True:
             try:
                 sent, answer = yield from doubt.watch(self._poll(path, body, end, nesting, ID_POLL))

@@ -132,18 +132,17 @@ impl fmt::Debug for Lease {
 }
 
 /// The end of a grant's lease. The gateway's clock measured the wait and may run fast, so the drift
-/// margin applies to the wait too. After a long wait that leaves too little, so `renew` is sent.
+/// margin applies to the wait too. That leaves too little after a long wait, so only `renew` counts.
 async fn first_deadline(shared: &Shared, grant: &Granted, sent: Moment, renew: &Call) -> Moment {
     let (ttl, waited) = (shared.timing.ttl(), Duration::from_millis(grant.waited_ms));
-    let granted = (sent + Timing::trusted(waited)).min(clock::now());
-    if waited > ttl {
-        match timeout(ttl / 2, shared.gateways.send::<Renewal>(renew)).await {
-            Ok(Ok(reply)) => return reply.deadline().min(reply.sent + ttl),
-            Ok(Err(fault)) if fault.error.kind() == ErrorKind::Lost => return sent,
-            _ => {}
-        }
+    let left = Duration::from_millis(grant.left_ms).min(ttl);
+    if waited <= ttl {
+        return (sent + Timing::trusted(waited)).min(clock::now()) + left;
     }
-    granted + Duration::from_millis(grant.left_ms).min(ttl)
+    match timeout(left, shared.gateways.insist::<Renewal>(renew, clock::now() + left)).await {
+        Ok(Ok(reply)) => reply.deadline().min(reply.sent + ttl),
+        _ => sent,
+    }
 }
 
 impl Lease {
