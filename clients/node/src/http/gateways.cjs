@@ -16,8 +16,8 @@ const PROMPT = 5_000;
 const SLOWEST = 5;
 /** @type {(number | null)[]} Answers of the store, and mistakes of the caller. */
 const SETTLED = [409, 410, 422, 429, 501];
-/** Statuses from a proxy that no retry changes. */
-const PERMANENT = [400, 401, 403, 407, 413, 414];
+/** Statuses from a proxy that can mean an outage. */
+const PASSING = [302, 307, 404, 408, 421, 429];
 /** Problems without an effect, except for a place. */
 const NOTHING_DONE = ["closing", "overloaded"];
 
@@ -140,7 +140,7 @@ class Gateways {
       isDoubtful ||= status >= 500 && status !== 501 && !NOTHING_DONE.includes(problemOf(answer));
       const isOfGateway = [200, 202].includes(status) || String(answer.type).includes("#");
       if (isOfGateway || isDoubtful) this.#routes.add(route);
-      if (!isOfGateway && this.#routes.has(route) && ![...PERMANENT, ...AWAY].includes(status)) {
+      if (!isOfGateway && this.#routes.has(route) && (PASSING.includes(status) || status > 504)) {
         // Traefik, for example, returns 404 while the gateway's container restarts.
         [status, answer] = [502, { detail: `a proxy returned HTTP ${status}` }];
       }

@@ -34,7 +34,7 @@ MOST_LINGERING = 128  # connections that wait so long
 IDLE = 60.0  # seconds: a gateway closes an idle connection after 75
 MOST_BRIEF = 32  # requests at a time that do not wait. Each needs a descriptor
 SETTLED = (409, 410, 422, 429, 501)  # answers of the store, and mistakes of the caller
-PERMANENT = (400, 401, 403, 407, 413, 414)  # statuses from a proxy that no retry changes
+PASSING = (302, 307, 404, 408, 421, 429)  # statuses from a proxy that can mean an outage
 NOTHING_DONE = ("#closing", "#overloaded")  # problems without an effect, except for a place
 CLAIMS = ("/acquire", "/campaign", "/begin", f"/{ACQUIRE_ANY}")
 AGENT = f"leasehold-client/{__version__} (python {sys.version_info[0]}.{sys.version_info[1]})"
@@ -332,7 +332,7 @@ class Gateways:
             is_of_gateway = status in (200, 202) or "#" in str(answer.get("type"))
             if is_of_gateway or doubtful:
                 self._routes.add(route)
-            if not is_of_gateway and route in self._routes and status not in (*PERMANENT, *AWAY):
+            if not is_of_gateway and route in self._routes and (status in PASSING or status > 504):
                 # Traefik, for example, returns 404 while the gateway's container restarts.
                 status, answer = 502, {"detail": f"a proxy returned HTTP {status}"}
             answer["doubtful"] = doubtful

@@ -246,13 +246,13 @@ impl Gateways {
                 is_sent.store(true, Relaxed);
                 connection.exchange(&call.path, call.text(wait), token).await
             };
-            // Only a rejected token makes the login fetch a new one, so other failures are `Ok`.
             let response = match exchange.await {
                 Ok(response) => response,
                 Err(lost) if lost.kind.is_transient() && is_sent.load(Relaxed) => {
                     return Err(lost.outcome_unknown().into());
                 }
-                Err(failure) if failure.kind == ErrorKind::Denied => {
+                // The login would mistake the proxy's rejection for that of the access token.
+                Err(failure) if failure.kind == ErrorKind::Denied && address.proxy.is_some() => {
                     return Ok(Err(failure.into()));
                 }
                 Err(failure) => return Err(failure.into()),
@@ -269,6 +269,7 @@ impl Gateways {
                 // Traefik, for example, returns 404 while the gateway's container restarts.
                 failure.kind = ErrorKind::Unavailable;
             }
+            // Only a rejected token makes the login fetch a new one.
             if failure.sign.is_authenticated() { Ok(Err(failure)) } else { Err(failure) }
         };
         let began = clock::now();
