@@ -4,9 +4,10 @@
 
 use std::collections::HashMap;
 use std::ffi::OsString;
+use std::path::Path;
 use std::process::{Command, ExitStatus, Stdio};
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, LazyLock, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use async_trait::async_trait;
@@ -25,8 +26,8 @@ use crate::turmoil::mix::LONG_TTL;
 
 /// The latency for jobs. Hosts that wait for a job only get in each other's way on a slow network.
 const JOB_LATENCY: Duration = Duration::from_millis(200);
-/// The commands need `sh`.
-const HAS_SHELL: bool = cfg!(unix);
+/// The commands need a POSIX shell, which Windows and some container images lack.
+static HAS_SHELL: LazyLock<bool> = LazyLock::new(|| Path::new("/bin/sh").exists());
 
 struct Cli {
     gateway: Arc<Gateway>,
@@ -192,14 +193,16 @@ impl Frontend for Cli {
     }
 
     fn waits_for_jobs(&self) -> bool {
-        HAS_SHELL
+        *HAS_SHELL
     }
 
     async fn claim(&self, claim: &Claim) -> Result<Claimed, Problem> {
         let number = self.claims.fetch_add(1, Ordering::Relaxed);
         match claim.purpose {
-            Purpose::Lock(_) if !HAS_SHELL || number.is_multiple_of(2) => self.acquire(claim).await,
-            _ if HAS_SHELL => self.run_command(claim, number).await,
+            Purpose::Lock(_) if !*HAS_SHELL || number.is_multiple_of(2) => {
+                self.acquire(claim).await
+            }
+            _ if *HAS_SHELL => self.run_command(claim, number).await,
             _ => self.gateway.claim(claim).await,
         }
     }

@@ -33,7 +33,7 @@ pub(super) enum Start {
 impl Shell {
     /// Appends the shell to the arguments of `cli`, and waits until it runs.
     pub(super) async fn start(mut cli: Command) -> Result<Start, Problem> {
-        cli.args(["--", "sh", "-c", SCRIPT]);
+        cli.args(["--", "/bin/sh", "-c", SCRIPT]);
         cli.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped());
         let mut cli = spawn(cli);
         let input = cli.stdin.take().expect("piped");
