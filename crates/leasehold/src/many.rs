@@ -46,8 +46,9 @@ impl Client {
     /// it [keeps some locks](crate::guide::many) while it waits, so it does not starve. If a lock
     /// is lost during the wait, it is taken again.
     ///
-    /// Up to four keys whose recent waits in this client were brief are acquired in order instead,
-    /// which needs fewer requests. The call then keeps the earlier keys for at most 250 ms.
+    /// Up to four keys whose recent waits in this client were all brief are acquired in order
+    /// instead, which needs fewer requests. The call then keeps the earlier keys only during its
+    /// first 250 ms.
     ///
     /// ```
     /// # leasehold::doc_test(async {
@@ -77,7 +78,8 @@ impl Client {
         order.sort_by_key(|at| locks[*at].rank());
         let ranked: Vec<&Lock> = order.iter().map(|at| &locks[*at]).collect();
         let (began, few) = (clock::now(), if locks.len() <= FEW { locks } else { &[] });
-        let heat = few.iter().map(|lock| self.hot_keys.heat(lock.key(), began)).max();
+        // One cold key is enough, because its holder may keep it for a long time.
+        let heat = few.iter().map(|lock| self.hot_keys.heat(lock.key(), began)).min();
         let tried = match heat {
             Some(Heat::Busy) => Ok(Together::Apart),
             _ => try_together(&ranked).await,
@@ -89,16 +91,26 @@ impl Client {
             Err(error) if !error.is_transient() => return Err(error),
             Ok(Together::Apart) | Err(_) => None,
         };
-        let first = if heat > Some(Heat::Cold) { FirstWait::InOrder } else { FirstWait::For(busy) };
+        let (is_hot, brief_until) = (heat > Some(Heat::Cold), began + BRIEF);
+        let first = if is_hot { FirstWait::InOrder(brief_until) } else { FirstWait::For(busy) };
+        let mut waiting = Box::pin(wait_for_each(&ranked, first, last_grant));
         let mut cooling = Cooling { hot_keys: &self.hot_keys, locks: few };
-        let guards = Box::pin(wait_for_each(&ranked, first, last_grant)).await?;
-        let now = clock::now();
-        if now.since(began) < BRIEF {
-            cooling.locks = &[];
-            if let Some(at) = busy {
-                self.hot_keys.remember(ranked[at].key(), now);
+        let guards = tokio::select! {
+            biased;
+            () = clock::sleep_until(brief_until) => {
+                // Otherwise each new call would keep the earlier keys for its own `BRIEF`.
+                drop(cooling);
+                waiting.await?
             }
-        }
+            guards = &mut waiting => {
+                let guards = guards?;
+                cooling.locks = &[];
+                if busy.is_some() {
+                    few.iter().for_each(|lock| self.hot_keys.remember(lock.key(), clock::now()));
+                }
+                guards
+            }
+        };
         Ok(as_named(&order, guards))
     }
 
@@ -237,8 +249,8 @@ type Taken = BTreeMap<usize, Guard>;
 enum FirstWait {
     /// It waits for the lock that is known to be busy, if there is one, and holds nothing meanwhile.
     For(Option<usize>),
-    /// It waits for one lock after the other, and keeps the earlier ones for a moment.
-    InOrder,
+    /// It waits for one lock after the other, and keeps the earlier ones until this time.
+    InOrder(Moment),
 }
 
 /// Waits for a busy lock, and tries the others, until all are held at the same time. `locks` and the
@@ -251,8 +263,8 @@ async fn wait_for_each(
     let (mut taken, mut waits, began) = (Taken::new(), 0, clock::now());
     let mut busy = match first {
         FirstWait::For(busy) => busy,
-        FirstWait::InOrder => {
-            if let Err(error) = wait_in_order(locks, &mut taken, last_grant).await {
+        FirstWait::InOrder(until) => {
+            if let Err(error) = wait_in_order(locks, until, &mut taken, last_grant).await {
                 give_back(taken.into_values().collect()).await;
                 return Err(error);
             }
@@ -289,18 +301,17 @@ async fn wait_for_each(
     Err(error)
 }
 
-/// Acquires the locks in their order. [`BRIEF`] after the first grant, it gives back the earlier
-/// locks, and stops after the wait that is in progress.
-async fn wait_in_order(locks: &[&Lock], taken: &mut Taken, last_grant: &LastGrant) -> Result<()> {
-    let mut until = None;
-    for at in 0..locks.len() {
-        let left = until.map(|until: Moment| until.since(clock::now()));
-        wait_for(locks, at, taken, |_| left).await?;
-        let now = clock::now();
-        *last_grant.lock() = Some(now);
-        if *until.get_or_insert(now + BRIEF) <= now {
-            break;
-        }
+/// Acquires the locks in order. At `until`, it releases the earlier locks, and stops after the wait
+/// that is in progress.
+async fn wait_in_order(
+    locks: &[&Lock],
+    until: Moment,
+    taken: &mut Taken,
+    last_grant: &LastGrant,
+) -> Result<()> {
+    for at in (0..locks.len()).take_while(|_| clock::now() < until) {
+        wait_for(locks, at, taken, |_| Some(until.since(clock::now()))).await?;
+        *last_grant.lock() = Some(clock::now());
     }
     Ok(())
 }

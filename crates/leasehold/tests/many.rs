@@ -157,6 +157,34 @@ async fn a_call_that_gives_up_makes_its_keys_cold() {
     assert_eq!(holds_a(&client, &other, Duration::ZERO).await, [false, false], "after a timeout");
 }
 
+/// Calls for `a` and `z` keep arriving while `z` is held. Meanwhile, the same client also has brief
+/// waits for `a`, which must not make the other calls keep it again.
+#[tokio::test(start_paused = true)]
+async fn many_calls_behind_a_long_hold_leave_the_other_key_free() {
+    let program = programs();
+    let (client, other) = (program(), program());
+    holds_a(&client, &other, Duration::ZERO).await;
+    let busy = other.mutex("z").unwrap().lock().await.unwrap();
+    let mut calls = JoinSet::new();
+    let mut call = |second: &str| {
+        let (client, locks) = (client.clone(), ["a", second].map(|key| client.mutex(key).unwrap()));
+        calls.spawn(async move { drop(client.lock_all(locks).await.unwrap()) });
+    };
+    (0..100).for_each(|_| call("z"));
+    for round in 0..100 {
+        let a = other.mutex("a").unwrap().try_lock().await.unwrap();
+        assert!(a.is_some() || round < 10, "`a` is still blocked in round {round}");
+        call("b");
+        pass(Duration::from_millis(20)).await;
+        drop(a);
+        pass(Duration::from_millis(20)).await;
+        call("z");
+        pass(Duration::from_millis(20)).await;
+    }
+    drop(busy);
+    timeout(WORK, calls.join_all()).await.expect("every call gets its keys");
+}
+
 #[tokio::test(start_paused = true)]
 async fn hot_keys_do_not_deadlock_with_the_opposite_order() {
     let program = programs();

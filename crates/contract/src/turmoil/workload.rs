@@ -301,8 +301,15 @@ async fn lock_batch(caller: &Caller) {
     }
 }
 
-/// Locks a few of five keys in a random order.
+/// Runs several multi-key calls at once. An engine only acquires keys in order after it has had
+/// brief waits for them, which isolated calls would rarely cause.
 async fn lock_several(caller: &Caller) {
+    let calls = if caller.frontend.locks_several_keys() { 3 } else { 1 };
+    join_all((0..calls).map(|_| lock_some_keys(caller))).await;
+}
+
+/// Locks a few of five keys in a random order.
+async fn lock_some_keys(caller: &Caller) {
     let count = if caller.frontend.locks_several_keys() { 2 + caller.below(2) } else { 1 };
     let (first, stride) = (caller.below(5), 1 + caller.below(4));
     let keys = (0..count).map(|nth| format!("several/{}", (first + nth * stride) % 5)).collect();

@@ -11,7 +11,7 @@ use leasehold_core::{Key, Moment};
 use parking_lot::Mutex;
 
 /// A call that takes less than this has waited briefly. A caller that acquires hot keys in order
-/// also keeps its earlier keys for at most this long.
+/// also keeps its earlier keys for at most this long after the start of its call.
 pub(crate) const BRIEF: Duration = Duration::from_millis(250);
 
 /// How long a key is assumed to be busy after the store rejected an attempt on it.
@@ -28,9 +28,9 @@ const MOST: usize = 32;
 pub(crate) enum Heat {
     /// The keys may be free, or may be held for a long time.
     Cold,
-    /// Recent waits for one of the keys were brief.
+    /// Recent waits for all of the keys were brief.
     Hot,
-    /// One of the keys is hot, and was busy a moment ago.
+    /// The keys are hot, and calls for them had to wait a moment ago.
     Busy,
 }
 
@@ -47,7 +47,7 @@ impl HotKeys {
         }
     }
 
-    /// Records that `key` was busy, and that the call still ended within [`BRIEF`].
+    /// Records that a call with `key` had to wait, but still finished within [`BRIEF`].
     pub(crate) fn remember(&self, key: &Key, now: Moment) {
         let mut keys = self.0.lock();
         keys.retain(|(hot, at)| hot != key && now.since(*at) < HOT);
@@ -55,7 +55,7 @@ impl HotKeys {
         keys.push_front((key.clone(), now));
     }
 
-    /// Records that a call with `key` gave up, or took longer than [`BRIEF`].
+    /// Records that a call with `key` gave up, or is taking longer than [`BRIEF`].
     pub(crate) fn forget(&self, key: &Key) {
         self.0.lock().retain(|(hot, _)| hot != key);
     }
