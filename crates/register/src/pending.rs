@@ -15,6 +15,8 @@ use crate::traffic::Route;
 
 /// No request yields for longer, however many holders are late.
 const LONGEST_YIELD: Duration = Duration::from_secs(4);
+/// How long a key is assumed to stay busy after a snapshot showed a queue.
+const STILL_BUSY: Duration = Duration::from_secs(5);
 
 pub(crate) struct Pending {
     pub(crate) request: Request,
@@ -163,15 +165,21 @@ impl Request {
         line.iter().any(|it| it.id == ticket.claim.id && it.fence.is_some())
     }
 
-    /// Whether it can be delayed while reads are throttled. A non-blocking attempt cannot, and a
-    /// claim of another handle may be a hold that this handle has not seen yet.
+    /// Whether it can be delayed while reads are throttled. The delay ignores the caller's deadline,
+    /// so it only applies if the key was just seen busy, and never to the first waiter in the queue.
+    /// A claim of another handle may be a hold that this handle has not seen yet.
     fn can_back_off(&self, view: &View) -> bool {
+        let line = view.state().map_or(&[][..], |state| &state.line);
+        let is_next =
+            line.iter().find(|it| it.fence.is_none()).is_some_and(|it| view.is_own(it.beat));
         let is_patient = match &self.operation {
             Some(Operation::Enter(_, Enter::Try, _)) => false,
-            Some(Operation::Enter(_, Enter::Wait, _)) => true,
+            Some(Operation::Enter(_, Enter::Wait, _)) => {
+                !line.is_empty() && self.made < view.answered() + STILL_BUSY
+            }
             _ => self.is_local(),
         };
-        is_patient && self.is_of_a_waiter(view)
+        is_patient && !is_next && self.is_of_a_waiter(view)
     }
 
     /// Whether its write waits for a late holder. The requests of holders never wait, and neither

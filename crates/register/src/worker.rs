@@ -318,7 +318,11 @@ impl<R: Register> Worker<R> {
             return self.retry_throttled(retry_after).ok_or(failure);
         }
         self.lane.state.lock().backoff.throttled(clock::now(), retry_after);
-        self.retry_throttled(retry_after).map(|_| Attempt::Over).ok_or(failure)
+        // A caller that has had no response yet must learn the cause. Its retry is then delayed.
+        self.retry_throttled(retry_after)
+            .filter(|_| !self.enters())
+            .map(|_| Attempt::Over)
+            .ok_or(failure)
     }
 
     fn propose(
@@ -430,7 +434,7 @@ impl<R: Register> Worker<R> {
             )
         };
         let detail = format!(
-            "the service rejected every write to {:?}, even for the version that it reports as \
+            "the service rejected every write for {:?}, even for the version that it reports as \
              current. {cure}",
             STANDSTILL.1
         );

@@ -25,10 +25,13 @@ impl<R: Register> Worker<R> {
         }
     }
 
+    pub(super) fn enters(&self) -> bool {
+        self.operations().any(|it| matches!(it, Operation::Enter(..)))
+    }
+
     /// How long the requests must still be delayed, if they are waiters whose reads were throttled.
     pub(super) fn backoff_left(&self) -> Option<Duration> {
-        let enters = self.operations().any(|it| matches!(it, Operation::Enter(..)));
-        let left = self.lane.state.lock().backoff.resumes(enters).since(clock::now());
+        let left = self.lane.state.lock().backoff.resumes(self.enters()).since(clock::now());
         (!left.is_zero() && self.priority() == Priority::Waiter).then_some(left)
     }
 

@@ -3,6 +3,7 @@
 
 use std::time::Duration;
 
+use futures::future::join_all;
 use leasehold::store::{Enter, Terms};
 use leasehold::{Client, Guard, Note, Released, clock};
 use leasehold_store::random;
@@ -126,6 +127,20 @@ async fn a_holder_outlasts_throttled_waiters(time: Duration) {
     }
 }
 
+/// The first waiter of each key never backs off.
+async fn holders_outlast_one_throttled_waiter_each(time: Duration) {
+    let remote = Remote::bucket();
+    let (mut guards, mut waiters) = (Vec::new(), JoinSet::new());
+    for key in 0..10 {
+        let [holder, waiter] = [(); 2].map(|()| remote.client(30).mutex(key.to_string()).unwrap());
+        guards.push(holder.lock().await.unwrap());
+        waiters.spawn(async move { waiter.lock().await.unwrap() });
+    }
+    pass(SECOND).await;
+    remote.behaviour.lock().capacity[0] = Some(Capacity::per_second(5));
+    join_all(guards.iter().map(|guard| keeps(guard, time))).await;
+}
+
 async fn a_leader_outlasts_a_dead_webhook(time: Duration) {
     for (seconds, candidates) in [(2, 2), (3, 0), (3, 2)] {
         println!("{candidates} candidates, {seconds} s");
@@ -186,6 +201,7 @@ scenes! {
     a_far_reader_outlasts_20_short_holds_a_second,
     a_leader_outlasts_candidates_at_one_write_a_second,
     a_holder_outlasts_throttled_waiters,
+    holders_outlast_one_throttled_waiter_each,
     a_leader_outlasts_a_dead_webhook,
     a_leader_outlasts_the_death_of_a_webhook,
     a_retry_after_of_watches_and_lists_delays_no_renewal,
@@ -240,4 +256,48 @@ async fn a_write_that_hangs_is_sent_again() {
     let guard = holder(&remote, 10).await;
     remote.behaviour.lock().hangs = 1;
     keeps(&guard, SECOND * 30).await;
+}
+
+fn throttle_reads_for(remote: &Remote, time: Duration) {
+    remote.behaviour.lock().down_until = clock::now() + time;
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_free_key_is_granted_soon_after_an_outage() {
+    let remote = Remote::bucket();
+    for _ in 0..50 {
+        throttle_reads_for(&remote, 2500 * MILLISECOND);
+        let lock = remote.client(30).mutex("k").unwrap();
+        lock.lock_within(SECOND * 5).await.unwrap().release().await.unwrap();
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn the_first_waiter_gets_its_turn_soon_after_an_outage() {
+    let remote = Remote::bucket();
+    for _ in 0..50 {
+        let (guard, lock) = (holder(&remote, 30).await, remote.client(30).mutex("k").unwrap());
+        let waiting = tokio::spawn(async move { lock.lock_within(SECOND * 7).await });
+        pass(SECOND).await;
+        throttle_reads_for(&remote, 3500 * MILLISECOND);
+        pass(3500 * MILLISECOND).await;
+        guard.release().await.unwrap();
+        waiting.await.unwrap().unwrap().release().await.unwrap();
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_wait_that_is_throttled_to_its_end_says_so() {
+    for has_seen_it_busy in [false, true] {
+        let remote = Remote::bucket();
+        let (_guard, lock) = (holder(&remote, 30).await, remote.client(30).mutex("k").unwrap());
+        if has_seen_it_busy {
+            assert!(lock.try_lock().await.unwrap().is_none());
+        }
+        throttle_reads_for(&remote, SECOND * 60);
+        // The conflict forces another read.
+        remote.behaviour.lock().refuses_updates = true;
+        let error = lock.lock_within(SECOND * 5).await.unwrap_err();
+        assert!(format!("{error:?}").contains("slow down"), "{error:?}");
+    }
 }

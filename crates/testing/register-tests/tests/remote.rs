@@ -38,6 +38,8 @@ pub(crate) struct Behaviour {
     pub(crate) is_patchy: bool,
     /// How many of the next reads, writes, lists and preparations are throttled.
     pub(crate) throttles: [u32; 4],
+    /// Every read before this time is throttled.
+    pub(crate) down_until: Moment,
     /// Each watch, list and search for idle keys is told to wait this long.
     pub(crate) retry_after: Option<Duration>,
     pub(crate) refuses_updates: bool,
@@ -221,6 +223,9 @@ impl Register for Remote {
     async fn read(&self, key: &Key) -> Result<Loaded<u64>, Failure> {
         let read = async {
             self.throttle(0)?;
+            if clock::now() < self.behaviour.lock().down_until {
+                return Err(slow_down(None));
+            }
             let (mut stored, time) = (self.server.read(key).await?.stored, self.told());
             self.spend(0, stored.as_ref().map_or(0, |stored| stored.text.len()))?;
             let mut it = self.behaviour.lock();
