@@ -190,7 +190,9 @@ func describe(err error) string {
 	}
 	kind := fmt.Sprintf("%T: ", err)
 	if strings.HasPrefix(kind, "*errors.") || strings.HasPrefix(kind, "*fmt.") {
-		kind = "" // the types behind errors.New and fmt.Errorf are not informative
+		// The types behind errors.New and fmt.Errorf are not informative. The empty first line tells
+		// the engine that there is no type to store if history is off.
+		kind = "\n"
 	}
 	return kind + fmt.Sprint(err)
 }

@@ -257,7 +257,8 @@ class Processing extends Held {
 const LONGEST_REASON = 4_000;
 
 /**
- * An error's type and message, or any other thrown value, as valid Unicode.
+ * An error's type and message, or any other thrown value, as valid Unicode. Without a type, the first
+ * line is empty, so that nothing is stored if history is off. A string is a reason that the user chose.
  * @param {any} thrown @returns {string | undefined}
  */
 function describe(thrown) {
@@ -268,7 +269,7 @@ function describe(thrown) {
     if (thrown instanceof AggregateError && !thrown.message) thrown = thrown.errors[0] ?? thrown;
     // A subclass of Error inherits the name "Error" unless it sets its own.
     const name = thrown?.name === "Error" && thrown instanceof Error ? thrown.constructor.name : thrown?.name;
-    text = typeof name === "string" && name ? `${name}: ` : "";
+    text = typeof name === "string" && name ? `${name}: ` : typeof thrown === "string" ? "" : "\n";
     text += typeof thrown?.message === "string" ? thrown.message
       : thrown?.toString === Object.prototype.toString ? JSON.stringify(thrown) : String(thrown);
   } catch {
@@ -334,7 +335,7 @@ class Turn extends Held {
     // A program that is asked to end has not failed, and neither has work that lost its lock: the
     // next client runs the job.
     const hasFailed = this.remaining() > 0 && !signal?.aborted;
-    const ending = hasFailed ? this.fail(null, error) : this.release();
+    const ending = hasFailed ? this.fail(null, typeof error === "string" ? `\n${error}` : error) : this.release();
     return ending.then(() => hasFailed, () => false);
   }
 }

@@ -116,6 +116,48 @@ async fn unrecorded_runs_make_the_history_incomplete() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn without_history_an_error_leaves_only_its_type() {
+    clock::simulate();
+    let silent = client(&Memory::new(), Some(false));
+    for (version, (reason, stored)) in [
+        ("HTTPStatusError: 401 for token s3cret", "HTTPStatusError"),
+        ("*url.Error: Get: s3cret", "*url.Error"),
+        ("Error:\n  s3cret", "Error"),
+        ("\ns3cret: an error without a type", ""),
+        ("the disk is full", "the disk is full"),
+    ]
+    .into_iter()
+    .enumerate()
+    {
+        turn(&silent, version).await.fail_with(reason).await.unwrap();
+        assert_eq!(reasons(&silent).await.pop().unwrap(), stored);
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_reason_has_no_values_from_a_query() {
+    clock::simulate();
+    let app = client(&Memory::new(), None);
+    for (version, (reason, stored)) in [
+        (
+            "401 for url 'https://h/a?api_key=s3cret&n=2'",
+            "401 for url 'https://h/a?api_key=***&n=***'",
+        ),
+        ("with url: /a?k=s3cret (Caused by", "with url: /a?k=*** (Caused by"),
+        (r#"Get "http://h?k=s3/c=r?et": EOF"#, r#"Get "http://h?k=***": EOF"#),
+        ("http://h/a?s3cret&k=#token=s3cret", "http://h/a?***&k=***#token=***"),
+        ("example.com?k=s3cret.", "example.com?k=***."),
+        ("\nis http://h/a? a=?,b=? (?,?)", "is http://h/a? a=?,b=? (?,?)"),
+    ]
+    .into_iter()
+    .enumerate()
+    {
+        turn(&app, version).await.fail_with(reason).await.unwrap();
+        assert_eq!(reasons(&app).await.pop().unwrap(), stored);
+    }
+}
+
+#[tokio::test(start_paused = true)]
 async fn a_failed_migration_says_when_where_and_why() {
     clock::simulate();
     let app = client(&Memory::new(), None);

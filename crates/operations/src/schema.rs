@@ -49,7 +49,8 @@ const COMMON: [(&str, &str, &str); 22] = [
     (
         "failure_reason",
         "string",
-        "Why the work failed. The first line is stored, up to 200 bytes and without URL passwords.",
+        "Why the work failed. The first line is stored, up to 200 bytes and without URL passwords or \
+         query values. If history is off, only the text before the first `: ` or line break is stored.",
     ),
     (
         "note",

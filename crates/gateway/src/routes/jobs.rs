@@ -171,7 +171,8 @@ pub(crate) struct End {
     /// The number of the signal that killed the program, if the work failed that way.
     signal: Option<i32>,
     /// Why the work failed, such as an exception's type and message. The first line is stored, up
-    /// to 200 bytes and without URL passwords.
+    /// to 200 bytes and without URL passwords or query values. If history is off, only the text
+    /// before the first `: ` or line break is stored.
     failure_reason: Option<String>,
     /// Whether the work was still running when it reached the caller's time limit. If so, the run
     /// is recorded as failed, regardless of `ok`.

@@ -137,7 +137,7 @@ impl Job {
             return Ok((run.ok == ok).then_some(run.state));
         }
         let now = reading.at.unwrap_or_else(clock::wall);
-        state.reason = failure::sanitized(reason);
+        state.reason = failure::to_store(reason, lock.run_recorder().is_some());
         state.signal = signal.filter(|_| outcome == Outcome::Failure);
         // A run that was given up only has a code if its program could not start.
         let code = code.filter(|code| ok.is_some() || matches!(code, 126 | 127));

@@ -16,8 +16,17 @@ const HIDDEN: &str = "***";
 /// The reason for a run that was still working at the `max_hold` signal.
 pub(super) const MAX_HOLD: &str = "reached max_hold";
 
-/// The first line of `text`, without passwords or control characters. `None` if it is blank.
-pub(super) fn sanitized(text: &str) -> Option<String> {
+/// The reason to store. Without history, the message after an error's type is dropped, so that users
+/// can keep messages out of the store. Clients send an error without a type after an empty first
+/// line, which distinguishes it from a reason that the user chose.
+pub(super) fn to_store(text: &str, has_history: bool) -> Option<String> {
+    let first_line = text.split(['\n', '\r']).next().unwrap_or_default();
+    sanitized(if has_history { text } else { first_line.split(": ").next().unwrap_or_default() })
+}
+
+/// The first line of `text`, without passwords, query values or control characters. `None` if it is
+/// blank.
+fn sanitized(text: &str) -> Option<String> {
     let mut lines = text.split(['\n', '\r']).map(str::trim).filter(|line| !line.is_empty());
     let mut line = lines.next()?.to_owned();
     // After `TYPE:`, the message is empty or starts with a line break.
@@ -28,7 +37,9 @@ pub(super) fn sanitized(text: &str) -> Option<String> {
         };
     }
     // Passwords go first, because a URL that was cut is harder to recognize.
-    let line = without_password_option(&without_url_passwords(&shortened(&line, SEARCHED)));
+    let line = without_url_passwords(&shortened(&line, SEARCHED));
+    let words: Vec<_> = line.split(' ').map(without_query_values).collect();
+    let line = without_password_option(&words.join(" "));
     Some(shortened(&printable(&line), LONGEST)).filter(|line| !line.is_empty())
 }
 
@@ -45,6 +56,22 @@ pub(super) fn of_panic(panic: &(dyn Any + Send)) -> String {
     let owned = panic.downcast_ref::<String>().map(String::as_str);
     let message = owned.or_else(|| panic.downcast_ref::<&str>().copied());
     format!("panic: {}", message.unwrap_or_default())
+}
+
+/// Hides the values in a URL's query. Some errors quote only the path or omit the scheme.
+fn without_query_values(word: &str) -> String {
+    let url = word.trim_end_matches(['\'', '"', '`', ')', ']', '}', '>', ',', '.', ':', ';']);
+    let is_query = |(path, query): &(&str, &str)| {
+        path.contains('/') || (query.starts_with(char::is_alphanumeric) && query.contains('='))
+    };
+    let Some((path, query)) = url.split_once('?').filter(is_query) else { return word.to_owned() };
+    let parameters = query.split_inclusive(['&', '#']).map(|part| {
+        let parameter = part.trim_end_matches(['&', '#']);
+        // A parameter without a name may be a token.
+        let name = parameter.find('=').map_or("", |equals| &parameter[..=equals]);
+        format!("{name}{HIDDEN}{}", &part[parameter.len()..])
+    });
+    format!("{path}?{}{}", parameters.collect::<String>(), &word[url.len()..])
 }
 
 /// Hides everything after a password option, because nothing says where its value ends.

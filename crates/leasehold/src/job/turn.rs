@@ -146,8 +146,9 @@ impl Turn {
     /// Like [`Turn::fail`], and records why the work failed. The reason appears in the job's status,
     /// in its history and in the [`ErrorKind::JobFailed`] error of later callers.
     ///
-    /// Only the first line is stored, up to 200 bytes. Passwords in URLs are removed and control
-    /// characters are escaped, but other secrets are not detected.
+    /// Only the first line is stored, up to 200 bytes. Passwords and query values in URLs are removed
+    /// and control characters are escaped, but other secrets are not detected. If
+    /// [history](crate::ClientBuilder::history) is off, `TYPE: MESSAGE` is stored as `TYPE`.
     pub async fn fail_with(self, reason: &str) -> Result<()> {
         self.set_failure_reason(reason);
         self.fail().await
@@ -156,7 +157,7 @@ impl Turn {
     /// Sets the reason to record if this run fails, as in [`Turn::fail_with`]. Call it inside the
     /// work of [`Job::migrate`](super::Job::migrate), which cannot read your error's message.
     pub fn set_failure_reason(&self, reason: &str) {
-        *self.failure_reason.lock() = failure::sanitized(reason);
+        *self.failure_reason.lock() = failure::to_store(reason, self.recorder.is_some());
     }
 
     /// Like [`Turn::fail`], for a program that the signal with this number has killed.
@@ -224,7 +225,7 @@ impl Turn {
             // `E` need not implement `Display`, and a new bound would break existing programs.
             Ok(Err(_)) => {
                 let mut reason = self.failure_reason.lock();
-                *reason = reason.take().or_else(|| failure::sanitized(any::type_name::<E>()));
+                *reason = reason.take().or_else(|| failure::to_store(any::type_name::<E>(), true));
             }
             Err(panic) => self.set_failure_reason(&failure::of_panic(&**panic)),
         }
