@@ -76,6 +76,27 @@ fn a_minute_has_the_hold_that_began_within_it() {
 }
 
 #[test]
+fn unrecorded_runs_fail_only_a_request_with_since() {
+    let lab = Lab::new();
+    for (version, flag) in [("v1", "-q"), ("v2", "--no-history"), ("v3", "--no-history")] {
+        lab.run(&["once", "report", "--version", version, flag, "--", "true"]);
+    }
+    let started = &lab.run(&["history", "report", "--json"]).json()["runs"][0]["started_unix_ms"];
+    let started = &started.to_string();
+    let listed = lab.run(&["history"]);
+    assert!(listed.stdout.contains("may not have been recorded"), "{listed:?}");
+    assert_eq!((listed.code, &incidents(&lab)["is_complete"]), (Some(0), &json!(false)));
+    for (arguments, code) in [
+        (&["history", "--since", started][..], 1),
+        (&["history", "report", "--since", started], 1),
+        (&["history", "report", "--at", started], 0),
+        (&["history", "report", "--at", "90d"], 1),
+    ] {
+        assert_eq!(lab.run(arguments).code, Some(code), "{arguments:?}");
+    }
+}
+
+#[test]
 fn a_key_for_each_order_leaves_a_small_redis_its_locks() {
     let redis = Redis::options().config("maxmemory-policy", "noeviction").start();
     let lab = Lab::at(redis.url());

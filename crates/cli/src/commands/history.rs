@@ -35,11 +35,15 @@ pub(crate) async fn history(args: &HistoryArgs, common: &Common, output: Output)
     let has_entries = !whole.holds.is_empty() || !whole.runs.is_empty();
     let [at, since] = [args.at, args.since].map(|time| time.map(|time| time.span(whole.now)));
     let asked = at.or(since.map(|(first, _)| (first, Duration::MAX)));
+    // Unrecorded runs make a job's whole earlier history incomplete, but that only fails `--since`.
+    let recorded = whole.runs.iter().find(|run| run.state != RunState::Missed);
+    let is_covered =
+        at.zip(recorded).is_some_and(|((at, _), run)| (run.started..=whole.now).contains(&at));
     let history = match asked {
         Some((first, last)) => whole.during(first, last),
         None => whole,
     };
-    let is_in_doubt = asked.is_some() && !history.is_complete;
+    let is_in_doubt = asked.is_some() && !history.is_complete && !is_covered;
     if args.json {
         output.json(&History::from(history))?;
     } else if !history.holds.is_empty() || !history.runs.is_empty() {

@@ -21,6 +21,7 @@ use crate::session::Handle;
 pub(crate) const RECORDING_STARTED: &str = "incident recording started later";
 /// How many watched keys are read at the same time.
 const AT_ONCE: usize = 16;
+/// The CLI also recognizes this wording in the response of a gateway.
 const UNRECORDED: &str = "some job runs may not have been recorded, because a client has history \
                           turned off, is older than 0.2.3, or could not write it";
 
@@ -236,6 +237,13 @@ impl Incidents {
         gaps.sort_unstable();
         gaps.dedup();
         gaps
+    }
+
+    /// Whether the list is complete apart from job runs that their clients did not record.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn is_complete_as_recorded(&self) -> bool {
+        self.gaps().iter().all(|gap| *gap == UNRECORDED)
     }
 }
 

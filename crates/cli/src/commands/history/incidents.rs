@@ -14,7 +14,12 @@ use crate::output::{FAINT, Output, STRONG, printable};
 pub(super) async fn list(backend: &Backend, args: &HistoryArgs, output: Output) -> exit::Result {
     let since = args.since.map(|since| move |now| since.span(now).0);
     let incidents = backend.incidents(since).await?;
-    let is_complete = incidents.gaps().is_empty();
+    // Turning history off for a job is a choice, so it only fails a request for a complete answer.
+    let is_complete = if args.since.is_some() {
+        incidents.gaps().is_empty()
+    } else {
+        incidents.is_complete_as_recorded()
+    };
     if args.json {
         output.json(&leasehold_json::Incidents::from(incidents))?;
     } else {
