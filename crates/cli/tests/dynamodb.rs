@@ -62,3 +62,14 @@ fn the_subcommands_work_with_keys_in_the_environment() {
     let missing = run(&lab, &server, "run k --store dynamodb://absent?timeout=15s -- echo ran");
     assert!(missing.stdout.is_empty() && missing.stderr.contains("create-table"), "{missing:?}");
 }
+
+#[test]
+fn an_ignored_default_profile_is_reported_once() {
+    let server = Dynalite::start();
+    let lab = Lab::at(server.url());
+    let mut command = lab.leasehold(&["run", "k", "--", "true"]);
+    as_user(&mut command, &lab, &server).env("AWS_DEFAULT_PROFILE", "other");
+    let done = Process::of(&mut command).finish_slowly();
+    let warnings = done.stderr.matches("AWS_DEFAULT_PROFILE is ignored").count();
+    assert_eq!((done.code, warnings), (Some(0), 1), "{done:?}");
+}

@@ -11,9 +11,15 @@ pub(crate) struct Description {
     key_schema: Vec<KeyElement>,
     attribute_definitions: Vec<Attribute>,
     global_table_version: Option<String>,
-    replicas: Option<Vec<serde::de::IgnoredAny>>,
+    replicas: Option<Vec<Replica>>,
     multi_region_consistency: Option<String>,
     stream_specification: Option<Stream>,
+}
+
+#[derive(Debug, Deserialize)]
+#[serde(rename_all = "PascalCase")]
+struct Replica {
+    region_name: Option<String>,
 }
 
 #[derive(Debug, Deserialize)]
@@ -60,9 +66,11 @@ impl Description {
     }
 
     /// A missing or unknown consistency mode is treated as eventual, which is DynamoDB's default.
-    pub(crate) fn replication(&self) -> Replication {
+    pub(crate) fn replication(&self, region: &str) -> Replication {
         let mode = self.multi_region_consistency.as_deref();
-        let has_replicas = self.replicas.as_ref().map(|replicas| !replicas.is_empty());
+        // The list may include the table itself.
+        let is_elsewhere = |replica: &Replica| replica.region_name.as_deref() != Some(region);
+        let has_replicas = self.replicas.as_ref().map(|replicas| replicas.iter().any(is_elsewhere));
         // A legacy global table (version 2017.11.29) does not list its replicas here.
         let is_global = match self.global_table_version.as_deref() {
             Some("2017.11.29") => true,

@@ -150,3 +150,16 @@ async fn a_handle_takes_new_keys_but_never_a_new_endpoint() {
     table.read(&key).await.unwrap();
     assert_signed(&relay.take_log().pop().unwrap().0, "new", "sa-east-1", None);
 }
+
+#[tokio::test]
+async fn settings_nested_under_another_service_are_ignored() {
+    let (relay, config) = (Relay::start().await, tempfile::NamedTempFile::new().unwrap());
+    let profile = format!(
+        "[default]\ndynamodb =\n  endpoint_url = {}\nregion = eu-north-1\ns3 =\n  region = us-west-2\n  \
+         endpoint_url = http://127.0.0.1:1\naws_access_key_id = app\naws_secret_access_key = {SECRET}\n",
+        relay.endpoint()
+    );
+    fs::write(&config, profile).unwrap();
+    let variables = [("AWS_CONFIG_FILE", config.path().to_str().unwrap()), NO_METADATA];
+    assert_signed(&read(&relay, &variables).await.unwrap(), "app", "eu-north-1", None);
+}

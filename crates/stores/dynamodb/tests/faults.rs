@@ -41,7 +41,13 @@ async fn each_error_says_whether_the_write_may_have_happened() {
     }
     for code in ["TransactionConflictException", "ReplicatedWriteConflictException"] {
         relay.script(move |_| Some(error(400, code, "")));
-        assert!(matches!(table.swap(&key, None, EMPTY).await, Ok(Swapped::Conflict)), "{code}");
+        let failure = table.swap(&key, None, EMPTY).await.unwrap_err();
+        assert!(failure.kind == ErrorKind::Unavailable && failure.had_no_effect(), "{failure}");
+        // An ordinary race ends once the other write is done.
+        let mut first = Some(error(400, code, ""));
+        relay.script(move |_| first.take());
+        let swapped = table.swap(&key, Some(&"replaced".to_owned()), EMPTY).await;
+        assert!(matches!(swapped, Ok(Swapped::Conflict)), "{code}");
     }
 }
 

@@ -67,6 +67,7 @@ async fn only_a_strongly_consistent_global_table_is_used() {
     let relay = Relay::start().await;
     let described = relay.server().call("DescribeTable", &json!({ "TableName": "locks" }));
     let replicas = json!([{ "RegionName": "us-east-1", "ReplicaStatus": "ACTIVE" }]);
+    let own = json!({ "RegionName": "eu-west-1", "ReplicaStatus": "ACTIVE" });
     let in_mode = |mode| json!({ "Replicas": replicas, "MultiRegionConsistency": mode });
     for (fields, is_safe) in [
         (json!({ "GlobalTableVersion": "2019.11.21", "Replicas": replicas }), false),
@@ -76,6 +77,8 @@ async fn only_a_strongly_consistent_global_table_is_used() {
         (in_mode("SOMETHING_NEW"), false),
         (in_mode("STRONG"), true),
         (json!({ "GlobalTableVersion": "2019.11.21", "Replicas": [] }), true),
+        (json!({ "GlobalTableVersion": "2019.11.21", "Replicas": [own] }), true),
+        (json!({ "GlobalTableVersion": "2019.11.21", "Replicas": [own, replicas[0]] }), false),
         (json!({}), true),
     ] {
         let mut output = described.clone();

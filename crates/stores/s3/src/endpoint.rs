@@ -74,7 +74,10 @@ impl Endpoint {
     pub(crate) fn of_bucket(&self, bucket: &str, is_virtual: bool) -> String {
         let rest = self.authority.strip_prefix(&format!("{bucket}."));
         let is_in_host = rest.is_some_and(|rest| {
-            is_virtual || rest.starts_with("s3.") || rest.ends_with(".digitaloceanspaces.com")
+            is_virtual
+                || rest.starts_with("s3.")
+                || rest.starts_with("s3-fips.")
+                || rest.ends_with(".digitaloceanspaces.com")
         });
         if is_in_host || self.path.ends_with(&format!("/{bucket}")) {
             self.to_string()

@@ -6,6 +6,7 @@ mod client;
 mod connector;
 mod container;
 mod failure;
+mod hosts;
 mod link;
 mod login;
 mod role;

@@ -158,3 +158,22 @@ async fn a_refusal_names_the_right_and_no_secret() {
     }
     assert!(mock.requests().pop().unwrap().path.contains("sig=HUSH42"));
 }
+
+#[tokio::test]
+async fn a_busy_credential_service_is_no_denial() {
+    let mock = Mock::start().await;
+    let address = format!("{}/role", mock.endpoint);
+    let variables = [("AWS_CONTAINER_CREDENTIALS_FULL_URI", &*address)];
+    // These are the errors of STS, whose responses are classified in the same place.
+    for (code, kind) in [
+        ("Throttling", ErrorKind::Unavailable),
+        ("IDPCommunicationError", ErrorKind::Unavailable),
+        ("InvalidIdentityToken", ErrorKind::Denied),
+    ] {
+        let body = format!("<ErrorResponse><Error><Code>{code}</Code></Error></ErrorResponse>");
+        mock.script(move |_| Some((400, String::new(), body.clone())));
+        let failure =
+            mock.bucket("s3", &variables).read(&Key::new("k").unwrap()).await.unwrap_err();
+        assert_eq!(failure.kind, kind, "{failure}");
+    }
+}

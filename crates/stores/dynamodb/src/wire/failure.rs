@@ -20,6 +20,13 @@ pub(super) fn is_access_denied(answer: &Answer) -> bool {
     matches!(answer.status, 400 | 403) && answer.code.starts_with("AccessDenied")
 }
 
+/// Whether a write was rejected because a transaction, or a write in another region of a strongly
+/// consistent global table, was modifying the item. Its condition may still hold.
+pub(super) fn is_contended(answer: &Answer) -> bool {
+    let codes = ["TransactionConflictException", "ReplicatedWriteConflictException"];
+    (400..500).contains(&answer.status) && codes.contains(&answer.code.as_str())
+}
+
 pub(super) fn of_answer(answer: &Answer, operation: &str, table: &str, region: &str) -> Failure {
     let Answer { status, code, reason, .. } = answer;
     let busy =
@@ -30,6 +37,9 @@ pub(super) fn of_answer(answer: &Answer, operation: &str, table: &str, region: &
             "requests are being throttled. Raise the table's capacity or switch it to on-demand, \
              or use a longer TTL",
         ),
+        _ if is_contended(answer) => {
+            busy("another region or a transaction is writing the item. Try again")
+        }
         (_, "ResourceNotFoundException") => {
             let advice = format!(
                 "the table {table} does not exist in {region}, or is not active yet. Check the \
@@ -90,6 +100,7 @@ fn create_command(table: &str, region: &str) -> String {
 fn policy(table: &str, region: &str) -> String {
     let partition = match region {
         _ if region.starts_with("cn-") => "aws-cn",
+        _ if region.starts_with("eusc-") => "aws-eusc",
         _ if region.starts_with("us-gov-") => "aws-us-gov",
         _ => "aws",
     };

@@ -15,13 +15,9 @@ use serde_json::{Value, json};
 
 use crate::description::{Description, KEY, Replication};
 
-/// The codes for a write that was not applied. The last two mean that a transaction, or a write in
-/// another region of a strongly consistent global table, was modifying the item.
-const CONFLICTS: [&str; 3] = [
-    "ConditionalCheckFailedException",
-    "TransactionConflictException",
-    "ReplicatedWriteConflictException",
-];
+/// How often a write is retried while another write is modifying the item, and the range of the delays.
+const CONTENTION_RETRIES: (u32, (Duration, Duration)) =
+    (3, (Duration::from_millis(25), Duration::from_millis(100)));
 /// How often a later page of a scan is retried, and the range of the delays.
 const PAGE_RETRIES: (u32, (Duration, Duration)) =
     (5, (Duration::from_millis(250), Duration::from_secs(2)));
@@ -104,7 +100,7 @@ impl Wire {
             let advice = failure::wrong_key_schema(&self.table, &self.client.region()?);
             return Err(Failure::new(ErrorKind::Invalid, advice));
         }
-        match table.replication() {
+        match table.replication(&self.client.region()?) {
             Replication::SingleRegion if table.may_be_legacy_replica() => self.legacy().await,
             replication => Ok(replication),
         }
@@ -243,10 +239,20 @@ impl Wire {
         .map_err(without_effect)
     }
 
-    /// A write is never retried here, because a retry would report its own success as a conflict.
+    /// A write that may have been applied is never retried here, because the retry would report its
+    /// own success as a conflict.
     async fn write(&self, operation: &str, input: Value) -> Result<Option<ServerTime>, Failure> {
-        let (body, answer) = self.send(operation, input).await?;
-        if (400..500).contains(&answer.status) && CONFLICTS.contains(&answer.code.as_str()) {
+        let (mut retries, mut backoff) =
+            (CONTENTION_RETRIES.0, random::backoff(CONTENTION_RETRIES.1));
+        let (body, answer) = loop {
+            let (body, answer) = self.send(operation, input.clone()).await?;
+            if retries == 0 || !failure::is_contended(&answer) {
+                break (body, answer);
+            }
+            retries -= 1;
+            tokio::time::sleep(backoff.next_wait()).await;
+        };
+        if (400..500).contains(&answer.status) && answer.code == "ConditionalCheckFailedException" {
             return Ok(None);
         }
         let (IgnoredAny, time) = self.parse(operation, &body, &answer)?;

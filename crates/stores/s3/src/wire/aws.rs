@@ -3,7 +3,7 @@
 
 use std::collections::BTreeMap;
 use std::path::Path;
-use std::sync::Arc;
+use std::sync::{Arc, Once};
 
 use leasehold_store::failure::Failure;
 use leasehold_store::url::unreadable;
@@ -15,6 +15,7 @@ use object_store::aws::{
 
 use super::connector::Connector;
 use super::container::Container;
+use super::hosts::{self, Variant};
 use super::login::{self, Connection, Source, Variables, checked, denied};
 use super::role;
 use crate::config::{Access, Cloud, Config};
@@ -40,6 +41,7 @@ type Profile = BTreeMap<String, String>;
 pub(super) struct Settings<'a> {
     pub(super) endpoint: Endpoint,
     pub(super) region: String,
+    variant: Variant,
     access: &'a Access,
     variables: &'a Variables,
     profile: Profile,
@@ -49,11 +51,12 @@ impl<'a> Settings<'a> {
     /// `service` is the first label of the service's host names, such as `s3`.
     pub(super) fn find(
         service: &str,
+        bucket: Option<&str>,
         access: &'a Access,
         variables: &'a Variables,
     ) -> Result<Self, Failure> {
         let profile =
-            if access.login.has_password() { Profile::new() } else { profile(variables)? };
+            if access.login.has_password() { Profile::new() } else { profile(service, variables)? };
         let setting = |names: &[&str], key: &str| {
             variables.get(names).or(profile.get(key).map(String::as_str))
         };
@@ -70,11 +73,34 @@ impl<'a> Settings<'a> {
                           with ?endpoint=";
             return Err(Failure::new(ErrorKind::Invalid, detail));
         }
-        let china = if region.starts_with("cn-") { ".cn" } else { "" };
-        let usual = format!("{service}.{region}.amazonaws.com{china}");
-        let endpoint = login::endpoint(access, named.unwrap_or(&usual))?;
+        let is_on = |key: &str| {
+            setting(&[&format!("AWS_{}", key.to_uppercase())], key)
+                .is_some_and(|it| it.eq_ignore_ascii_case("true"))
+        };
+        let mut variant = Variant {
+            is_fips: is_on("use_fips_endpoint"),
+            is_dual_stack: is_on("use_dualstack_endpoint"),
+        };
+        let is_custom = named.is_some() || access.endpoint.is_some();
+        // S3's FIPS endpoints need the bucket in the host name, where a dot breaks the certificate.
+        let has_fips = hosts::has_fips(region) && !bucket.is_some_and(|it| it.contains('.'));
+        if variant.is_fips && !has_fips && !is_custom {
+            static WARNED: Once = Once::new();
+            WARNED.call_once(|| {
+                tracing::warn!(
+                    "AWS_USE_FIPS_ENDPOINT is ignored, because no FIPS endpoint is known for this \
+                     region or bucket name. If there is one, specify it with ?endpoint="
+                );
+            });
+        }
+        variant.is_fips &= has_fips;
+        let mut host = variant.host(service, region);
+        if let Some(bucket) = bucket.filter(|_| variant.is_fips) {
+            host.insert_str(0, &format!("{bucket}."));
+        }
+        let endpoint = login::endpoint(access, named.unwrap_or(&host))?;
         let region = access.region.as_deref().or(endpoint.region()).unwrap_or(region).to_owned();
-        Ok(Self { endpoint, region, access, variables, profile })
+        Ok(Self { endpoint, region, variant, access, variables, profile })
     }
 
     /// Chooses the credentials for `to`, and builds a driver with them. See [`login::build`].
@@ -86,7 +112,8 @@ impl<'a> Settings<'a> {
     ) -> Result<Arc<Connection<D>>, Failure> {
         // The driver only exposes its credential providers through a bucket, which is never used.
         let builder = AmazonS3Builder::new().with_bucket_name("none").with_region(&self.region);
-        let builder = pass_on(builder, self.variables, &STS);
+        let sts = format!("https://{}", self.variant.host("sts", &self.region));
+        let builder = pass_on(builder.with_config(Setting::StsEndpoint, sts), self.variables, &STS);
         let (provider, source) = credentials(builder, self, &to)?;
         let bundle = self.profile.get("ca_bundle").map(String::as_str);
         let bundle = self.variables.get(&["AWS_CA_BUNDLE"]).or(bundle).map(Path::new);
@@ -129,7 +156,7 @@ pub(super) fn connect(
     variables: &Variables,
     with_checksums: bool,
 ) -> Result<Arc<Connection>, Failure> {
-    let settings = Settings::find("s3", &config.access, variables)?;
+    let settings = Settings::find("s3", Some(&config.bucket), &config.access, variables)?;
     let bucket = settings.endpoint.of_bucket(&config.bucket, config.is_virtual);
     let endpoint = Endpoint::parse(&bucket).ok_or_else(|| {
         Failure::new(ErrorKind::Invalid, "style=virtual requires an endpoint with a host name")
@@ -238,21 +265,44 @@ fn pass_on(builder: AmazonS3Builder, variables: &Variables, names: &[&str]) -> A
     })
 }
 
-/// The settings of the chosen profile. Those in the file of credentials count more.
-fn profile(variables: &Variables) -> Result<Profile, Failure> {
+/// The settings of the chosen profile that apply to `service`. The credentials file takes precedence.
+fn profile(service: &str, variables: &Variables) -> Result<Profile, Failure> {
     let name = variables.get(&["AWS_PROFILE"]).unwrap_or("default");
+    // Following it would move upgraded clients to another account, and split the fleet's locks.
+    if variables.get(&["AWS_DEFAULT_PROFILE"]).is_some_and(|ignored| ignored != name) {
+        static WARNED: Once = Once::new();
+        WARNED.call_once(|| {
+            tracing::warn!(
+                "AWS_DEFAULT_PROFILE is ignored, so the profile is {name:?}. To use another one, set \
+                 AWS_PROFILE on all clients that share the locks"
+            );
+        });
+    }
     let files =
         [("AWS_CONFIG_FILE", ".aws/config"), ("AWS_SHARED_CREDENTIALS_FILE", ".aws/credentials")];
     let files = files.into_iter().filter_map(|(variable, usual)| variables.file(variable, usual));
     let mut profile = Profile::new();
     for file in files.filter(|file| file.exists()) {
         let text = input::read_file(&file).map_err(|error| unreadable(&file, error))?;
-        let mut is_chosen = false;
-        for line in text.lines().map(str::trim).filter(|line| !line.starts_with(['#', ';'])) {
+        // `parent` is the indentation and key of the last `KEY =` line, which starts nested settings.
+        let (mut is_chosen, mut parent) = (false, None);
+        for line in text.lines() {
+            let (indent, line) = (line.len() - line.trim_start().len(), line.trim());
             if let Some((heading, _)) = line.strip_prefix('[').and_then(|it| it.split_once(']')) {
                 is_chosen = heading.trim().trim_start_matches("profile ").trim() == name;
-            } else if let Some((key, value)) = line.split_once('=').filter(|_| is_chosen) {
-                profile.insert(key.trim().to_lowercase(), value.trim().to_owned());
+                parent = None;
+            } else if let Some((key, value)) =
+                line.split_once('=').filter(|_| is_chosen && !line.starts_with(['#', ';']))
+            {
+                let key = key.trim().to_lowercase();
+                parent.take_if(|(outer, _): &mut (usize, String)| indent <= *outer);
+                // The prefix also matches `s3api`.
+                if parent.as_ref().is_none_or(|(_, parent)| parent.starts_with(service)) {
+                    profile.insert(key.clone(), value.trim().to_owned());
+                }
+                if value.is_empty() {
+                    parent.get_or_insert((indent, key));
+                }
             }
         }
     }
@@ -274,6 +324,23 @@ mod tests {
         ] {
             let found =
                 connect(&Config::parse(url).unwrap(), &Variables::new(variables.clone()), false);
+            assert_eq!(found.unwrap().endpoint.to_string(), endpoint);
+        }
+    }
+
+    /// This sends no request.
+    #[test]
+    fn fips_is_used_only_where_it_can_work() {
+        let variables = [("AWS_USE_FIPS_ENDPOINT".to_owned(), "True".to_owned())];
+        for (url, endpoint) in [
+            ("b?region=us-east-2", "https://b.s3-fips.us-east-2.amazonaws.com"),
+            ("b?region=us-east-2&style=virtual", "https://b.s3-fips.us-east-2.amazonaws.com"),
+            ("a.b?region=us-east-2", "https://s3.us-east-2.amazonaws.com/a.b"),
+            ("b?region=eu-north-1", "https://s3.eu-north-1.amazonaws.com/b"),
+            ("b?endpoint=http://127.0.0.1:2", "http://127.0.0.1:2/b"),
+        ] {
+            let config = Config::parse(&format!("s3://id:secret@{url}")).unwrap();
+            let found = connect(&config, &Variables::new(variables.clone()), false);
             assert_eq!(found.unwrap().endpoint.to_string(), endpoint);
         }
     }

@@ -102,7 +102,7 @@ impl AwsClient {
     }
 
     fn connect(&self) -> Result<Arc<Connection<Signer>>, Failure> {
-        let settings = Settings::find(self.service, &self.access, &self.variables)?;
+        let settings = Settings::find(self.service, None, &self.access, &self.variables)?;
         let (endpoint, region) = (settings.endpoint.clone(), settings.region.clone());
         settings.connect(endpoint, "the AWS settings are invalid", |credentials, connector, _| {
             Ok(Signer { credentials, connector, region })

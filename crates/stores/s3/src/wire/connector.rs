@@ -26,6 +26,9 @@ const LONGEST_BODY: usize = 16 << 20;
 const IDLE: Duration = Duration::from_secs(15);
 /// How long a read goes on after its caller has gone.
 const DRAIN: Duration = Duration::from_secs(2);
+/// The transient errors that STS reports with status 400.
+const STS_RETRYABLE: [&str; 4] =
+    ["Throttling", "ThrottlingException", "RequestLimitExceeded", "IDPCommunicationError"];
 
 /// How far a request to the bucket has come.
 #[derive(Debug, Clone, Default)]
@@ -194,7 +197,7 @@ impl HttpService for Connector {
             let mut failure = match self.send(request).await {
                 Ok((_, response)) if response.status().is_success() => return Ok(response),
                 Ok((Answer { status, code, .. }, _)) => {
-                    let is_busy = status == 429 || status >= 500;
+                    let is_busy = status == 429 || status >= 500 || STS_RETRYABLE.contains(&&*code);
                     let kind = if is_busy { ErrorKind::Unavailable } else { ErrorKind::Denied };
                     Failure::new(kind, format!("it returned {status} {code}").trim_end())
                 }

@@ -14,7 +14,7 @@ use object_store::list::PaginatedListStore;
 use object_store::{ObjectStore, RetryConfig};
 
 use super::connector::Connector;
-use super::role;
+use super::{hosts, role};
 use crate::config::{Access, Cloud, Config};
 use crate::endpoint::{self, Endpoint};
 
@@ -76,12 +76,15 @@ pub(super) fn denied(detail: impl Into<String>) -> Failure {
 
 /// The instance metadata as a source. Their credentials are only for the hosts of the cloud itself.
 pub(super) fn instance(cloud: Cloud, to: &Endpoint) -> Result<Source, Failure> {
-    let domains: &[_] = match cloud {
-        Cloud::Aws => &[".amazonaws.com", ".amazonaws.com.cn", ".amazonaws.eu", ".api.aws"],
-        Cloud::Google => &[".googleapis.com"],
-        Cloud::Azure => &[".windows.net", ".usgovcloudapi.net", ".chinacloudapi.cn", ".azure.net"],
+    let is_in = |domains: &[&str]| domains.iter().any(|domain| to.authority.ends_with(domain));
+    let is_own = match cloud {
+        Cloud::Aws => hosts::is_aws(&to.authority),
+        Cloud::Google => is_in(&[".googleapis.com"]),
+        Cloud::Azure => {
+            is_in(&[".windows.net", ".usgovcloudapi.net", ".chinacloudapi.cn", ".azure.net"])
+        }
     };
-    if domains.iter().any(|domain| to.authority.ends_with(domain)) {
+    if is_own {
         return Ok(Source::Instance);
     }
     Err(denied(format!(
