@@ -118,6 +118,26 @@ fn a_waiting_line_shows_what_the_holder_waits_for() {
     terminal.wait_for(", whose command is waiting for b");
 }
 
+/// Finding out what the holder waits for would scan the whole table.
+#[cfg(feature = "dynamodb")]
+#[test]
+fn a_waiting_line_on_dynamodb_does_not_follow_the_holder() {
+    let server = leasehold_testbed::Dynalite::start();
+    let lab = Lab::at(server.url());
+    let _last = lab.start(&["run", "b", "--", "sleep", "1000"]);
+    lab.wait_for_line("b", 1, 0);
+    let inner = [LEASEHOLD, "run", "b", "--store", &server.url(), "--", "true"];
+    let _holder = lab.start(&[&["run", "k", "--"], &inner[..]].concat());
+    lab.wait_for_line("b", 1, 1);
+    let terminal = Terminal::new(&lab);
+    terminal.line("leasehold run k --wait 8s -- true; echo ended-$?");
+    within(PATIENCE * 2, "the end of the wait", || {
+        let screen = terminal.screen();
+        assert!(!screen.contains("whose command is waiting"), "{screen}");
+        screen.contains("ended-124").then_some(())
+    });
+}
+
 /// Once, the line was drawn again each second, over the line that the user typed.
 #[test]
 fn a_job_in_the_background_tells_its_wait_in_one_line() {

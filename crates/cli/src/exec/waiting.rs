@@ -148,7 +148,8 @@ async fn show<T>(
 
 /// Tells the line what the holder waits for, if a person sees the line.
 async fn follow_holder(client: &Client, line: &WaitingLine, is_seen: bool) -> Infallible {
-    if !is_seen {
+    // Each check lists all keys, which DynamoDB bills as a scan of the whole table.
+    if !is_seen || client.store().to_string().contains("dynamodb://") {
         return std::future::pending().await;
     }
     let (shortest, longest) = LOOKS;
