@@ -41,7 +41,7 @@ impl FileRequest {
                 write(&self.path, self.fence, &contents)
             }
             _ => Err(Problem::invalid(
-                "`from` is only valid for `fence_write`, not for `fence_check`",
+                "`fence_write` requires `from`, and `fence_check` does not accept it",
             )),
         }
     }
