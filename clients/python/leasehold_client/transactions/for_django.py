@@ -18,17 +18,49 @@ SQL_WRITE = re.compile(
     r"(INSERT|UPDATE|DELETE|MERGE|REPLACE|TRUNCATE)\s",
     re.I | re.S,
 )
-#: During the work, the alias of the transaction's database.
-DJANGO_ALIAS: contextvars.ContextVar[str | None] = contextvars.ContextVar("alias", default=None)
+#: During the work, the adapter of its transaction.
+DJANGO_WORK: contextvars.ContextVar[DjangoAdapter | None]
+DJANGO_WORK = contextvars.ContextVar("django", default=None)
 
 
 class ReadRouter:
-    """Sends the work's reads to the database that it writes to, because a replica may lag."""
+    """Keeps the work's reads away from replicas of its database, which may lag."""
 
     @staticmethod
     def db_for_read(model: type, **hints: Any) -> str | None:
-        alias, router = DJANGO_ALIAS.get(), sys.modules["django.db"].router
-        return alias if alias and router.db_for_write(model, **hints) == alias else None
+        if (adapter := DJANGO_WORK.get()) is None:
+            return None
+        token = DJANGO_WORK.set(None)  # so that the application's routers decide
+        try:
+            return adapter.route_read(model, hints)
+        finally:
+            DJANGO_WORK.reset(token)
+
+
+def is_replica(other: Any, own: Any, model: Any, is_written_to_own: bool) -> bool:
+    """Unless the settings declare a replica, it takes two of three signs. A wrong guess reads
+    either stale rows or the wrong table, so every guess logs a warning."""
+    from django.apps import apps
+    from django.db import router
+
+    if other.settings_dict["TEST"]["MIRROR"] == own.alias:
+        return True
+    is_migrated, is_primary, meta = False, is_written_to_own, model._meta
+    with contextlib.suppress(Exception):  # a router may forbid migrations
+        hints = {"model_name": meta.model_name, "model": model}
+        is_migrated = meta.managed and router.allow_migrate(own.alias, meta.app_label, **hints)
+    with contextlib.suppress(Exception):  # a database that is never read must have replicas
+        if not is_primary and (rest := [it for it in apps.get_models() if it is not model]):
+            is_primary = own.alias not in map(router.db_for_read, rest)
+    has_same_name = other.settings_dict["NAME"] == own.settings_dict["NAME"]
+    guess = sum(map(bool, (is_primary, is_migrated, has_same_name))) >= 2
+    warn_once(
+        f"cannot tell whether the database {other.alias!r} is a replica of {own.alias!r}, so a "
+        f"fenced transaction reads from {(own if guess else other).alias!r}, which may be wrong. "
+        f"If it is a replica, add 'TEST': {{'MIRROR': {own.alias!r}}} to its settings. Otherwise "
+        f"return {other.alias!r} from your router's `db_for_write` for its models."
+    )
+    return guess
 
 
 def in_atomic_block(connection: Any) -> bool:
@@ -73,6 +105,8 @@ class DjangoAdapter(Adapter):
         self.connection = connections[given.alias]  # the ORM uses that of this thread
         self.dialect = dialect_named(self.connection.vendor)
         self._guards = contextlib.ExitStack()
+        #: The other databases whose queries need no further warning.
+        self._separate: set[str] = set()
 
     def is_open(self) -> bool | None:
         own = self.connection
@@ -102,8 +136,8 @@ class DjangoAdapter(Adapter):
 
         if ReadRouter not in router.routers:  # a test may replace the routers
             router.routers = [ReadRouter, *router.routers]
-        self._guards.callback(DJANGO_ALIAS.set, DJANGO_ALIAS.get())
-        DJANGO_ALIAS.set(self.connection.alias)
+        self._guards.callback(DJANGO_WORK.set, DJANGO_WORK.get())
+        DJANGO_WORK.set(self)
         # Django removes the last wrapper, so the guard stays if the work adds a lasting wrapper.
         is_working = [True]
         self._guards.callback(is_working.clear)
@@ -111,13 +145,35 @@ class DjangoAdapter(Adapter):
         def guard(execute: Any, sql: Any, values: Any, many: bool, context: Any) -> Any:
             if is_working and SQL_WRITE.match(str(sql)):
                 raise problem("other-database", detail=repr(context["connection"].alias))
-            if is_working:
+            if is_working and context["connection"].alias not in self._separate:
                 warn_once(OTHER_DATABASE, context["connection"].alias)
             return execute(sql, values, many, context)
 
         for other in connections.all():  # this opens no connection
             if other is not self.connection:
                 self._guards.enter_context(other.execute_wrapper(guard))
+
+    def route_read(self, model: type, hints: dict[str, Any]) -> str | None:
+        """None leaves the choice to the application's routers."""
+        from django.db import connections, router
+
+        own: str = self.connection.alias
+        try:
+            writers = [it.db_for_write for it in router.routers if hasattr(it, "db_for_write")]
+            named = next(filter(None, (it(model, **hints) for it in writers)), None)
+            write = named or router.db_for_write(model, **hints)
+        except Exception:  # a router may forbid writes to a model
+            return None
+        if write != own:
+            self._separate.update([named] if named else [])
+            return None
+        with contextlib.suppress(Exception):  # a router may fail if no replica is available
+            read: str = router.db_for_read(model, **hints)  # called once, because it may be random
+            other = connections[read]
+            if read != own and not is_replica(other, self.connection, model, bool(named)):
+                self._separate.add(read)
+                return read
+        return own
 
     async def flush(self) -> None:
         if self.connection.get_rollback():  # `atomic` would roll back without an error

@@ -4,14 +4,16 @@ from __future__ import annotations
 
 import contextlib
 import io
+import itertools
 import pickle
 import uuid
+from types import SimpleNamespace
 from unittest import mock
 
 from bank.models import Account
 from bank.views import add, transfer
 from django.core.management import call_command
-from django.db import IntegrityError, connection, transaction
+from django.db import IntegrityError, connection, connections, transaction
 from django.test import TestCase, TransactionTestCase, override_settings
 from leasehold_client import TransactionError
 from leasehold_client.django import client
@@ -79,6 +81,58 @@ class Committed(Cases, TransactionTestCase):
         with self.assertLogs("leasehold") as log, client.transaction("a", connection):
             self.assertEqual(Account.objects.using("other").get(pk=1).balance, 0)
         self.assertIn("replica", log.output[0])
+
+    def test_only_reads_from_a_replica_are_redirected(self) -> None:
+        Account.objects.using("other").create(pk=1, balance=0)
+        same, mirror = {"NAME": connection.settings_dict["NAME"]}, {"TEST": {"MIRROR": "default"}}
+        own, other = {"db_for_write": "default"}, {"db_for_write": "other"}
+        no_table = {"allow_migrate": False}
+        for routes, settings, expected, warning in (
+            ({}, {}, "other", "MIRROR"),
+            ({}, same, "default", "MIRROR"),
+            ({}, mirror, "default", None),
+            ({"db_for_read": "other"}, {}, "default", "MIRROR"),
+            (no_table, same, "other", "MIRROR"),
+            (own, {}, "default", "MIRROR"),
+            (own, mirror, "default", None),
+            ({**own, **no_table}, {}, "other", "MIRROR"),
+            ({**own, **no_table}, same, "default", "MIRROR"),
+            ({**own, "db_for_read": ConnectionError}, {}, "default", None),
+            ({"db_for_write": PermissionError}, {}, "other", "does not protect"),
+            (other, {**same, **mirror}, "other", None),
+        ):
+            methods = {it: mock.Mock(side_effect=itertools.repeat(routes[it])) for it in routes}
+            methods.setdefault("db_for_read", lambda it, **_: "other" if it is Account else None)
+            with (
+                self.subTest(routes=routes, settings=settings),
+                override_settings(DATABASE_ROUTERS=[SimpleNamespace(**methods)]),
+                mock.patch.dict(connections["other"].settings_dict, settings),
+                mock.patch.dict("leasehold_client.logs.WARNED", clear=True),
+                self.assertLogs("leasehold") if warning else self.assertNoLogs("leasehold") as log,
+            ):
+                for _ in range(2):
+                    with client.transaction("a", connection):
+                        balance = Account.objects.get(pk=1).balance
+                    self.assertEqual(balance, {"default": 7, "other": 0}[expected])
+                if warning:
+                    self.assertEqual([warning in it for it in log.output], [True])
+
+    def test_a_router_may_pick_another_replica_each_time(self) -> None:
+        picks = mock.Mock(side_effect=itertools.cycle(["default", "other"]))
+        with (
+            mock.patch.object(Replica, "db_for_read", picks),
+            override_settings(DATABASE_ROUTERS=[Replica()]),
+            client.transaction("a", connection),
+        ):
+            self.assertEqual([add(1, 1) for _ in range(4)], [8, 9, 10, 11])
+
+    def test_an_object_of_another_database_stays_there(self) -> None:
+        account = Account.objects.using("other").create(pk=1, balance=0)
+        same = {"NAME": connection.settings_dict["NAME"]}  # as with shards
+        with mock.patch.dict(connections["other"].settings_dict, same):
+            with client.transaction("a", connection):
+                account.refresh_from_db()
+        self.assertEqual(account.balance, 0)
 
     def test_a_write_to_another_database_is_refused(self) -> None:
         others = Account.objects.using("other")
