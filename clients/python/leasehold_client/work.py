@@ -43,13 +43,16 @@ def unfinished_parts(result: object) -> list[object]:
     """The items of nested containers whose work may not have run. It looks only at their classes,
     because any access may evaluate a lazy proxy."""
     parts: list[Any] = [result]
-    for part in parts:
-        if issubclass(type(part), CONTAINERS):
-            items = dict.values(part) if isinstance(part, dict) else part
-            parts += itertools.islice(items, MOST_PARTS - len(parts))
-        elif type(part) is SimpleNamespace or hasattr(type(part), "__dataclass_fields__"):
-            parts += itertools.islice(stored_fields(part), MOST_PARTS - len(parts))
-    return [it for it in parts if type(it) not in (str, int, dict, list) and is_unfinished(it)]
+    try:
+        for part in parts:
+            if issubclass(type(part), CONTAINERS):
+                items = dict.values(part) if isinstance(part, dict) else part
+                parts += itertools.islice(items, MOST_PARTS - len(parts))
+            elif type(part) is SimpleNamespace or hasattr(type(part), "__dataclass_fields__"):
+                parts += itertools.islice(stored_fields(part), MOST_PARTS - len(parts))
+        return [it for it in parts if type(it) not in (str, int, dict, list) and is_unfinished(it)]
+    except Exception:  # an `__iter__` or `done` of the application must not fail finished work
+        return []
 
 
 def stored_fields(part: Any) -> Generator[object, None, None]:
@@ -71,17 +74,15 @@ def is_unfinished(part: Any) -> bool:
     return is_statement or issubclass(kind, LAZY)  # a statement of SQLAlchemy that may write
 
 
-def refusal_of(key: str, done: object, was_awaited: bool, has_id: bool = False) -> TypeError | None:
+def refusal_of(key: str, done: object, was_awaited: bool) -> TypeError | None:
     """The error for a result whose work has not run yet."""
-    parts = unfinished_parts(done)
-    if has_id:  # no replay could return a coroutine, whereas the caller of a lock may await it
-        done = next((it for it in parts if type(it) is CoroutineType), done)
     if isinstance(done, Coroutine) or (not was_awaited and hasattr(done, "__await__")):
         advice = "Use `async def` or `async with`, and await it inside the work."
     elif isinstance(done, LAZY):
         advice = "Take the lock in a `with` block inside the generator, or return a list."
     else:
-        if parts:
+        # An error would make the caller repeat work that may already have had its effect.
+        if parts := unfinished_parts(done):
             said = "the result for %r contains a %s, which may run after the lock is released. "
             warn_once(said + "Finish it inside the work.", key, type(parts[0]).__name__)
         return None
@@ -91,9 +92,9 @@ def refusal_of(key: str, done: object, was_awaited: bool, has_id: bool = False) 
     )
 
 
-def finished(key: str, done: Any, was_awaited: bool = False, has_id: bool = False) -> Any:
+def finished(key: str, done: Any, was_awaited: bool = False) -> Any:
     """The result of work under a lock."""
-    if (refusal := refusal_of(key, done, was_awaited, has_id)) is not None:
+    if (refusal := refusal_of(key, done, was_awaited)) is not None:
         raise refusal
     return done
 

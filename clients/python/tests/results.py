@@ -24,6 +24,7 @@ from unittest import mock
 from uuid import uuid4
 
 from leasehold_client import Cancelled, Client, InProgress, Invalid, Nested, NoResult
+from leasehold_client.logs import WARNED
 from leasehold_client.recipes.results import ResultCodec
 
 from tests.site import NATIVE, PATIENCE, Gateway, SiteTest, in_thread, patient, until
@@ -147,22 +148,39 @@ class ResultsTest(SiteTest):
             self.assertNotIsInstance(caught.exception, NoResult)
         self.assertEqual(run("outer", lambda _: 1), 1)
 
-    def test_returned_coroutines_leave_an_id_free_and_only_warn_a_lock(self) -> None:
+    @mock.patch.dict("leasehold_client.logs.WARNED", clear=True)
+    def test_a_follow_up_coroutine_does_not_repeat_the_work(self) -> None:
         self.addCleanup((coroutine := asyncio.sleep(0)).close)
         cyclic: list[Any] = [{"sends": (coroutine,)}]
         cyclic.append(cyclic)
         plain = dataclasses.make_dataclass("Plain", ["sends"])
         slotted = dataclasses.make_dataclass("Slots", ["sends"], namespace={"__slots__": ["sends"]})
         objects = plain([coroutine]), slotted(coroutine), SimpleNamespace(sends=coroutine)
-        for lazy in (cyclic, {"a": coroutine}.values(), *objects):
-            with self.assertRaisesRegex(TypeError, "returned a coroutine"):
-                self.first.run_idempotent("lazy", lambda _, lazy=lazy: lazy)
-        self.assertEqual(self.first.run_idempotent("lazy", lambda _: 1), 1)
-        with self.assertLogs("leasehold") as log:
-            self.assertIs(self.first.locked("lazy/lock")(lambda: cyclic)(), cyclic)
-        self.assertIn("contains a coroutine", log.output[0])
-        for work in (lambda _: [map(str, "a")], self.fail):  # no rollback could undo this work
-            self.assertRaises(NoResult, self.first.run_idempotent, "lazy/done", work)
+        run = self.first.run_idempotent
+        for at, lazy in enumerate((cyclic, {"a": coroutine}.values(), *objects)):
+            WARNED.clear()
+            with self.assertLogs("leasehold") as log, self.assertRaises(NoResult) as caught:
+                run(f"lazy/{at}", lambda _, lazy=lazy: lazy)
+            self.assertIs(caught.exception.value, lazy)
+            self.assertIn("contains a coroutine", log.output[0])
+            self.assertRaises(NoResult, run, f"lazy/{at}", self.fail)
+        self.assertIs(self.first.locked("lazy/lock")(lambda: cyclic)(), cyclic)
+        awaited = self.first.run_idempotent_async("lazy/async", lambda _: asyncio.sleep(0, cyclic))
+        self.assertRaises(NoResult, asyncio.run, awaited)
+        self.assertRaises(NoResult, run, "lazy/async", self.fail)
+
+    def test_work_that_is_only_a_coroutine_leaves_the_id_free(self) -> None:
+        self.addCleanup((coroutine := asyncio.sleep(0)).close)
+        with self.assertRaisesRegex(TypeError, "returned a coroutine"):
+            self.first.run_idempotent("unawaited", lambda _: coroutine)
+        self.assertEqual(self.first.run_idempotent("unawaited", lambda _: 1), 1)
+
+    def test_a_result_that_cannot_be_inspected_is_still_done(self) -> None:
+        class Operation:  # the `done` of a cloud SDK's operation sends a request
+            add_done_callback = done = mock.Mock(side_effect=ConnectionError)
+
+        for work in (lambda _: [Operation()], self.fail):
+            self.assertRaises(NoResult, self.first.run_idempotent, "operation", work)
 
     def test_a_payload_that_json_rejects_is_refused(self) -> None:
         for hidden in (io.BytesIO(b"a"), iter("a"), object()):

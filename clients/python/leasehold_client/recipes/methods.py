@@ -114,13 +114,13 @@ class Recipes:
             fenced = IdempotentTransaction(self._calls, key, payload, connection, keys, options)
             with fenced as locks:
                 if fenced.is_due:
-                    fenced.record(finished(key, work(locks), has_id=True))
+                    fenced.record(finished(key, work(locks)))
             return cast("Value", fenced.result())
         stored: list[Value] = []
         with Block(begin_processing, (self._calls, key, payload, stored.append), options) as held:
             if held is None:
                 return stored[0]
-            held._returned = (value := finished(key, work(held), has_id=True),)
+            held._returned = (value := finished(key, work(held)),)
         return cast("Value", value)
 
     async def run_idempotent_async(
@@ -139,14 +139,14 @@ class Recipes:
             fenced = IdempotentTransaction(self._calls, key, payload, connection, keys, options)
             async with fenced as locks:
                 if fenced.is_due:
-                    fenced.record(finished(key, await work(locks), True, has_id=True))
+                    fenced.record(finished(key, await work(locks), True))
             return cast("Value", fenced.result())
         stored: list[Value] = []
         block = Block(begin_processing, (self._calls, key, payload, stored.append), options)
         async with block as held:
             if held is None:
                 return stored[0]
-            held._returned = (value := finished(key, await work(held), True, has_id=True),)
+            held._returned = (value := finished(key, await work(held), True),)
         return cast("Value", value)
 
     def lock_any(self, keys: Iterable[str], **options: Unpack[PoolOptions]) -> Block[Held]:
