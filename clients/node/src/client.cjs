@@ -286,9 +286,9 @@ class Client {
         throw notDone(key, error);
       }));
       const stored = encode(result, { serializer });
-      // A result that can be stored is only suspicious, and no rollback would undo the work.
+      // A TypeError would make the caller repeat work that no rollback has undone.
       if (stored === undefined && hasQuery(result)) {
-        throw new TypeError(`the work for ${key} returned a lazy query, so the id was not marked as done. Await the query inside the work.`);
+        warnOnce("idempotent work returned a lazy query, and is recorded as done although the query has not run. Await it inside the work.");
       }
       await held._finish(stored, once).catch((error) => {
         throw error instanceof NoResult ? withValue(error, result) : error;

@@ -31,12 +31,16 @@ const isQuery = (it) => (isThenable(it)
 /** Whether a result is a lazy query, or has one in its plain containers. @param {any} value @returns {boolean} */
 function hasQuery(value, seen = new Set()) {
   if (typeof value !== "object" || value === null || seen.has(value)) return false;
-  if (isQuery(value)) return true;
   seen.add(value);
-  const isPlain = Object.getPrototypeOf(Object.getPrototypeOf(value) ?? Object.prototype) === null;
-  const parts = Array.isArray(value) || types.isSet(value) || types.isMap(value) ? [...value.values()]
-    : isPlain ? Object.values(Object.getOwnPropertyDescriptors(value)).map((it) => it.value) : [];
-  return parts.some((part) => hasQuery(part, seen));
+  try {
+    if (isQuery(value)) return true;
+    const isPlain = Object.getPrototypeOf(Object.getPrototypeOf(value) ?? Object.prototype) === null;
+    const parts = Array.isArray(value) || types.isSet(value) || types.isMap(value) ? [...value.values()]
+      : isPlain ? Object.values(Object.getOwnPropertyDescriptors(value)).map((it) => it.value) : [];
+    return parts.some((part) => hasQuery(part, seen));
+  } catch {
+    return false; // A getter or a strict proxy must not fail finished work.
+  }
 }
 
 /** Returns the result of some work, unless it is lazy. @template T @param {T} result */

@@ -5,7 +5,7 @@ import { test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 
 import {
-  Client, CommitUnknown, Conflict, Stale, TransactionError, createTransactionTables, current,
+  Client, CommitUnknown, Conflict, NoResult, Stale, TransactionError, createTransactionTables, current,
 } from "../../leasehold-client.mjs";
 import { Relay } from "../relay.mjs";
 import { LIBRARIES, SNIPPETS, openLibrary } from "./libraries.mjs";
@@ -196,9 +196,11 @@ for (const [name, lazy] of Object.entries(LAZY)) {
   });
 }
 
-each(/knex on postgres/, "a lazy query leaves an id in the store free", 0, async ({ names: { knex } }) => {
-  await assert.rejects(client.withIdempotencyKey("plain", () => [knex("accounts").delete()]), /lazy query/);
-  assert.equal(await client.withIdempotencyKey("plain", () => "ran"), "ran");
+each(/knex on postgres/, "a follow-up query does not repeat work without a transaction", 0, async ({ names: { knex } }) => {
+  await assert.rejects(client.withIdempotencyKey("plain", () => [knex("accounts").delete()]), NoResult);
+  await assert.rejects(client.withIdempotencyKey("plain", assert.fail), NoResult);
+  const strict = new Proxy({}, { get: () => assert.fail("unknown property") });
+  await assert.rejects(client.withIdempotencyKey("strict", () => [strict]), NoResult);
 });
 
 each(/knex on postgres/, "a pending promise in the result leaves the id free", 1, async ({ withId, work }) => {
