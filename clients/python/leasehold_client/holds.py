@@ -59,8 +59,8 @@ class Held:
     _is_plain = True
     _idempotency_key: str | None = None
     _interruption: Interruption | None = None
-    #: The open blocks of a reentrant hold.
-    _entries: tuple[Any, ...] = ()
+    #: The open blocks of a reentrant hold. None for any other hold.
+    _entries: list[Any] | None = None
 
     def __init__(self, way: Way, key: str, grip: Grip) -> None:
         self.key: str = key

@@ -24,6 +24,13 @@ OUTER: contextvars.ContextVar[tuple[OuterBlock, ...]]
 OUTER = contextvars.ContextVar("leasehold", default=())
 
 
+class InnerBlock(OuterBlock):
+    """A reentrant block that may end before its hold. A finalizer may end it in any context, so it
+    is marked instead of being removed from `OUTER`."""
+
+    has_ended = False
+
+
 def caller() -> Any:
     return running_task() or threading.current_thread()
 
@@ -33,15 +40,23 @@ def open_blocks() -> tuple[OuterBlock, ...]:
     outer = OUTER.get()
     if len(outer) == 1 and outer[0][1]._is_released:  # one block follows another
         return ()
-    return tuple([each for each in outer if not each[1]._is_released])
+    return tuple([it for it in outer if not it[1]._is_released and not has_ended(it)])
+
+
+def has_ended(block: OuterBlock) -> bool:
+    return isinstance(block, InnerBlock) and block.has_ended
 
 
 def note_block(held: Any, runner: Any, options: dict[str, Any] | None) -> None:
     """Notes that a thread or task has entered a block. The release of its hold ends the block."""
     held._runner = owner = weakref.ref(runner)
+    push_block((owner, held, options))
+
+
+def push_block(block: OuterBlock) -> None:
     # An open reentrant block stays even after `close`, so that re-entering it fails.
-    kept = [each for each in OUTER.get() if not each[1]._is_released or each[1]._entries]
-    OUTER.set((*kept, (owner, held, options)))
+    kept = [it for it in OUTER.get() if not has_ended(it)]
+    OUTER.set((*[it for it in kept if not it[1]._is_released or it[1]._entries], block))
 
 
 def refuse_nesting(way: Way, key: str, wish: LockWish) -> None:

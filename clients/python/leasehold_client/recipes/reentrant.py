@@ -16,7 +16,7 @@ from ..errors import Lost, Nested
 from ..generated.options import LockOptions
 from ..holds import Held
 from ..introspection import Statement, statement_of, watched
-from ..outer import OUTER, OuterBlock, caller, open_blocks
+from ..outer import OUTER, InnerBlock, caller, open_blocks, push_block
 from ..steps import Steps, raise_if
 from ..system import process_id
 
@@ -44,21 +44,45 @@ def covers(outer: dict[str, Any], inner: dict[str, Any]) -> bool:
 
 class Entry:
     """An open block of a reentrant hold. The last one to exit releases the hold. That is the
-    outermost block, unless a generator makes them exit out of order."""
+    outermost block, unless a generator makes them exit out of order.
 
+    The garbage collector may close a generator's block between any two instructions, in this thread
+    or another, so a mutex cannot protect the hold's list of entries. Instead, each change is one
+    atomic call, and an entry is admitted only while it is listed together with an admitted entry.
+    Once the list has been empty, no entry is admitted again, which makes it safe to release.
+    """
+
+    held: Held
+    #: The list of the hold.
+    _entries: list[Entry] | None = None
+    _is_admitted = False
     #: Calls back if the `with` statement ends without running its exit method.
     _statement: object = None
     #: What this block added to `OUTER`, so that `current_hold` finds it.
-    _noted: OuterBlock | None = None
+    _noted: InnerBlock | None = None
 
-    def __init__(self, held: Held, is_async: bool) -> None:
-        self.held, self.is_async = held, is_async
-        self.runner = weakref.ref(innermost_runner())
+    def __init__(self, is_async: bool) -> None:
+        self.is_async, self.runner = is_async, weakref.ref(innermost_runner())
 
-    def open(self, statement: Statement | None, options: dict[str, Any], maker: Any) -> None:
-        held, is_first = self.held, not self.held._entries
+    def join(self, held: Held, entries: list[Entry]) -> bool:
+        """Fails if the last block has exited."""
+        self.held, self._entries = held, entries
+        entries.append(self)
+        if any(it._is_admitted for it in entries.copy()):
+            self._is_admitted = True
+            return True
+        self._remove()
+        if not entries and not held._is_released:
+            held._abandon()  # otherwise the new acquisition would count as nested
+        return False
+
+    def open(
+        self, held: Held, statement: Statement | None, options: dict[str, Any], maker: Any
+    ) -> None:
+        if is_first := held._entries is None:
+            self.held, self._is_admitted = held, True
+            self._entries = held._entries = [self]
         self._statement = statement and statement(self.abandon)
-        held._entries += (self,)
         if not is_first:
             held.check()
         if self.is_async and held._interruption is None:
@@ -66,21 +90,20 @@ class Entry:
         if is_first:
             held._enter(caller(), options)
         elif not (blocks := open_blocks()) or blocks[-1][1] is not held:
-            self._noted = (weakref.ref(caller()), held, None)
-            OUTER.set((*OUTER.get(), self._noted))
+            self._noted = InnerBlock((weakref.ref(caller()), held, None))
+            push_block(self._noted)
 
     def close(self, error: BaseException | None) -> Steps[None]:
-        held = self.held
-        if self._noted is not None:
-            OUTER.set(tuple(it for it in OUTER.get() if it is not self._noted))
+        held, entries = self.held, self._entries or []
+        # Checked first, because another block may release the lock as soon as this one is removed.
+        is_lost = len(entries) > 1 and held.remaining() <= 0.0
         if self._remove():
             yield from held._leave_task(error) if self.is_async else held._leave(error)
-            return
-        if held._interruption is not None and not any(it.is_async for it in held._entries):
+        elif self.is_async and not any(it.is_async for it in entries.copy()):
             interruption, held._interruption = held._interruption, None
-            if interruption.end(error):
+            if interruption is not None and interruption.end(error):
                 raise Lost(f"the lock on {held.key!r} was lost") from error
-        if error is None and process_id() == held._process:
+        if is_lost and error is None and process_id() == held._process:
             held.check()
 
     def abandon(self, _statement: object = None) -> None:
@@ -90,9 +113,18 @@ class Entry:
         self._statement = None
 
     def _remove(self) -> bool:
-        """Returns whether no block is left."""
-        self.held._entries = tuple(it for it in self.held._entries if it is not self)
-        return not self.held._entries
+        """Returns whether this entry has to release the hold. It may be repeated."""
+        if (entries := self._entries) is None:
+            return False
+        if self._noted is not None:
+            self._noted.has_ended = True
+        if self._is_admitted and self in (listed := entries.copy()):
+            for it in listed:  # one of them may be in the middle of `join`
+                it._is_admitted = True
+        with contextlib.suppress(ValueError):
+            entries.remove(self)
+        # Two blocks that exit at once may both find the list empty.
+        return not entries and vars(self.held).setdefault("_last_entry", id(self)) == id(self)
 
 
 class ReentrantBlock(Block[Entered]):
@@ -104,16 +136,18 @@ class ReentrantBlock(Block[Entered]):
         super().__init__(take, (key,), options)
         self._calls, self._key = calls, key
 
-    def _own_hold(self) -> Held | None:
-        """The hold may be lost, and `Entry.open` then fails. A forked child has another way."""
+    def _own_hold(self, entry: Entry) -> Held | None:
+        """Joins a hold. It may be lost, and `Entry.open` then fails. A forked child has another
+        way."""
         if self._options.keys() - LockOptions.__annotations__:
             return None  # acquiring raises the TypeError
-        way, runner = self._calls.way(), innermost_runner()
+        way, runner = self._calls.way(), entry.runner()
         for owner, held, options in OUTER.get():
-            if options is None or not held._entries or held._way is not way:
+            if options is None or held._entries is None or held._way is not way:
                 continue
             if held.key == self._key and owner() is caller():
-                if held._entries[0].runner() is not runner:
+                is_foreign = any(it.runner() is not runner for it in held._entries.copy())
+                if is_foreign or not entry.join(held, held._entries):
                     continue
                 raise_if(self._options.get("cancel"))
                 if not covers(options, self._options):
@@ -126,16 +160,17 @@ class ReentrantBlock(Block[Entered]):
         return None
 
     def __enter__(self) -> Entered:
-        statement, claim, entry = statement_of(self), Claim(), None
+        statement, claim, entry = statement_of(self), Claim(), Entry(False)
         try:
             steps = self._begin()
-            held = self._own_hold() or claim.take(steps, self._options.get("cancel"))
+            held = self._own_hold(entry) or claim.take(steps, self._options.get("cancel"))
             if held is not None:
-                self._entry = entry = Entry(held, False)
-                entry.open(statement, self._options, None)
+                self._entry = entry
+                entry.open(held, statement, self._options, None)
             return cast("Entered", held)
         except BaseException:
-            (entry or claim).abandon()
+            entry.abandon()
+            claim.abandon()
             raise
 
     @watched
@@ -149,16 +184,17 @@ class ReentrantBlock(Block[Entered]):
 
     async def __aenter__(self) -> Entered:
         refuse_cancel(self._options)
-        statement, task, claim, entry = statement_of(self), need_asyncio(), Claim(), None
+        statement, task, claim, entry = statement_of(self), need_asyncio(), Claim(), Entry(True)
         try:
             steps = self._begin()
-            held = self._own_hold() or await claim.take_async(steps, task)
+            held = self._own_hold(entry) or await claim.take_async(steps, task)
             if held is not None:
-                self._entry = entry = Entry(held, True)
-                entry.open(statement, self._options, self._maker)
+                self._entry = entry
+                entry.open(held, statement, self._options, self._maker)
             return cast("Entered", held)
         except BaseException:
-            (entry or claim).abandon()
+            entry.abandon()
+            claim.abandon()
             raise
 
     @watched
