@@ -134,6 +134,12 @@ final class Key {
         // An array has no useful toString(), so a list that contains one cannot be a composite key.
         if (form != Form.KEYS && isInlineList(node)
                 && (elements == null || elements.stream().noneMatch(ObjectUtils::isArray))) {
+            if (form == Form.KEY && elements != null && elements.size() > 1) {
+                warnings.once("The key \"" + source + "\" of " + Plans.nameOf(method) + " has an inline list, which"
+                        + " is locked as one composite key, so [a, b] does not exclude [b, a] or [a, c]. To lock each"
+                        + " element, move the expression to `keys`. To keep the same composite key without this"
+                        + " warning, add .toString() to the list, as in {#a, #b}.toString()");
+            }
             return List.of(textOf(name, value));
         }
         if (form == Form.ID && (elements != null || value instanceof Map || ObjectUtils.isEmpty(value))) {

@@ -32,7 +32,8 @@ public @interface Locked {
      * The key to lock: a plain string such as {@code reports}, a template such as <code>orders/#{#order.id}</code>, or
      * SpEL such as {@code 'orders/' + #order.id}. It is treated as SpEL if it contains {@code #} or {@code (}, or
      * starts with {@code '} or {@code @}. A collection or an array yields one key per element, as in
-     * <code>orders/#{#ids}</code>. An inline list such as <code>{#tenant, #day}</code> is one composite key.
+     * <code>orders/#{#ids}</code>. An inline list such as <code>{#tenant, #day}</code> is one composite key, and
+     * logs a warning unless it ends with {@code .toString()}. To lock each of its elements, use {@link #keys}.
      */
     String key() default "";
 

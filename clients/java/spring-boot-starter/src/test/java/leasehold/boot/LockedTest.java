@@ -114,6 +114,11 @@ class LockedTest {
             return CurrentHold.all();
         }
 
+        @Locked(key = "{#tenant, #day}.toString()")
+        public List<Hold> explicit(String tenant, int day) {
+            return CurrentHold.all();
+        }
+
         @Locked(key = "days/#{#day > 0 ? {#tenant, #day} : {#tenant}}")
         public List<Hold> chosen(String tenant, int day) {
             return CurrentHold.all();
@@ -288,14 +293,19 @@ class LockedTest {
     }
 
     @Test
-    void anInlineListIsOneCompositeKey() {
+    void anInlineListIsOneCompositeKeyAndWarnsOnce() {
         List<String> warnings = site.warnings();
         Service service = site.start(Service.class);
-        assertThat(service.composite("acme", 7)).extracting(Hold::key).containsExactly("[acme, 7]");
-        assertThat(service.chosen("acme", 7)).extracting(Hold::key).containsExactly("days/[acme, 7]");
+        assertThat(service.explicit("acme", 7)).extracting(Hold::key).containsExactly("[acme, 7]");
+        assertThat(service.chosen("acme", 0)).extracting(Hold::key).containsExactly("days/[acme]");
         assertThat(service.composite("acme", new int[] {1})).extracting(Hold::key).containsExactly("acme", "1");
         assertThat(service.listed(1, 2)).extracting(Hold::key).containsExactly("1", "2");
         assertThat(warnings).isEmpty();
+        assertThat(service.composite("acme", 7)).extracting(Hold::key).containsExactly("[acme, 7]");
+        assertThat(service.composite("acme", 8)).extracting(Hold::key).containsExactly("[acme, 8]");
+        assertThat(warnings).singleElement().asString().contains("{#tenant, #day}", "`keys`", ".toString()");
+        assertThat(service.chosen("acme", 7)).extracting(Hold::key).containsExactly("days/[acme, 7]");
+        assertThat(warnings).hasSize(2);
     }
 
     @Test
