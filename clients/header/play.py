@@ -41,6 +41,8 @@ CHANCE = 0.15
 REQUEST = {"method": "POST", "path": "/orders", "caller": "ann", "body": "tea", "chunked": "no"}
 REQUEST |= {"accept": "identity", "status": "201", "mode": "whole", "size": "40", "coding": ""}
 REQUEST |= {"content": "repeated"}  # or `random`, or `json`
+#: `proxy` is one more request header, as `name:value`. `location` is a response header.
+REQUEST |= {"host": "shop.test", "proxy": "none:none", "location": "/orders/é"}
 Request = dict[str, str]
 
 
@@ -109,14 +111,16 @@ class Player:
 
     def post(self, request: Request) -> None:
         self.connection = connection = http.client.HTTPConnection("127.0.0.1", self.port, PATIENCE)
-        own = {"content-type": "text/plain", "location": "/orders/é", "set-cookie": "a=b"}
+        own = {"content-type": "text/plain", "location": request["location"], "set-cookie": "a=b"}
         own |= {"x-receipt": "7", "content-encoding": request["coding"]}
         own["content-length"] = request["size"] if request["mode"] == "sized" else ""
         own = {name: value for name, value in own.items() if value}
         plan = {"status": int(request["status"]), "mode": request["mode"], "headers": own}
         body, is_chunked = body_of(request), request["chunked"] == "yes"
-        connection.putrequest(request["method"], request["path"], skip_accept_encoding=True)
+        connection.putrequest(request["method"], request["path"], True, skip_accept_encoding=True)
         for name, value in [
+            ("Host", request["host"]),
+            request["proxy"].split(":", 1),
             *(("Idempotency-Key", key) for key in request["key"].split("|")),
             ("X-User", request["caller"]),
             ("X-Plan", json.dumps(plan)),
@@ -141,9 +145,10 @@ class Player:
         return answer
 
     def race(self, request: Request) -> None:
+        before = len(self.runs())
         connections = [self.post(request) or self.connection for _ in range(8)]
         assert {read(it).status for it in connections} - {"409"} == {"201"}
-        assert len(self.runs()) == self.runs_before_case + 1
+        assert len(self.runs()) == before + 1
 
     def begin(self, request: Request) -> None:
         """Returns when the handler waits at its gate."""

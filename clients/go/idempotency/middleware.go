@@ -29,7 +29,7 @@ type Config struct {
 	Required bool
 	// Stores reports whether to store a response with this status. A response that is not stored
 	// frees the key, so a retry runs the handler again. By default, every status is stored except
-	// 307, 308, 401, 403, 408, 409, 421, 425, 429, and 500 and above.
+	// 401, 403, 408, 409, 421, 425, 429, and 500 and above.
 	//
 	// A 504 or another recognized timeout never frees the key. If it is not stored, retries get a 500
 	// outcome-unknown response.
@@ -147,10 +147,10 @@ func (h *handler) serve(w http.ResponseWriter, r *http.Request) *response {
 		h.Logger.Error("leasehold: "+notBegun, "error", "the request body was already read. Install the middleware before anything that reads it, such as ParseForm")
 		return &storeAway
 	}
-	return h.once(w, r, key, query, body)
+	return h.once(w, r, key, addressOf(r, path, query, body))
 }
 
-func (h *handler) once(w http.ResponseWriter, r *http.Request, key, query string, body []byte) *response {
+func (h *handler) once(w http.ResponseWriter, r *http.Request, key string, at address) *response {
 	// Delay cancellation when the client disconnects. A handler that is canceled during its commit
 	// responds with 500, and the retry would then repeat the work.
 	ctx, cancel := context.WithCancel(context.WithValue(context.WithoutCancel(r.Context()), running(key), true))
@@ -165,14 +165,14 @@ func (h *handler) once(w http.ResponseWriter, r *http.Request, key, query string
 	}
 	go func() {
 		hasRun := false
-		stored, err := leasehold.Idempotent(ctx, h.client, key, func(ctx context.Context, _ uint64) (string, error) {
+		stored, err := h.follow(ctx, key, at, func(ctx context.Context, _ uint64) (string, error) {
 			hasRun = true
 			granted <- ctx
 			if text, ok := <-result; ok {
 				return text, nil
 			}
 			return "", errNotStored
-		}, append(slices.Clone(h.Options), leasehold.Wait(0), leasehold.Payload(netstrings(query, string(body))))...)
+		})
 		ended <- h.answer(hasRun, stored, accepted, err)
 	}()
 	select {
@@ -185,15 +185,49 @@ func (h *handler) once(w http.ResponseWriter, r *http.Request, key, query string
 			defer stop()
 		}
 		r = r.WithContext(held)
-		r.Body = io.NopCloser(bytes.NewReader(body))
-		h.run(w, r, result, ended)
+		r.Body = io.NopCloser(bytes.NewReader(at.body))
+		h.run(w, r, at, result, ended)
 		return nil
 	}
 }
 
+// follow runs or replays the request under the last id that stored redirects lead it to.
+func (h *handler) follow(ctx context.Context, key string, at address, work func(context.Context, uint64) (string, error)) (outcome string, err error) {
+	options := slices.Clip(append(slices.Clone(h.Options), leasehold.Wait(0)))
+	payload := leasehold.Payload(netstrings(at.query, string(at.body)))
+	for hop, id, hasArrived := 0, key, true; hop <= maxRedirects; hop++ {
+		if hasArrived {
+			outcome, err = leasehold.Idempotent(ctx, h.client, id, work, append(options, payload)...)
+		}
+		stored := outcome
+		if !hasArrived || errors.Is(err, leasehold.ErrPayloadMismatch) {
+			var failure error
+			if stored, failure = h.read(ctx, id, options); failure != nil {
+				return "", failure
+			}
+		}
+		location := at.onwardLocation(stored)
+		if location == "" {
+			break
+		}
+		id, hasArrived = fmt.Sprintf("%s-%d", key, hop+1), at.isAt(location)
+	}
+	return outcome, err
+}
+
+// read returns an id's result regardless of its payload, or an empty string if there is none.
+func (h *handler) read(ctx context.Context, id string, options []leasehold.Option) (string, error) {
+	nothing := func(context.Context, uint64) (string, error) { return "", errNotStored }
+	stored, err := leasehold.Idempotent(ctx, h.client, id, nothing, append(options, leasehold.OnReplay(func() {}))...)
+	if errors.Is(err, errNotStored) || errors.Is(err, leasehold.ErrNoResult) || errors.Is(err, leasehold.ErrInProgress) {
+		return "", nil
+	}
+	return stored, err
+}
+
 // run calls the next handler, sends its result, and waits for the result to be recorded, even if
 // the handler panics.
-func (h *handler) run(w http.ResponseWriter, r *http.Request, result chan<- string, ended <-chan *response) {
+func (h *handler) run(w http.ResponseWriter, r *http.Request, at address, result chan<- string, ended <-chan *response) {
 	rec, text := &recorder{ResponseWriter: w, names: h.Headers}, storedFormat
 	if w.Header().Get("Content-Encoding") != "" { // an outer handler compresses after the recorder
 		rec.names = slices.DeleteFunc(slices.Clone(h.Headers), func(name string) bool { return name == "content-encoding" })
@@ -224,6 +258,7 @@ func (h *handler) run(w http.ResponseWriter, r *http.Request, result chan<- stri
 	}()
 	h.next.ServeHTTP(rec, r)
 	if rec.begin(); rec.missing <= 0 {
+		rec.headers = append(rec.headers, at.mark(rec.response)...)
 		text = rec.encode()
 	}
 }
@@ -238,7 +273,8 @@ func (h *handler) answer(hasRun bool, stored, accepted string, err error) *respo
 		return nil
 	case isDone:
 		replay := decode(stored, accepted)
-		replay.headers = append(slices.Clone(replay.headers), field{replayedHeader, "true"})
+		replay.headers = slices.DeleteFunc(slices.Clone(replay.headers), func(f field) bool { return f.name == redirectHeader })
+		replay.headers = append(replay.headers, field{replayedHeader, "true"})
 		return &replay
 	case errors.Is(err, leasehold.ErrInProgress):
 		return &inProgress

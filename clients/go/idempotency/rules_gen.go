@@ -22,7 +22,7 @@ const graceSeconds = 300
 
 const recordSeconds = 5
 
-var retryStatuses = []int{307, 308, 401, 403, 408, 409, 421, 425, 429}
+var retryStatuses = []int{401, 403, 408, 409, 421, 425, 429}
 
 const timeoutStatus = 504
 
@@ -41,6 +41,22 @@ const maxStoredBody = 262144
 const maxDecompressedBody = 8388608
 
 const storedPattern = "^leasehold-response/[12] ([2-9][0-9][0-9]) ([A-Za-z0-9+/=]*) ([A-Za-z0-9+/=]*|-)$"
+
+var redirectStatuses = []int{307, 308}
+
+const redirectPattern = "^leasehold-response/[12] 30[78] "
+
+const redirectHeader = "leasehold-redirect"
+
+const maxRedirects = 20
+
+const locationPattern = "^(?:([A-Za-z]+):)?(?://([^/?#]*))?([^?#]*)(\\?[^#]*)?"
+
+const authorityPattern = "^(.*?)(?::(?:80|443|([0-9]*)))?$"
+
+const schemePattern = "^(?:[^:]+:|forwarded:[^,]*proto=\"?|cf-visitor:.*\")(https?)(?:[\",; ]|$)|^[^:]*-(?:ssl|tls|https|secure):(?:on|1|true|yes)$"
+
+const hostPattern = "^(?:x-(?:forwarded|original)-host:|forwarded:[^,]*host=\"?)([^\",; ]+)"
 
 const needsCaller = "the middleware requires `caller`, a function that returns the authenticated user's id for a request"
 

@@ -36,7 +36,7 @@ func netstrings(parts ...string) (joined []byte) {
 }
 
 func onlyLocation(headers []field) []field {
-	return slices.DeleteFunc(slices.Clone(headers), func(f field) bool { return f.name != "location" })
+	return slices.DeleteFunc(slices.Clone(headers), func(f field) bool { return f.name != "location" && f.name != redirectHeader })
 }
 
 // encode returns the most complete form of the response that fits in a result.

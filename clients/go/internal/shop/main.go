@@ -109,6 +109,7 @@ func main() {
 		log.Fatal(err)
 	}
 	mux.Handle("/", once(orders))
+	mux.Handle("/mounted/", http.StripPrefix("/mounted", once(orders)))
 	mux.Handle("/twice", once(once(orders)))
 	mux.HandleFunc("/late", func(w http.ResponseWriter, r *http.Request) {
 		ctx, cancel := context.WithTimeout(r.Context(), 0)

@@ -7,6 +7,7 @@ const { fingerprintOf } = require("../payloads.cjs");
 const { warn } = require("../warnings.cjs");
 const { bodyOf } = require("./body.cjs");
 const { Recorder } = require("./recorder.cjs");
+const { Address } = require("./redirects.cjs");
 const rules = require("./rules.cjs");
 const { decode, encode, netstrings } = require("./stored.cjs");
 
@@ -82,7 +83,8 @@ async function serve(settings, req, res, next) {
   const body = await bodyOf(req, settings.maxBody);
   if (!Buffer.isBuffer(body)) return body;
 
-  const { client, keep, ttl, stores, names } = settings;
+  const { stores, names } = settings;
+  const address = new Address(req, path, query, body);
   let [recorder, stored] = /** @type {[InstanceType<typeof Recorder>?, unknown?]} */ ([]);
   const work = async () => {
     if (!req.socket.readable || res.headersSent) throw new NotStored();
@@ -100,17 +102,48 @@ async function serve(settings, req, res, next) {
       if (isTimeout) return rules.STORED_FORMAT;
       throw new NotStored();
     }
-    return isComplete ? encode(status, headers.filter(([it]) => names.includes(it)), sent) : rules.STORED_FORMAT;
+    const kept = headers.filter(([it]) => names.includes(it));
+    return isComplete ? encode(status, [...kept, ...address.mark(status, kept)], sent) : rules.STORED_FORMAT;
   };
   try {
-    stored = await client.withIdempotencyKey(key, work, { payload: netstrings(query, body), wait: 0, keep, ttl });
+    stored = await follow(settings, key, netstrings(query, body), address, work);
   } catch (error) {
     if (!recorder && !(error instanceof NoResult)) return refusal(error);
     if (!(error instanceof NotStored || error instanceof NoResult)) warn(`${rules.NOT_RECORDED}: ${error}`);
   }
   if (recorder) return recorder.flush();
   const answer = decode(stored, String(req.headers["accept-encoding"] ?? ""));
-  return { ...answer, headers: [...answer.headers, [rules.REPLAYED_HEADER, "true"]] };
+  const headers = answer.headers.filter(([name]) => name !== rules.REDIRECT_HEADER);
+  return { ...answer, headers: [...headers, [rules.REPLAYED_HEADER, "true"]] };
+}
+
+/**
+ * Runs or replays the request under the last id that stored redirects lead it to.
+ * @param {Settings} settings @param {string} key @param {Buffer} payload
+ * @param {InstanceType<typeof Address>} address @param {() => unknown} work
+ */
+async function follow({ client, keep, ttl }, key, payload, address, work) {
+  const options = { wait: 0, keep, ttl };
+  let outcome;
+  for (let hop = 0, hasArrived = true; hop <= rules.MAX_REDIRECTS; hop += 1) {
+    const id = hop ? `${key}-${hop}` : key;
+    if (hasArrived) {
+      outcome = await client.withIdempotencyKey(id, work, { ...options, payload }).catch((error) => {
+        if (error instanceof PayloadMismatch) return error;
+        throw error;
+      });
+    }
+    // Without a payload, the call reads the record of another query.
+    const stored = hasArrived && !(outcome instanceof PayloadMismatch) ? outcome :
+      await client.withIdempotencyKey(id, () => Promise.reject(new NotStored()), options).catch((error) => {
+        if (![NotStored, NoResult, InProgress].some((it) => error instanceof it)) throw error;
+      });
+    const location = address.onwardLocation(stored);
+    if (!location) break;
+    hasArrived = address.isAt(location);
+  }
+  if (outcome instanceof PayloadMismatch) throw outcome;
+  return outcome;
 }
 
 /** @param {unknown} error */

@@ -12,7 +12,7 @@ const netstrings = (...parts) =>
   Buffer.concat(parts.flatMap((it) => [`${Buffer.byteLength(it)}:`, it, ","]).map((it) => Buffer.from(it)));
 
 /** @param {string[][]} headers */
-const onlyLocation = (headers) => headers.filter(([name]) => name === "location");
+const onlyLocation = (headers) => headers.filter(([name]) => name === "location" || name === rules.REDIRECT_HEADER);
 
 /** Undefined if the data is damaged or too large. @param {Buffer} body */
 function gunzip(body) {

@@ -39,6 +39,7 @@ app.use((req, _, next) => {
 const caller = async (req) => req.user?.id;
 const strict = { caller, required: true, stores: () => true, headers: ["X-Receipt"], maxBody: 100 };
 app.use("/strict", idempotencyMiddleware(client, strict), route);
+app.use("/mounted", idempotencyMiddleware(client, { caller }), route);
 app.use("/twice", idempotencyMiddleware(client, { caller }));
 app.use(idempotencyMiddleware(client, { caller: (req) => req.user?.id }));
 app.use(route);

@@ -7,6 +7,8 @@ import hashlib
 import inspect
 import re
 from collections.abc import Awaitable, Callable, Iterable
+from contextlib import suppress
+from functools import partial
 from urllib.parse import quote
 
 from ..client import Client
@@ -15,6 +17,7 @@ from ..generated import header as rules
 from ..logs import warn
 from ..wishes import DEFAULT_TTL, check_times
 from .recorder import Message, Receive, Recorder, Send, is_timeout
+from .redirects import Address
 from .stored import Response, decode, decode_headers, encode, netstrings, value_of
 
 #: With these extensions, a body would bypass the recorder.
@@ -23,6 +26,10 @@ FILE_EXTENSIONS = ("http.response.pathsend", "http.response.zerocopysend")
 
 class NotStored(Exception):
     """Frees the id."""
+
+
+async def do_nothing(_held: object) -> str:
+    raise NotStored
 
 
 def is_final(status: int) -> bool:
@@ -116,14 +123,15 @@ class IdempotencyMiddleware:
 
         recorder = Recorder(bytes(body), receive, send)
         payload = netstrings(scope.get("query_string", b""), bytes(body))
+        once = self._once(key, payload, Address(scope, path, bytes(body)), scope, recorder)
         try:
-            return await asyncio.shield(self._start(self._once(key, payload, scope, recorder)))
+            return await asyncio.shield(self._start(once))
         except asyncio.CancelledError:  # some servers do this when the client leaves
             recorder.lose_client()
             raise
 
     async def _once(
-        self, key: str, payload: bytes, scope: Message, recorder: Recorder
+        self, key: str, payload: bytes, address: Address, scope: Message, recorder: Recorder
     ) -> Response | None:
         runs: list[asyncio.Future[Response | None]] = []
 
@@ -144,14 +152,12 @@ class IdempotencyMiddleware:
                     return rules.STORED_FORMAT
                 raise NotStored
             kept = [it for it in recorder.headers if it[0] in self._headers]
-            whole = encode(status, kept, bytes(recorder.body))
+            whole = encode(status, kept + address.mark(status, kept), bytes(recorder.body))
             return whole if recorder.is_complete else rules.STORED_FORMAT
 
         async def record() -> Response | None:
             try:
-                stored = await self._client.run_idempotent_async(
-                    key, work, payload=payload, wait=0, keep=self._keep, ttl=self._ttl
-                )
+                stored = await self._follow(key, payload, address, work)
             except (NotStored, NoResult):
                 stored = rules.STORED_FORMAT
             except Exception as error:
@@ -168,6 +174,30 @@ class IdempotencyMiddleware:
         recorder.recorded.set()
         return await (runs[0] if runs else recording)
 
+    async def _follow(
+        self, key: str, payload: bytes, address: Address, work: Callable[[object], Awaitable[str]]
+    ) -> object:
+        """Runs or replays the request under the last id that stored redirects lead it to."""
+        run = partial(self._client.run_idempotent_async, wait=0, keep=self._keep, ttl=self._ttl)
+        outcome: object = None
+        has_arrived = True
+        for hop in range(rules.MAX_REDIRECTS + 1):
+            hop_key, stored = f"{key}-{hop}" if hop else key, None
+            if has_arrived:
+                try:
+                    outcome = stored = await run(hop_key, work, payload=payload)
+                except PayloadMismatch as mismatch:
+                    outcome = mismatch
+            if stored is None:  # without a payload, this reads the record of another query
+                with suppress(NotStored, NoResult, InProgress):
+                    stored = await run(hop_key, do_nothing)
+            if not (location := address.onward_location(stored)):
+                break
+            has_arrived = address.is_at(location)
+        if isinstance(outcome, PayloadMismatch):
+            raise outcome
+        return outcome
+
     def _start(self, work: Awaitable[Response | None]) -> asyncio.Future[Response | None]:
         """The event loop has only a weak reference to a task."""
         self._tasks.add(task := asyncio.ensure_future(work))
@@ -178,6 +208,7 @@ class IdempotencyMiddleware:
 def replay(stored: object, scope: Message) -> Response:
     accepted = value_of(decode_headers(scope["headers"]), "accept-encoding")
     status, headers, body = decode(stored, accepted)
+    headers = [it for it in headers if it[0] != rules.REDIRECT_HEADER]
     return status, [*headers, (rules.REPLAYED_HEADER, "true")], body
 
 

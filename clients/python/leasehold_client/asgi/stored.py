@@ -29,7 +29,7 @@ def netstrings(*parts: bytes) -> bytes:
 
 
 def only_location(headers: Headers) -> Headers:
-    return [it for it in headers if it[0] == "location"]
+    return [it for it in headers if it[0] in ("location", rules.REDIRECT_HEADER)]
 
 
 def encode(status: int, headers: Headers, body: bytes) -> str:

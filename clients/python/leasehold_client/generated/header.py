@@ -12,7 +12,7 @@ DEFAULT_PREFIX = "http/"
 DEFAULT_MAX_BODY = 1048576
 GRACE_SECONDS = 300
 RECORD_SECONDS = 5
-RETRY_STATUSES = [307, 308, 401, 403, 408, 409, 421, 425, 429]
+RETRY_STATUSES = [401, 403, 408, 409, 421, 425, 429]
 TIMEOUT_STATUS = 504
 BODILESS_STATUSES = [204, 304]
 SAFE_HEADERS = ["cache-control", "content-disposition", "content-encoding", "content-language", "content-location", "content-security-policy", "content-type", "etag", "last-modified", "link", "location", "vary", "x-content-type-options"]
@@ -22,6 +22,14 @@ COMPRESSED_FORMAT = "leasehold-response/2"
 MAX_STORED_BODY = 262144
 MAX_DECOMPRESSED_BODY = 8388608
 STORED_PATTERN = "^leasehold-response/[12] ([2-9][0-9][0-9]) ([A-Za-z0-9+/=]*) ([A-Za-z0-9+/=]*|-)$"
+REDIRECT_STATUSES = [307, 308]
+REDIRECT_PATTERN = "^leasehold-response/[12] 30[78] "
+REDIRECT_HEADER = "leasehold-redirect"
+MAX_REDIRECTS = 20
+LOCATION_PATTERN = "^(?:([A-Za-z]+):)?(?://([^/?#]*))?([^?#]*)(\\?[^#]*)?"
+AUTHORITY_PATTERN = "^(.*?)(?::(?:80|443|([0-9]*)))?$"
+SCHEME_PATTERN = "^(?:[^:]+:|forwarded:[^,]*proto=\"?|cf-visitor:.*\")(https?)(?:[\",; ]|$)|^[^:]*-(?:ssl|tls|https|secure):(?:on|1|true|yes)$"
+HOST_PATTERN = "^(?:x-(?:forwarded|original)-host:|forwarded:[^,]*host=\"?)([^\",; ]+)"
 NEEDS_CALLER = "the middleware requires `caller`, a function that returns the authenticated user's id for a request"
 BAD_HEADER = "cookies and framing headers cannot be replayed. Remove this header from the options"
 NOT_BEGUN = "failed to check an Idempotency-Key, responding with 503"

@@ -95,6 +95,8 @@ apps = {
 
 
 async def site(scope: Any, receive: Any, send: Any) -> None:
+    if scope.get("path", "").startswith("/mounted/"):
+        scope = {**scope, "root_path": "/mounted"}
     await apps.get(scope.get("path"), usual)(scope, receive, send)
 
 
