@@ -1,11 +1,11 @@
-//! The same API for code without async: every method blocks the calling thread.
+//! A synchronous version of the API, whose methods block the calling thread.
 //!
-//! A [`Client`] of this module has its own runtime with one thread. The thread renews the holds
-//! while the caller works. In an async task use [`crate::Client`], or call these methods inside
-//! tokio's `spawn_blocking`: they hold up the thread. Each method fails like its async twin.
+//! Each [`Client`] has a single-threaded runtime that renews its locks in the background. Methods
+//! return the same errors as their async counterparts. In async code, use [`crate::Client`], or
+//! call these methods inside Tokio's `spawn_blocking`.
 //!
-//! A thread that uses the client alone, and belongs to no runtime of tokio, does the IO of its own
-//! calls. This saves two changes of the thread for each request.
+//! If only one thread uses the client, and it is outside any Tokio runtime, it performs its own
+//! I/O. This saves two thread switches per request.
 //!
 //! ```
 //! # fn main() -> leasehold::Result<()> {
@@ -51,23 +51,22 @@ pub use limiter::Limiter;
 use runtime::{Releasing, Runtime};
 pub use shares::{RwLock, Semaphore, Slots};
 
-/// The blocking twin of [`crate::Client`].
+/// The blocking version of [`crate::Client`].
 #[derive(Debug, Clone)]
 pub struct Client {
-    // The client comes before the runtime, because fields are dropped in order and the last handle
-    // notifies its task.
+    // Declared before `runtime`, because dropping the last handle notifies a task on that runtime.
     client: crate::Client,
     runtime: Arc<Runtime>,
 }
 
-/// The blocking twin of [`crate::Lock`].
+/// The blocking version of [`crate::Lock`].
 #[derive(Debug, Clone)]
 pub struct Lock {
     lock: crate::Lock,
     runtime: Arc<Runtime>,
 }
 
-/// The blocking twin of [`crate::Guard`].
+/// The blocking version of [`crate::Guard`].
 #[derive(Debug)]
 #[must_use = "dropping a guard releases its hold"]
 pub struct Guard {
@@ -75,48 +74,49 @@ pub struct Guard {
     runtime: Releasing,
 }
 
-/// For functions that look at a hold without waiting, such as those of [`crate::fence`].
+/// Allows passing the guard to non-blocking functions, such as those in [`crate::fence`].
 impl AsRef<crate::Guard> for Guard {
     fn as_ref(&self) -> &crate::Guard {
         &self.guard
     }
 }
 
-/// The result of an attempt.
+/// The result of [`Lock::attempt`].
 pub type Attempt = crate::Attempt<Guard>;
 
 impl Client {
-    /// As [`crate::Client::open`].
+    /// Creates a client for the store at `url`.
     ///
     /// # Errors
     ///
-    /// As there, and when no thread can be started.
+    /// Fails like [`crate::Client::open`], or if a thread cannot be started.
     pub fn open(url: &str) -> Result<Self> {
         Self::build(crate::Client::builder().url(url))
     }
 
-    /// A blocking client with the settings of `builder`.
+    /// Creates a client from `builder`.
     ///
     /// # Errors
     ///
-    /// As [`ClientBuilder::build`], and when no thread can be started.
+    /// Fails like [`ClientBuilder::build`], or if a thread cannot be started.
     pub fn build(builder: ClientBuilder) -> Result<Self> {
         let client = builder.build()?;
         let runtime = Arc::new(Runtime::new(client.ended())?);
         Ok(Self { client, runtime })
     }
 
-    /// The async client inside, for [`Client::block_on`] and [`Client::spawn`]. Keep this blocking
-    /// client as long as a hold of the async client lasts, because its thread renews the hold.
+    /// Returns the underlying async client, for use with [`Client::block_on`] and
+    /// [`Client::spawn`]. Keep the blocking client alive while you hold locks, because its thread
+    /// renews them.
     #[must_use]
     pub const fn as_async(&self) -> &crate::Client {
         &self.client
     }
 
-    /// Blocks this thread until `future` is ready, as all methods of this module do. The future may
-    /// use tokio's timers and tasks. If it blocks, the holds are still renewed.
+    /// Runs `future` to completion on this thread. The future may use Tokio's timers and tasks.
+    /// Locks are renewed even if it blocks.
     ///
-    /// A wait can be interrupted by waiting in pieces. The claim keeps its place in between.
+    /// To make a wait interruptible, poll it in short intervals. It keeps its queue position.
     ///
     /// ```
     /// use std::{pin::pin, time::Duration};
@@ -139,18 +139,18 @@ impl Client {
     ///
     /// # Errors
     ///
-    /// [`ErrorKind::Unsupported`] if the future has to wait in a forked child of the process that
-    /// made the client.
+    /// [`ErrorKind::Unsupported`] if the future has to wait and the client was created before a
+    /// fork.
     pub fn block_on<F: Future>(&self, future: F) -> Result<F::Output> {
         self.runtime.wait(async { Ok(future.await) })
     }
 
-    /// Runs `task` on the runtime of this client, without blocking. The task must not block,
-    /// because it shares its thread with the renewals. It is dropped when the client has ended.
+    /// Spawns `task` on this client's runtime. The task must not block, because it shares a thread
+    /// with lease renewals. It is dropped when the client shuts down.
     ///
     /// # Errors
     ///
-    /// [`ErrorKind::Unsupported`] in a forked child of the process that made the client.
+    /// [`ErrorKind::Unsupported`] in a child forked after the client was created.
     pub fn spawn<F>(&self, task: F) -> Result<tokio::task::JoinHandle<F::Output>>
     where
         F: Future<Output: Send> + Send + 'static,
@@ -158,17 +158,17 @@ impl Client {
         self.runtime.spawn(task)
     }
 
-    /// As [`crate::Client::mutex`].
+    /// Creates an exclusive lock. See [`crate::Client::mutex`].
     pub fn mutex(&self, key: impl TryInto<Key, Error: fmt::Display>) -> Result<Lock> {
         Ok(Lock::new(self.client.mutex(key)?, &self.runtime))
     }
 
-    /// As [`crate::Client::rwlock`].
+    /// Creates a read-write lock. See [`crate::Client::rwlock`].
     pub fn rwlock(&self, key: impl TryInto<Key, Error: fmt::Display>) -> Result<RwLock> {
         Ok(RwLock::new(&self.client.rwlock(key)?, &self.runtime))
     }
 
-    /// As [`crate::Client::semaphore`].
+    /// Creates a semaphore. See [`crate::Client::semaphore`].
     pub fn semaphore(
         &self,
         key: impl TryInto<Key, Error: fmt::Display>,
@@ -177,18 +177,18 @@ impl Client {
         Ok(Semaphore::new(self.client.semaphore(key, limit)?, &self.runtime))
     }
 
-    /// As [`crate::Client::slots`].
+    /// Creates a resizable semaphore. See [`crate::Client::slots`].
     pub fn slots(&self, key: impl TryInto<Key, Error: fmt::Display>) -> Result<Slots> {
         Ok(Slots::new(self.client.slots(key)?, &self.runtime))
     }
 
-    /// As [`crate::Client::election`].
+    /// Creates a leader election. See [`crate::Client::election`].
     pub fn election(&self, name: impl TryInto<Key, Error: fmt::Display>) -> Result<Election> {
         let election = self.client.election(name)?;
         Ok(Election::new(election, &self.runtime))
     }
 
-    /// As [`crate::Client::job`].
+    /// Creates a job. See [`crate::Client::job`].
     pub fn job(
         &self,
         key: impl TryInto<Key, Error: fmt::Display>,
@@ -197,7 +197,7 @@ impl Client {
         Ok(Job::new(self.client.job(key, schedule)?, &self.runtime))
     }
 
-    /// As [`crate::Client::migrate`].
+    /// Runs a migration unless it is done. See [`crate::Client::migrate`].
     pub fn migrate<E: From<crate::Error>>(
         &self,
         key: impl TryInto<Key, Error: fmt::Display>,
@@ -207,22 +207,22 @@ impl Client {
         self.job(key, Schedule::version(version)?)?.migrate(work)
     }
 
-    /// As [`crate::Client::jobs`].
+    /// Lists jobs with their last runs. See [`crate::Client::jobs`].
     pub fn jobs(&self, prefix: &str) -> Result<Vec<(Key, Run)>> {
         self.runtime.wait(self.client.jobs(prefix))
     }
 
-    /// As [`crate::Client::job_statuses`].
+    /// Lists job statuses. See [`crate::Client::job_statuses`].
     pub fn job_statuses(&self, prefix: &str) -> Result<Vec<JobStatus>> {
         self.runtime.wait(self.client.job_statuses(prefix))
     }
 
-    /// As [`crate::Client::job_list`].
+    /// Lists job statuses, reporting gaps. See [`crate::Client::job_list`].
     pub fn job_list(&self, prefix: &str) -> Result<crate::Listing<JobStatus>> {
         self.runtime.wait(self.client.job_list(prefix))
     }
 
-    /// As [`crate::Client::pause_job`].
+    /// Pauses a job. See [`crate::Client::pause_job`].
     pub fn pause_job(
         &self,
         key: impl TryInto<Key, Error: fmt::Display>,
@@ -233,7 +233,7 @@ impl Client {
         self.runtime.wait(self.client.pause_job(key, by, reason, end))
     }
 
-    /// As [`crate::Client::resume_job`].
+    /// Resumes a job. See [`crate::Client::resume_job`].
     pub fn resume_job(
         &self,
         key: impl TryInto<Key, Error: fmt::Display>,
@@ -241,28 +241,28 @@ impl Client {
         self.runtime.wait(self.client.resume_job(key))
     }
 
-    /// As [`crate::Client::history`].
+    /// Reads a key's history. See [`crate::Client::history`].
     pub fn history(&self, key: impl TryInto<Key, Error: fmt::Display>) -> Result<KeyHistory> {
         self.runtime.wait(self.client.history(key))
     }
 
-    /// As [`crate::Client::incidents`].
+    /// Lists incidents. See [`crate::Client::incidents`].
     pub fn incidents(&self) -> Result<Incidents> {
         self.runtime.wait(self.client.incidents())
     }
 
-    /// As [`crate::Client::forget`].
+    /// Deletes a key's records. See [`crate::Client::forget`].
     pub fn forget(&self, key: impl TryInto<Key, Error: fmt::Display>) -> Result<Forgotten> {
         self.runtime.wait(self.client.forget(key))
     }
 
-    /// As [`crate::Client::lock_all`].
+    /// Acquires all locks. See [`crate::Client::lock_all`].
     pub fn lock_all(&self, locks: impl IntoIterator<Item = Lock>) -> Result<Vec<Guard>> {
         let locks = locks.into_iter().map(|lock| lock.lock);
         Ok(self.guards(self.runtime.wait(self.client.lock_all(locks))?))
     }
 
-    /// As [`crate::Client::lock_all_within`].
+    /// Acquires all locks with a timeout. See [`crate::Client::lock_all_within`].
     pub fn lock_all_within(
         &self,
         locks: impl IntoIterator<Item = Lock>,
@@ -272,7 +272,7 @@ impl Client {
         Ok(self.guards(self.runtime.wait(self.client.lock_all_within(locks, wait))?))
     }
 
-    /// As [`crate::Client::try_lock_all`].
+    /// Acquires all locks if they are free. See [`crate::Client::try_lock_all`].
     pub fn try_lock_all(
         &self,
         locks: impl IntoIterator<Item = Lock>,
@@ -282,7 +282,7 @@ impl Client {
         Ok(guards.map(|guards| self.guards(guards)))
     }
 
-    /// As [`crate::Client::attempt_all`].
+    /// Tries all locks, reporting the blocker. See [`crate::Client::attempt_all`].
     pub fn attempt_all(&self, locks: impl IntoIterator<Item = Lock>) -> Result<AttemptAll<Guard>> {
         let locks = locks.into_iter().map(|lock| lock.lock);
         Ok(match self.runtime.wait(self.client.attempt_all(locks))? {
@@ -296,7 +296,7 @@ impl Client {
         guards.into_iter().map(ours).collect()
     }
 
-    /// As [`crate::Client::limiter`].
+    /// Creates a rate limiter. See [`crate::Client::limiter`].
     pub fn limiter(
         &self,
         key: impl TryInto<Key, Error: fmt::Display>,
@@ -306,23 +306,23 @@ impl Client {
         Ok(Limiter::new(self.client.limiter(key, rate, away)?, &self.runtime))
     }
 
-    /// As [`crate::Client::store`].
+    /// Returns the underlying store.
     #[must_use]
     pub fn store(&self) -> &Arc<dyn Store> {
         self.client.store()
     }
 
-    /// As [`crate::Client::examine`].
+    /// Checks the store's configuration. See [`crate::Client::examine`].
     pub fn examine(&self, prefix: &str) -> Result<Examination> {
         self.runtime.wait(self.client.examine(prefix))
     }
 
-    /// As [`crate::Client::release_idle`].
+    /// Releases a lingering hold. See [`crate::Client::release_idle`].
     pub fn release_idle(&self, key: impl TryInto<Key, Error: fmt::Display>) -> Result<()> {
         self.runtime.wait(self.client.release_idle(key))
     }
 
-    /// As [`crate::Client::release_all_idle`].
+    /// Releases all lingering holds. See [`crate::Client::release_all_idle`].
     pub fn release_all_idle(&self) -> Result<()> {
         self.runtime.wait(async {
             self.client.release_all_idle().await;
@@ -330,7 +330,7 @@ impl Client {
         })
     }
 
-    /// As [`crate::Client::close`].
+    /// Releases all locks and shuts down. See [`crate::Client::close`].
     pub fn close(self) -> Result<()> {
         self.runtime.wait(self.client.close())
     }
@@ -341,35 +341,35 @@ impl Lock {
         Self { lock, runtime: Arc::clone(runtime) }
     }
 
-    /// As [`crate::Lock::note`].
+    /// Sets the holder's note. See [`crate::Lock::note`].
     pub fn note(self, text: &str) -> Result<Self> {
         Ok(Self { lock: self.lock.note(text)?, runtime: self.runtime })
     }
 
-    /// As [`crate::Lock::on_wait`].
+    /// Sets a progress callback. See [`crate::Lock::on_wait`].
     #[must_use]
     pub fn on_wait(self, observer: impl Fn(Wait<'_>) + Send + Sync + 'static) -> Self {
         Self { lock: self.lock.on_wait(observer), runtime: self.runtime }
     }
 
-    /// As [`crate::Lock::fail_on_deadlock`].
+    /// Lets a deadlocked wait fail. See [`crate::Lock::fail_on_deadlock`].
     #[must_use]
     pub fn fail_on_deadlock(self) -> Self {
         Self { lock: self.lock.fail_on_deadlock(), runtime: self.runtime }
     }
 
-    /// As [`crate::Lock::lock`].
+    /// Acquires the lock, waiting indefinitely. See [`crate::Lock::lock`].
     pub fn lock(&self) -> Result<Guard> {
         self.runtime.wait(self.lock.lock()).map(|guard| self.guard(guard))
     }
 
-    /// As [`crate::Lock::try_lock`].
+    /// Acquires the lock if it is free. See [`crate::Lock::try_lock`].
     pub fn try_lock(&self) -> Result<Option<Guard>> {
         let guard = self.runtime.wait(self.lock.try_lock())?;
         Ok(guard.map(|guard| self.guard(guard)))
     }
 
-    /// As [`crate::Lock::attempt`].
+    /// Tries the lock, reporting its holder. See [`crate::Lock::attempt`].
     pub fn attempt(&self) -> Result<Attempt> {
         Ok(match self.runtime.wait(self.lock.attempt())? {
             crate::Attempt::Held(guard) => Attempt::Held(self.guard(guard)),
@@ -377,26 +377,25 @@ impl Lock {
         })
     }
 
-    /// As [`crate::Lock::lock_within`].
+    /// Acquires the lock with a timeout. See [`crate::Lock::lock_within`].
     pub fn lock_within(&self, wait: Duration) -> Result<Guard> {
         self.runtime.wait(self.lock.lock_within(wait)).map(|guard| self.guard(guard))
     }
 
-    /// Waits for the lock, runs `work` under it, and releases it.
+    /// Acquires the lock, runs `work`, and releases the lock.
     ///
-    /// Unlike the async method, this one cannot interrupt `work`. So `work` should call
-    /// [`Guard::check`].
+    /// Unlike the async version, this cannot interrupt `work`, which should call [`Guard::check`].
     ///
     /// # Errors
     ///
-    /// [`ErrorKind::Lost`] if the hold was lost while `work` ran. Otherwise as for [`Lock::lock`].
+    /// [`ErrorKind::Lost`] if the lock was lost while `work` ran, or any error from [`Lock::lock`].
     pub fn run<T>(&self, work: impl FnOnce(&Guard) -> T) -> Result<T> {
         let guard = self.lock()?;
         let held = within::running(&guard.guard, Polled::by_this_thread());
         let outcome = within::HELD.sync_scope(held, || work(&guard));
         guard.check()?;
         match guard.release() {
-            // Without an answer, the release goes on in the background.
+            // A failed release continues in the background.
             Ok(Released::Held) | Err(_) => Ok(outcome),
             Ok(Released::Lost) => {
                 let detail = "the lock was lost while the work was running";
@@ -410,7 +409,7 @@ impl Lock {
     }
 }
 
-/// As [`crate::inside`], for the waits of this thread.
+/// Runs `work` with deadlock detection for this thread's waits. See [`crate::inside`].
 pub fn inside<T>(
     holds: impl IntoIterator<Item = impl Into<OuterHold>>,
     work: impl FnOnce() -> T,
@@ -426,70 +425,70 @@ impl From<&Guard> for OuterHold {
 }
 
 impl Guard {
-    /// As [`crate::Guard::key`].
+    /// Returns the lock's key.
     #[must_use]
     pub fn key(&self) -> &Key {
         self.guard.key()
     }
 
-    /// As [`crate::Guard::fence`].
+    /// Returns the fencing token. See [`crate::Guard::fence`].
     #[must_use]
     pub const fn fence(&self) -> Fence {
         self.guard.fence()
     }
 
-    /// As [`crate::Guard::units`].
+    /// Returns the units held. See [`crate::Guard::units`].
     #[must_use]
     pub fn units(&self) -> u32 {
         self.guard.units()
     }
 
-    /// As [`crate::Guard::set_note`].
+    /// Updates the holder's note. See [`crate::Guard::set_note`].
     pub fn set_note(&self, text: &str) -> Result<()> {
         self.runtime.wait(self.guard.set_note(text))
     }
 
-    /// As [`crate::Guard::downgrade`].
+    /// Downgrades to a read lock. See [`crate::Guard::downgrade`].
     pub fn downgrade(&self) -> Result<()> {
         self.runtime.wait(self.guard.downgrade())
     }
 
-    /// As [`crate::Guard::deadline`].
+    /// Returns the holder's deadline. See [`crate::Guard::deadline`].
     #[must_use]
     pub fn deadline(&self) -> Moment {
         self.guard.deadline()
     }
 
-    /// As [`crate::Guard::remaining`].
+    /// Returns the time until the loss signal. See [`crate::Guard::remaining`].
     #[must_use]
     pub fn remaining(&self) -> Duration {
         self.guard.remaining()
     }
 
-    /// As [`crate::Guard::check`].
+    /// Checks that the holder may still act. See [`crate::Guard::check`].
     pub fn check(&self) -> Result<()> {
         self.guard.check()
     }
 
-    /// Waits until the hold is lost.
+    /// Blocks until the lock is lost.
     pub fn lost(&self) {
         let lost = async {
-            // The timers need the thread of the runtime, and the token does not.
+            // Unlike timers, the token fires even if the runtime's thread is stalled.
             let token = self.guard.cancellation();
             token.run_until_cancelled(self.guard.lost()).await;
             Ok(())
         };
-        // In a forked child this does not wait, because the guard belongs to the parent.
+        // Returns immediately in a forked child, because the guard belongs to the parent.
         let _ = self.runtime.wait(lost);
     }
 
-    /// As [`crate::Guard::cancellation`]. Ask the token with `is_cancelled`.
+    /// Returns a token whose `is_cancelled` reports a loss. See [`crate::Guard::cancellation`].
     #[must_use]
     pub fn cancellation(&self) -> CancellationToken {
         self.guard.cancellation()
     }
 
-    /// As [`crate::Guard::release`].
+    /// Releases the lock. See [`crate::Guard::release`].
     pub fn release(self) -> Result<Released> {
         self.runtime.wait(self.guard.release())
     }
@@ -499,7 +498,7 @@ impl Guard {
 mod tests {
     use super::*;
 
-    /// Otherwise the end of the client would wait for a task that never began.
+    /// Shutdown must not wait for a task that never started.
     #[test]
     fn a_client_that_was_never_used_ends_at_once() {
         let client = Client::open("memory:").unwrap();
@@ -508,7 +507,7 @@ mod tests {
         assert_eq!(ended.iter().map(CancellationToken::is_cancelled).collect::<Vec<_>>(), [true]);
     }
 
-    /// It once saw the end of the events, as if nothing could happen any more.
+    /// The observer must report an error instead of ending silently.
     #[test]
     fn an_observer_in_a_forked_child_gets_one_error() {
         let client = Client::open("memory:").unwrap();

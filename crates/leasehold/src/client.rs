@@ -1,4 +1,4 @@
-//! The client: a store, a TTL, and the session that they make.
+//! [`Client`], the entry point that creates locks and other primitives on a store.
 
 mod builder;
 pub(crate) mod hot_keys;
@@ -32,76 +32,77 @@ use crate::slots::Slots;
 use crate::stores;
 use crate::why::{WaitGraph, Why};
 
-/// A client of a lock service. One session carries all its claims. Cloning is cheap, and clones
-/// share the session. With [several stores](crate::stores::shard) there is a session for each.
+/// A handle to a lock store, used to create locks, jobs, elections and rate limiters.
 ///
-/// The client connects for the first lock. This starts one background task on the tokio runtime of
-/// the caller. The task renews every hold, and ends when the last handle (client, mutex or guard)
-/// is dropped. So this runtime must keep running. It needs its timer and IO enabled, as
-/// `#[tokio::main]` has them.
+/// All of a client's locks share one session, or one per [shard](crate::stores::shard). Cloning is
+/// cheap, and clones share the session.
 ///
-/// A forked child has no such task, so nothing answers there, and the guards belong to the parent.
-/// Make a new client in the child. With `SQLite` this fails too, so start the child by `exec`.
+/// The first acquisition connects and spawns a renewal task on the caller's Tokio runtime. The task
+/// runs until the last client, lock or guard is dropped. That runtime must keep running, with
+/// timers and I/O enabled, as `#[tokio::main]` provides.
 ///
-/// # Promises
+/// A client does not work in a forked child, and its guards still belong to the parent. Create a
+/// new client in the child. With `SQLite` even that fails, so start the child with `exec`.
+///
+/// # Guarantees
 ///
 /// Read [the limits](crate#if-the-lock-is-lost) first. Clocks need not agree on the time, but their
 /// rates must agree within [the drift margin](ClientBuilder::drift).
 ///
 /// - A lock has one holder at a time, as long as the store keeps its data, the holder respects its
-///   guard and nobody breaks the lock.
-/// - A loss is signalled *before* the deadline, without the help of the store, while the process is
-///   scheduled. The deadline counts from before the request was sent.
-/// - Nobody releases or renews the hold of another client, and nothing revives a lapsed hold.
+///   guard, and no one breaks the lock.
+/// - While the process is scheduled, a loss is signalled *before* the deadline, without relying on
+///   the store. The deadline is measured from before the request was sent.
+/// - No client releases or renews another client's hold, and an expired hold is never revived.
 /// - A fencing token is strictly greater than that of every earlier conflicting grant of the same
-///   key, as long as the store keeps its data. [`Property`] says which losses do no harm.
-/// - If a future is dropped at any await, nothing stays behind for longer than a TTL.
+///   key, as long as the store keeps its data. [`Property`] describes which kinds of data loss are
+///   harmless.
+/// - Dropping a future at any await point leaves nothing behind for longer than one TTL.
 ///
-/// [`Client::examine`] says which of these promises hold on your servers.
+/// [`Client::examine`] reports which guarantees hold on your servers.
 #[derive(Debug, Clone)]
 pub struct Client {
     store: Arc<dyn Store>,
-    /// The session at each shard, or one for a store that is not divided.
+    /// One per shard.
     handles: Arc<[Arc<Handle>]>,
-    /// See [`Client::ended`].
     ended: Arc<[CancellationToken]>,
     limiters: Arc<Limiters>,
     pub(crate) hot_keys: Arc<HotKeys>,
-    /// `None` if the client keeps no history.
+    /// `None` if history is disabled.
     recorder: Option<Arc<Recorder>>,
 }
 
 impl Client {
-    /// A client for the store at `url` with the default settings. No IO happens yet.
+    /// Creates a client with default settings for the store at `url`. Performs no I/O.
     ///
     /// | URL | store |
     /// |---|---|
     /// | `sqlite:` | the embedded store in the user's state directory |
     /// | `sqlite:PATH` | the embedded store in the file `PATH` |
     /// | `redis://…`, `rediss://…`, `redis+unix:///…` | a Redis server |
-    /// | `redis+sentinel://…`, `rediss+sentinel://…` | the Redis server that sentinels call the primary |
+    /// | `redis+sentinel://…`, `rediss+sentinel://…` | the primary of a Redis Sentinel deployment |
     /// | `redis+cluster://…`, `rediss+cluster://…` | a Redis Cluster |
     /// | `redlock://…`, `redlocks://…` | a majority of independent Redis servers |
     /// | `postgres://…` | a PostgreSQL server |
     /// | `etcd://…`, `etcds://…` | an etcd cluster |
     /// | `zookeeper://…` | a ZooKeeper ensemble |
-    /// | `shard:URL,URL,…` | several Redis or PostgreSQL servers that share the keys |
+    /// | `shard:URL,URL,…` | keys sharded across Redis or PostgreSQL servers |
     /// | `memory:` | this process only, for tests |
     ///
     /// # Errors
     ///
-    /// [`ErrorKind::Invalid`] if `url` is not a URL, or has a wrong part or option.
-    /// [`ErrorKind::Unsupported`] if no store of this build has its scheme.
+    /// - [`ErrorKind::Invalid`] if the URL is malformed or has an invalid part or option.
+    /// - [`ErrorKind::Unsupported`] if this build has no store for the URL's scheme.
     pub fn open(url: &str) -> Result<Self> {
         Self::builder().url(url).build()
     }
 
-    /// A client with other settings.
+    /// Returns a builder for a client with custom settings.
     pub fn builder() -> ClientBuilder {
         ClientBuilder::default()
     }
 
-    /// A lock on `key` for one holder at a time. No IO happens yet.
+    /// Creates an exclusive lock on `key`. Performs no I/O.
     ///
     /// # Errors
     ///
@@ -110,17 +111,17 @@ impl Client {
         self.lock(key, Share::MUTEX)
     }
 
-    /// A lock on `key` for many readers or one writer at a time. No IO happens yet.
+    /// Creates a read-write lock on `key`. Performs no I/O.
     ///
     /// # Errors
     ///
-    /// [`ErrorKind::Invalid`] if `key` is not a valid key, [`ErrorKind::Unsupported`] for a store
-    /// that does not count.
+    /// [`ErrorKind::Invalid`] for an invalid key, or [`ErrorKind::Unsupported`] if the store lacks
+    /// [`Property::Counting`].
     pub fn rwlock(&self, key: impl TryInto<Key, Error: fmt::Display>) -> Result<RwLock> {
         self.lock(key, Share::READER).map(RwLock::new)
     }
 
-    /// An election for the office `name`. No IO happens yet.
+    /// Creates a leader election called `name`. Performs no I/O.
     ///
     /// # Errors
     ///
@@ -131,14 +132,14 @@ impl Client {
         Ok(Election::new(lock.without_passing()))
     }
 
-    /// A job that succeeds at most once in each period of `schedule`, while the store keeps its
-    /// record. No IO happens yet.
+    /// Creates a job that succeeds at most once per period of `schedule`, as long as the store
+    /// keeps the job's record. Performs no I/O.
     ///
     /// # Errors
     ///
-    /// [`ErrorKind::Invalid`] if `key` is not a valid key, [`ErrorKind::Unsupported`] for a store
-    /// that keeps no records, or whose crash may forget them although the client
-    /// [demands](ClientBuilder::demand) [`Property::SurvivesCrash`].
+    /// - [`ErrorKind::Invalid`] for an invalid key.
+    /// - [`ErrorKind::Unsupported`] if the store does not support records, or if the client
+    ///   [demands](ClientBuilder::demand) [`Property::SurvivesCrash`] and a crash could lose them.
     pub fn job(
         &self,
         key: impl TryInto<Key, Error: fmt::Display>,
@@ -149,8 +150,8 @@ impl Client {
         Job::new(lock, schedule)
     }
 
-    /// Returns only when `version` of the job `key` is done: by `work`, or by another client. The
-    /// result says whether `work` ran. [`Job::migrate`] has the details and the errors.
+    /// Runs `work` as migration `version` of the job `key`, or waits until another client has
+    /// completed it. Returns whether `work` ran. See [`Job::migrate`] for details and errors.
     ///
     /// **This call allows no retries**, so after one failure, every caller gets
     /// [`ErrorKind::JobFailed`]. If the migration is safe to rerun, use [`Job::retry_failed`]:
@@ -170,7 +171,7 @@ impl Client {
     ///
     /// # Cancel safety
     ///
-    /// If the future is dropped, the future of `work` is dropped too, and the next client migrates.
+    /// Dropping the future drops `work`, and the next client runs the migration.
     pub async fn migrate<E: From<Error>>(
         &self,
         key: impl TryInto<Key, Error: fmt::Display>,
@@ -180,14 +181,14 @@ impl Client {
         self.job(key, Schedule::version(version)?)?.migrate(work).await
     }
 
-    /// A semaphore: `limit` units of `key`, which the holders share. All users of the key must give
-    /// the same limit. No IO happens yet.
+    /// Creates a semaphore with `limit` units. All users of `key` must pass the same limit.
+    /// Performs no I/O.
     ///
     /// # Errors
     ///
-    /// [`ErrorKind::Invalid`] if `key` is not a valid key, or if `limit` is zero or above
-    /// [`Semaphore::MAX_LIMIT`]. [`ErrorKind::Unsupported`] for a limit above 1 on a store that
-    /// does not count.
+    /// - [`ErrorKind::Invalid`] for an invalid key, or a limit of zero or above
+    ///   [`Semaphore::MAX_LIMIT`].
+    /// - [`ErrorKind::Unsupported`] for a limit above 1 if the store lacks [`Property::Counting`].
     pub fn semaphore(
         &self,
         key: impl TryInto<Key, Error: fmt::Display>,
@@ -204,25 +205,25 @@ impl Client {
         Err(lock.error(ErrorKind::Invalid, "create the semaphore", detail))
     }
 
-    /// A semaphore whose limit is kept in the store, so that an operator can change it. No IO
-    /// happens yet.
+    /// Creates a semaphore whose limit is kept in the store, where an operator can change it.
+    /// Performs no I/O.
     ///
     /// # Errors
     ///
-    /// [`ErrorKind::Invalid`] if `key` is not a valid key, [`ErrorKind::Unsupported`] for a store
-    /// that does not count or keeps no records.
+    /// [`ErrorKind::Invalid`] for an invalid key, or [`ErrorKind::Unsupported`] if the store lacks
+    /// [`Property::Counting`] or [`Property::Records`].
     pub fn slots(&self, key: impl TryInto<Key, Error: fmt::Display>) -> Result<Slots> {
         Slots::new(self.lock(key, Share::WRITER)?)
     }
 
-    /// A rate, such as `"100/s"`, that all users of the store and the key keep together: see
-    /// [`limiter`](crate::limiter). `away` says what happens while the store cannot be reached. No
-    /// IO happens yet.
+    /// Creates a [rate limiter](crate::limiter) that enforces `rate`, such as `"100/s"`, across all
+    /// users of `key`. `away` selects the behaviour while the store is unreachable. Performs no
+    /// I/O.
     ///
     /// # Errors
     ///
-    /// [`ErrorKind::Invalid`] if `key` is not a valid key or `rate` not a valid [`Rate`],
-    /// [`ErrorKind::Unsupported`] as for [`Client::job`].
+    /// [`ErrorKind::Invalid`] for an invalid key or [`Rate`], or [`ErrorKind::Unsupported`] as for
+    /// [`Client::job`].
     pub fn limiter(
         &self,
         key: impl TryInto<Key, Error: fmt::Display>,
@@ -237,8 +238,8 @@ impl Client {
         Limiter::new(self.store(), &self.limiters, key, rate, away)
     }
 
-    /// Fails if the store has a demanded property only because processes put their holds back. No
-    /// process puts back the record of a job or a limiter.
+    /// Fails if a demanded property relies on processes restoring their holds after a store crash.
+    /// No process restores the record of a job or a limiter.
     pub(crate) fn check_record(&self, attempt: &'static str, key: &Key) -> Result<()> {
         let missing = self.settings().demand.common(self.store.guarantees().put_back);
         if missing.is_empty() {
@@ -272,33 +273,31 @@ impl Client {
         Error::new(kind, attempt, detail).at(&self.store)
     }
 
-    /// The name of the holder, for others to read: see [`ClientBuilder::owner`].
+    /// Returns the [holder name](ClientBuilder::owner) that other clients see.
     #[must_use]
     pub fn owner(&self) -> &str {
         self.settings().terms.owner.as_str()
     }
 
-    /// Tells why `key` is not free: who holds it, for which key the work of the holder waits,
-    /// who holds that key, and so on. A circle is a deadlock: see [`Why::deadlock`].
+    /// Explains why `key` is busy: who holds it, which key that holder is waiting for, and so on. A
+    /// cycle is a [deadlock](Why::deadlock).
     ///
-    /// This follows the waits [inside other holds](crate::guide::deadlock): in a scope, in a block
-    /// of a client, or in the command of a `leasehold run`. It reads the lines of all keys that
-    /// begin with `prefix` and that somebody waits for. Give a prefix if the server allows this
-    /// user only some keys, otherwise `""`.
+    /// This follows [nested waits](crate::guide::deadlock) in a scope, a client's lock block or a
+    /// `leasehold run` command. It reads the queue of every key under `prefix` that has waiters.
+    /// Pass `""` unless the server restricts this user to certain keys.
     ///
-    /// Cancel safe: it only reads.
+    /// Cancel safe.
     ///
     /// # Errors
     ///
-    /// [`ErrorKind::Invalid`] if `key` is not a valid key, and if the store cannot be reached or
-    /// refuses.
+    /// [`ErrorKind::Invalid`] for an invalid key. Also fails if a store request fails.
     pub async fn why(
         &self,
         key: impl TryInto<Key, Error: fmt::Display>,
         prefix: &str,
     ) -> Result<Why> {
         let (store, key) = (self.store().as_ref(), self.key(key)?);
-        // Only a key that somebody waits for can lead from one holder to another.
+        // Only keys with waiters can link one holder to another.
         let mut keys = store.awaited(prefix).await?;
         keys.push(key.clone());
         let mut why = WaitGraph::of_keys(store, keys, Duration::MAX).await?.why(&key);
@@ -307,52 +306,50 @@ impl Client {
         Ok(why)
     }
 
-    /// Whether `key` is an [idempotency key](crate::IdempotencyKey) whose work is done. `false` also
-    /// if this client cannot read records.
+    /// Returns whether `key` is a completed [idempotency key](crate::IdempotencyKey). Returns
+    /// `false` if this client cannot read records.
     ///
     /// # Errors
     ///
-    /// If the store cannot be reached.
+    /// Fails if the store is unreachable.
     pub async fn is_done(&self, key: &Key) -> Result<bool> {
         let written = match crate::records::reading(self.handle_of(key), key).await {
             Ok(reading) => reading.written,
             Err(error) if error.is_transient() && error.quarantine().is_none() => {
                 return Err(error);
             }
-            // The store may keep no records, or the user may have no right to them.
+            // The store may not support records, or the user may lack permission.
             Err(_) => None,
         };
         let primitive = written.and_then(|it| crate::records::primitive(&it.value));
         Ok(primitive.is_some_and(|it| it == "idempotency"))
     }
 
-    /// The greatest [sequence number](Lock::newest_wins) that has had `key`. `None` also if this
-    /// client cannot read such records.
+    /// Returns the highest [sequence number](Lock::newest_wins) that has held `key`, or `None` if
+    /// there is none or this client cannot read the record.
     ///
     /// # Errors
     ///
-    /// If the store cannot be reached.
+    /// Fails if the store is unreachable.
     pub async fn greatest_sequence(&self, key: &Key) -> Result<Option<u64>> {
         newest::greatest(self.handle_of(key), key).await
     }
 
-    /// The store, for [`Store::inspect`], [`Store::keys`] and [`Store::revoke`].
+    /// Returns the underlying store, for calls such as [`Store::inspect`], [`Store::keys`] and
+    /// [`Store::revoke`].
     #[must_use]
     pub fn store(&self) -> &Arc<dyn Store> {
         &self.store
     }
 
-    /// The session for this key.
     pub(crate) fn handle_of(&self, key: &Key) -> &Arc<Handle> {
         self.handles.get(self.store.shard_of(key)).unwrap_or(&self.handles[0])
     }
 
-    /// The session at each shard.
     pub(crate) fn handles(&self) -> &[Arc<Handle>] {
         &self.handles
     }
 
-    /// The recorder, if it records holds.
     pub(crate) fn recorder(&self) -> Option<&Arc<Recorder>> {
         self.run_recorder().filter(|recorder| recorder.records_holds())
     }
@@ -361,34 +358,35 @@ impl Client {
         self.recorder.as_ref()
     }
 
-    /// The settings, which are the same for all sessions.
+    /// All sessions have the same settings.
     pub(crate) fn settings(&self) -> &Settings {
         self.handles[0].settings()
     }
 
-    /// Cancelled when the last handle is gone and everything is released and written.
+    /// Tokens that are cancelled once the last handle is dropped and all releases and writes
+    /// finish.
     pub(crate) fn ended(&self) -> Vec<CancellationToken> {
         self.ended.to_vec()
     }
 
-    /// The durations that govern its leases.
+    /// Returns the lease timing settings.
     #[must_use]
     pub fn timing(&self) -> Timing {
         *self.settings().timing
     }
 
-    /// Writes all that the [history](ClientBuilder::history) still lacks, and waits for this for at
-    /// most two seconds. [`Client::close`] does it too.
+    /// Writes pending [history](ClientBuilder::history), waiting at most two seconds.
+    /// [`Client::close`] also does this.
     ///
-    /// Cancel safe: the writes go on in the background.
+    /// Cancel safe: the writes continue in the background.
     pub async fn flush_history(&self) {
         if let Some(recorder) = self.run_recorder() {
             recorder.flush().await;
         }
     }
 
-    /// Gives back the [idle hold](ClientBuilder::linger) of `key`, and waits for the store's
-    /// answer. Without an answer, the release goes on in the background.
+    /// Releases the [lingering hold](ClientBuilder::linger) on `key`, and waits for the store's
+    /// response. If none arrives, the release continues in the background.
     ///
     /// Cancel safe.
     ///
@@ -406,33 +404,35 @@ impl Client {
         join_all(self.handles.iter().map(|handle| handle.release_idle(None))).await;
     }
 
-    /// Gives back the permits that waiters have reserved, as [`Client::close`] does. A call that
-    /// goes on waiting may reserve again.
+    /// Refunds the permits that waiters have reserved, as [`Client::close`] does. A call that is
+    /// still waiting may reserve again.
     ///
-    /// Cancel safe: the refund goes on in the background.
+    /// Cancel safe: the refund continues in the background.
     #[doc(hidden)]
     pub async fn refund_permits(&self) {
         self.limiters.refund().await;
     }
 
-    /// Releases everything and ends the background task. The remaining guards are lost at this
-    /// moment. Work that waits for its loss, as in [`Lock::run`], has a grace to drop its guard,
-    /// and a second at most. A [`Turn`](crate::Turn) has three seconds to record its end. Then
-    /// others may hold. So end the work under all guards first.
+    /// Releases all locks and stops the background task.
     ///
-    /// Dropping the last handle does the same in the background. At the end of a program the
-    /// runtime may stop before that, so call `close` there.
+    /// Finish all guarded work first, because remaining guards are lost immediately. Work that
+    /// watches for a loss, as in [`Lock::run`], gets one grace period (at most a second) to drop
+    /// its guard, and a [`Turn`](crate::Turn) gets three seconds to record its result. Other
+    /// clients may then acquire the locks.
+    ///
+    /// Dropping the last handle closes the client in the background. Call `close` before your
+    /// application exits, because the runtime may stop first.
     ///
     /// # Cancel safety
     ///
-    /// If the future is dropped, closing goes on in the background.
+    /// If the future is dropped, closing continues in the background.
     ///
     /// # Errors
     ///
-    /// If the store did not confirm within a few seconds, and a second more for each 5,000 holds.
-    /// With more than 32 holds, closing then goes on for as long as the store answers.
-    /// Also if the runtime that the client was first used on was shut down before. The TTL then
-    /// ends the holds.
+    /// Fails if the store does not confirm within a few seconds, plus one second per 5,000 locks.
+    /// With more than 32 locks, closing then continues as long as the store responds. Also fails if
+    /// the runtime that first used the client has shut down. Unreleased locks expire after their
+    /// TTL.
     pub async fn close(self) -> Result<()> {
         let has_guards = self.recorder().is_some_and(|recorder| recorder.has_guards());
         if !has_guards && self.run_recorder().is_some_and(|recorder| recorder.needs_a_session()) {

@@ -1,4 +1,4 @@
-//! The clock of leases and deadlines.
+//! The clock used for leases and deadlines.
 
 pub use leasehold_store::clock::now;
 pub(crate) use leasehold_store::clock::{is_simulated, sleep_until, wall};

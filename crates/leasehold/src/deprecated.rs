@@ -1,7 +1,7 @@
-//! Names that released programs use, and new programs should not (docs/upgrading.md).
+//! Deprecated names, kept for compatibility (docs/upgrading.md).
 //!
-//! rustc does not warn of a deprecated `use`. An alias of a type would warn, but it would clash
-//! with the type in a program that imports both `leasehold::*` and `leasehold::store::*`.
+//! rustc does not warn about a deprecated `use`. A type alias would warn, but would conflict with
+//! the type in code that imports both `leasehold::*` and `leasehold::store::*`.
 
 use std::convert::Infallible;
 use std::fmt;

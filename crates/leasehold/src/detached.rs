@@ -1,4 +1,4 @@
-//! Work on holds that outlive the process that took them, for scripts.
+//! Renewing, checking and releasing detached locks, which outlive the process that acquired them.
 
 mod claim;
 mod wait;
@@ -20,57 +20,55 @@ use crate::recorder::stored::HoldState;
 
 pub use claim::Claimed;
 
-/// For how long a request is sent again. A hold may last for hours, and no caller waits so long.
+/// The maximum time spent retrying, however long the TTL is.
 const LONGEST: Duration = Duration::from_secs(5);
 
-/// For how long a request may hang if another one can follow. This is less than [`LONGEST`], so
-/// that another one can follow with any TTL.
+/// The maximum timeout of a non-final attempt. It is below [`LONGEST`], so a retry always fits.
 const HANGS: Duration = Duration::from_secs(4);
 
-/// The time for a request if another one can follow within the lease.
+/// The timeout of a non-final attempt.
 fn short_limit(ttl: Duration) -> Duration {
     HANGS.min(ttl / 4)
 }
 
-/// The answer to a request that may have been sent several times.
+/// The response to a request that may have been retried.
 struct LastAnswer<T> {
     body: T,
-    /// When the answered request was sent.
+    /// When the successful attempt was sent.
     sent: Moment,
-    /// The error of an earlier request that may have been carried out.
+    /// The error from an earlier attempt that may have taken effect.
     doubt: Option<Error>,
 }
 
-/// A detached hold that the store still had when it answered.
+/// The state of a detached lock that was still held when the store responded.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Standing {
     /// The fencing token, if the store keeps it.
     pub fence: Option<Fence>,
-    /// How long the holder may still act. The drift margin of the grant and the time that the
-    /// answer took are already subtracted. `None` if the store does not know when the hold ends;
-    /// ZooKeeper never does. Then only [`Client::renew`] gives a deadline.
+    /// How long the holder may still act, after subtracting the drift margin and the response time.
+    /// `None` if the store does not know the expiry, as on ZooKeeper. In that case, only
+    /// [`Client::renew`] provides a deadline.
     pub left: Option<Duration>,
 }
 
-/// Work on detached holds. After trouble with the store, each method asks again for some seconds,
-/// and for less than the TTL.
+/// Operations on detached locks. Each retries transient errors for a few seconds, and for less than
+/// the TTL.
 impl Client {
-    /// Renews a detached hold for the TTL of its grant. Returns the moment until which the holder
-    /// may act, or `None` if the hold is not ours any more. Compare the moment with
-    /// [`clock::now`](crate::clock::now).
+    /// Renews a detached lock for its grant's TTL. Returns the new deadline, or `None` if the lock
+    /// is no longer held.
     ///
-    /// The renewal itself proves this deadline, which counts from before the request was sent. So
-    /// no clocks have to agree.
+    /// Compare the deadline with [`clock::now`](crate::clock::now). It is measured from before the
+    /// request was sent, so it does not need synchronized clocks.
     ///
     /// # Cancel safety
     ///
-    /// Dropping the future leaves it open whether the hold was renewed.
+    /// If the future is dropped, the lock may or may not be renewed.
     ///
     /// # Errors
     ///
-    /// [`ErrorKind::Invalid`] for a [place in line](Grant::is_place). Otherwise if the store cannot
-    /// be reached, refuses, or does not answer before the new deadline.
+    /// [`ErrorKind::Invalid`] if `grant` is a [queue position](Grant::is_place). Also fails if the
+    /// store request fails or does not complete before the new deadline.
     pub async fn renew(&self, grant: &Grant) -> Result<Option<Moment>> {
         const ATTEMPT: &str = "renew";
         if grant.is_place {
@@ -93,16 +91,16 @@ impl Client {
         holds.then(|| self.deadline(grant, ATTEMPT, sent)).transpose()
     }
 
-    /// Asks the store about a detached hold. Returns `None` if it is not ours any more, or if its
-    /// holder has no time left to act.
+    /// Queries the state of a detached lock. Returns `None` if it is no longer held or its deadline
+    /// has passed.
     ///
-    /// Cancel safe: it only reads.
+    /// Cancel safe.
     ///
     /// # Errors
     ///
-    /// If the store cannot be reached, refuses, or does not answer in time.
+    /// Fails if the store request fails or times out.
     pub async fn check(&self, grant: &Grant) -> Result<Option<Standing>> {
-        // A mutex has one holder, and thousands may wait for it.
+        // A mutex has one holder, so avoid reading thousands of waiters.
         let most = if grant.claim.limit() == 1 { 1 } else { usize::MAX };
         let looking = || self.store_of(grant).head(grant.key(), most);
         let LastAnswer { body: head, sent, .. } = self.insist(grant, "check", looking).await?;
@@ -115,38 +113,38 @@ impl Client {
         Ok(standing.filter(|standing| standing.left != Some(Duration::ZERO)))
     }
 
-    /// Releases a detached hold, or gives up a place in line. Returns whether it was held and still
-    /// ours.
+    /// Releases a detached lock or abandons a queue position, and reports whether the lock was
+    /// still held.
     ///
-    /// After an error the same call may be repeated. The store does not remember how a hold ended.
-    /// So the result is [`Released::Lost`] also if an earlier call ended the hold.
+    /// It is safe to retry after an error. Stores do not remember past releases, so the result is
+    /// [`Released::Lost`] if an earlier call already released the lock.
     ///
     /// # Cancel safety
     ///
-    /// Dropping the future leaves it open whether the hold was released; release it again.
+    /// If the future is dropped, the lock may still be held. Release it again.
     ///
     /// # Errors
     ///
-    /// If the store cannot be reached, refuses, or does not answer within the grant's TTL. Also if
-    /// the hold is gone after a lost answer: the first request has probably released it.
+    /// Fails if the store request fails or takes longer than the grant's TTL. Also fails if a
+    /// response was lost and the retry finds the lock gone, in which case the first attempt
+    /// probably released it.
     pub async fn release(&self, grant: &Grant) -> Result<Released> {
         let leaving = || self.store_of(grant).leave(&grant.session, &grant.claim);
         let LastAnswer { body, doubt, .. } = self.insist(grant, "release", leaving).await?;
-        // A place that was granted meanwhile is in no history.
+        // A queue position has no history entry, even if it has since been granted.
         let has_ended = !grant.is_place && (body == Left::Released || doubt.is_some());
         if let Some(recorder) = self.recorder().filter(|_| has_ended) {
             recorder.ended(grant.key(), grant.claim_id(), HoldState::Released);
         }
         match (body, doubt) {
             (Left::Released, _) => Ok(Released::Held),
-            // Nobody worked under a place, so it does not matter which request gave it up.
+            // No work ran under a queue position, so it does not matter which attempt removed it.
             (Left::Gone, Some(doubt)) if !grant.is_place() => Err(doubt),
             (Left::Withdrawn | Left::Gone, _) => Ok(Released::Lost),
         }
     }
 
-    /// The deadline of the holder after an answer to a request that extended the lease. `sent` is
-    /// when the request was sent.
+    /// Returns the deadline established by a renewal sent at `sent`, or fails if it has passed.
     fn deadline(&self, grant: &Grant, attempt: &'static str, sent: Moment) -> Result<Moment> {
         let deadline = sent + grant.acts_for();
         if clock::now() < deadline {
@@ -158,12 +156,11 @@ impl Client {
         Err(error.about(grant.key()).outcome_unknown())
     }
 
-    /// Repeats a request until the store answers. For other holds, the task of their session does
-    /// this.
+    /// Retries a request, as the session task does for ordinary holds.
     ///
-    /// The store may refuse for a moment, while its servers elect a leader. Or one of its servers
-    /// stands still. Some stores only turn to another server when their caller gives up. So each
-    /// request has a quarter of the TTL at most, and the last one has the rest.
+    /// A store may fail briefly during a leader election, or one of its servers may hang. Some
+    /// stores only switch servers when the caller times out, so each attempt gets at most a quarter
+    /// of the TTL, and the last gets the remainder.
     async fn insist<T, F: Future<Output = Result<T>>>(
         &self,
         grant: &Grant,
@@ -171,7 +168,7 @@ impl Client {
         request: impl Fn() -> F,
     ) -> Result<LastAnswer<T>> {
         let (begun, ttl) = (clock::now(), grant.ttl());
-        // The last answer must come before the end of the TTL, because it says what is wrong.
+        // Leave time for the last response, which explains the failure, to arrive within the TTL.
         let until = begun + LONGEST.min(ttl * 3 / 4);
         let each = short_limit(ttl);
         let mut backoff = random::retries();
@@ -208,7 +205,6 @@ impl Client {
         answered.map_err(|error| error.about(grant.key()))
     }
 
-    /// The store that has the session of the grant.
     fn store_of(&self, grant: &Grant) -> &Arc<dyn Store> {
         self.handle_of(grant.key()).store()
     }

@@ -1,4 +1,4 @@
-//! Elections: one leader at a time, and its address.
+//! Leader election, built on a lock whose note carries the leader's address.
 
 mod detached;
 mod history;
@@ -18,34 +18,35 @@ use self::history::OfficeChange;
 
 pub use self::observe::OfficeObserver;
 
-/// An office for one leader at a time. The leader has a note, usually its address.
+/// A leader election, with one leader at a time. The leader publishes a note, usually its address.
 ///
-/// A leader is the holder of a lock: the lock is renewed in the background, and its fence is the
-/// term. A process that takes orders from the leader should refuse a smaller term than it has seen.
+/// The leader holds a lock that is renewed in the background, and the lock's fencing token is its
+/// *term*. Processes that take orders from the leader should reject a term lower than one they have
+/// seen.
 ///
 /// ```
 /// # leasehold::doc_test(async {
 /// # let client = leasehold::Client::open("memory:")?;
 /// let office = client.election("scheduler")?;
-/// let leader = office.campaign("10.0.0.7:8080").await?; // waits until it leads
+/// let leader = office.campaign("10.0.0.7:8080").await?; // waits until elected
 /// println!("leads in term {}", leader.term());
 ///
 /// let now = office.leader().await?.expect("somebody leads");
 /// assert_eq!(now.note.as_str(), "10.0.0.7:8080"); // what followers connect to
 ///
 /// leader.proclaim("10.0.0.7:9090").await?; // the note changes, the term stays
-/// leader.resign().await?; // the next in line leads at once
+/// leader.resign().await?; // the next candidate takes over
 /// # Ok(()) });
 /// ```
 ///
-/// If the store keeps records, the record of the key has each change of office, so that
-/// [`Election::observe`] misses none of them.
+/// If the store supports records, leadership changes are recorded so that [`Election::observe`]
+/// does not miss them.
 #[derive(Debug, Clone)]
 pub struct Election {
     lock: Lock,
 }
 
-/// The office of this leader. Dropping it resigns in the background.
+/// A guard for this client's leadership. Dropping it resigns in the background.
 #[derive(Debug)]
 #[must_use = "dropping a leader resigns"]
 pub struct Leader {
@@ -53,27 +54,27 @@ pub struct Leader {
     guard: Guard,
 }
 
-/// A leader, as others see it.
+/// A leader, as seen by other clients.
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Leadership {
-    /// The term, if the store knows it. It is greater than the term of every earlier leader.
+    /// The term, if the store knows it. It is greater than every earlier leader's term.
     pub term: Option<Fence>,
-    /// The name that the leader gave itself.
+    /// The leader's owner name.
     pub owner: Note,
-    /// The last note that the leader proclaimed.
+    /// The leader's latest note.
     pub note: Note,
 }
 
-/// An event for an observer.
+/// An event reported to an election observer.
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Observed {
-    /// This leader was elected, or proclaimed another note.
+    /// A leader was elected or changed its note.
     Leads(Leadership),
-    /// The office has no leader.
+    /// There is no leader.
     Vacant,
-    /// The observer was away for too long. This many changes are forgotten.
+    /// The observer fell behind and missed this many changes.
     Missed(u64),
 }
 
@@ -82,27 +83,27 @@ impl Election {
         Self { lock }
     }
 
-    /// The lock of the office. Its holder leads; [`Election::take_office`] tells the observers.
+    /// Returns the lock that the leader holds. After acquiring it directly, call
+    /// [`Election::take_office`] to notify observers.
     #[must_use]
     pub const fn lock(&self) -> &Lock {
         &self.lock
     }
 
-    /// Waits until this client leads. `note` is for others to read: at most 1024 bytes, not secret.
+    /// Waits until this client is the leader. `note` is public, and limited to 1024 bytes.
     ///
     /// Cancel safe like [`Lock::lock`].
     ///
     /// # Errors
     ///
-    /// As for [`Lock::lock`], and [`ErrorKind::Invalid`] for an invalid note.
+    /// [`ErrorKind::Invalid`] for an invalid note, or any error from [`Lock::lock`].
     pub async fn campaign(&self, note: &str) -> Result<Leader> {
         let lock = self.lock.clone().note(note)?;
         let mut backoff = random::retries();
         loop {
             let guard = lock.lock().await?;
             match self.take_office(guard).await {
-                // The hold was lost before the leader took office. The client goes to the back of
-                // the line.
+                // The lock was lost before the leadership was recorded, so rejoin the queue.
                 Err(error) if error.is_transient() || error.kind() == ErrorKind::Lost => {
                     tracing::warn!(%error, "could not become the leader, campaigning again");
                 }
@@ -112,20 +113,20 @@ impl Election {
         }
     }
 
-    /// The same election, whose campaigns wait as after [`Lock::fail_on_deadlock`].
+    /// Applies [`Lock::fail_on_deadlock`] to campaigns.
     #[must_use]
     pub fn fail_on_deadlock(mut self) -> Self {
         self.lock = self.lock.fail_on_deadlock();
         self
     }
 
-    /// Leads if the office is vacant and nobody waits for it. Otherwise returns `None`.
+    /// Becomes the leader if there is no leader or waiting candidate, and otherwise returns `None`.
     ///
     /// Cancel safe like [`Lock::lock`].
     ///
     /// # Errors
     ///
-    /// As for [`Lock::try_lock`], and as for [`Election::take_office`].
+    /// Any error from [`Lock::try_lock`] or [`Election::take_office`].
     pub async fn try_campaign(&self, note: &str) -> Result<Option<Leader>> {
         match self.lock.clone().note(note)?.try_lock().await? {
             Some(guard) => self.take_office(guard).await.map(Some),
@@ -133,8 +134,8 @@ impl Election {
         }
     }
 
-    /// Takes office with a hold of [`Election::lock`], and records it for observers. This is for
-    /// callers that wait for the lock in their own way; [`Election::campaign`] does both.
+    /// Turns a guard for [`Election::lock`] into a [`Leader`], and records it for observers. Use
+    /// this if you acquire the lock yourself instead of calling [`Election::campaign`].
     ///
     /// # Cancel safety
     ///
@@ -142,29 +143,29 @@ impl Election {
     ///
     /// # Errors
     ///
-    /// [`ErrorKind::Lost`] if the hold was lost meanwhile, [`ErrorKind::Invalid`] if the record of
-    /// the key belongs to something else or the guard is for another key; and if the store cannot
-    /// be reached.
+    /// - [`ErrorKind::Lost`] if the lock was lost.
+    /// - [`ErrorKind::Invalid`] if the guard is for another key, or the key's record has another
+    ///   use.
+    /// - The store is unreachable.
     pub async fn take_office(&self, guard: Guard) -> Result<Leader> {
         self.lock.check_key_of(&guard, "become the leader of")?;
         let leader = Leader { election: self.clone(), guard };
         leader.write_down().await?;
-        // The store may have taken a long time to answer.
+        // The write may have outlasted the lease.
         leader.check()?;
         metrics::leads(&self.lock.handle().settings().groups, self.lock.key(), leader.term());
         Ok(leader)
     }
 
-    /// The present leader; `None` if the office is vacant. A freeze is no leader.
+    /// Returns the current leader, if any. A freeze is not a leader.
     ///
-    /// In etcd the next candidate in line leads as soon as it notices that its turn has come. Until
-    /// then the office is vacant.
+    /// On etcd, there is no leader until the next candidate notices that it is first in the queue.
     ///
-    /// Cancel safe: it only reads.
+    /// Cancel safe.
     ///
     /// # Errors
     ///
-    /// If the store cannot be reached or refuses, and if it shows no leader during a
+    /// Fails if a store request fails, or if the store shows no leader during a
     /// [quarantine](crate::Error::quarantine).
     pub async fn leader(&self) -> Result<Option<Leadership>> {
         let holder = self.lock.handle().holder(self.lock.key()).await?;
@@ -177,101 +178,101 @@ impl Election {
         Ok(Some(Leadership { term, owner: party.owner, note: party.note }))
     }
 
-    /// The present leader, and then every change. The stream looks at the store twice a second. It
-    /// reports each leader in order, also a leader that led for a shorter time, and each note.
+    /// Streams the current leader, followed by each change of leader or note in order. It polls
+    /// twice a second, but also reports leaders that came and went between polls.
     ///
-    /// The stream reports trouble with the store and goes on. It ends after an error that asking
-    /// again cannot help. It misses no change of office by a leasehold client if the store keeps
-    /// records and the observer looks again before 64 more changes ([`Observed::Missed`]). Leaders
-    /// by other recipes (`etcdctl elect`), and leaders over a store without records, are seen only
-    /// if they lead when the stream looks.
+    /// If the store supports records, no change made by a leasehold client is missed, provided the
+    /// stream polls again before 64 more changes occur (see [`Observed::Missed`]). Without records,
+    /// and for leaders elected by other tools such as `etcdctl elect`, it only sees the leader at
+    /// each poll.
     ///
-    /// Needs a runtime with a timer. The stream may be dropped at any time.
+    /// The stream yields transient errors and continues, but terminates after a permanent error. It
+    /// requires a runtime with timers, and may be dropped at any time.
     pub fn observe(&self) -> impl Stream<Item = Result<Observed>> + Send + Unpin + use<> {
         observe::events(self.observer())
     }
 
-    /// The same for a caller that decides when to look.
+    /// Like [`Election::observe`], but lets you decide when to poll.
     #[must_use]
     pub fn observer(&self) -> OfficeObserver {
         OfficeObserver::new(self)
     }
 }
 
-/// Whether a holder leads. See [`Store::inspect`](crate::store::Store::inspect) for a claim that
-/// has neither a fence nor an age.
+/// Whether a holder is a leader. See [`Store::inspect`](crate::store::Store::inspect) for claims
+/// with neither a fencing token nor an age.
 fn leads(holder: &Party) -> bool {
     !holder.is_freeze()
         && (holder.claim.is_none() || holder.fence.is_some() || holder.age.is_some())
 }
 
 impl Leader {
-    /// The term: the fence of the hold. It is greater than the term of every earlier leader.
+    /// Returns the term, which is the lock's fencing token. It is greater than every earlier
+    /// leader's term.
     #[must_use]
     pub const fn term(&self) -> Fence {
         self.guard.fence()
     }
 
-    /// The hold of the office.
+    /// Returns the underlying guard.
     pub const fn guard(&self) -> &Guard {
         &self.guard
     }
 
-    /// As [`Guard::check`].
+    /// Checks that the leader may still act. See [`Guard::check`].
     pub fn check(&self) -> Result<()> {
         self.guard.check()
     }
 
-    /// As [`Guard::lost`].
+    /// Resolves when leadership is lost. See [`Guard::lost`].
     ///
     /// Cancel safe.
     pub async fn lost(&self) {
         self.guard.lost().await;
     }
 
-    /// As [`Guard::cancellation`].
+    /// Returns a token that is cancelled when leadership is lost. See [`Guard::cancellation`].
     #[must_use]
     pub fn cancellation(&self) -> CancellationToken {
         self.guard.cancellation()
     }
 
-    /// Changes the note and keeps the office.
+    /// Updates the leader's note without giving up leadership.
     ///
     /// # Cancel safety
     ///
-    /// Dropping the future leaves it open which note counts, and whether observers are told.
+    /// If the future is dropped, either note may apply, and observers may not be notified.
     ///
     /// # Errors
     ///
-    /// As for [`Guard::set_note`].
+    /// Any error from [`Guard::set_note`].
     pub async fn proclaim(&self, note: &str) -> Result<()> {
         self.guard.set_note(note).await?;
         self.write_down().await
     }
 
-    /// Leaves the office. The next client in line leads at once. Returns whether the office was
-    /// still ours.
+    /// Resigns, so that the next candidate takes over immediately. Reports whether this client was
+    /// still the leader.
     ///
-    /// Its cancel safety and its errors are those of [`Guard::release`].
+    /// See [`Guard::release`] for cancel safety and errors.
     pub async fn resign(self) -> Result<Released> {
         let written = async {
             let Some(record) = self.history_with(true).await? else { return Ok(()) };
             self.guard.write_once(&record).await.map(drop)
         };
         if let Err(error) = written.await {
-            // Observers then see a vacant office, or the next leader.
+            // Observers will still see the vacancy or the next leader.
             tracing::debug!(%error, "could not record the resignation");
         }
         self.guard.release().await
     }
 
-    /// Adds the present leader and its note to the history, while the claim holds.
+    /// Appends this leader and its note to the history, provided the lock is still held.
     async fn write_down(&self) -> Result<()> {
         let Some(record) = self.history_with(false).await? else { return Ok(()) };
         self.guard.write(&record).await.map(drop)
     }
 
-    /// The history with the present state of this leader; `None` if the store keeps no records.
     async fn history_with(&self, resigned: bool) -> Result<Option<Record>> {
         let change = || OfficeChange {
             term: self.term().get(),

@@ -1,4 +1,4 @@
-//! The right to a hold that outlives its guard, and the token that carries it between processes.
+//! [`Grant`], the handle to a detached lock, and the token that carries it between processes.
 
 use std::time::Duration;
 
@@ -8,24 +8,23 @@ use leasehold_core::{
 };
 use leasehold_store::error::{Error, ErrorKind, Result};
 
-/// The beginning of the token of a place in line. Without it, another process could take the place
-/// for a hold.
+/// The token prefix that stops another process from mistaking a queue position for a hold.
 const PLACE: &str = "place.";
 
-/// How the store learns of the death of a waiter, as the token of its place says.
+/// How the store detects that a queued waiter has died. Encoded in the token.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum PlaceLease {
-    /// A request that finds the grant leaves it with its whole TTL.
+    /// The request that discovers the grant leaves it with a full TTL.
     Plain,
-    /// The session may have a short lease, and needs a renewal after the grant.
+    /// The session may have a shortened lease, and must be renewed after the grant.
     ShortSession,
-    /// A record of the release acfd1079 stands for the waiter.
+    /// A record written by release 0.2.1 represents the waiter.
     Record,
 }
 
 impl PlaceLease {
-    /// The text after [`PLACE`]. A release that does not know it must not use the grant. It takes
-    /// the text for a part of the session, and finds none.
+    /// The marker after [`PLACE`]. Releases that do not know it must not use the grant: they parse
+    /// it as part of the session ID, and find no such session.
     const fn prefix(self) -> &'static str {
         match self {
             Self::Plain => "",
@@ -35,28 +34,28 @@ impl PlaceLease {
     }
 }
 
-/// The TTL by which requests are timed if the token does not have one. No deadline counts from it.
+/// Used for request timeouts if the token has no TTL. Never used to compute a deadline.
 const ASSUMED_TTL: Duration = Duration::from_secs(30);
 
-/// A hold without a guard. Nobody renews it, so it lasts for its TTL. A process that has its token
-/// can renew, check and release it. [`Client::claim`](crate::Client::claim) also gives the right to
-/// a place in line in this form.
+/// A detached lock, or a queue position returned by [`Client::claim`](crate::Client::claim).
+///
+/// It is not renewed automatically, and expires after its TTL. Any process with its token can
+/// renew, check and release it.
 #[derive(Debug, Clone)]
 pub struct Grant {
     pub(crate) session: SessionId,
     pub(crate) claim: Claim,
-    /// `None` for a claim that waits, and for a grant that was read from a token.
     pub(crate) fence: Option<Fence>,
     pub(crate) is_place: bool,
     pub(crate) lease: PlaceLease,
-    /// When a place began to wait, as far as this process knows. A token does not contain it.
+    /// When the wait began, as far as this process knows. Not part of the token.
     pub(crate) waits_since: Option<Moment>,
-    /// The timing of the grant. Another client may have another timing.
+    /// The timing at grant time, which may differ from the current client's.
     ttl: Duration,
     drift: Duration,
-    /// Whether the token is one of the release 2145e984.
+    /// Whether the token comes from release 0.0.1.
     pub(crate) is_former: bool,
-    /// Most such tokens have no timing. Only the store then knows when the hold ends.
+    /// False for most 0.0.1 tokens, whose expiry only the store knows.
     pub(crate) is_timed: bool,
 }
 
@@ -77,23 +76,22 @@ impl Grant {
         }
     }
 
-    /// The fence of this hold, which the store shows as `holder`. If the store cannot tell which
-    /// release made the hold, the token does: 2145e984 has the smaller fences.
+    /// Picks this hold's fencing token if the store cannot tell which release created `holder`.
+    /// Release 0.0.1 uses the lower token.
     pub(crate) fn fence_of(&self, holder: &Party) -> Option<Fence> {
         if self.is_former { holder.fences().min() } else { holder.fences().max() }
     }
 
-    /// The condition that the claim holds.
     pub(crate) const fn provided_held(&self) -> Provided<'_> {
         Provided::Held(&self.session, &self.claim)
     }
 
-    /// Reads a token that [`Grant::token`] made. The token does not contain the fence: see
-    /// [`Client::check`](crate::Client::check).
+    /// Parses a token from [`Grant::token`]. It does not include the fencing token, which you can
+    /// get from [`Client::check`](crate::Client::check).
     ///
     /// # Errors
     ///
-    /// [`ErrorKind::Invalid`] if the text is not such a token, or belongs to another key.
+    /// [`ErrorKind::Invalid`] if the token is malformed or belongs to another key.
     pub fn from_token(key: Key, token: &str) -> Result<Self> {
         let detail = "this token is not from a grant of this key. Pass the grant's `token` \
                       unmodified";
@@ -101,46 +99,47 @@ impl Grant {
         read(key, token).ok_or(refused)
     }
 
-    /// The key of the hold.
+    /// Returns the lock's key.
     #[must_use]
     pub const fn key(&self) -> &Key {
         &self.claim.key
     }
 
-    /// The claim in the store.
+    /// Returns the claim's ID in the store.
     #[must_use]
     pub const fn claim_id(&self) -> &ClaimId {
         &self.claim.id
     }
 
-    /// The fencing token; `None` for a grant that was read from a token.
+    /// Returns the fencing token, or `None` for a queue position or a grant parsed from a token.
     #[must_use]
     pub const fn fence(&self) -> Option<Fence> {
         self.fence
     }
 
-    /// Whether this is a place in line, with which [`Client::claim`](crate::Client::claim) goes on.
-    /// The claim may hold meanwhile, but this was not proven.
+    /// Returns whether this is a queue position to resume with
+    /// [`Client::claim`](crate::Client::claim). The lock may have been granted since, but that is
+    /// unconfirmed.
     #[must_use]
     pub const fn is_place(&self) -> bool {
         self.is_place
     }
 
-    /// How long the hold lasts after each renewal. If a token of the release 2145e984 does not say
-    /// it, this is 30 seconds, and [`Grant::acts_for`] is zero.
+    /// Returns how long the lock lasts after each renewal. For a 0.0.1 token without a TTL, this is
+    /// 30 seconds and [`Grant::acts_for`] is zero.
     #[must_use]
     pub const fn ttl(&self) -> Duration {
         self.ttl
     }
 
-    /// How long the holder may act after an acquisition or a renewal, counted from the moment at
-    /// which the request was sent: the TTL without the margin for the clocks.
+    /// Returns how long the holder may act after sending a successful acquisition or renewal: the
+    /// TTL minus the drift margin.
     #[must_use]
     pub const fn acts_for(&self) -> Duration {
         if self.is_timed { self.ttl.saturating_sub(self.drift) } else { Duration::ZERO }
     }
 
-    /// How long the holder may act if the store says that the lease lasts for `left`.
+    /// How long the holder may act if the store reports `left` on the lease.
     pub(crate) fn trusted(&self, left: Duration) -> Duration {
         // The drift margin covers one TTL, and a server may grant a longer lease.
         if self.is_timed {
@@ -150,8 +149,8 @@ impl Grant {
         }
     }
 
-    /// The token that gives power over the hold, with the timing of the grant. Keep it secret, like
-    /// a password that is valid as long as the hold.
+    /// Returns a token that controls the lock and encodes its timing. Keep it secret, like a
+    /// password, for as long as the lock is held.
     #[must_use]
     pub fn token(&self) -> String {
         let (units, limit) = (self.claim.units(), self.claim.limit());
@@ -161,7 +160,7 @@ impl Grant {
             return format!("{session}.{claim}{share}");
         }
         let ttl = self.ttl.as_millis();
-        // Rounded up, because a deadline may be too early but not too late.
+        // Round up, because a deadline may be early but never late.
         let drift = self.drift.as_nanos().div_ceil(1_000_000);
         let mark = mark(&self.claim.key);
         let place = if self.is_place { PLACE } else { "" };
@@ -170,13 +169,12 @@ impl Grant {
     }
 }
 
-/// Half of a hash of the key. A caller with several holds may mix up their tokens. It would then
-/// end a hold while it works under it, or believe in a hold that it does not renew.
+/// A checksum of the key. It catches a caller that mixes up its tokens, and would otherwise release
+/// a lock it is still using or trust one it is not renewing.
 fn mark(key: &Key) -> String {
     format!("{:08x}", hash(key.as_str()) >> 32)
 }
 
-/// Reads the text that [`Grant::token`] writes.
 fn read(key: Key, token: &str) -> Option<Grant> {
     let (token, is_place) = match token.strip_prefix(PLACE) {
         Some(token) => (token, true),
@@ -187,7 +185,7 @@ fn read(key: Key, token: &str) -> Option<Grant> {
         .find_map(|lease| Some((lease, token.strip_prefix(lease.prefix()).filter(|_| is_place)?)))
         .unwrap_or((PlaceLease::Plain, token));
     let (rest, claim) = token.rsplit_once('.')?;
-    // The token of a mutex does not contain its share.
+    // A mutex token omits the share.
     let (id, share) = claim.split_once('-').unwrap_or((claim, "1of1"));
     let (units, limit) = share.split_once("of")?;
     let (id, units, limit) = (ClaimId::from_hex(id)?, units.parse().ok()?, limit.parse().ok()?);
@@ -212,25 +210,25 @@ fn read(key: Key, token: &str) -> Option<Grant> {
     })
 }
 
-/// Splits `SESSION.TTL.DRIFT.MARK`. The name of a session may contain dots.
+/// Splits `SESSION.TTL.DRIFT.MARK`. The session ID may contain dots.
 fn split_timing(text: &str) -> Option<(&str, Duration, Duration, &str)> {
     let mut parts = text.rsplitn(4, '.');
     let (marked, drift, ttl) = (parts.next()?, millis(parts.next()?)?, millis(parts.next()?)?);
     is_hex(marked).then_some((parts.next()?, ttl, drift, marked))
 }
 
-/// The grant of a token of the release 2145e984, which has only a session and a claim. The session
-/// is `ID`, or `ID.TTL.OWNER` in Redis, or `ID-TTL` in `ZooKeeper`.
+/// Parses a 0.0.1 token, which has only a session and a claim. The session is `ID`, `ID.TTL.OWNER`
+/// on Redis, or `ID-TTL` on ZooKeeper.
 fn read_former(session: &str, claim: Claim) -> Option<Grant> {
     let (id, rest) = session.split_at(session.find(['.', '-']).unwrap_or(session.len()));
-    // An id is longer than a mark. So the end of a token that was cut is refused.
+    // An ID is longer than a key checksum, so this rejects the tail of a truncated token.
     if !is_hex(id) || id.len() <= 8 {
         return None;
     }
     if let Some(rest) = rest.strip_prefix('.') {
         millis(rest.split_once('.')?.0)?;
     }
-    // ZooKeeper does not say when a hold ends, so the TTL of the session has to.
+    // ZooKeeper does not report expiry times, so use the TTL in the session ID.
     let named = rest.strip_prefix('-');
     let timing = Timing::new(named.map_or(Some(ASSUMED_TTL), millis)?).ok()?;
     let grant = Grant::new(SessionId::new(session), claim, timing);

@@ -1,4 +1,4 @@
-//! The guard: through it, the caller checks, changes and releases a hold.
+//! [`Guard`], through which a holder checks, updates and releases its lock.
 
 use std::num::NonZeroU32;
 use std::sync::{Arc, OnceLock};
@@ -20,56 +20,58 @@ use crate::grant::Grant;
 use crate::recorder::RecordedHold;
 use crate::session::{Alarm, ClaimEnd, Entry, Handle, Hold};
 
-/// A hold. It is renewed in the background until it is released, dropped or lost.
+/// A held lock. Its lease is renewed in the background until it is released, dropped or lost.
 ///
-/// Its promises about time are exact:
+/// # Timing guarantees
 ///
-/// - [`check`](Guard::check) is true only if its reading of the clock came before the deadline.
-/// - While the process is scheduled, the loss is signalled before the deadline, whether or not the
-///   store answers. After a stop or a suspend, the first `check` fails. There is one exception: the
-///   clock may not count the pause of a virtual machine.
-/// - A stopped process can do nothing. Only the [`fence`](Guard::fence) protects the resource then:
-///   send the fence to the resource, and let it refuse a smaller fence than it has seen. The module
-///   [`fence`](crate::fence) has this ready for databases, files and services.
+/// - [`check`](Guard::check) succeeds only if it read the clock before the deadline.
+/// - While the process is scheduled, a loss is signalled before the deadline, even if the store
+///   does not respond. After the process is stopped or suspended past its deadline, the first
+///   `check` fails. The one exception is a virtual machine pause, which the clock may not count.
+/// - A paused process cannot react to a loss, so only the [fencing token](Guard::fence) protects
+///   the resource. Send it with each write, and have the resource reject a token lower than one it
+///   has seen. The [`fence`](crate::fence) module implements this for databases, files and
+///   services.
 ///
-/// If a guard is dropped, the hold is released in the background. A later try of the same client
-/// waits for this if the hold is in its way. At the end of a program, the runtime may stop before
-/// the release, and the hold then lasts for its TTL. So call [`release`](Guard::release) there,
-/// which also says whether the hold was still ours.
+/// # Dropping
+///
+/// Dropping a guard releases the lock in the background. A later try-lock on the same client waits
+/// for that release if it conflicts. Before your application exits, call
+/// [`release`](Guard::release) instead, because the runtime may stop first and leave the lock held
+/// for its TTL.
 #[derive(Debug)]
 #[must_use = "dropping a guard releases its hold"]
 pub struct Guard {
-    // This comes before the hold, so that it keeps no entry after the hold.
+    // Declared before `hold`, so that its reference to the entry is dropped first.
     alarm: OnceLock<Box<Alarm>>,
-    // This comes before the hold, so that the end is noted before the next task gets the hold.
+    // Declared before `hold`, so that the release is recorded before the next task gets the lock.
     recorded: Option<Box<RecordedHold>>,
     hold: Hold,
     note: Mutex<Note>,
 }
 
-/// The result of a release.
+/// Whether a lock was still held when it was released.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Released {
-    /// The hold was still ours when the release began: nobody else had held the key since the
+    /// The lock was still held when the release began, and no other client had held it since the
     /// grant.
     ///
-    /// Sometimes this follows from the deadline alone, which had not passed then: if the answer to
-    /// the release was lost or late, and if the hold went to another task of this client
-    /// ([`ClientBuilder::quantum`](crate::ClientBuilder::quantum)) or
-    /// [lingers](crate::ClientBuilder::linger). A hold that an operator broke then counts as held,
-    /// unless the store has already reported its end.
+    /// If the store's response was lost or late, or if the lock was [handed to another
+    /// task](crate::ClientBuilder::quantum) or [lingers](crate::ClientBuilder::linger), this only
+    /// means that the deadline had not passed. A lock that an operator broke is then reported as
+    /// held, unless the store had already reported the loss.
     Held,
-    /// The hold was already lost, so somebody else may have held the key. After a signalled loss
-    /// this is always the result: a store may have the hold because it came back with a backup.
+    /// The lock was already lost, so another client may have held it. This is always the result
+    /// after a loss was signalled, because a store that still has the hold may have been restored
+    /// from a backup.
     Lost,
 }
 
-/// Whether a request that was carried out may still have copies on their way.
+/// Whether a successful request may still have duplicates in flight.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Certainty {
-    /// No copy is on its way.
     Done,
-    /// An earlier copy may still arrive, as long as the hold lasts.
+    /// An earlier attempt may still take effect for as long as the lock is held.
     MayComeAgain,
 }
 
@@ -79,31 +81,30 @@ impl Guard {
         Self { alarm: OnceLock::new(), recorded, hold, note }
     }
 
-    /// Tells the history, if the client keeps one.
+    /// Records an event if history is enabled.
     pub(crate) fn record(&self, tell: impl FnOnce(&RecordedHold)) {
         if let Some(recorded) = &self.recorded {
             tell(recorded);
         }
     }
 
-    /// Counts the longest time that it is held from now.
+    /// Restarts the `max_hold` timer.
     pub(crate) fn count_from_now(&self) {
         self.handle().count_from(clock::now(), [self.entry()]);
     }
 
-    /// Holds without a longest time until [`Guard::count_from_now`].
+    /// Suspends the `max_hold` timer until [`Guard::count_from_now`].
     pub(crate) fn count_later(&self) {
         self.handle().count_later(self.entry());
     }
 
-    /// The held units, after the last amendment: 1 for a mutex or a reader, `u32::MAX` for a
+    /// Returns the number of units currently held: 1 for a mutex or a reader, `u32::MAX` for a
     /// writer.
     #[must_use]
     pub fn units(&self) -> u32 {
         self.entry().units()
     }
 
-    /// The note, after the last change.
     pub(crate) fn current_note(&self) -> Note {
         self.note.lock().clone()
     }
@@ -116,35 +117,35 @@ impl Guard {
         self.hold.entry()
     }
 
-    /// The key of the hold.
+    /// Returns the lock's key.
     #[must_use]
     pub fn key(&self) -> &Key {
         &self.entry().claim.key
     }
 
-    /// The session and the claim in the store. A request that compares them may arrive after the
-    /// hold has ended, so the hold is not passed on to another task.
+    /// Returns the session and claim, and disables handoff to other tasks, because a request that
+    /// is conditional on this claim may arrive after the release.
     #[cfg(any(feature = "etcd", feature = "zookeeper"))]
     pub(crate) fn claim(&self) -> (&SessionId, &Claim) {
         self.hold.keep();
         (&self.entry().session, &self.entry().claim)
     }
 
-    /// The fencing token of this hold. It is greater than that of every earlier conflicting hold of
-    /// the key, as long as the store keeps its data.
+    /// Returns the fencing token. As long as the store keeps its data, it is greater than the token
+    /// of every earlier conflicting hold on this key.
     #[must_use]
     pub const fn fence(&self) -> Fence {
         self.hold.fence()
     }
 
-    /// The moment until which the holder may act. Each renewal moves it. Compare it with
+    /// Returns the time until which the holder may act. Each renewal extends it. Compare it with
     /// [`clock::now`](crate::clock::now).
     #[must_use]
     pub fn deadline(&self) -> Moment {
         self.entry().deadline()
     }
 
-    /// The time until the loss signal, if the hold is not renewed; zero if the hold is lost.
+    /// Returns the time until a loss is signalled unless a renewal succeeds, or zero after a loss.
     #[must_use]
     pub fn remaining(&self) -> Duration {
         if self.entry().is_lost() {
@@ -153,21 +154,20 @@ impl Guard {
         self.entry().lost_at().since(clock::now())
     }
 
-    /// Whether the holder may still act. This is cheap: it reads a clock and asks nobody.
+    /// Checks that the holder may still act. This only reads a clock, so it is cheap.
     ///
     /// # Errors
     ///
-    /// [`ErrorKind::Lost`] if the loss was signalled or its time has come.
+    /// [`ErrorKind::Lost`] if the loss signal has fired or is due.
     pub fn check(&self) -> Result<()> {
         if self.hold.is_good() { Ok(()) } else { Err(self.loss_error()) }
     }
 
-    /// Like [`Guard::check`], for the end of the work. The end of the client leaves time for this.
+    /// Like [`Guard::check`], but also lets a job run record its result while the client closes.
     fn may_end(&self) -> bool {
         self.hold.is_good() || self.entry().is_recalled_run(clock::now())
     }
 
-    /// The state of the hold, for the end of a job's run.
     pub(crate) fn tenure(&self) -> Tenure {
         match self.may_end() {
             true => Tenure::Held,
@@ -188,19 +188,20 @@ impl Guard {
         self.handle().error(ErrorKind::Lost, "keep holding", detail).about(self.key())
     }
 
-    /// Resolves when the hold is lost: a grace before the deadline, while the process is scheduled.
+    /// Resolves when the lock is lost. Unless the process is paused, this happens one grace period
+    /// before the deadline.
     ///
     /// Cancel safe.
     pub async fn lost(&self) {
         self.loss().await;
     }
 
-    /// Like [`Guard::lost`], for a future that outlives the borrow of the guard.
+    /// Like [`Guard::lost`], but does not borrow the guard.
     pub(crate) fn loss(&self) -> impl Future<Output = ()> + Send + use<> {
         let (lost, entry) = (self.entry().lost(), Arc::clone(self.entry()));
         async move {
             loop {
-                // The task that signals the loss may be on another runtime, which stands still.
+                // The task that signals the loss may be on another runtime that has stalled.
                 let left = entry.overdue_at().since(clock::now());
                 if left.is_zero() || tokio::time::timeout(left, lost.cancelled()).await.is_ok() {
                     return;
@@ -209,44 +210,44 @@ impl Guard {
         }
     }
 
-    /// A token that is cancelled when the hold is lost, for tasks and libraries. A release does not
-    /// cancel it, and cancelling it does not affect the guard.
+    /// Returns a token that is cancelled when the lock is lost. Releasing the lock does not cancel
+    /// the token, and cancelling the token does not affect the guard.
     ///
-    /// The background task of the client cancels the token. If its runtime stands still, or if a
-    /// subscriber or a recorder blocks it, a thread of the library cancels the token half a grace
+    /// If the client's background task is blocked, for example by a stalled runtime, a `tracing`
+    /// subscriber or a metrics recorder, a separate thread cancels the token half a grace period
     /// before the deadline.
     #[must_use]
     pub fn cancellation(&self) -> CancellationToken {
         self.alarm.get_or_init(|| Box::new(Alarm::of(self.entry()))).lost.child_token()
     }
 
-    /// Releases the hold, and returns whether it was still ours.
+    /// Releases the lock, and reports whether it was still held.
     ///
-    /// After an unknown outcome it asks again until the deadline. The claim id identifies the hold.
-    /// Thousands of releases at the same time take turns. A hold is renewed until its turn comes.
+    /// A request with an unknown outcome is retried with the same claim ID until the deadline.
+    /// Thousands of concurrent releases are queued, and each lock is renewed until its release is
+    /// sent.
     ///
     /// # Cancel safety
     ///
-    /// If the future is dropped, the release goes on in the background, as for a dropped guard.
+    /// If the future is dropped, the release continues in the background.
     ///
     /// # Errors
     ///
-    /// If the store did not answer before the deadline. The release goes on in the background, and
-    /// at worst the TTL ends the hold.
+    /// Fails if the store does not respond before the deadline. The release continues in the
+    /// background, and at worst the lock expires after its TTL.
     pub async fn release(mut self) -> Result<Released> {
         self.alarm.take();
         self.record(RecordedHold::end);
-        // This request takes the place of the release, so that the next task needs none.
+        // Reserve fencing tokens instead of releasing, so that the next task needs no request.
         let reserves = self.hold.lacks_fences_to_linger();
         if (!reserves || Box::pin(self.hold.reserve()).await) && self.hold.pass_on() {
             return Ok(Released::Held);
         }
-        // If this future is dropped, the request may still arrive. No other task may then have the
-        // hold.
+        // The release may arrive after this future is dropped, so no other task may get the hold.
         self.hold.keep();
         self.entry().set_leaving();
         let mut backoff = random::retries();
-        // The work ended with the call. If the lease has lapsed since, nothing was lost.
+        // The work finished before this call, so a lease that expires from here on is not a loss.
         let was_good = reserves || self.may_end();
         if !was_good {
             self.hold.count_if_overdue();
@@ -259,13 +260,13 @@ impl Guard {
             }
             let error = match self.handle().leave(self.entry()).await {
                 Ok(left) => {
-                    // An `enter` whose answer was lost may still arrive. Dropping `self` leaves
-                    // again.
+                    // An unacknowledged `enter` may still arrive. In that case, dropping `self`
+                    // releases again.
                     if !self.entry().is_suspect() {
                         self.hold.forget();
                     }
-                    // If the store does not know the claim any more, and the answer to an earlier
-                    // release was lost, that release probably ended the hold.
+                    // If the claim is gone and an earlier attempt had an unknown outcome, that
+                    // attempt probably released it.
                     let ours = was_good && (left == Left::Released || doubtful);
                     if !ours {
                         self.record(RecordedHold::was_lost);
@@ -282,20 +283,21 @@ impl Guard {
         }
     }
 
-    /// Changes the note, which others can read beside the holder's name, and keeps the hold. The
-    /// note has at most 1024 bytes and is not secret.
+    /// Updates the note that other clients see next to the holder's name. Notes are public, and
+    /// limited to 1024 bytes.
     ///
-    /// After an unknown outcome it asks again, for less than a TTL.
+    /// A request with an unknown outcome is retried for less than one TTL.
     ///
     /// # Cancel safety
     ///
-    /// If the future is dropped, the store has the old note or the new one. The hold stays.
+    /// If the future is dropped, the lock stays held, with either the old or the new note.
     ///
     /// # Errors
     ///
-    /// [`ErrorKind::Invalid`] if the text is too long or contains NUL; [`ErrorKind::Lost`] if the
-    /// hold was lost; [`ErrorKind::Unsupported`] for a store that cannot amend a hold; and if the
-    /// store cannot be reached. The store then has the old note or the new one.
+    /// - [`ErrorKind::Invalid`] if the note is too long or contains NUL.
+    /// - [`ErrorKind::Lost`] if the lock was lost.
+    /// - [`ErrorKind::Unsupported`] if the store cannot update a hold.
+    /// - The store is unreachable, in which case it may have either note.
     pub async fn set_note(&self, text: &str) -> Result<()> {
         let attempt = "change the note of";
         let note = Note::new(text).map_err(|error| {
@@ -304,22 +306,21 @@ impl Guard {
         self.amend(attempt, note, self.units()).await
     }
 
-    /// Turns this writer into a reader and admits other readers. No other writer comes in between,
-    /// and the fence stays.
+    /// Atomically downgrades a write lock to a read lock, keeping its fencing token. Other readers
+    /// are admitted, and no writer can get in between. Has no effect on a read lock.
     ///
-    /// After an unknown outcome it asks again, for less than a TTL. If the guard already reads,
-    /// nothing changes.
+    /// A request with an unknown outcome is retried for less than one TTL.
     ///
     /// # Cancel safety
     ///
-    /// If the future is dropped, other readers may or may not come in. The caller still holds, but
-    /// may only read.
+    /// If the future is dropped, other readers may or may not be admitted. You still hold the lock,
+    /// but may only read.
     ///
     /// # Errors
     ///
-    /// [`ErrorKind::Invalid`] if this is not a guard of an [`RwLock`](crate::RwLock);
-    /// [`ErrorKind::Lost`] if the hold was lost; and if the store cannot be reached. The caller may
-    /// only read then.
+    /// - [`ErrorKind::Invalid`] if the guard is not from an [`RwLock`](crate::RwLock).
+    /// - [`ErrorKind::Lost`] if the lock was lost.
+    /// - The store is unreachable, in which case you may only read.
     pub async fn downgrade(&self) -> Result<()> {
         let attempt = "read on with";
         let claimed = Share::from(&self.entry().claim);
@@ -333,8 +334,7 @@ impl Guard {
     }
 
     async fn amend(&self, attempt: &'static str, note: Note, units: u32) -> Result<()> {
-        // This counts from now on, whatever the outcome: the caller asked for fewer units and may
-        // not rely on more.
+        // Whatever the outcome, the caller can no longer rely on the units that it gave up.
         self.entry().reduce_to(units);
         let least = NonZeroU32::new(units).unwrap_or(NonZeroU32::MIN);
         self.hold.keep();
@@ -347,10 +347,10 @@ impl Guard {
         Ok(())
     }
 
-    /// Like [`Guard::write_success`] and a release, in one request if the store can do that.
+    /// Calls [`Guard::write_success`] and releases, in one request if the store supports it.
     pub(crate) async fn seal(mut self, record: &Record) -> Result<()> {
         if !self.handle().store().guarantees().seals {
-            // If the release fails, the TTL ends the hold. The record is written.
+            // The record is written, so a failed release can be left to the TTL.
             return self.write_success(record).await?.release().await.map(drop).or(Ok(()));
         }
         self.hold.if_dropped(ClaimEnd::AtDeadline);
@@ -361,7 +361,7 @@ impl Guard {
         self.insist("write the record of", || store.seal(&entry.session, &entry.claim, record))
             .await?;
         if self.entry().is_suspect() {
-            // An unanswered `enter` may still arrive. Dropping `self` releases the claim again.
+            // An unacknowledged `enter` may still arrive, so dropping `self` must release again.
             self.hold.if_dropped(ClaimEnd::Now);
         } else {
             self.hold.forget();
@@ -369,9 +369,8 @@ impl Guard {
         Ok(())
     }
 
-    /// Like [`Guard::write`], for a record that says that the work is done. If it cannot be
-    /// written, or if the future is dropped, nobody else gets the key before the deadline.
-    /// Otherwise the next client would repeat the work at once.
+    /// Writes a record that marks the work as done. If that fails or is cancelled, the key stays
+    /// locked until the deadline, so that the next client does not repeat the work immediately.
     pub(crate) async fn write_success(self, record: &Record) -> Result<Self> {
         self.hold.if_dropped(ClaimEnd::AtDeadline);
         self.write(record).await?;
@@ -379,25 +378,22 @@ impl Guard {
         Ok(self)
     }
 
-    /// Decides how the hold ends if the guard is dropped.
     pub(crate) fn if_dropped(&self, end: ClaimEnd) {
         self.hold.if_dropped(end);
     }
 
-    /// Writes the record of the key, in the same step in which the store checks that the claim
-    /// holds.
-    ///
-    /// As cancel safe as [`Guard::set_note`].
+    /// Writes the key's record, atomically checking that the lock is still held. Cancel safe like
+    /// [`Guard::set_note`].
     pub(crate) async fn write(&self, record: &Record) -> Result<Certainty> {
         self.hold.keep();
         let store = self.handle().store();
         let provided = self.entry().provided_held();
-        // A second write does no harm, because nobody else writes during the hold.
+        // Retrying is harmless, because only the holder writes the record.
         self.insist("write the record of", || store.write(self.key(), provided, record)).await
     }
 
-    /// Like [`Guard::write`], for a record that may be missing. It asks only once and gives up
-    /// soon. Returns whether the claim still holds in the store.
+    /// A best-effort [`Guard::write`] with one attempt and a short timeout. Returns whether the
+    /// lock is still held.
     pub(crate) async fn write_once(&self, record: &Record) -> Result<bool> {
         self.hold.keep();
         let provided = self.entry().provided_held();
@@ -406,15 +402,15 @@ impl Guard {
         written.map_err(|error| error.about(self.key()))
     }
 
-    /// Whether the hold was kept for as long as a hold may last. Its loss is signalled then, but
-    /// the store has it until the deadline, so that the last records can be written.
+    /// Whether `max_hold` has been reached. That signals a loss, but the store keeps the hold until
+    /// the deadline so that final records can be written.
     fn is_used_up(&self) -> bool {
         self.entry().capped_at() <= clock::now()
     }
 
-    /// Repeats a request that only a holder may make, until its outcome is certain. It gives up
-    /// when the hold would end without renewals. A full store may refuse the request and still
-    /// renew the hold, and would otherwise keep the caller for ever.
+    /// Retries a holder-only request until its outcome is known, or until the lease would run out
+    /// without renewals. That limit is needed because a full store may keep rejecting the request
+    /// while still renewing the lease.
     async fn insist<'a>(
         &self,
         attempt: &'static str,
@@ -442,13 +438,15 @@ impl Guard {
         }
     }
 
-    /// Stops the renewals without a release. The hold lasts for its TTL, and any process with the
-    /// grant can renew and release it. The client must be
-    /// [`detached`](crate::ClientBuilder::detached). Otherwise the hold ends with this process.
+    /// Stops renewing the lock without releasing it. The lock lasts for its TTL, and any process
+    /// can renew or release it with the returned [`Grant`].
     ///
-    /// If the lease of the store belongs to the session ([`LeaseScope`](crate::store::LeaseScope)),
-    /// the hold also lasts as long as this client has other holds of the same session.
-    /// [`Client::claim`](crate::Client::claim) gives each hold a session of its own.
+    /// The client must be [`detached`](crate::ClientBuilder::detached), or the lock does not
+    /// outlive this process.
+    ///
+    /// On stores with [one lease per session](crate::store::LeaseScope), the lock also stays held
+    /// while this client holds other locks in the same session.
+    /// [`Client::claim`](crate::Client::claim) avoids this with a separate session for each lock.
     #[must_use = "the grant is the only remaining way to release the hold"]
     pub fn detach(mut self) -> Grant {
         self.record(RecordedHold::detach);
@@ -461,8 +459,8 @@ impl Guard {
     }
 }
 
-/// Waits before a request is repeated. Returns the error if another request cannot help, or if it
-/// would be sent at `until` or later.
+/// Sleeps before a retry. Returns `error` if it is permanent, or if the retry would be sent at or
+/// after `until`.
 async fn pause_after(error: Error, backoff: &mut Backoff, until: Moment) -> Result<()> {
     let pause = backoff.next_wait();
     if !error.is_transient() || clock::now() + pause >= until {

@@ -1,11 +1,11 @@
-//! A guide for each use: the problem, a whole example, the common mistakes, the options and the
-//! limits. The page of the limiter is [its module](crate::limiter).
+//! Guides for each use case, with examples, common mistakes, options and limits. The rate limiting
+//! guide is in [`limiter`](crate::limiter).
 
-// These are pages of the manual, whose links lead to files. The first definition of a link wins, so
-// `links.md` before a page leads them to modules.
+// These manual pages link to files. The first definition of a link wins, so including `links.md`
+// first redirects them to modules.
 //
-// `docs` is a symbolic link, which Git for Windows checks out as a small file. So only rustdoc reads
-// the pages, here and in other modules.
+// Git for Windows checks out the `docs` symlink as a plain file, so the pages are only included
+// under rustdoc, here and in other modules.
 #![cfg_attr(not(doc), allow(missing_docs))]
 
 #[doc = include_str!("links.md")]

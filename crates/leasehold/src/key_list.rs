@@ -1,8 +1,7 @@
-//! Records that list keys. No store can list its records, so the jobs and the offices have such a
-//! list each.
+//! Indexes of job and election keys, kept in records because not every store can list its records.
 //!
-//! The releases know only the first record of a list, so it is filled first. Further keys are in
-//! pages, which the hash of the key chooses. A directory names the pages that exist.
+//! Older releases only know a list's first record, so it is filled first. Other keys overflow into
+//! pages chosen by key hash, and a directory record lists the existing pages.
 
 use std::collections::BTreeSet;
 use std::fmt;
@@ -26,41 +25,40 @@ use crate::session::Handle;
 pub(crate) const PAGE: &str = "list-page/1";
 pub(crate) const DIRECTORY: &str = "list-directory/1";
 
-/// The number of pages. They have room for 100,000 keys of 100 bytes. It is part of the format.
+/// Part of the stored format. Enough for 100,000 keys of 100 bytes.
 const PAGES: u64 = 1024;
-/// The bytes for keys in a record. The rest is for its other fields.
+/// The bytes available for keys in a page.
 const ROOM: usize = Record::MAX_BYTES - 128;
-/// The bytes for keys in the first record. The rest is for the keys of a release, which has no
-/// other place for them.
+/// The bytes available for keys in the first record. The rest is reserved for older releases, which
+/// cannot use pages.
 pub(crate) const FIRST_ROOM: usize = 14 * 1024;
-/// If releases have filled the first record beyond this, its keys move to the pages.
+/// If older releases fill the first record beyond this size, its keys are moved to pages.
 const CROWDED: usize = 15 * 1024;
-/// How often a client tries to change the first record, before it turns to the page of its key.
+/// How many attempts to update the first record precede the fallback to a page.
 const TRIES: usize = 4;
-/// How many keys of a record are checked when a new key comes. So at most a quarter of the keys
-/// have left and are still listed.
+/// How many existing keys each insertion checks for pruning. This keeps stale keys to at most a
+/// quarter.
 const CHECKED: usize = 4;
-/// How long a list is incomplete after it has refused a key, at least.
+/// The minimum time for which a list is marked incomplete after rejecting a key.
 pub(crate) const INCOMPLETE: Duration = Duration::from_hours(24 * 8);
 
-/// The entries of a list, and what may be missing.
+/// The entries of a list, with any reasons why it may be incomplete.
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Listing<T> {
-    /// The entries, in the order of their keys.
+    /// The entries, sorted by key.
     pub found: Vec<T>,
     /// Why entries may be missing. The list is complete only if this is empty.
     pub gaps: Vec<Gap>,
 }
 
 impl<T> Listing<T> {
-    /// Whether no entry is known to be missing.
+    /// Returns `true` if no entries are known to be missing.
     #[must_use]
     pub const fn is_complete(&self) -> bool {
         self.gaps.is_empty()
     }
 
-    /// The entries, for a caller that cannot be told of the gaps. The log is told.
     pub(crate) fn without_gaps(self) -> Vec<T> {
         if let Some(gap) = self.gaps.first() {
             tracing::warn!("the list is incomplete: {gap}");
@@ -79,9 +77,9 @@ impl<T> Default for Listing<T> {
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Gap {
-    /// The key that is missing; `None` if unknown keys may be missing.
+    /// The missing key, or `None` if unknown keys may be missing.
     pub key: Option<Key>,
-    /// The problem and its cure.
+    /// The problem and how to fix it.
     pub reason: String,
 }
 
@@ -91,34 +89,31 @@ impl fmt::Display for Gap {
     }
 }
 
-/// Says whether a key need not be listed any more.
+/// Decides whether a key can be pruned.
 type HasLeft = for<'a> fn(&'a Handle, Key) -> BoxFuture<'a, bool>;
 
-/// A list in the store.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct KeyList {
-    /// The key of its first record.
+    /// The key and kind of the first record.
     pub(crate) key: &'static str,
-    /// The kind of its first record.
     pub(crate) kind: &'static str,
-    /// `None` if keys leave only by [`KeyList::remove`].
+    /// `None` if keys are only removed by [`KeyList::remove`].
     pub(crate) has_left: Option<HasLeft>,
 }
 
-/// The facts that a list needs about a new key.
 #[derive(Debug, Clone, Copy, Default)]
 pub(crate) struct Arrival {
-    /// The time until the key comes again.
+    /// The time until the key is next added.
     pub(crate) period: Duration,
-    /// Whether another client may have found that the key has left. The record is then written
-    /// even if it has the key, so that the compare-and-set of this client fails.
+    /// Whether another client may be pruning the key. If so, the record is rewritten even if it
+    /// contains the key, so that the other client's compare-and-set fails.
     pub(crate) may_have_left: bool,
 }
 
 #[derive(Debug, Default, Serialize, Deserialize)]
 struct ListedKeys {
     keys: BTreeSet<String>,
-    /// Until when a page counts as incomplete, in milliseconds since 1970.
+    /// Until when the page is incomplete, in Unix milliseconds.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     incomplete_until: Option<u64>,
 }
@@ -128,7 +123,7 @@ struct Directory {
     pages: BTreeSet<u64>,
 }
 
-/// A record of a list, as it was read.
+/// A snapshot of one record of a list.
 struct ListPart {
     name: Key,
     kind: &'static str,
@@ -137,21 +132,18 @@ struct ListPart {
     now: Duration,
 }
 
-/// The result of one try to add a key to a record.
 #[derive(PartialEq, Eq)]
 enum Added {
     Yes,
-    /// Another client was faster.
+    /// The compare-and-set failed.
     Again,
     NoRoom,
 }
 
-/// The number of the page for a key.
 pub(crate) fn page_of(key: &str) -> u64 {
     hash(key) % PAGES
 }
 
-/// The bytes of a key in a record.
 fn size_of_key(key: &str) -> usize {
     serde_json::Value::from(key).to_string().len() + 1
 }
@@ -171,7 +163,7 @@ impl ListPart {
         self.listed.keys.iter().max_by_key(|key| key.len())
     }
 
-    /// Returns `false` if another client has changed the record since it was read.
+    /// Returns `false` if the record has changed since it was read.
     async fn write(&self, handle: &Handle) -> Result<bool> {
         let Some(record) = records::record(self.kind, &self.listed, Record::MAX_KEEP) else {
             let detail = "it is too long, so another program must have written it";
@@ -180,7 +172,7 @@ impl ListPart {
         records::write(handle, &self.name, Provided::Unchanged(self.version), &record).await
     }
 
-    /// Drops those of `count` keys that have left.
+    /// Checks `count` keys and removes the stale ones.
     async fn prune(&mut self, handle: &Handle, has_left: HasLeft, count: usize) {
         let keys = &self.listed.keys;
         let from = random::below(keys.len().max(1));
@@ -199,14 +191,14 @@ impl KeyList {
     pub(crate) const OFFICES: Self =
         Self { key: records::OFFICES, kind: "offices/1", has_left: None };
 
-    /// Adds a key in a task of its own, so that a slow list takes no time from the lease of a hold.
-    /// The holder of a key that cannot be listed goes on all the same.
+    /// Adds a key in a separate task, so that a slow list does not use up the holder's lease. A
+    /// failure does not affect the holder.
     pub(crate) fn enter(self, handle: &Arc<Handle>, key: &Key, arrival: Arrival) -> JoinHandle<()> {
         let (tasks, handle, key) = (&handle.listing, Arc::clone(handle), key.clone());
         tasks.spawn(async move {
             let (limit, list) = (handle.settings().timing.ttl(), self.key);
             let adding = async {
-                // The key may never come again.
+                // Retry, because the key may never be added again.
                 let mut backoff = random::retries();
                 loop {
                     match self.add(&handle, &key, arrival).await {
@@ -230,7 +222,7 @@ impl KeyList {
         })
     }
 
-    /// The list of offices belongs to the history, and a leader needs no right to that.
+    /// The election list is part of the history, which a leader needs no permission to write.
     fn may_be_denied(self, error: &Error) -> bool {
         self.key == records::OFFICES && error.kind() == ErrorKind::Denied
     }
@@ -277,7 +269,7 @@ impl KeyList {
             let count = match (fits(part), part.kind) {
                 (true, _) => CHECKED,
                 (false, PAGE) => AT_ONCE,
-                // Each run of each further job comes here.
+                // Skip pruning, because every run of every overflowed job gets here.
                 (false, _) => return Ok(Added::NoRoom),
             };
             if let Some(has_left) = self.has_left {
@@ -293,7 +285,7 @@ impl KeyList {
         Ok(if part.write(handle).await? { Added::Yes } else { Added::Again })
     }
 
-    /// Returns `false` if the page is full. The page then says so.
+    /// Returns `false` and marks the page incomplete if it is full.
     async fn add_to_page(self, handle: &Handle, key: &Key, arrival: Arrival) -> Result<bool> {
         let (number, directory) = (page_of(key.as_str()), self.name(handle, ":pages")?);
         let with_page = |found: Option<Directory>| {
@@ -311,7 +303,7 @@ impl KeyList {
                 Added::Yes => return Ok(true),
                 Added::Again => {}
                 Added::NoRoom => {
-                    // Until then, the key is listed or is refused again.
+                    // By then, the key will have been listed or rejected again.
                     let lasts = arrival.period.saturating_mul(2).max(INCOMPLETE);
                     let until = Some(millis(page.now.saturating_add(lasts)));
                     page.listed.incomplete_until = page.listed.incomplete_until.max(until);
@@ -324,8 +316,8 @@ impl KeyList {
         }
     }
 
-    /// Moves the longest key of the first record to its page. A reader reads the pages last, so it
-    /// misses no key that moves.
+    /// Moves the first record's longest key to its page. Readers read pages last, so they cannot
+    /// miss a moving key.
     async fn make_room(self, handle: &Handle) -> Result<()> {
         let mut first = self.first(handle).await?;
         let Some(key) = first.longest().and_then(|key| Key::new(key).ok()) else { return Ok(()) };
@@ -355,12 +347,10 @@ impl KeyList {
         }
     }
 
-    /// The keys of the first record.
     pub(crate) async fn first_keys(self, handle: &Handle) -> Result<BTreeSet<String>> {
         Ok(self.first(handle).await?.listed.keys)
     }
 
-    /// All keys, and why some may be missing.
     pub(crate) async fn keys(self, handle: &Handle) -> Result<(BTreeSet<String>, Vec<Gap>)> {
         let (first, mut reasons) = (self.first(handle).await?, Vec::new());
         let longest = first.longest().map_or(0, |key| size_of_key(key));
@@ -397,8 +387,7 @@ impl KeyList {
     }
 }
 
-/// The result of a request for a record that is not essential. A user may have no right to it, or
-/// keep something else under its key.
+/// Ignores errors for an optional record that the user cannot access or uses for something else.
 pub(crate) fn or_nothing<T: Default>(result: Result<T>) -> Result<T> {
     result.or_else(|error| match error.kind() {
         ErrorKind::Invalid | ErrorKind::Corrupt | ErrorKind::Denied => Ok(T::default()),

@@ -81,12 +81,12 @@ pub use session::{Wait, inspect_after};
 pub use slots::Slots;
 pub use why::{Callers, Contention, Link, WaitGraph, Why};
 
-/// Tests the example of the crate's README.
+/// Tests the README's example.
 #[cfg(doctest)]
 #[doc = include_str!("../README.md")]
 struct Readme;
 
-/// Compiles the programs of a release (docs/upgrading.md).
+/// Checks that programs written for release 0.0.1 still compile (docs/upgrading.md).
 #[cfg(all(doctest, feature = "sqlite", feature = "redlock", feature = "postgres"))]
 #[cfg(all(feature = "etcd", feature = "zookeeper", feature = "cron", feature = "tower"))]
 #[doc = include_str!("../../../tests/formats/2145e984/programs.md")]

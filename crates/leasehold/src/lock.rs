@@ -1,4 +1,4 @@
-//! Locks of every kind: how a key is claimed, waited for and held.
+//! [`Lock`], the acquisition logic shared by mutexes, read-write locks and semaphores.
 
 pub(crate) mod newest;
 pub(crate) mod watch;
@@ -25,14 +25,15 @@ use crate::records;
 use crate::session::{self, Acquired, Handle, Hold, Observer, Request, Wait, Wanted};
 use crate::slot_count::{self, SlotShare};
 
-/// A lock: a key and a share of it, across all processes that use the same store.
-/// [`Client::mutex`](crate::Client::mutex) and the writer of an [`RwLock`](crate::RwLock) want the
-/// whole key. A [`Semaphore`](crate::Semaphore) and a reader want a part.
+/// A lock on a key, shared by all processes that use the same store.
 ///
-/// Making a lock does nothing in the store, and cloning is cheap. Locks are not re-entrant: a task
-/// that holds a guard and locks the same key again waits for itself. Inside [`Lock::run`] this is
-/// certain, so the second lock fails with an error. Elsewhere the guard may have gone to another
-/// task, so [`Wait::BehindItself`] only warns.
+/// A [mutex](crate::Client::mutex) or an [`RwLock`](crate::RwLock) writer locks the key
+/// exclusively. A [`Semaphore`](crate::Semaphore) or a reader takes a share of it. Creating a
+/// `Lock` performs no I/O, and cloning is cheap.
+///
+/// Locks are not reentrant: a task that locks a key it already holds waits for itself. Inside
+/// [`Lock::run`], the second call fails instead. Elsewhere, the guard may have moved to another
+/// task, so you only get a [`Wait::BehindItself`] warning.
 ///
 /// ```
 /// # leasehold::doc_test(async {
@@ -49,49 +50,47 @@ pub struct Lock {
     handle: Arc<Handle>,
     key: Key,
     share: Share,
-    /// The slots that the lock takes, if the store keeps the number of all slots. The share is then
-    /// known only when the lock is asked for.
+    /// The number of stored slots to take. If set, `share` is computed at acquisition time.
     slots: Option<u32>,
     note: Note,
     observer: Option<Observer>,
-    /// Whether a hold may come from another task of this client.
+    /// Whether another task of this client may hand over its hold.
     takes_over: bool,
     recorder: Option<Arc<Recorder>>,
-    /// Whether a wait may end with an error to resolve a deadlock.
+    /// Set by [`Lock::fail_on_deadlock`].
     gives_way: bool,
-    /// Whether the place of a detached claim ends when the number of stored slots changes.
+    /// Set by [`Lock::fail_on_outdated_place`].
     pub(crate) ends_outdated_place: bool,
     purpose: Purpose,
     contest: Option<Contest>,
 }
 
-/// The recipe that a lock is a part of.
+/// The recipe that uses this lock.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Purpose {
     Plain,
-    /// Its grant is of no use if the key has a record.
+    /// An idempotency key, which needs no lock once it has a record.
     UnlessRecorded,
-    /// Another lock of its pool can end the wait, so the wait is part of no deadlock.
+    /// A pool member. Any other member can satisfy the wait, so it is never part of a deadlock.
     OneOfSeveral,
 }
 
-/// The newest waiter wins.
+/// Set by [`Lock::newest_wins`].
 #[derive(Clone, Copy)]
 struct Contest {
     sequence: Option<u64>,
 }
 
-/// The result of an attempt.
+/// The result of a non-blocking attempt to acquire a lock.
 #[derive(Debug)]
 pub enum Attempt<G = Guard> {
-    /// The lock was free. The caller has it now.
+    /// The lock was acquired.
     Held(G),
-    /// Other claims are ahead.
+    /// Other clients hold the lock or are ahead in the queue.
     Refused(Ahead),
 }
 
 impl Lock {
-    /// A lock for `share` of `key`.
     pub(crate) fn new(handle: Arc<Handle>, key: Key, share: Share) -> Self {
         let (slots, note, observer) = (None, Note::default(), None);
         let (takes_over, gives_way, purpose) = (true, false, Purpose::Plain);
@@ -120,18 +119,16 @@ impl Lock {
         Self { purpose: Purpose::OneOfSeveral, ..self }
     }
 
-    /// Fails if the newest waiter of this lock wins, which needs a request for this key alone.
+    /// Rejects a `newest_wins` lock, which cannot be requested together with other keys.
     pub(crate) fn ensure_no_contest(&self) -> Result<()> {
         let detail = "`newest` only works with a single key. Lock this key separately";
         self.contest.map_or(Ok(()), |_| Err(self.error(ErrorKind::Invalid, "lock", detail)))
     }
 
-    /// The same lock, whose holds this recorder notes.
     pub(crate) fn recorded_by(self, recorder: Option<&Arc<Recorder>>) -> Self {
         Self { recorder: recorder.cloned(), ..self }
     }
 
-    /// The recorder, if it records holds.
     pub(crate) fn recorder(&self) -> Option<&Arc<Recorder>> {
         self.run_recorder().filter(|recorder| recorder.records_holds())
     }
@@ -140,30 +137,28 @@ impl Lock {
         self.recorder.as_ref()
     }
 
-    /// Tells the recorder that a claim begins, and returns this moment if there is a recorder.
+    /// Notifies the recorder, if any, that an acquisition is starting, and returns the start time.
     pub(crate) fn asks(&self) -> Option<Moment> {
         self.recorder()?.expect(&self.key);
         Some(clock::now())
     }
 
-    /// The guard of a hold of this lock. `asked` is from [`Lock::asks`].
+    /// `asked` comes from [`Lock::asks`].
     pub(crate) fn guard(&self, hold: Hold, asked: Option<Moment>) -> Guard {
         let recorded = self.recorder().zip(asked).map(|(it, asked)| it.granted(&hold, asked));
         Guard::new(hold, recorded.map(Box::new))
     }
 
-    /// A lock for another share of the same key.
     pub(crate) fn sharing(&self, share: Share) -> Self {
         Self { share, ..self.clone() }
     }
 
-    /// A lock for `slots` of the same key. The store keeps the number of all slots.
     pub(crate) fn of_slots(&self, slots: u32) -> Self {
         Self { slots: Some(slots), ..self.clone() }
     }
 
-    /// The same lock with the share that follows from the present number of slots. If the caller
-    /// waits, the read of this number goes on through trouble with the store.
+    /// Computes the share from the current slot count. Retries transient errors if the caller
+    /// waits.
     pub(crate) async fn with_present_share(&self, enter: Enter) -> Result<Self> {
         let Some(slots) = self.slots else { return Ok(self.clone()) };
         let read = || slot_count::share(&self.handle, &self.key, slots);
@@ -176,7 +171,7 @@ impl Lock {
         Ok(Self { share, slots: None, ..self.clone() })
     }
 
-    /// The share with which a claim waits, if the store keeps the number of slots.
+    /// Returns `None` unless this lock uses stored slots.
     pub(crate) fn slot_share(
         &self,
         share: Share,
@@ -185,7 +180,7 @@ impl Lock {
         Some(SlotShare { handle: &self.handle, key: &self.key, units: self.slots?, share, read_at })
     }
 
-    /// The same lock with a known share of the stored slots.
+    /// Pins a lock on stored slots to a known share.
     pub(crate) fn as_claimed(&self, share: Share) -> Self {
         match self.slots {
             Some(_) => Self { share, slots: None, ..self.clone() },
@@ -193,8 +188,8 @@ impl Lock {
         }
     }
 
-    /// The same lock, whose holds come from the store and not from other tasks. Elections and jobs
-    /// compare the fence that the store has for a hold with the fence that they recorded.
+    /// Disables handoff between tasks. Elections and jobs need this, because they compare the
+    /// store's fencing token for a hold with the one they recorded.
     pub(crate) fn without_passing(self) -> Self {
         Self { takes_over: false, ..self }
     }
@@ -203,7 +198,7 @@ impl Lock {
         self.share
     }
 
-    /// The position of this lock among several.
+    /// The sort key for acquiring several locks.
     pub(crate) const fn rank(&self) -> Rank<'_> {
         let has_slots = self.share.limit > 1 && self.share.limit < u32::MAX;
         Rank { is_semaphore: has_slots || self.slots.is_some(), key: &self.key }
@@ -213,18 +208,18 @@ impl Lock {
         &self.handle
     }
 
-    /// The key.
+    /// Returns the lock's key.
     #[must_use]
     pub const fn key(&self) -> &Key {
         &self.key
     }
 
-    /// The same lock with a note, which others can read beside the holder's name: at most 1024
-    /// bytes, not secret.
+    /// Sets a note that other clients see next to the holder's name. Notes are public, and limited
+    /// to 1024 bytes.
     ///
     /// # Errors
     ///
-    /// [`ErrorKind::Invalid`] if the text is too long or contains NUL.
+    /// [`ErrorKind::Invalid`] if the note is too long or contains NUL.
     pub fn note(mut self, text: &str) -> Result<Self> {
         self.note = Note::new(text).map_err(|error| {
             self.error(ErrorKind::Invalid, "set the note of", error.to_string())
@@ -232,43 +227,45 @@ impl Lock {
         Ok(self)
     }
 
-    /// The same lock, which reports its waits to `observer`: the place in line after each question,
-    /// and trouble with the store. The waiting task calls `observer`, so it should return soon.
+    /// Sets a callback that reports progress while waiting: the queue position after each request,
+    /// and store errors. It runs on the waiting task, so it should return quickly.
     ///
-    /// If several tasks of one client wait for a key, one of them asks the store. The others get
-    /// one report, when they begin to wait.
+    /// If several tasks of one client wait for a key, only one contacts the store. The others get a
+    /// single report when they start waiting.
     #[must_use]
     pub fn on_wait(mut self, observer: impl Fn(Wait<'_>) + Send + Sync + 'static) -> Self {
         self.observer = Some(Observer(Arc::new(observer)));
         self
     }
 
-    /// The same lock, whose wait may end with [`ErrorKind::Deadlock`] if it is part of a
-    /// [deadlock](crate::guide::deadlock). Of all such waits in a circle, one fails. Without this,
-    /// the wait logs a warning and goes on.
+    /// Lets a wait fail with [`ErrorKind::Deadlock`] if it is part of a
+    /// [deadlock](crate::guide::deadlock). Of the waits in a cycle that use this option, one fails.
+    /// By default, the wait logs a warning and continues.
     #[must_use]
     pub const fn fail_on_deadlock(mut self) -> Self {
         self.gives_way = true;
         self
     }
 
-    /// The same lock on [stored slots](crate::Slots), for [`Client::claim`](crate::Client::claim).
-    /// When the number of slots changes, a call with a `place` fails with [`ErrorKind::Lost`].
-    /// Release the place then, and begin again. Without this, a place keeps its old share.
+    /// Makes [`Client::claim`](crate::Client::claim) fail with [`ErrorKind::Lost`] when it resumes
+    /// a `place` after the number of [stored slots](crate::Slots) has changed. Release the place
+    /// and start over. By default, a place keeps its old share.
     #[must_use]
     pub const fn fail_on_outdated_place(mut self) -> Self {
         self.ends_outdated_place = true;
         self
     }
 
-    /// The same lock, whose wait ends with [`ErrorKind::Superseded`] when a newer request comes that
-    /// has this option too. A holder is never ended. With a `sequence`, such as the number of a
-    /// pipeline, the greater number is newer, and a smaller one is never granted after it. Equal
-    /// numbers queue. See [the guide](crate::guide::deploy).
+    /// Makes a wait fail with [`ErrorKind::Superseded`] when a newer request with this option
+    /// arrives. A holder is never interrupted. See [the guide](crate::guide::deploy).
+    ///
+    /// With a `sequence`, such as a pipeline number, higher numbers are newer, and a lower number
+    /// is never granted after a higher one. Requests with equal numbers queue.
     ///
     /// # Errors
     ///
-    /// If the lock is for a part of its key, or if the store keeps no records.
+    /// Fails if the lock is not exclusive, the key exceeds 495 bytes, or the store does not support
+    /// records.
     pub fn newest_wins(self, sequence: Option<u64>) -> Result<Self> {
         records::ensure_records(self.handle.store(), "lock", &self.key)?;
         let detail = if self.share.units != self.share.limit || self.slots.is_some() {
@@ -281,29 +278,31 @@ impl Lock {
         Err(self.error(ErrorKind::Invalid, "lock", detail))
     }
 
-    /// Waits for the lock as long as necessary, also through trouble with the store. If the store
-    /// has not answered for some seconds, [`Lock::on_wait`] and a warning of `tracing` report it.
-    /// Use [`Lock::lock_within`] to get an error instead.
+    /// Acquires the lock, waiting as long as necessary.
+    ///
+    /// Transient store errors are retried. After a few seconds without a response, they are
+    /// reported through [`Lock::on_wait`] and a `tracing` warning. Use [`Lock::lock_within`] to get
+    /// an error instead.
     ///
     /// # Cancel safety
     ///
-    /// If the future is dropped, its place in line or its new hold goes to the next task of this
-    /// client that waits for the same. Otherwise it is released in the background: normally within
-    /// one round trip, and at most within one TTL.
+    /// If the future is dropped, its queue position or newly granted lock passes to this client's
+    /// next task that waits for the same lock. Otherwise it is released in the background, normally
+    /// within one round trip and at most within one TTL.
     ///
-    /// Poll the future until it ends, or drop it. Other tasks of this client that want the key wait
-    /// behind it, as behind the future of tokio's `Mutex`. Behind hundreds of such futures, tasks
-    /// that want other keys wait too.
+    /// Poll the future to completion or drop it. As with Tokio's `Mutex`, an unpolled future blocks
+    /// this client's other tasks that want the key. Hundreds of them also block tasks that want
+    /// other keys.
     ///
     /// # Errors
     ///
-    /// For problems that do not go away by waiting: a key or TTL that the store refuses,
-    /// credentials, corrupt data. For a deadlock only after [`Lock::fail_on_deadlock`].
+    /// Fails on permanent errors, such as an unsupported key or TTL, bad credentials or corrupt
+    /// data. Deadlocks are errors only with [`Lock::fail_on_deadlock`].
     pub async fn lock(&self) -> Result<Guard> {
         self.lock_after(&[]).await
     }
 
-    /// Like [`Lock::lock`], for a caller that keeps the holds in `taken` while it waits.
+    /// Like [`Lock::lock`], for a caller that holds `taken` while it waits.
     pub(crate) async fn lock_after(&self, taken: &[Guard]) -> Result<Guard> {
         match self.acquire(Enter::Wait, taken).await? {
             Attempt::Held(guard) => Ok(guard),
@@ -313,17 +312,17 @@ impl Lock {
         }
     }
 
-    /// Takes the lock if it is free. Otherwise returns `None`. While tasks of another process pass
-    /// the hold on to each other, the lock is not free (see
-    /// [`quantum`](crate::ClientBuilder::quantum)).
+    /// Acquires the lock if it is free, and otherwise returns `None`. A lock is not free while
+    /// another process [hands it between its tasks](crate::ClientBuilder::quantum).
     ///
     /// Cancel safe like [`Lock::lock`].
     ///
     /// # Errors
     ///
-    /// If the store cannot be reached or refuses. Before that, a request whose answer was lost is
-    /// repeated a few times with the same claim id. A store that grants nothing new after a crash
-    /// is [unavailable](ErrorKind::Unavailable), and [`Error::quarantine`] says for how long.
+    /// Fails if the store is unreachable or rejects the request. If a response is lost, the request
+    /// is first retried a few times with the same claim ID. A store that withholds new locks after
+    /// a crash returns [`ErrorKind::Unavailable`], with the remaining time in
+    /// [`Error::quarantine`].
     pub async fn try_lock(&self) -> Result<Option<Guard>> {
         Ok(match self.attempt().await? {
             Attempt::Held(guard) => Some(guard),
@@ -331,22 +330,23 @@ impl Lock {
         })
     }
 
-    /// Like [`Lock::try_lock`], but also returns the present holder if the lock is not free.
+    /// Like [`Lock::try_lock`], but also returns the current holder if the lock is busy.
     pub async fn attempt(&self) -> Result<Attempt> {
         self.acquire(Enter::Try, &[]).await
     }
 
-    /// Like [`Lock::lock`], but waits at most for `wait`. With zero it tries once.
+    /// Acquires the lock, waiting at most `wait`. A zero `wait` tries once.
     ///
     /// Cancel safe like [`Lock::lock`].
     ///
     /// # Errors
     ///
-    /// [`ErrorKind::TimedOut`] if the lock was not granted in time; otherwise as for
-    /// [`Lock::lock`]. If the store was in trouble at the end, the error has the kind of this
-    /// trouble, with its error as the source. If the store did not answer within a wait of 250 ms
-    /// or more, or if only its [quarantine](Error::quarantine) was in the way, the kind is
-    /// [`ErrorKind::Unavailable`].
+    /// - [`ErrorKind::TimedOut`] if the lock was not granted in time.
+    /// - If the store was failing at the timeout, an error of the same kind, with the store's error
+    ///   as its source.
+    /// - [`ErrorKind::Unavailable`] if the store did not respond during a wait of at least 250 ms,
+    ///   or if only its [quarantine](Error::quarantine) prevented the grant.
+    /// - Any error from [`Lock::lock`].
     pub async fn lock_within(&self, wait: Duration) -> Result<Guard> {
         if wait.is_zero() {
             let busy = || self.error(ErrorKind::TimedOut, "lock", "it is not free");
@@ -361,34 +361,34 @@ impl Lock {
         Err(ran_out.about(&self.key))
     }
 
-    /// Waits for the lock, runs `work` under it, and releases it.
+    /// Acquires the lock, runs `work`, and releases the lock.
     ///
-    /// If the hold is lost, the future of `work` is dropped at its current await. This happens
-    /// before the deadline, while the process is scheduled and the future yields.
+    /// If the lock is lost, the `work` future is dropped at its current await point. This happens
+    /// before the deadline, provided the process is scheduled and the future yields. It does not
+    /// stop requests that a server has already received: a database finishes a statement even after
+    /// its client disconnects. Check the [fencing token](crate::fence) in the same transaction.
     ///
-    /// If `work` waits for another lock, the wait names this hold, so that a
-    /// [deadlock](crate::guide::deadlock) is noticed.
-    ///
-    /// A request that a server has already received goes on: a database finishes the statement of a
-    /// client that is gone. So check the [fence](crate::fence) in the same transaction.
+    /// Waits for other locks inside `work` take part in [deadlock
+    /// detection](crate::guide::deadlock).
     ///
     /// # Cancel safety
     ///
-    /// If the future is dropped, the future of `work` is dropped too, and the lock is released in
-    /// the background.
+    /// Dropping the future drops `work` and releases the lock in the background.
     ///
     /// # Errors
     ///
-    /// [`ErrorKind::Lost`] if the hold was lost while `work` ran, even if only the release notices
-    /// it. The effects of `work` may then overlap with those of another holder. Otherwise as for
-    /// [`Lock::lock`]. If the store does not answer the release, the outcome is returned, and the
-    /// release goes on in the background.
+    /// - [`ErrorKind::Lost`] if the lock was lost while `work` ran, even if only the release
+    ///   detects it. The effects of `work` may then overlap with another holder's.
+    /// - Any error from [`Lock::lock`].
+    ///
+    /// If the store does not respond to the release, the result of `work` is still returned, and
+    /// the release continues in the background.
     pub async fn run<T>(&self, work: impl AsyncFnOnce(&Guard) -> T) -> Result<T> {
         let guard = self.lock().await?;
         let outcome = {
             let work = within::HELD.scope(within::running(&guard, Polled::ByFuture), work(&guard));
             tokio::select! {
-                // The loss is checked first, because work that ends too late does not count.
+                // Check for a loss first, so that work that finishes too late is not a success.
                 biased;
                 () = guard.lost() => None,
                 outcome = work => Some(outcome),
@@ -405,7 +405,7 @@ impl Lock {
 
     async fn acquire(&self, enter: Enter, taken: &[Guard]) -> Result<Attempt> {
         if self.slots.is_some() {
-            // This is on the heap, so that the futures of other locks stay small.
+            // Boxed to keep the futures of ordinary locks small.
             return Box::pin(self.acquire_slots(enter, taken)).await;
         }
         if self.contest.is_some() {
@@ -442,7 +442,7 @@ impl Lock {
         Ok(Attempt::Held(self.guard(hold, asked)))
     }
 
-    /// A store cannot change the share of a waiter, so a new number of slots needs a new claim.
+    /// A store cannot change a waiter's share, so a new slot count needs a new claim.
     async fn acquire_slots(&self, enter: Enter, taken: &[Guard]) -> Result<Attempt> {
         let present = self.with_present_share(enter).await?;
         let wanted = self.slot_share(present.share, Some(clock::now()));
@@ -467,7 +467,7 @@ impl Lock {
         }
     }
 
-    /// A try announces nothing, because it must not end a waiter if it is refused.
+    /// A try-lock does not announce itself, because a failed attempt must not supersede a waiter.
     async fn acquire_as_newest(&self, enter: Enter, taken: &[Guard]) -> Result<Attempt> {
         let plain = Self { contest: None, ..self.clone() };
         let contender = Contender::of(self, &random::claim_id()?);
@@ -504,7 +504,6 @@ impl Lock {
         self.error(ErrorKind::Unsupported, "wait for", format!("{what}. This is a bug"))
     }
 
-    /// An error about the key.
     pub(crate) fn error(
         &self,
         kind: ErrorKind,
@@ -514,7 +513,6 @@ impl Lock {
         self.handle.error(kind, attempt, detail).about(&self.key)
     }
 
-    /// Fails if `guard` has another key.
     pub(crate) fn check_key_of(&self, guard: &Guard, attempt: &'static str) -> Result<()> {
         if *guard.key() == self.key {
             return Ok(());

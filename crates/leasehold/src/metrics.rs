@@ -15,13 +15,13 @@ use parking_lot::Mutex;
 
 use crate::clock;
 
-/// Bounds for the buckets of the histograms, for the recorder: from half a millisecond to a day.
+/// Histogram bucket boundaries for your recorder, from half a millisecond to one day.
 pub const BUCKETS: [f64; 20] = [
     0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1.0, 2.5, 5.0, 10.0, 30.0,
     60.0, 300.0, 1800.0, 7200.0, 86400.0,
 ];
 
-/// Gives the recorder a text for each metric. Call this once after the recorder was installed.
+/// Registers a description for each metric. Call it once, after installing the recorder.
 #[cfg(feature = "metrics")]
 pub fn describe() {
     use ::metrics::{describe_counter, describe_gauge, describe_histogram};
@@ -36,7 +36,6 @@ pub fn describe() {
     }
 }
 
-/// All metrics of the library.
 #[cfg(feature = "metrics")]
 const METRICS: [(&str, &str); 14] = [
     ("leasehold_acquisitions_total", "Lock requests, by outcome"),
@@ -55,11 +54,10 @@ const METRICS: [(&str, &str); 14] = [
     ("leasehold_term", "The latest term in which this process was elected leader"),
 ];
 
-/// The groups of keys that the label `key` distinguishes. A label for each key would make too many
-/// series.
+/// The values of the `key` label. Keys are grouped to limit cardinality.
 #[derive(Debug, Clone)]
 pub(crate) struct KeyGroups {
-    /// Whole keys, or the beginnings of keys with a `*` behind them.
+    /// Exact keys, or prefixes followed by `*`.
     patterns: Arc<[Arc<str>]>,
     others: Arc<str>,
 }
@@ -76,7 +74,6 @@ impl KeyGroups {
         Self { patterns, others: Arc::from("*") }
     }
 
-    /// The first pattern that fits the key.
     fn of(&self, key: &Key) -> Arc<str> {
         let fits = |pattern: &&Arc<str>| match pattern.strip_suffix('*') {
             Some(beginning) => key.as_str().starts_with(beginning),
@@ -88,8 +85,8 @@ impl KeyGroups {
 
 static IS_ENABLED: AtomicBool = AtomicBool::new(true);
 
-/// Whether waits, holds, permits and requests are measured. Default: yes. A program without a
-/// recorder can turn this off, and then reads no clock and builds no label for them.
+/// Enables or disables metrics for waits, holds, permits and requests. They are on by default.
+/// Without a recorder, disabling them saves clock reads and label construction.
 pub fn set_enabled(is_enabled: bool) {
     IS_ENABLED.store(is_enabled, Ordering::Relaxed);
 }
@@ -98,8 +95,8 @@ fn is_enabled() -> bool {
     cfg!(feature = "metrics") && IS_ENABLED.load(Ordering::Relaxed)
 }
 
-/// A wait or a hold that is measured. Its gauge counts the beginning and the end, or neither of
-/// them if there was no recorder yet.
+/// A measured wait or hold. It keeps its gauge, so that a recorder installed midway sees neither
+/// the increment nor the decrement.
 #[derive(Debug)]
 struct Interval {
     group: Arc<str>,
@@ -118,18 +115,16 @@ impl Interval {
     }
 }
 
-/// The outcome of a request for a lock.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum WaitOutcome {
-    /// The store granted it.
     Granted,
-    /// Another task of this process passed it on.
+    /// Handed over by another task in this process.
     PassedOn,
     Refused,
-    /// Other requests go on with it. Nothing is counted.
+    /// A later request continues the wait, so nothing is counted.
     Continued,
     Failed,
-    /// The caller did not wait for the answer.
+    /// The caller cancelled.
     GivenUp,
 }
 
@@ -146,7 +141,7 @@ impl WaitOutcome {
     }
 }
 
-/// A request for a lock. Dropping this value records that the caller gave up.
+/// Measures an acquisition. Dropping it without `end` records a cancellation.
 #[derive(Debug)]
 pub(crate) struct WaitMetrics {
     interval: Option<Interval>,
@@ -159,14 +154,14 @@ impl WaitMetrics {
         Self { interval: Interval::begin(groups, key, waiting), outcome: WaitOutcome::GivenUp }
     }
 
-    /// Counts only a waiter, between two of its requests.
+    /// Counts a waiter between two attempts, without recording an outcome.
     pub(crate) fn pause(groups: &KeyGroups, key: &Key) -> Self {
         let mut pause = Self::begin(groups, key);
         pause.outcome = WaitOutcome::Continued;
         pause
     }
 
-    /// The same for a wait that earlier requests began.
+    /// Backdates the wait to an earlier request.
     pub(crate) const fn since(mut self, began: Moment) -> Self {
         if let Some(interval) = &mut self.interval {
             interval.began = began;
@@ -195,7 +190,7 @@ impl Drop for WaitMetrics {
     }
 }
 
-/// A hold. Dropping this value records its end.
+/// Measures a hold until it is dropped.
 #[derive(Debug)]
 pub struct HoldMetrics(Option<Arc<Mutex<Option<Interval>>>>);
 
@@ -205,7 +200,7 @@ impl HoldMetrics {
         Self(held.map(|held| Arc::new(Mutex::new(Some(held)))))
     }
 
-    /// A second value for a hold that is measured. The first that is dropped records the end.
+    /// Returns a second handle. Whichever is dropped first records the hold's duration.
     pub(crate) fn share(&self) -> Option<Self> {
         self.0.is_some().then(|| Self(self.0.clone()))
     }
@@ -224,18 +219,17 @@ impl Drop for HoldMetrics {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum IdOutcome {
-    /// The caller begins the work.
+    /// The caller runs the work.
     First,
-    /// The work was done already.
+    /// The work was already done.
     Replayed,
-    /// Another caller still worked at the end of the wait.
+    /// Another caller was still working when the wait timed out.
     InProgress,
-    /// The id was used with another payload.
+    /// The ID was used with a different payload.
     Mismatch,
 }
 
 impl IdOutcome {
-    /// `None` for trouble that says nothing about the id.
     pub(crate) const fn of_error(kind: ErrorKind) -> Option<Self> {
         match kind {
             ErrorKind::InProgress => Some(Self::InProgress),
@@ -245,7 +239,6 @@ impl IdOutcome {
     }
 }
 
-/// Records the outcome of a call with an idempotency key.
 pub(crate) fn delivered(groups: &KeyGroups, key: &Key, outcome: IdOutcome) {
     let label = match outcome {
         _ if !is_enabled() => return,
@@ -258,19 +251,19 @@ pub(crate) fn delivered(groups: &KeyGroups, key: &Key, outcome: IdOutcome) {
         .increment(1);
 }
 
-/// Records the metrics of detached holds. No task of the library follows such a hold, so only a
-/// process that looks after it, like the gateway, can tell what became of it.
+/// Records metrics for detached locks. The library does not track them, so the process that manages
+/// them, such as a gateway, must report what happens.
 #[derive(Debug, Clone)]
 pub struct DetachedMetrics(KeyGroups);
 
 impl DetachedMetrics {
-    /// Distinguishes keys as [`ClientBuilder::metric_keys`](crate::ClientBuilder::metric_keys)
-    /// does.
+    /// Creates a recorder that groups keys like
+    /// [`ClientBuilder::metric_keys`](crate::ClientBuilder::metric_keys).
     pub fn new(patterns: impl IntoIterator<Item = impl AsRef<str>>) -> Self {
         Self(KeyGroups::new(patterns))
     }
 
-    /// Counts a grant that was requested at `began`. A leader has a `term`.
+    /// Counts a grant requested at `began`. `term` is set for leaders.
     #[doc(hidden)]
     pub fn granted(&self, key: &Key, began: Moment, term: Option<Fence>) {
         WaitMetrics::begin(&self.0, key).since(began).end(WaitOutcome::Granted);
@@ -279,34 +272,34 @@ impl DetachedMetrics {
         }
     }
 
-    /// Counts the end of a job's run: whether it succeeded, or `None` if it was given up.
+    /// Counts a finished job run. `ok` is `None` if it was abandoned.
     #[doc(hidden)]
     pub fn ran(&self, key: &Key, ok: Option<bool>) {
         ran(&self.0, key, ok);
     }
 
-    /// Counts a hold until the result is dropped.
+    /// Counts a lock as held until the result is dropped.
     #[must_use]
     pub fn held(&self, key: &Key) -> HoldMetrics {
         HoldMetrics::begin(&self.0, key)
     }
 
-    /// Counts the loss of a hold.
+    /// Counts a lost lock.
     pub fn lost(&self, key: &Key, cause: &'static str) {
         lost(&self.0, key, cause);
     }
 
-    /// Counts a call with an idempotency key whose outcome was decided outside of the library.
+    /// Counts an idempotent call whose outcome was decided outside the library.
     pub fn delivered(&self, key: &Key, outcome: IdOutcome) {
         delivered(&self.0, key, outcome);
     }
 
-    /// Records a renewal that succeeded when the holder had this part of its time left.
+    /// Records a successful renewal. `margin` is the fraction of the holder's time that remained.
     pub fn renewed(&self, margin: f64) {
         record_margin(margin);
     }
 
-    /// Records that the process was ready for renewals now, and should have been at `due`.
+    /// Records how late the process woke up for renewals scheduled at `due`.
     pub fn woke(&self, due: Moment) {
         renewing(due);
     }
@@ -316,12 +309,11 @@ fn record_margin(margin: f64) {
     histogram!("leasehold_margin_ratio").record(margin);
 }
 
-/// Records the loss of a hold.
 pub(crate) fn lost(groups: &KeyGroups, key: &Key, cause: &'static str) {
     counter!("leasehold_losses_total", "key" => groups.of(key), "cause" => cause).increment(1);
 }
 
-/// Records a renewal of holds that would have been lost at these moments.
+/// Records the smallest remaining margin among the renewed holds.
 pub(crate) fn renewed(timing: Timing, lost_at: impl Iterator<Item = Moment>) {
     if is_enabled()
         && let Some(first) = lost_at.min()
@@ -332,13 +324,11 @@ pub(crate) fn renewed(timing: Timing, lost_at: impl Iterator<Item = Moment>) {
     }
 }
 
-/// Records the beginning of a renewal that was planned for `due`.
 pub(crate) fn renewing(due: Moment) {
     histogram!("leasehold_renewal_delay_seconds").record(clock::now().since(due));
 }
 
-/// Waits for an answer of the store, and records how long that takes. This is no `async fn`, which
-/// would keep room for two copies of `answer`.
+/// Records a store request's latency. Not an `async fn`, which would store `answer` twice.
 pub(crate) fn request<T>(
     attempt: &'static str,
     answer: impl Future<Output = Result<T>>,
@@ -356,7 +346,6 @@ pub(crate) fn request<T>(
     })
 }
 
-/// Records the decision about permits of a rate.
 pub(crate) fn decided(groups: &KeyGroups, key: &Key, permits: u32, decision: &Result<Decision>) {
     let decision = match decision {
         _ if !is_enabled() => return,
@@ -369,7 +358,6 @@ pub(crate) fn decided(groups: &KeyGroups, key: &Key, permits: u32, decision: &Re
         .increment(u64::from(permits));
 }
 
-/// Records the end of a job's run: whether it succeeded, or `None` if it was given up.
 pub(crate) fn ran(groups: &KeyGroups, key: &Key, ok: Option<bool>) {
     let result = match ok {
         Some(true) => "succeeded",
@@ -379,14 +367,14 @@ pub(crate) fn ran(groups: &KeyGroups, key: &Key, ok: Option<bool>) {
     counter!("leasehold_runs_total", "key" => groups.of(key), "result" => result).increment(1);
 }
 
-/// Records that a client of this process leads. A counter would not show that a leader crashes
-/// again and again: each process begins at zero.
+/// Uses a gauge, because a counter restarts at zero in each process and would hide a crash-looping
+/// leader.
 #[expect(clippy::cast_precision_loss, reason = "only the change of the number counts")]
 pub(crate) fn leads(groups: &KeyGroups, key: &Key, term: Fence) {
     gauge!("leasehold_term", "key" => groups.of(key)).set(term.get() as f64);
 }
 
-/// The macros of the facade, for a build without it. They do nothing.
+/// No-op macros for builds without the `metrics` feature.
 #[cfg(not(feature = "metrics"))]
 #[expect(clippy::unused_self, reason = "the facade's methods have it")]
 mod absent {
@@ -428,7 +416,7 @@ mod tests {
         }
     }
 
-    /// Notes the gauges and the losses that it is asked for.
+    /// Collects the names of registered gauges and loss counters.
     #[cfg(feature = "metrics")]
     #[derive(Default)]
     struct Names(Mutex<Vec<String>>);
@@ -457,7 +445,7 @@ mod tests {
         }
     }
 
-    /// Once, such a recorder counted only the end of a hold, and showed -1 locks.
+    /// Counting only the release would show -1 locks.
     #[cfg(feature = "metrics")]
     #[test]
     fn a_recorder_that_comes_during_a_hold_does_not_count_it() {
@@ -479,7 +467,7 @@ mod tests {
         let (released, dropped, broken) = (lock("a").await, lock("b").await, lock("c").await);
         client.store().revoke(broken.key(), &broken.entry().claim.id).await.unwrap();
         broken.release().await.unwrap();
-        // sleep: the process stands still, with its renewal task
+        // sleep: stalls the process, including its renewal task
         std::thread::sleep(short);
         drop(dropped);
         released.release().await.unwrap();

@@ -1,4 +1,4 @@
-//! The contents of records: JSON that names the primitive which wrote it.
+//! Reading and writing records, which are JSON tagged with the primitive that owns them.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -16,27 +16,27 @@ use crate::stores::Shards;
 
 const ATTEMPT: &str = "read the record of";
 
-/// How often a change is repeated when another client was faster.
+/// The maximum number of compare-and-set attempts.
 const TRIES: usize = 8;
 
-/// How many records of a list are read at the same time.
+/// The maximum number of concurrent reads for a list.
 pub(crate) const AT_ONCE: usize = 32;
 
-/// The keys of leasehold's own records. Their prefix is that of all names of leasehold's own in
-/// Redis, so the rights on the store's page cover them.
+/// Keys of internal records. They share the prefix of leasehold's other Redis keys, so the
+/// documented permissions cover them.
 pub(crate) const JOBS: &str = "leasehold:jobs";
 pub(crate) const OFFICES: &str = "leasehold:offices";
 pub(crate) const EXPERIENCES: &str = "leasehold:experiences";
 pub(crate) const DEPARTURE: &str = "leasehold:departure";
-/// The key of a lock follows these prefixes.
+/// Prefixes that are followed by a lock's key.
 pub(crate) const HISTORY_OF: &str = "leasehold:history:";
 pub(crate) const NEWEST_OF: &str = "leasehold:newest:";
 pub(crate) const PAUSE_OF: &str = "leasehold:pause:";
 pub(crate) const EXPERIENCE_OF: &str = "leasehold:experience:";
-/// The id of a claim follows this prefix. Only the release acfd1079 creates such records.
+/// Followed by a claim ID. Only release 0.2.1 creates these records.
 pub(crate) const WAITER_OF: &str = "leasehold:waiter:";
 
-/// A body and its kind. `election/1` is the first format of an election's record.
+/// A body tagged with its kind and format version, such as `election/1`.
 #[derive(Serialize, Deserialize)]
 struct Envelope<T> {
     leasehold: String,
@@ -44,32 +44,28 @@ struct Envelope<T> {
     body: T,
 }
 
-/// Only the kind.
 #[derive(Deserialize)]
 struct Kind {
     leasehold: String,
 }
 
-/// A time as records have it.
 pub(crate) fn millis(time: Duration) -> u64 {
     u64::try_from(time.as_millis()).unwrap_or(u64::MAX)
 }
 
-/// The primitive that wrote these bytes, such as `job`.
 pub(crate) fn primitive(bytes: &[u8]) -> Option<String> {
     let Kind { leasehold } = serde_json::from_slice(bytes).ok()?;
     leasehold.split('/').next().map(str::to_owned)
 }
 
-/// A record of `body`; `None` if it is too large.
+/// Returns `None` if `body` is too large.
 pub(crate) fn record<T: Serialize>(kind: &str, body: &T, keep: Duration) -> Option<Record> {
     let envelope = Envelope { leasehold: kind.to_owned(), body };
-    // Texts, numbers and lists can always be written as JSON.
+    // Serializing strings, numbers and lists cannot fail.
     let bytes = serde_json::to_vec(&envelope).unwrap_or_default();
     Record::new(&bytes, keep).ok()
 }
 
-/// Fails if the store keeps no records.
 pub(crate) fn ensure_records(
     store: &Arc<dyn Store>,
     attempt: &'static str,
@@ -84,7 +80,6 @@ pub(crate) fn ensure_records(
     Err(Error::new(ErrorKind::Unsupported, attempt, detail).at(store).about(key))
 }
 
-/// Whether leasehold keeps a record of its own under this key.
 pub(crate) fn is_internal(name: &str) -> bool {
     let is_of_a_lock = [EXPERIENCE_OF, HISTORY_OF, NEWEST_OF, PAUSE_OF, WAITER_OF]
         .iter()
@@ -96,8 +91,7 @@ pub(crate) fn is_internal(name: &str) -> bool {
     is_a_list || is_a_page || is_of_a_lock || is_of_the_history || name == DEPARTURE
 }
 
-/// Fails if leasehold uses the record of `key` itself. A caller that wrote this record would break
-/// a list for all users of the store.
+/// Rejects keys of internal records, because overwriting one would break a list for all clients.
 pub(crate) fn ensure_not_internal(
     store: &Arc<dyn Store>,
     attempt: &'static str,
@@ -111,8 +105,6 @@ pub(crate) fn ensure_not_internal(
     Err(Error::new(ErrorKind::Invalid, attempt, detail).at(store).about(key))
 }
 
-/// The body in the record of `key`, and the reading that contained it; `None` if there is no
-/// record.
 pub(crate) async fn read<T: DeserializeOwned>(
     handle: &Handle,
     key: &Key,
@@ -123,7 +115,7 @@ pub(crate) async fn read<T: DeserializeOwned>(
     Ok((body(handle, key, kind, written)?, reading))
 }
 
-/// The body in a record of `key`; `None` for an empty record.
+/// Returns `None` for an empty record.
 pub(crate) fn body<T: DeserializeOwned>(
     handle: &Handle,
     key: &Key,
@@ -134,14 +126,12 @@ pub(crate) fn body<T: DeserializeOwned>(
         .map_err(|(kind, detail)| handle.error(kind, ATTEMPT, detail).about(key))
 }
 
-/// The record of `key`, of any kind.
 pub(crate) async fn reading(handle: &Handle, key: &Key) -> Result<Reading> {
     let reading = handle.shared.answered(ATTEMPT, handle.store().read(key)).await;
     reading.map_err(|error| error.about(key))
 }
 
-/// The keys in a list that begin with `prefix`, in order, each with what `read` returns for it. A
-/// key is left out if another program, another primitive or a newer version wrote its record.
+/// Calls `read` for each listed key under `prefix`, in order, skipping unreadable records.
 pub(crate) async fn read_listed<T, F: Future<Output = Result<T>>>(
     list: impl IntoIterator<Item = String>,
     prefix: &str,
@@ -164,12 +154,12 @@ pub(crate) async fn read_listed<T, F: Future<Output = Result<T>>>(
     Ok(found)
 }
 
-/// Whether another program, another primitive or a newer version wrote the record of this error.
+/// Whether the record was written by another application, another primitive or a newer release.
 pub(crate) fn is_unreadable(error: &Error) -> bool {
     matches!(error.kind(), ErrorKind::Invalid | ErrorKind::Corrupt)
 }
 
-/// Writes the record of `key` if the condition `provided` is true, and returns whether it was.
+/// Returns whether the condition `provided` held and the record was written.
 pub(crate) async fn write(
     handle: &Handle,
     key: &Key,
@@ -181,8 +171,8 @@ pub(crate) async fn write(
     written.map_err(|error| error.about(key))
 }
 
-/// Replaces the record of `key` by the record that `change` makes of its body. Writes nothing if
-/// `change` returns `None`. Returns `false` if other clients were faster each time.
+/// Updates a record with compare-and-set, unless `change` returns `None`. Returns `false` if every
+/// attempt lost a race.
 pub(crate) async fn change<T: DeserializeOwned>(
     handle: &Handle,
     key: &Key,
@@ -200,7 +190,6 @@ pub(crate) async fn change<T: DeserializeOwned>(
     Ok(false)
 }
 
-/// Says which primitive wrote a record of this kind.
 fn written_by(kind: &str) -> String {
     match kind.split_once('/') {
         Some(("election", _)) => "an election uses this key".to_owned(),
@@ -212,8 +201,7 @@ fn written_by(kind: &str) -> String {
     }
 }
 
-/// The body in the bytes of a record; `None` for an empty record. Or the reason why they cannot be
-/// read.
+/// Returns `None` for an empty record.
 pub(crate) fn parse<T: DeserializeOwned>(
     bytes: &[u8],
     kind: &str,

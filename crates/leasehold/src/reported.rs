@@ -1,5 +1,5 @@
-//! Constructors for the results that the CLI reads from a gateway's JSON, so that it can print them
-//! like its own. They are hidden because they are not part of the public API.
+//! Hidden constructors with which the CLI rebuilds results from a gateway's JSON, so that it can
+//! print them like local results. Not part of the public API.
 
 use std::time::Duration;
 
@@ -16,7 +16,7 @@ use crate::why::{Callers, Link, Why};
 const ZERO: Duration = Duration::ZERO;
 
 impl Why {
-    /// The last `circle` of the links are a deadlock.
+    /// The last `circle` links form a deadlock.
     #[doc(hidden)]
     #[must_use]
     pub fn reported(links: Vec<(Key, Party, Option<Party>)>, circle: usize) -> Self {
@@ -68,7 +68,7 @@ impl Times {
 }
 
 impl JobStatus {
-    /// A job whose health a gateway has determined.
+    /// Uses the health that the gateway computed.
     #[doc(hidden)]
     #[must_use]
     pub fn reported(key: Key, last: Run, health: JobHealth, reason: String) -> Self {
@@ -158,7 +158,7 @@ impl Incidents {
     #[doc(hidden)]
     #[must_use]
     pub fn reported([since, complete_since, now]: [Duration; 3], gaps: Vec<&'static str>) -> Self {
-        // The second wording is that of a 0.2.2 gateway.
+        // The second string comes from 0.2.2 gateways.
         let is_young =
             matches!(gaps[..], [RECORDING_STARTED | "the record of incidents began later"]);
         // A gap that ends before `since` is never shown, but determines `complete_since`.

@@ -1,4 +1,4 @@
-//! Many readers, or one writer.
+//! Distributed read-write locks.
 
 use leasehold_core::line::Share;
 use leasehold_store::error::Result;
@@ -6,32 +6,30 @@ use leasehold_store::error::Result;
 use crate::guard::Guard;
 use crate::lock::Lock;
 
-/// A lock for many readers or one writer at a time, across all processes that use the same store.
+/// A lock that allows many readers or one writer, across all processes that use the same store.
 ///
-/// Readers and writers stand in one line, so readers cannot starve a writer. The order is FIFO
-/// among clients, and among the tasks of one client, but not overall.
+/// Readers and writers share one queue, so readers cannot starve a writer. Ordering is FIFO among
+/// clients and among one client's tasks, but not globally.
 ///
-/// [`Guard::downgrade`] turns a writer into a reader without a gap. A reader cannot become
-/// a writer, because two readers that both want to write would wait for each other. Release, and
-/// then write.
+/// [`Guard::downgrade`] atomically turns a writer into a reader. There is no upgrade, because two
+/// upgrading readers would deadlock. Release the read lock first.
 ///
-/// A mutex on the same key ([`Client::mutex`](crate::Client::mutex)) is a writer.
+/// A [mutex](crate::Client::mutex) on the same key acts as a writer. A writer's fencing token is
+/// greater than that of every earlier reader and writer.
 ///
-/// The fence of a writer is greater than that of every earlier reader and writer.
-///
-/// The methods have the cancel safety and the errors of the method of [`Lock`] that they name.
+/// Each method has the cancel safety and errors of the [`Lock`] method that it links to.
 ///
 /// ```
 /// # leasehold::doc_test(async {
 /// # let client = leasehold::Client::open("memory:")?;
 /// let catalogue = client.rwlock("catalogue")?;
-/// let [one, two] = [catalogue.read().await?, catalogue.read().await?]; // beside each other
+/// let [one, two] = [catalogue.read().await?, catalogue.read().await?]; // concurrent readers
 /// assert!(catalogue.try_write().await?.is_none());
 /// one.release().await?;
 /// two.release().await?;
 ///
-/// let guard = catalogue.write().await?; // alone
-/// guard.downgrade().await?; // lets readers in, and nobody in between
+/// let guard = catalogue.write().await?; // exclusive
+/// guard.downgrade().await?; // admits readers, with no writer in between
 /// assert!(catalogue.try_read().await?.is_some());
 /// # Ok(()) });
 /// ```
@@ -47,34 +45,35 @@ impl RwLock {
         Self { reader, writer }
     }
 
-    /// The lock for reading, for other ways to wait.
+    /// Returns the read lock, for timeouts and other options.
     #[must_use]
     pub const fn reader(&self) -> &Lock {
         &self.reader
     }
 
-    /// The lock for writing, for other ways to wait.
+    /// Returns the write lock, for timeouts and other options.
     #[must_use]
     pub const fn writer(&self) -> &Lock {
         &self.writer
     }
 
-    /// Waits until it may read, like [`Lock::lock`].
+    /// Acquires a read lock, waiting like [`Lock::lock`].
     pub async fn read(&self) -> Result<Guard> {
         self.reader.lock().await
     }
 
-    /// Waits until it may write, like [`Lock::lock`].
+    /// Acquires the write lock, waiting like [`Lock::lock`].
     pub async fn write(&self) -> Result<Guard> {
         self.writer.lock().await
     }
 
-    /// Reads if nobody writes or waits to write, like [`Lock::try_lock`]. Otherwise returns `None`.
+    /// Acquires a read lock like [`Lock::try_lock`], or returns `None` if a writer holds it or
+    /// waits.
     pub async fn try_read(&self) -> Result<Option<Guard>> {
         self.reader.try_lock().await
     }
 
-    /// Writes if nobody reads or writes, like [`Lock::try_lock`]. Otherwise returns `None`.
+    /// Acquires the write lock like [`Lock::try_lock`], or returns `None` if it has any holder.
     pub async fn try_write(&self) -> Result<Option<Guard>> {
         self.writer.try_lock().await
     }

@@ -1,4 +1,4 @@
-//! Semaphores: a fixed number of holders at a time.
+//! Distributed semaphores with a fixed limit.
 
 use leasehold_core::line::Share;
 use leasehold_store::error::{ErrorKind, Result};
@@ -6,20 +6,18 @@ use leasehold_store::error::{ErrorKind, Result};
 use crate::guard::Guard;
 use crate::lock::Lock;
 
-/// A key with a number of units, which the holders share, across all processes that use the same
-/// store.
+/// A counting semaphore, shared by all processes that use the same store.
 ///
-/// Claims of few units cannot starve a claim of many. The order is FIFO among clients, and among
-/// the tasks of one client, but not overall.
+/// Small requests cannot starve a large one. Ordering is FIFO among clients and among one client's
+/// tasks, but not globally.
 ///
-/// All users of the key must give the same limit.
-/// A client with another limit than the claims in line is refused, and the
-/// error names both limits ([`ErrorKind::Disagrees`]). To change the limit, let the holders with
-/// the old limit finish first, or use [`Slots`](crate::Slots), which keep the limit in the store.
+/// All users of a key must pass the same limit. A request whose limit differs from that of current
+/// holders or waiters fails with [`ErrorKind::Disagrees`], which reports both limits. To change the
+/// limit, let the old holders finish first, or use [`Slots`](crate::Slots).
 ///
-/// Fences are unique. They are not ordered among claims that hold at the same time.
+/// Fencing tokens are unique, but not ordered among concurrent holders.
 ///
-/// The methods have the cancel safety and the errors of the method of [`Lock`] that they name.
+/// Each method has the cancel safety and errors of the [`Lock`] method that it links to.
 ///
 /// ```
 /// # leasehold::doc_test(async {
@@ -38,24 +36,24 @@ pub struct Semaphore {
 }
 
 impl Semaphore {
-    /// The greatest limit. The next number stands for a lock of readers and writers.
+    /// The maximum limit. `u32::MAX` is reserved for read-write locks.
     pub const MAX_LIMIT: u32 = u32::MAX - 1;
 
     pub(crate) const fn new(one: Lock) -> Self {
         Self { one }
     }
 
-    /// The number of units of the key.
+    /// Returns the total number of units.
     #[must_use]
     pub const fn limit(&self) -> u32 {
         self.one.share().limit
     }
 
-    /// A lock on `units` of the key, for other ways to wait.
+    /// Returns a lock on `units` units, for timeouts and other options.
     ///
     /// # Errors
     ///
-    /// [`ErrorKind::Invalid`] for zero units and for more than the limit.
+    /// [`ErrorKind::Invalid`] if `units` is zero or exceeds the limit.
     pub fn units(&self, units: u32) -> Result<Lock> {
         let limit = self.limit();
         if (1..=limit).contains(&units) {
@@ -66,18 +64,18 @@ impl Semaphore {
         Err(self.one.error(ErrorKind::Invalid, "take units of", detail))
     }
 
-    /// Waits for one unit, like [`Lock::lock`].
+    /// Acquires one unit, waiting like [`Lock::lock`].
     pub async fn acquire(&self) -> Result<Guard> {
         self.one.lock().await
     }
 
-    /// Waits for these [`units`](Self::units) at once, like [`Lock::lock`].
+    /// Acquires several [`units`](Self::units) at once, waiting like [`Lock::lock`].
     pub async fn acquire_many(&self, units: u32) -> Result<Guard> {
         self.units(units)?.lock().await
     }
 
-    /// Takes one unit if it is free and nobody waits, like [`Lock::try_lock`]. Otherwise returns
-    /// `None`.
+    /// Acquires one unit like [`Lock::try_lock`], or returns `None` if none is free or others are
+    /// waiting.
     pub async fn try_acquire(&self) -> Result<Option<Guard>> {
         self.one.try_lock().await
     }

@@ -1,4 +1,4 @@
-//! The number of slots of a key. The store keeps it, and an operator can change it.
+//! Reads a key's stored slot count, and keeps waiters' shares in sync when it changes.
 
 use std::sync::{Arc, Weak};
 use std::time::Duration;
@@ -11,28 +11,24 @@ use serde::{Deserialize, Serialize};
 use crate::session::Handle;
 use crate::{clock, records};
 
-/// The kind of record that keeps the number of slots.
 pub(crate) const KIND: &str = "slots/1";
 
-/// How often the waiters of a client read the number again, and how long such a read may take.
+/// How often a client's waiters reread the count, and the maximum timeout for that read.
 const POLL: Duration = Duration::from_secs(1);
 
-/// A grant that comes within this time needs no second read of the number.
+/// A grant within this time of a read does not need another read.
 const FRESH: Duration = Duration::from_millis(10);
 
-/// The body of the record.
 #[derive(Serialize, Deserialize)]
 pub(crate) struct SlotCount {
     pub(crate) slots: u32,
 }
 
-/// The number of slots, if it was ever set.
 pub(crate) async fn read(handle: &Handle, key: &Key) -> Result<Option<u32>> {
     let (count, _) = records::read::<SlotCount>(handle, key, KIND).await?;
     Ok(count.map(|count| count.slots))
 }
 
-/// The share that `units` of the present number of slots are.
 pub(crate) async fn share(handle: &Handle, key: &Key, units: u32) -> Result<Share> {
     share_of(handle, key, units, read(handle, key).await?)
 }
@@ -50,21 +46,21 @@ fn share_of(handle: &Handle, key: &Key, units: u32, slots: Option<u32>) -> Resul
     Err(handle.error(ErrorKind::Invalid, "take units of", detail).about(key))
 }
 
-/// The share of a waiter, which follows the number of slots.
+/// A waiter's share, which tracks the slot count.
 pub(crate) struct SlotShare<'a> {
     pub(crate) handle: &'a Handle,
     pub(crate) key: &'a Key,
     pub(crate) units: u32,
     pub(crate) share: Share,
-    /// When the number of this share was read. `None` if it is from an earlier request.
+    /// When the count was read. `None` if the share comes from an earlier request.
     pub(crate) read_at: Option<Moment>,
 }
 
 impl SlotShare<'_> {
-    /// Waits for a number that gives another share, and returns it.
+    /// Waits for a slot count that changes the share, and returns it.
     ///
-    /// Only the first waiter of a client reads. The mutex is fair, so the others learn of a change
-    /// in their order, and keep this order when they ask again.
+    /// Only a client's first waiter polls. The mutex is fair, so the others see a change in order
+    /// and keep that order when they requeue.
     pub(crate) async fn changed(&self) -> u32 {
         let shared = {
             let mut known = self.handle.slot_counts.lock();
@@ -86,13 +82,13 @@ impl SlotShare<'_> {
             }
             clock::sleep_until(asked + POLL).await;
             let asked = clock::now();
-            // The wait itself reports trouble with the store.
+            // The lock wait already reports store errors.
             *last = (read(self.handle, self.key).await.ok().flatten(), asked);
         }
     }
 
-    /// The present number, if it gives another share. Without an answer the share stays, because its
-    /// number was in force during the wait.
+    /// Returns the current count if it changes the share. If the read fails, the share stands,
+    /// because its count was valid during the wait.
     pub(crate) async fn outdated(&mut self) -> Option<u32> {
         if self.read_at.is_some_and(|at| clock::now().since(at) < FRESH) {
             return None;
@@ -103,7 +99,7 @@ impl SlotShare<'_> {
         slots.ok()?.ok()?.filter(|slots| self.differs(*slots))
     }
 
-    /// Takes the share of a new number. Fails if the units do not fit any more.
+    /// Fails if the units no longer fit.
     pub(crate) fn follow(&mut self, slots: u32) -> Result<()> {
         self.share = share_of(self.handle, self.key, self.units, Some(slots))?;
         self.read_at = Some(clock::now());
@@ -115,7 +111,6 @@ impl SlotShare<'_> {
     }
 }
 
-/// `units` of `slots`, as a fraction of the whole.
 const fn part(units: u32, slots: u32) -> Share {
     Share { units: Share::WRITER.units / slots * units, ..Share::WRITER }
 }

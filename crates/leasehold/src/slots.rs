@@ -1,4 +1,4 @@
-//! Semaphores whose limit an operator can change.
+//! Semaphores whose limit can be changed at runtime.
 
 use leasehold_core::Record;
 use leasehold_store::error::{ErrorKind, Result};
@@ -10,16 +10,16 @@ use crate::slot_count::{self, SlotCount};
 
 const ATTEMPT: &str = "set the number of slots of";
 
-/// A semaphore whose number of units is kept in the store. An operator can change it while work
-/// goes on, by [`Slots::set`] or `leasehold slots KEY N`.
+/// A semaphore whose limit is kept in the store. Change it at any time with [`Slots::set`] or
+/// `leasehold slots KEY N`.
 ///
-/// Each holder has a fraction of the whole: a third if there are three slots, and a fifth after the
-/// number was changed to five. The fractions of all holders never add up to more than the whole, so
-/// a change needs no agreement. No holder is cut off, and each keeps its fraction. A waiter
-/// notices the new number within about a second, and joins the queue again with its new fraction.
+/// Each holder takes a fraction of the key: a third with three slots, or a fifth with five. The
+/// fractions never add up to more than one, so resizing needs no coordination. Existing holders
+/// keep their locks and fractions. Waiters notice a change within about a second, and requeue with
+/// their new fraction.
 ///
-/// It costs more reads than a [`Semaphore`](crate::Semaphore), whose callers must all give the
-/// same number. Do not use a semaphore or a lock of readers and writers on the same key.
+/// This needs more reads than a fixed [`Semaphore`](crate::Semaphore). Do not use a semaphore or
+/// read-write lock on the same key.
 ///
 /// ```
 /// # leasehold::doc_test(async {
@@ -31,7 +31,7 @@ const ATTEMPT: &str = "set the number of slots of";
 /// assert!(exports.try_acquire().await?.is_none());
 /// exports.set(3).await?;
 /// one.release().await?;
-/// assert!(exports.try_acquire().await?.is_some()); // a third beside a half
+/// assert!(exports.try_acquire().await?.is_some()); // 1/2 + 1/3 fits
 /// # two.release().await?;
 /// # Ok(()) });
 /// ```
@@ -41,37 +41,36 @@ pub struct Slots {
 }
 
 impl Slots {
-    /// The greatest number of slots. With a greater number, one unit too many could fit.
+    /// The maximum number of slots. Above it, rounding could admit one unit too many.
     pub const MAX: u32 = 65_535;
 
-    /// `whole` is a lock on all units of the key.
     pub(crate) fn new(whole: Lock) -> Result<Self> {
         records::ensure_records(whole.handle().store(), ATTEMPT, whole.key())?;
         records::ensure_not_internal(whole.handle().store(), ATTEMPT, whole.key())?;
         Ok(Self { whole })
     }
 
-    /// The number of slots; `None` if it was never set.
+    /// Returns the number of slots, or `None` if it was never set.
     ///
-    /// Cancel safe: it only reads.
+    /// Cancel safe.
     ///
     /// # Errors
     ///
-    /// If the store cannot be reached or refuses, and [`ErrorKind::Invalid`] if the record of the
-    /// key belongs to something else.
+    /// [`ErrorKind::Invalid`] if the key's record has another use. Also fails if the store request
+    /// fails.
     pub async fn get(&self) -> Result<Option<u32>> {
         slot_count::read(self.whole.handle(), self.whole.key()).await
     }
 
-    /// Sets the number of slots for all waiters and later claims.
+    /// Sets the number of slots for current waiters and future requests.
     ///
     /// # Cancel safety
     ///
-    /// Dropping the future leaves it open whether the number was set.
+    /// If the future is dropped, the number may or may not be set.
     ///
     /// # Errors
     ///
-    /// [`ErrorKind::Invalid`] for zero and for more than [`Slots::MAX`]; otherwise as for
+    /// [`ErrorKind::Invalid`] if `slots` is zero or exceeds [`Slots::MAX`], or any error from
     /// [`Slots::get`].
     pub async fn set(&self, slots: u32) -> Result<()> {
         let (handle, key) = (self.whole.handle(), self.whole.key());
@@ -96,24 +95,23 @@ impl Slots {
         Err(self.whole.error(ErrorKind::Unavailable, ATTEMPT, detail))
     }
 
-    /// A lock on `units` of the slots, for other ways to wait.
+    /// Returns a lock on `units` slots, for timeouts and other options.
     ///
-    /// The number of slots is read each time the lock is asked for. A wait for the lock goes on
-    /// through trouble with the store, and this includes the read. If the number was never set, the
-    /// request fails with [`ErrorKind::Invalid`]. It also does for zero units, and for more units
-    /// than slots.
+    /// Each acquisition reads the slot count, retrying transient errors if it is a waiting call. It
+    /// fails with [`ErrorKind::Invalid`] if the count was never set, or if `units` is zero or
+    /// exceeds it.
     #[must_use]
     pub fn units(&self, units: u32) -> Lock {
         self.whole.of_slots(units)
     }
 
-    /// Waits for one of the [`units`](Self::units), like [`Lock::lock`] and as cancel safe.
+    /// Acquires one [slot](Self::units). Waits and is cancel safe like [`Lock::lock`].
     pub async fn acquire(&self) -> Result<Guard> {
         self.units(1).lock().await
     }
 
-    /// Takes one of the [`units`](Self::units) if it is free and nobody waits, like
-    /// [`Lock::try_lock`]. Otherwise returns `None`.
+    /// Acquires one [slot](Self::units) like [`Lock::try_lock`], or returns `None` if none is free
+    /// or others are waiting.
     pub async fn try_acquire(&self) -> Result<Option<Guard>> {
         self.units(1).try_lock().await
     }

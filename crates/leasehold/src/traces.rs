@@ -1,4 +1,4 @@
-//! Spans of the crate `tracing`. The page [`traces`](crate::guide::traces) describes them.
+//! The `tracing` spans described in the [tracing guide](crate::guide::traces).
 
 use std::sync::atomic::{AtomicBool, AtomicU32, Ordering};
 
@@ -7,7 +7,7 @@ use leasehold_store::error::ErrorKind;
 use tracing::field::{Empty, debug};
 use tracing::{Span, debug_span, info_span};
 
-/// How many digits of a claim's id are shown. The whole id is enough to end the hold.
+/// How many digits of a claim ID are shown. The full ID would allow releasing the lock.
 const SHOWN: usize = 8;
 
 fn short(claim: &ClaimId) -> String {
@@ -16,7 +16,6 @@ fn short(claim: &ClaimId) -> String {
     id
 }
 
-/// The span of a request for locks. It ends when this value is dropped.
 #[derive(Debug)]
 pub(crate) struct WaitSpan {
     span: Span,
@@ -41,12 +40,11 @@ impl WaitSpan {
         Self { span, attempts: AtomicU32::new(0), is_behind: AtomicBool::new(false) }
     }
 
-    /// Counts a request to the store.
     pub(crate) fn asks(&self) {
         self.attempts.fetch_add(1, Ordering::Relaxed);
     }
 
-    /// Names the first holder that the wait is for.
+    /// Records the first holder that blocks the wait.
     pub(crate) fn is_behind(&self, ahead: &Ahead) {
         if let Some(holder) = &ahead.holder
             && !self.is_behind.swap(true, Ordering::Relaxed)
@@ -76,7 +74,6 @@ impl Drop for WaitSpan {
     }
 }
 
-/// The span of a hold.
 #[derive(Debug)]
 pub(crate) struct HoldSpan {
     span: Span,
@@ -84,7 +81,7 @@ pub(crate) struct HoldSpan {
 }
 
 impl HoldSpan {
-    /// `None` if nobody wants to know.
+    /// Returns `None` if the span is disabled.
     pub(crate) fn begin(claim: &Claim, fence: Fence) -> Option<Box<Self>> {
         let key = claim.key.as_str();
         let span =
@@ -112,7 +109,6 @@ impl HoldSpan {
     }
 }
 
-/// The span of a release. It ends when this value is dropped.
 #[derive(Debug)]
 pub(crate) struct ReleaseSpan {
     span: Span,
@@ -120,7 +116,6 @@ pub(crate) struct ReleaseSpan {
 }
 
 impl ReleaseSpan {
-    /// Counts a request to the store.
     pub(crate) const fn asks(&mut self) {
         self.attempts += 1;
     }

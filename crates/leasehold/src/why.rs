@@ -1,4 +1,4 @@
-//! Why a key is not free: its holder, what the work of the holder waits for, and so on.
+//! Explains why a key is busy by following the chain of holders and the keys they wait for.
 
 mod contention;
 mod graph;
@@ -18,75 +18,73 @@ pub use graph::WaitGraph;
 pub(crate) use notice::{NamedHold, Notice, has_boards};
 use waits::Waits;
 
-/// The words between the name of a process and the name of the `leasehold run` around it.
+/// Separates a process's name from that of its enclosing `leasehold run`.
 const INSIDE: &str = " in ";
 
-/// The name of a process that runs inside the command of a `leasehold run`. A name that would be
-/// too long is only its own.
+/// Appends the enclosing `leasehold run` to an owner name, unless the result is too long.
 pub(crate) fn name_inside(own: String, outer: &str) -> String {
     let name = format!("{own}{INSIDE}{outer}");
     if outer.is_empty() || Note::new(&name).is_err() { own } else { name }
 }
 
-/// The names of all `leasehold run`s around the process of a claim.
+/// The names of all `leasehold run` commands that enclose `owner`.
 pub(crate) fn outer_names(owner: &Note) -> impl Iterator<Item = &str> {
     let name = owner.as_str();
     name.match_indices(INSIDE).map(|(at, _)| &name[at + INSIDE.len()..])
 }
 
-/// A hold that others wait for.
+/// One hold in a chain of waits.
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Link {
-    /// The key.
+    /// The held key.
     pub key: Key,
     /// The holder.
     pub holder: Party,
-    /// The claim that the work of the holder waits with, for the key of the next link. `None` if
-    /// the holder waits for nothing.
+    /// The holder's own request for the next link's key, or `None` if it is not waiting.
     pub waiter: Option<Party>,
 }
 
-/// Why a key is not free: see [`Client::why`](crate::Client::why).
+/// The result of [`Client::why`](crate::Client::why), which explains why a key is busy.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 #[non_exhaustive]
 pub struct Why {
-    /// The holder of the key, then the holder that the first one waits for, and so on. Empty if the
-    /// store knows no holder.
+    /// The key's holder, then the holder that it waits for, and so on. Empty if the store knows of
+    /// no holder.
     pub links: Vec<Link>,
-    /// The [quarantine](Line::quarantine) of the key's store. While it lasts, a key without links
-    /// is not known to be free.
+    /// The store's [quarantine](Line::quarantine). While it lasts, empty `links` do not prove that
+    /// the key is free.
     pub quarantine: Option<Duration>,
-    /// The first freeze of the key. It may still wait behind a holder.
+    /// The key's first freeze, which may still be queued behind a holder.
     pub freeze: Option<Party>,
-    /// The greatest sequence number that has had the key. Lines do not show it, so only
-    /// [`Client::why`](crate::Client::why) gives it.
+    /// The highest sequence number that has held the key. Only set by
+    /// [`Client::why`](crate::Client::why).
     pub greatest_sequence: Option<u64>,
-    /// Whether the key is an idempotency key whose work is done. Only
-    /// [`Client::why`](crate::Client::why) gives it.
+    /// Whether the key is a completed idempotency key. Only set by
+    /// [`Client::why`](crate::Client::why).
     pub is_done: bool,
-    /// The link that the last link waits for.
+    /// The index in `links` where the cycle starts.
     pub(crate) circle: Option<usize>,
 }
 
 impl Why {
-    /// Looks for the reason in these lines. Holders that wait in other lines count as working.
-    /// Lines show only the waits inside a `leasehold run`; a [`WaitGraph`] has all waits.
+    /// Explains why `key` is busy using only `lines`. Holders that wait for other keys appear to be
+    /// working. Queues only reveal waits inside `leasehold run`, so use a [`WaitGraph`] to see all
+    /// waits.
     #[must_use]
     pub fn follow(lines: &BTreeMap<Key, Line>, key: &Key) -> Self {
         Waits::new(lines, &BTreeMap::new()).why(key)
     }
 
-    /// The holds that wait for each other in a circle. None of them ends by itself, unless a wait
-    /// gives up, or a command does not wait for the `leasehold` inside it. Empty if there is no
-    /// circle.
+    /// Returns the holds that wait for each other in a cycle, if any. They stay blocked unless a
+    /// wait is abandoned, or a command does not wait for its nested `leasehold`.
     #[must_use]
     pub fn deadlock(&self) -> &[Link] {
         self.circle.and_then(|begin| self.links.get(begin..)).unwrap_or_default()
     }
 
-    /// The claim that closed the circle. If it gives up, the others can go on. Of waits that began
-    /// within the time of one request to the store, it may be any.
+    /// Returns the request that closed the cycle. Cancelling it unblocks the others. Among waits
+    /// that began within one store round trip, the choice is arbitrary.
     #[must_use]
     pub fn last_of_deadlock(&self) -> Option<&Party> {
         let waiters = self.deadlock().iter().filter_map(|link| link.waiter.as_ref());
@@ -152,7 +150,7 @@ mod tests {
         let why = Why::follow(&lines, &key("a"));
         assert_eq!(why.deadlock().len(), 2);
         assert_eq!(why.last_of_deadlock(), Some(&party("i:4 in i:2", 3)));
-        // The key is not part of the circle that its holder waits for.
+        // This key is outside the cycle that its holder waits for.
         let why = Why::follow(&lines, &key("before"));
         assert_eq!((why.links.len(), why.deadlock().len()), (2, 1));
     }
@@ -193,7 +191,7 @@ mod tests {
         assert!(of(&holders, &waiters[..1]).deadlock().is_empty(), "i:2 still works");
     }
 
-    /// The writer may give up, and then the reader holds beside its outer process.
+    /// The writer may give up, which lets the reader share the lock with its outer process.
     #[test]
     fn a_reader_behind_a_writer_is_no_deadlock() {
         let of = |owner, units| sharing(units, u32::MAX, owner, 5);

@@ -1,4 +1,4 @@
-//! The settings of a client, and how they become a client.
+//! [`ClientBuilder`], which validates settings and assembles a client.
 
 use std::fmt;
 use std::sync::Arc;
@@ -20,7 +20,7 @@ use crate::session::{Background, Handle, Settings, WatchSettings};
 use crate::stores;
 use crate::why::name_inside;
 
-/// Settings of a [`Client`]; see its methods for the defaults.
+/// Configures and creates a [`Client`]. Each method documents its default.
 #[derive(Clone, Default)]
 #[must_use]
 pub struct ClientBuilder {
@@ -40,28 +40,28 @@ pub struct ClientBuilder {
     groups: KeyGroups,
     /// `None` records only job runs.
     history: Option<bool>,
-    /// The recorder of another client.
+    /// Set by `history_of`.
     recorder: Option<Arc<Recorder>>,
-    /// The sessions of another client.
+    /// Set by `session_of`.
     hosts: Option<Arc<[Arc<Handle>]>>,
 }
 
 impl ClientBuilder {
-    /// The default TTL. It is long enough for a garbage collection or a failover, and short enough
-    /// that a crash does not block the others for minutes.
+    /// The default TTL: long enough to survive a garbage collection or failover, and short enough
+    /// that a crash does not block other clients for minutes.
     pub const DEFAULT_TTL: Duration = Duration::from_secs(30);
 
-    /// The default quantum.
+    /// The default [`quantum`](Self::quantum).
     pub const DEFAULT_QUANTUM: Duration = Duration::from_millis(10);
 
-    /// The URL of the store: see [`Client::open`]. Default: the embedded store, `sqlite:`.
+    /// Sets the [store URL](Client::open). Default: `sqlite:`, the embedded store.
     pub fn url(mut self, url: &str) -> Self {
         self.url = Some(url.to_owned());
         self
     }
 
-    /// The source of a password that changes, for the store of the [URL](Self::url). The URL must
-    /// have no password then. Default: none.
+    /// Sets a provider of rotating passwords for the store. The [URL](Self::url) must not also
+    /// contain a password. Default: none.
     ///
     /// ```
     /// use leasehold::{Client, Credentials, CredentialsProvider};
@@ -74,111 +74,109 @@ impl ClientBuilder {
         self
     }
 
-    /// The store.
+    /// Uses `store` instead of a URL.
     pub fn store(self, store: impl Store) -> Self {
         self.shared_store(Arc::new(store))
     }
 
-    /// The store, shared with other users.
+    /// Like [`store`](Self::store), for a shared store handle.
     pub fn shared_store(mut self, store: Arc<dyn Store>) -> Self {
         self.store = Some(store);
         self
     }
 
-    /// How long a hold lasts after its last renewal. Default: 30 seconds.
+    /// Sets how long a lock lasts after its last renewal. Default: 30 seconds.
     ///
-    /// The hold of a living client is renewed. So the TTL bounds how long a crash blocks the
-    /// others, and not how long a job may take. The longest TTL is a day ([`Timing::MAX_TTL`]). The
-    /// shortest depends on the store: 20 milliseconds to 2 seconds
-    /// ([`Guarantees::min_ttl`](crate::store::Guarantees::min_ttl)).
+    /// Locks are renewed automatically, so the TTL limits how long a crashed holder blocks others,
+    /// not how long your work may take. The [maximum](Timing::MAX_TTL) is one day. The
+    /// [minimum](crate::store::Guarantees::min_ttl) depends on the store, and ranges from 20
+    /// milliseconds to 2 seconds.
     pub const fn ttl(mut self, ttl: Duration) -> Self {
         self.ttl = Some(ttl);
         self
     }
 
-    /// How often a hold is renewed: above zero and under half of the TTL. Default: a third of the
-    /// TTL.
+    /// Sets the renewal interval, which must be above zero and under half the TTL. Default: a third
+    /// of the TTL.
     pub const fn renew_every(mut self, renew_every: Duration) -> Self {
         self.renew_every = Some(renew_every);
         self
     }
 
-    /// How far the clocks of this machine and of the store may run apart within one TTL. A hold
-    /// ends earlier at the client than in the store by this margin. Default: a tenth of the TTL.
+    /// Sets how far the client's and the store's clocks may drift apart within one TTL. The client
+    /// treats a lease as expired this much earlier than the store. Default: a tenth of the TTL.
     ///
-    /// The renewal interval, this margin and the [`grace`](Self::grace) must together be shorter
+    /// The renewal interval, drift margin and [`grace`](Self::grace) period must add up to less
     /// than the TTL.
     pub const fn drift(mut self, drift: Duration) -> Self {
         self.drift = Some(drift);
         self
     }
 
-    /// How long before the deadline the loss is signalled: at least a millisecond, and short enough
-    /// for the TTL (see [`drift`](Self::drift)). Default: a twentieth of the TTL.
+    /// Sets how long before the deadline a loss is signalled. It must be at least one millisecond,
+    /// and [fit within the TTL](Self::drift). Default: a twentieth of the TTL.
     pub const fn grace(mut self, grace: Duration) -> Self {
         self.grace = Some(grace);
         self
     }
 
-    /// The longest time that a hold is kept, so that a job that hangs frees its lock. For several
-    /// locks the time counts from the last grant, because the work begins then. It must be longer
-    /// than the grace. A [`Job`](crate::Job) whose run takes up this time has failed. Default: no
-    /// limit.
+    /// Limits how long a lock is held, so that hung work frees it. Default: no limit.
+    ///
+    /// The limit must exceed the grace period. When several locks are acquired together, the timer
+    /// starts at the last grant. A [`Job`](crate::Job) run that reaches the limit has failed.
     pub const fn max_hold(mut self, max_hold: Duration) -> Self {
         self.max_hold = Some(max_hold);
         self
     }
 
-    /// How long tasks of this process may pass a hold on to each other, counted from the grant of
-    /// the store, while other processes wait. Default: 10 milliseconds.
+    /// Sets how long this client's tasks may hand a lock to each other while other processes wait,
+    /// measured from the store's grant. Default: 10 milliseconds.
     ///
-    /// Tasks of one client that want the same key pass it on without a message to the store, which
-    /// is many times faster. A process that waits for the key waits for a quantum of each process
-    /// ahead of it, or for a single hold where that takes longer. With a quantum of zero, with
-    /// [`max_hold`](Self::max_hold) and with [`detached`](Self::detached), each hold goes back to
-    /// the store.
+    /// A local handoff needs no store request, so it is many times faster. Each process ahead in
+    /// the queue delays a waiter by one quantum, or by one hold if that is longer. A zero quantum,
+    /// [`max_hold`](Self::max_hold) or [`detached`](Self::detached) disables handoffs.
     ///
-    /// While no other process waits in line, the tasks keep the hold for as long as one of them
-    /// wants the key. Other processes see them as one holder. So a process that only
-    /// [tries](crate::Lock::try_lock) again and again may never find the key free.
+    /// While no other process is queued, the client keeps the lock as long as any of its tasks
+    /// wants it, and appears as a single holder. A process that only polls with
+    /// [`try_lock`](crate::Lock::try_lock) may therefore never find it free.
     pub const fn quantum(mut self, quantum: Duration) -> Self {
         self.quantum = Some(quantum);
         self
     }
 
-    /// How long a released hold stays in this client if none of its tasks waits for it. It must be
-    /// shorter than the TTL. Default: zero, so the hold goes back to the store at once.
+    /// Sets how long this client caches a released lock that none of its tasks is waiting for. It
+    /// must be shorter than the TTL. Default: zero, which releases immediately.
     ///
-    /// The next lock of this client takes the hold without a message to the store, and with a new
-    /// fence. For other clients the key stays held meanwhile: a try is refused, and a wait takes up
-    /// to this time longer. [The guide](crate::guide::linger) has the whole price.
+    /// The client's next acquisition reuses the lock with a new fencing token and no store request.
+    /// Other clients still see the lock as held, so their try-locks fail and their waits take up to
+    /// this much longer. [The guide](crate::guide::linger) covers the trade-offs.
     ///
-    /// No hold lingers that could not be passed on (see [`quantum`](Self::quantum)), and no hold of
-    /// an election or a job.
+    /// Elections, jobs and locks that cannot be [handed off](Self::quantum) never linger.
     pub const fn linger(mut self, linger: Duration) -> Self {
         self.linger = linger;
         self
     }
 
-    /// The environment variable with the name of the `leasehold run` around this process.
+    /// The environment variable that names the enclosing `leasehold run`.
     pub const OUTER_HOLDER: &str = "LEASEHOLD_HOLDER";
 
-    /// The name of the holder, for others to read. Default: host name and process id. Inside the
-    /// command of a `leasehold run`, the name of this run follows, as in `web-1:43 in web-1:42`, so
-    /// that [`Client::why`] can tell who waits for whom.
+    /// Sets the holder name that other clients see. Default: the host name and process ID.
+    ///
+    /// Inside a `leasehold run` command, the default also names that run, as in
+    /// `web-1:43 in web-1:42`, so that [`Client::why`] can trace nested waits.
     pub fn owner(mut self, owner: &str) -> Self {
         self.owner = Some(owner.to_owned());
         self
     }
 
-    /// Whether holds may outlive this process: see [`Guard::detach`](crate::Guard::detach). A store
-    /// that notices the death of the process then keeps the holds. Default: no.
+    /// Lets locks [outlive this process](crate::Guard::detach), even on a store that detects when
+    /// the process exits. Default: `false`.
     pub const fn detached(mut self, detached: bool) -> Self {
         self.detached = detached;
         self
     }
 
-    /// The properties that the store must have. Several calls add up. Default: none.
+    /// Requires the store to have these properties. Repeated calls accumulate. Default: none.
     ///
     /// ```
     /// use leasehold::{Client, Property};
@@ -187,67 +185,67 @@ impl ClientBuilder {
     /// assert!(error.to_string().contains("survives-failover"), "{error}");
     /// ```
     ///
-    /// A [`detached`](Self::detached) hold has no process that puts it back after a crash of the
-    /// store. So a store may have a property only for other holds. A detached client is then
-    /// refused here, and [`Client::claim`] fails for other clients.
+    /// Some properties rely on the holder's process restoring its locks after a store crash, and do
+    /// not apply to [`detached`](Self::detached) locks. If you demand one, building a detached
+    /// client fails, and [`Client::claim`] fails on other clients.
     ///
-    /// Some properties are known only after a connection was made, for example whether a pooler
-    /// prevents wake-ups. They are checked when the first session opens, and the lock then fails
-    /// with [`ErrorKind::Unsupported`]. [`Client::examine`] tells whether a server is configured to
-    /// keep the promises of its kind.
+    /// Properties that depend on the connection, such as wake-ups through a pooler, are checked
+    /// when the first session opens. The acquisition then fails with [`ErrorKind::Unsupported`].
+    /// [`Client::examine`] checks whether a server is configured to provide its guarantees.
     pub fn demand(mut self, properties: impl Into<Properties>) -> Self {
         self.demand = self.demand | properties;
         self
     }
 
-    /// The keys that the label `key` of the [metrics](crate::metrics) distinguishes: whole keys, or
-    /// the beginnings of keys with a `*` behind them, as in `jobs/*`. The first pattern that fits
-    /// counts. All other keys have the label `*`. Default: none.
+    /// Sets the values of the `key` label in [metrics](crate::metrics). Each pattern is an exact
+    /// key or a prefix such as `jobs/*`. The first match wins, and other keys are labelled `*`.
+    /// Default: none.
     pub fn metric_keys(mut self, patterns: impl IntoIterator<Item = impl AsRef<str>>) -> Self {
         self.groups = KeyGroups::new(patterns);
         self
     }
 
-    /// What the client records in the [`Client::history`] of its keys. By default, it records only
-    /// job runs. `true` adds its holds and the statistics for [`Client::experience`], and `false`
-    /// records nothing.
+    /// Selects what the client records in [`Client::history`]. By default, it records only job
+    /// runs. `true` adds holds and the statistics for [`Client::experience`], and `false` records
+    /// nothing.
     ///
-    /// Holds are written in the background, at most once a second for each key, and no grant or
-    /// release waits for that. Call [`Client::close`] at the end of a program, so that the last
-    /// holds are written. The end of a job run waits up to a second for its entry. A failed write
-    /// never fails a call. A store without records keeps no history.
+    /// Holds are written in the background, at most once per second per key, and never delay an
+    /// acquisition or release. Call [`Client::close`] before exiting to flush them. Finishing a job
+    /// run waits up to a second for its entry. A failed write never fails a call. History requires
+    /// a store with records.
     pub fn history(mut self, history: bool) -> Self {
         (self.history, self.recorder) = (Some(history), None);
         self
     }
 
-    /// Keeps a [history](Self::history) if `other` does, which must have the same store. The two
-    /// clients write together, so many short-lived clients cost as much as one.
+    /// Shares the [history](Self::history) writer of `other`, if it has one, so that many
+    /// short-lived clients cost as much as one. Both clients must use the same store.
     pub fn history_of(mut self, other: &Client) -> Self {
         (self.history, self.recorder) = (Some(false), other.recorder.clone());
         self
     }
 
-    /// Uses the session of `other` if the store needs a connection for each session, as ZooKeeper
-    /// does. Any number of [owners](Self::owner) and [longest holds](Self::max_hold) then cost one
-    /// connection. [Closing](Client::close) one of these clients closes all.
+    /// Shares the session of `other` on stores that need a connection per session, such as
+    /// ZooKeeper. Clients that differ in [`owner`](Self::owner) or [`max_hold`](Self::max_hold)
+    /// then use one connection. [Closing](Client::close) one of them closes all.
     ///
-    /// This has no effect unless both clients have the same [store](Self::shared_store), timing
-    /// and demands, and neither is [detached](Self::detached).
+    /// Has no effect unless both clients have the same [store](Self::shared_store), timing and
+    /// demands, and neither is [detached](Self::detached).
     pub fn session_of(mut self, other: &Client) -> Self {
         self.hosts = Some(Arc::clone(&other.handles));
         self
     }
 
-    /// Checks the settings and makes the client. No IO happens yet.
+    /// Validates the settings and creates the client. Performs no I/O.
     ///
     /// # Errors
     ///
-    /// [`ErrorKind::Invalid`] for durations that do not fit each other or the store, and for an
-    /// invalid URL or owner. [`ErrorKind::Unsupported`] for a store that this build does not
-    /// contain, and for a store without a [demanded](Self::demand) property. The error names all
-    /// missing properties and the stores that have them. [`ErrorKind::Unavailable`] if the thread
-    /// for a [`linger`](Self::linger) cannot be started.
+    /// - [`ErrorKind::Invalid`] for an invalid URL or owner, or durations that are incompatible
+    ///   with each other or with the store.
+    /// - [`ErrorKind::Unsupported`] if the store is not in this build or lacks a
+    ///   [demanded](Self::demand) property. The error lists the missing properties and the stores
+    ///   that have them.
+    /// - [`ErrorKind::Unavailable`] if the [`linger`](Self::linger) thread cannot be started.
     pub fn build(self) -> Result<Client> {
         let store = self.chosen_store()?;
         let invalid = |detail: String| {
@@ -305,11 +303,11 @@ impl ClientBuilder {
             }
             _ => handles_of(&store, &settings),
         };
-        // The recorder has handles without sessions, so that its tasks keep no hold of this client.
+        // The recorder gets separate, sessionless handles, so that its tasks keep no holds alive.
         let records = self.history != Some(false) && store.guarantees().has(Property::Records);
         let writing = records.then(|| handles_of(&store, &settings));
         let scope = if self.history == Some(true) { Scope::Everything } else { Scope::Runs };
-        // Each run has already waited for its own entry.
+        // Shutdown need not wait for job entries, because each run has waited for its own.
         let awaited = writing.iter().filter(|_| scope == Scope::Everything);
         let all = handles.iter().chain(awaited.flat_map(|handles| handles.iter()));
         let ended = all.map(|handle| handle.ended()).collect();
@@ -333,11 +331,10 @@ impl ClientBuilder {
     }
 }
 
-/// Whether a client with these settings uses the session of `host`.
 fn can_share(host: &Handle, store: &Arc<dyn Store>, ours: &Settings) -> bool {
     let (theirs, guarantees) = (host.settings(), store.guarantees());
     let terms = |it: &Settings| (*it.timing, it.linger, it.demand, it.terms.detached);
-    // A client with a linger wraps its store.
+    // Compare by name, because a client with `linger` wraps its store.
     let is_same_store = host.store().to_string() == store.to_string();
     guarantees.connects_sessions
         && is_same_store
@@ -345,7 +342,6 @@ fn can_share(host: &Handle, store: &Arc<dyn Store>, ours: &Settings) -> bool {
         && !ours.terms.detached
 }
 
-/// A handle for each shard, or one for a store that is not divided.
 fn handles_of(store: &Arc<dyn Store>, settings: &Settings) -> Arc<[Arc<Handle>]> {
     let mut shards = store.shards();
     if shards.is_empty() {
@@ -356,7 +352,7 @@ fn handles_of(store: &Arc<dyn Store>, settings: &Settings) -> Arc<[Arc<Handle>]>
 
 impl fmt::Debug for ClientBuilder {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        // The URL is left out, because it may contain a password.
+        // Omit the URL, which may contain a password.
         f.debug_struct("ClientBuilder")
             .field("store", &self.store)
             .field("ttl", &self.ttl)
@@ -373,7 +369,7 @@ impl fmt::Debug for ClientBuilder {
     }
 }
 
-/// The thread that gives idle holds back, if the client needs it.
+/// Returns the thread that releases lingering holds, if one is needed.
 fn background(linger: Duration) -> Result<Option<Background>> {
     if linger.is_zero() || clock::is_simulated() {
         return Ok(None);
@@ -384,8 +380,7 @@ fn background(linger: Duration) -> Result<Option<Background>> {
     })
 }
 
-/// Fails if the store lacks a demanded property. The error names the stores that have it, an option
-/// of this store that gives it, and the holds for which this store has it.
+/// Fails if the store lacks a demanded property, and suggests alternatives.
 fn check_demand(
     store: &Arc<dyn Store>,
     url: Option<&str>,
@@ -400,7 +395,7 @@ fn check_demand(
     }
     let mut says = vec![stores::without(missing, detached)];
     let longest = ttl.max(ClientBuilder::DEFAULT_TTL);
-    // The client does not add the option by itself, because all clients need it.
+    // Only suggest the option, because every client of the store must set it.
     let option = url.and_then(|url| stores::lacking_option(url, demand, detached, longest));
     says.extend(option.map(|option| {
         format!("this store also provides it if every client adds `{option}` to the end of its URL")
@@ -421,15 +416,15 @@ fn this_process() -> String {
     name_inside(own, &outer_holder())
 }
 
-/// The name of the `leasehold run` around this process. Empty if there is none.
+/// The name of the enclosing `leasehold run`, or an empty string.
 fn outer_holder() -> String {
     std::env::var(ClientBuilder::OUTER_HOLDER).unwrap_or_default()
 }
 
-/// Process ids begin anew in each container, and containers may have the name of their host. So the
-/// number of the namespace tells them apart, as in `/445`. `None` outside of containers.
+/// Returns a PID namespace suffix such as `/445`, or `None` outside containers. It distinguishes
+/// containers that share a host name and process IDs.
 fn namespace() -> Option<String> {
-    /// The first namespace of the kernel (`PROC_PID_INIT_INO`). The others follow.
+    /// The kernel's initial namespace (`PROC_PID_INIT_INO`). Others have higher numbers.
     const FIRST: u64 = 0xefff_fffc;
     let link = leasehold_system::process::pid_namespace()?;
     let number: u64 = link.strip_prefix("pid:[")?.strip_suffix(']')?.parse().ok()?;
