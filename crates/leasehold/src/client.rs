@@ -89,6 +89,8 @@ impl Client {
     /// | `shard:URL,URL,…` | keys sharded across Redis or PostgreSQL servers |
     /// | `memory:` | this process only, for tests |
     ///
+    /// [More stores](crate::stores) are available as Cargo features.
+    ///
     /// # Errors
     ///
     /// - [`ErrorKind::Invalid`] if the URL is malformed or has an invalid part or option.

@@ -20,7 +20,7 @@ use crate::recorder::stored::HoldState;
 
 pub use claim::Claimed;
 
-/// The maximum time spent retrying, however long the TTL is.
+/// No retry starts later than this, however long the TTL is.
 const LONGEST: Duration = Duration::from_secs(5);
 
 /// The maximum timeout of a non-final attempt. It is below [`LONGEST`], so a retry always fits.

@@ -241,7 +241,7 @@ impl Leader {
     ///
     /// # Cancel safety
     ///
-    /// If the future is dropped, either note may apply, and observers may not be notified.
+    /// If the future is dropped, either note may apply, and observers might not be notified.
     ///
     /// # Errors
     ///

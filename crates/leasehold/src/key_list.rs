@@ -29,12 +29,11 @@ pub(crate) const DIRECTORY: &str = "list-directory/1";
 const PAGES: u64 = 1024;
 /// The bytes available for keys in a page.
 const ROOM: usize = Record::MAX_BYTES - 128;
-/// The bytes available for keys in the first record. The rest is reserved for older releases, which
-/// cannot use pages.
+/// The rest of the first record is reserved for older releases, which cannot use pages.
 pub(crate) const FIRST_ROOM: usize = 14 * 1024;
 /// If older releases fill the first record beyond this size, its keys are moved to pages.
 const CROWDED: usize = 15 * 1024;
-/// How many attempts to update the first record precede the fallback to a page.
+/// The maximum attempts on the first record before falling back to a page.
 const TRIES: usize = 4;
 /// How many existing keys each insertion checks for pruning. This keeps stale keys to at most a
 /// quarter.
@@ -94,7 +93,7 @@ type HasLeft = for<'a> fn(&'a Handle, Key) -> BoxFuture<'a, bool>;
 
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct KeyList {
-    /// The key and kind of the first record.
+    /// The first record's key.
     pub(crate) key: &'static str,
     pub(crate) kind: &'static str,
     /// `None` if keys are only removed by [`KeyList::remove`].

@@ -70,7 +70,8 @@ impl Slots {
     ///
     /// # Errors
     ///
-    /// [`ErrorKind::Invalid`] if `slots` is zero or exceeds [`Slots::MAX`], or any error from
+    /// [`ErrorKind::Invalid`] if `slots` is zero or exceeds [`Slots::MAX`],
+    /// [`ErrorKind::Unsupported`] if it exceeds the store's limit on holders, or any error from
     /// [`Slots::get`].
     pub async fn set(&self, slots: u32) -> Result<()> {
         let (handle, key) = (self.whole.handle(), self.whole.key());

@@ -1,4 +1,4 @@
-//! The blocking twins of an election and its leader.
+//! Blocking leader election.
 
 use std::sync::Arc;
 
@@ -11,14 +11,14 @@ use super::runtime::{Releasing, Runtime};
 use crate::election::{Leadership, Observed};
 use crate::guard::Released;
 
-/// The blocking twin of [`crate::Election`].
+/// The blocking version of [`crate::Election`].
 #[derive(Debug, Clone)]
 pub struct Election {
     election: crate::Election,
     runtime: Arc<Runtime>,
 }
 
-/// The blocking twin of [`crate::Leader`].
+/// The blocking version of [`crate::Leader`].
 #[derive(Debug)]
 #[must_use = "dropping a leader resigns"]
 pub struct Leader {
@@ -31,24 +31,24 @@ impl Election {
         Self { election, runtime: Arc::clone(runtime) }
     }
 
-    /// As [`crate::Election::campaign`].
+    /// Waits until elected. See [`crate::Election::campaign`].
     pub fn campaign(&self, note: &str) -> Result<Leader> {
         let leader = self.runtime.wait(self.election.campaign(note))?;
         Ok(Leader { leader, runtime: Releasing::on(&self.runtime) })
     }
 
-    /// As [`crate::Election::try_campaign`].
+    /// Becomes the leader if there is none. See [`crate::Election::try_campaign`].
     pub fn try_campaign(&self, note: &str) -> Result<Option<Leader>> {
         let leader = self.runtime.wait(self.election.try_campaign(note))?;
         Ok(leader.map(|leader| Leader { leader, runtime: Releasing::on(&self.runtime) }))
     }
 
-    /// As [`crate::Election::leader`].
+    /// Returns the current leader. See [`crate::Election::leader`].
     pub fn leader(&self) -> Result<Option<Leadership>> {
         self.runtime.wait(self.election.leader())
     }
 
-    /// As [`crate::Election::observe`]: each step of the iterator waits for the next change.
+    /// Iterates over leadership changes, blocking for each. See [`crate::Election::observe`].
     pub fn observe(&self) -> impl Iterator<Item = Result<Observed>> + use<> {
         let runtime = Arc::clone(&self.runtime);
         let mut changes = Some(self.election.observe());
@@ -56,7 +56,7 @@ impl Election {
             let next = changes.as_mut()?.next();
             let next = runtime.wait(async { next.await.transpose() }).transpose();
             if matches!(&next, Some(Err(error)) if !error.is_transient()) {
-                // A forked child would get its error again and again.
+                // Otherwise a forked child would get the same error forever.
                 changes = None;
             }
             next
@@ -65,29 +65,29 @@ impl Election {
 }
 
 impl Leader {
-    /// As [`crate::Leader::term`].
+    /// Returns the term. See [`crate::Leader::term`].
     #[must_use]
     pub const fn term(&self) -> Fence {
         self.leader.term()
     }
 
-    /// As [`crate::Leader::check`].
+    /// Checks that the leader may still act. See [`crate::Leader::check`].
     pub fn check(&self) -> Result<()> {
         self.leader.check()
     }
 
-    /// As [`crate::Leader::cancellation`]: ask it with `is_cancelled`.
+    /// Returns a token whose `is_cancelled` reports a loss. See [`crate::Leader::cancellation`].
     #[must_use]
     pub fn cancellation(&self) -> CancellationToken {
         self.leader.cancellation()
     }
 
-    /// As [`crate::Leader::proclaim`].
+    /// Updates the leader's note. See [`crate::Leader::proclaim`].
     pub fn proclaim(&self, note: &str) -> Result<()> {
         self.runtime.wait(self.leader.proclaim(note))
     }
 
-    /// As [`crate::Leader::resign`].
+    /// Gives up leadership. See [`crate::Leader::resign`].
     pub fn resign(self) -> Result<Released> {
         self.runtime.wait(self.leader.resign())
     }

@@ -1,4 +1,4 @@
-//! The blocking twins of a job and its turn.
+//! Blocking jobs.
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
@@ -11,17 +11,17 @@ use crate::guard::Released;
 use crate::job::{NoTurn, Run};
 use crate::lock::within::{self, Polled};
 
-/// The blocking twin of [`crate::Job`].
+/// The blocking version of [`crate::Job`].
 #[derive(Debug, Clone)]
 pub struct Job {
     job: crate::Job,
     runtime: Arc<Runtime>,
 }
 
-/// The result of beginning a job.
+/// The result of [`Job::begin`].
 pub type Begin = crate::Begin<Turn>;
 
-/// The blocking twin of [`crate::Turn`].
+/// The blocking version of [`crate::Turn`].
 #[derive(Debug)]
 #[must_use = "dropping a turn lets the next caller run the job"]
 pub struct Turn {
@@ -34,23 +34,23 @@ impl Job {
         Self { job, runtime: Arc::clone(runtime) }
     }
 
-    /// The same job with the changes of `set`, as in `job.with(|job| job.retry_failed(2))`.
+    /// Applies options, as in `job.with(|job| job.retry_failed(2))`.
     #[must_use]
     pub fn with(self, set: impl FnOnce(crate::Job) -> crate::Job) -> Self {
         Self { job: set(self.job), runtime: self.runtime }
     }
 
-    /// As [`crate::Job::begin`].
+    /// Starts a run if one is due. See [`crate::Job::begin`].
     pub fn begin(&self) -> Result<Begin> {
         self.runtime.wait(self.job.begin()).map(|begin| self.begun(begin))
     }
 
-    /// As [`crate::Job::begin_or_wait`].
+    /// Like `begin`, but waits for another runner. See [`crate::Job::begin_or_wait`].
     pub fn begin_or_wait(&self) -> Result<Begin> {
         self.runtime.wait(self.job.begin_or_wait()).map(|begin| self.begun(begin))
     }
 
-    /// As [`crate::Job::migrate`]. This method cannot interrupt `work`, so `work` should call
+    /// Runs a migration like [`crate::Job::migrate`]. It cannot interrupt `work`, which should call
     /// [`Turn::check`].
     pub fn migrate<E: From<Error>>(
         &self,
@@ -66,13 +66,13 @@ impl Job {
         crate::job::result_of_migration(ended, recorded)
     }
 
-    /// As [`crate::Job::no_turn`].
+    /// Explains why no run started. See [`crate::Job::no_turn`].
     #[must_use]
     pub fn no_turn(&self, begin: &Begin) -> Option<NoTurn> {
         self.job.no_turn(begin)
     }
 
-    /// As [`crate::Job::last`].
+    /// Returns the last run. See [`crate::Job::last`].
     pub fn last(&self) -> Result<Option<Run>> {
         self.runtime.wait(self.job.last())
     }
@@ -93,44 +93,44 @@ impl Job {
 }
 
 impl Turn {
-    /// As [`crate::Turn::fence`].
+    /// Returns the fencing token. See [`crate::Turn::fence`].
     #[must_use]
     pub const fn fence(&self) -> Fence {
         self.turn.fence()
     }
 
-    /// As [`crate::Turn::failures`].
+    /// Counts earlier failures. See [`crate::Turn::failures`].
     #[must_use]
     pub const fn failures(&self) -> u32 {
         self.turn.failures()
     }
 
-    /// As [`crate::Turn::check`].
+    /// Checks that the run may continue. See [`crate::Turn::check`].
     pub fn check(&self) -> Result<()> {
         self.turn.check()
     }
 
-    /// As [`crate::Turn::succeed`].
+    /// Records a success. See [`crate::Turn::succeed`].
     pub fn succeed(self) -> Result<()> {
         self.runtime.wait(self.turn.succeed())
     }
 
-    /// As [`crate::Turn::fail`].
+    /// Records a failure. See [`crate::Turn::fail`].
     pub fn fail(self) -> Result<()> {
         self.runtime.wait(self.turn.fail())
     }
 
-    /// As [`crate::Turn::fail_with`].
+    /// Records a failure with a reason. See [`crate::Turn::fail_with`].
     pub fn fail_with(self, reason: &str) -> Result<()> {
         self.runtime.wait(self.turn.fail_with(reason))
     }
 
-    /// As [`crate::Turn::set_failure_reason`].
+    /// Sets the reason for a failure. See [`crate::Turn::set_failure_reason`].
     pub fn set_failure_reason(&self, reason: &str) {
         self.turn.set_failure_reason(reason);
     }
 
-    /// As [`crate::Turn::give_up`].
+    /// Abandons the run. See [`crate::Turn::give_up`].
     pub fn give_up(self) -> Result<Released> {
         self.runtime.wait(self.turn.give_up())
     }

@@ -1,4 +1,4 @@
-//! The blocking twin of a limiter.
+//! Blocking rate limiters.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -9,7 +9,7 @@ use leasehold_store::error::Result;
 use super::Runtime;
 use crate::limiter::{Away, Decision, Quota};
 
-/// The blocking twin of [`crate::Limiter`].
+/// The blocking version of [`crate::Limiter`].
 ///
 /// ```
 /// use leasehold::{Away, blocking::Client};
@@ -32,45 +32,45 @@ impl Limiter {
         Self { limiter, runtime: Arc::clone(runtime) }
     }
 
-    /// As [`crate::Limiter::burst`].
+    /// Sets the burst size. See [`crate::Limiter::burst`].
     pub fn burst(self, burst: u32) -> Result<Self> {
         Ok(Self { limiter: self.limiter.burst(burst)?, runtime: self.runtime })
     }
 
-    /// As [`crate::Limiter::key`].
+    /// Returns the limiter's key.
     #[must_use]
     pub fn key(&self) -> &Key {
         self.limiter.key()
     }
 
-    /// As [`crate::Limiter::quota`].
+    /// Returns the quota. See [`crate::Limiter::quota`].
     #[must_use]
     pub fn quota(&self) -> Quota {
         self.limiter.quota()
     }
 
-    /// As [`crate::Limiter::away`].
+    /// Returns the outage policy. See [`crate::Limiter::away`].
     #[must_use]
     pub const fn away(&self) -> Away {
         self.limiter.away()
     }
 
-    /// As [`crate::Limiter::try_acquire`].
+    /// Takes permits if available. See [`crate::Limiter::try_acquire`].
     pub fn try_acquire(&self, permits: u32) -> Result<Decision> {
         self.runtime.wait(self.limiter.try_acquire(permits))
     }
 
-    /// As [`crate::Limiter::acquire`].
+    /// Waits for permits. See [`crate::Limiter::acquire`].
     pub fn acquire(&self, permits: u32) -> Result<Decision> {
         self.runtime.wait(self.limiter.acquire(permits))
     }
 
-    /// As [`crate::Limiter::acquire_within`].
+    /// Waits for permits with a timeout. See [`crate::Limiter::acquire_within`].
     pub fn acquire_within(&self, permits: u32, wait: Duration) -> Result<Decision> {
         self.runtime.wait(self.limiter.acquire_within(permits, wait))
     }
 
-    /// As [`crate::Limiter::peek`].
+    /// Reads the state without taking permits. See [`crate::Limiter::peek`].
     pub fn peek(&self) -> Result<Decision> {
         self.runtime.wait(self.limiter.peek())
     }

@@ -1,4 +1,4 @@
-//! The blocking twins of idempotency keys, pools and freezes.
+//! Blocking idempotency keys, pools and freezes.
 
 use std::fmt;
 use std::time::Duration;
@@ -14,8 +14,8 @@ use crate::recipes::idempotency::{Delivery, IdempotencyKey};
 use crate::recipes::pool::Pool;
 
 impl Client {
-    /// Like [`IdempotencyKey::run`], for a key of [`Client::as_async`]. The work cannot be dropped
-    /// at a loss, so it should call [`crate::Guard::check`] before each step.
+    /// Runs `work` like [`IdempotencyKey::run`], with a key from [`Client::as_async`]. A loss
+    /// cannot interrupt `work`, so it should call [`crate::Guard::check`] before each step.
     pub fn idempotent<E: From<Error>>(
         &self,
         key: &IdempotencyKey,
@@ -29,13 +29,14 @@ impl Client {
         let result = within::HELD.sync_scope(held, || work(first.guard()));
         match &result {
             Ok(result) => self.runtime.wait(first.finish(Some(result)))?,
-            // If the release fails, the TTL frees the id.
+            // If the release fails, the lock expires.
             Err(_) => drop(self.runtime.wait(first.release())),
         }
         result
     }
 
-    /// Like [`Pool::lock_within`], or like [`Pool::lock`] without a `wait`.
+    /// Acquires any one of `members`, like [`Pool::lock_within`], or [`Pool::lock`] if `wait` is
+    /// `None`.
     pub fn lock_any(
         &self,
         members: impl IntoIterator<Item = Lock>,
@@ -49,7 +50,7 @@ impl Client {
         Ok(Guard { guard, runtime: Releasing::on(&self.runtime) })
     }
 
-    /// Like [`crate::Client::freeze`].
+    /// Blocks new holders of `key`. See [`crate::Client::freeze`].
     pub fn freeze(
         &self,
         key: impl TryInto<Key, Error: fmt::Display>,
@@ -60,14 +61,14 @@ impl Client {
         self.runtime.wait(self.client.freeze(key, by, reason, length))
     }
 
-    /// Like [`crate::Client::unfreeze`].
+    /// Lifts a freeze. See [`crate::Client::unfreeze`].
     pub fn unfreeze(&self, key: impl TryInto<Key, Error: fmt::Display>) -> Result<bool> {
         self.runtime.wait(self.client.unfreeze(key))
     }
 }
 
 impl Lock {
-    /// Like [`crate::Lock::newest_wins`].
+    /// Lets newer requests supersede this wait. See [`crate::Lock::newest_wins`].
     pub fn newest_wins(self, sequence: Option<u64>) -> Result<Self> {
         Ok(Self { lock: self.lock.newest_wins(sequence)?, runtime: self.runtime })
     }

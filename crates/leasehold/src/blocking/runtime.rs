@@ -1,12 +1,12 @@
-//! The runtime of a blocking client, and who drives it.
+//! The Tokio runtime behind a blocking client.
 //!
-//! If only a thread of the runtime did the IO, each request would go to this thread and back. Over
-//! Redis, these hops take as long as the request. So a caller that is alone drives the runtime
-//! while it waits for its answer. The thread of the runtime drives at all other times.
+//! Passing each request to a background thread and back takes as long as a Redis request itself. A
+//! sole caller therefore drives the runtime while it waits, and the background thread drives it at
+//! all other times.
 //!
-//! Renewals do not depend on a caller, for two reasons. The future of a caller is polled while the
-//! caller does not drive, so its code holds up no task. And the thread takes over as soon as no
-//! caller has driven for a [`PAUSE`].
+//! Renewals never depend on a caller. The caller's future is only polled while the caller is not
+//! driving, so it cannot block tasks. The background thread takes over once no caller has driven
+//! for a [`PAUSE`].
 
 use std::future::poll_fn;
 use std::ops::Deref;
@@ -23,61 +23,58 @@ use tokio::runtime::Handle;
 use tokio::sync::Notify;
 use tokio_util::sync::CancellationToken;
 
-/// How often the thread looks whether a caller still drives. So the tasks wait for at most twice
-/// this time.
+/// How often the thread checks whether a caller is still driving. Tasks stall for at most twice
+/// this long.
 const PAUSE: Duration = Duration::from_millis(2);
 
-/// For so many pauses the thread leaves the runtime to a caller that still waits. A wait in the queue
-/// of a busy key outlasts a pause, and a long wait must not wake the thread all the time.
+/// How many intervals the thread leaves the runtime to a waiting caller. A wait for a busy key
+/// outlasts one interval, but a long wait must not keep waking the thread.
 const MOST_PAUSES: u32 = 10;
 
-/// After so many waits in a row without another caller, a caller drives. A change of the driver
-/// costs hops too, so it must be rare if several threads use the client.
+/// How many consecutive uncontended waits it takes for a caller to start driving. Changing drivers
+/// also costs thread switches, so it must be rare when threads share the client.
 const ALONE: u32 = 4;
 
-/// How long the drop of the last handle waits for the store.
+/// How long dropping the last handle waits for the store.
 const FINISH: Duration = Duration::from_secs(3);
 
-/// The runtime of a blocking client.
 #[derive(Debug)]
 pub(super) struct Runtime {
-    /// The process that made it. In a forked child, its thread does not exist.
+    /// The creating process. The background thread does not exist in a forked child.
     pub(super) process: u32,
-    /// `None` only while it is dropped.
+    /// `None` only during drop.
     running: Option<(Arc<Driver>, JoinHandle<()>)>,
-    /// One for each session of the client.
+    /// One per session.
     ended: Vec<CancellationToken>,
 }
 
-/// The part that the callers share with the thread.
+/// The state shared by callers and the background thread.
 #[derive(Debug)]
 struct Driver {
-    /// It has no workers. Of the threads in its `block_on`, one drives, and the others follow it.
+    /// Has no workers. One of the threads in `block_on` drives it.
     tokio: tokio::runtime::Runtime,
     duty: Mutex<Duty>,
-    /// Tells the thread that it has to drive, or to end.
+    /// Wakes the thread to drive or exit.
     called: Condvar,
-    /// Tells the thread that a caller drives, or that it has to end.
+    /// Tells the thread to stop driving or exit.
     relieved: Notify,
 }
 
 #[derive(Debug, Default)]
 struct Duty {
-    /// Whether the thread leaves the runtime to the callers.
+    /// Whether the thread is leaving the runtime to callers.
     thread_rests: bool,
-    /// How many callers wait.
     waiting: usize,
-    /// How many waits in a row had no other wait beside them.
+    /// The number of consecutive uncontended waits.
     alone: u32,
-    /// Whether a caller has run the tasks since the last look of the thread.
+    /// Whether a caller has run tasks since the thread's last check.
     was_driven: bool,
-    /// How many more pauses the thread rests for the caller that runs the tasks right now.
+    /// How many more intervals the thread yields to the caller that is driving.
     pauses_left: u32,
     ends: bool,
 }
 
 impl Duty {
-    /// Decides who drives after a pause of the thread.
     fn end_pause(&mut self) {
         if self.pauses_left > 0 {
             self.pauses_left -= 1;
@@ -87,7 +84,6 @@ impl Duty {
     }
 }
 
-/// The waker of a caller.
 #[derive(Debug, Default)]
 struct Woken(Notify);
 
@@ -126,8 +122,7 @@ impl Runtime {
         &self.running.as_ref().expect("only the drop takes it").0
     }
 
-    /// A forked child must touch neither the sockets of its parent nor a lock that a thread of the
-    /// parent had.
+    /// A forked child must not touch its parent's sockets, or a mutex that a parent thread held.
     fn refuse_fork(&self) -> Result<()> {
         if std::process::id() == self.process {
             return Ok(());
@@ -137,12 +132,11 @@ impl Runtime {
         Err(Error::new(ErrorKind::Unsupported, "use the client", detail))
     }
 
-    /// Blocks this thread until the work is done.
     pub(super) fn wait<T>(&self, work: impl Future<Output = Result<T>>) -> Result<T> {
         let (driver, woken) = (self.driver(), Arc::<Woken>::default());
         let waker = Waker::from(Arc::clone(&woken));
-        // Inside a task of tokio, the work would otherwise use up the time slice of that task, and
-        // nothing would be ready any more.
+        // Inside a Tokio task, the work would otherwise exhaust that task's cooperative budget and
+        // never become ready.
         let mut work = pin!(tokio::task::unconstrained(work));
         loop {
             let timers = driver.tokio.enter();
@@ -152,13 +146,12 @@ impl Runtime {
                 self.flush();
                 return outcome;
             }
-            // Work that is ready at once does not pay for this system call.
+            // Checked late, so that work that is ready immediately avoids the system call.
             self.refuse_fork()?;
             driver.wait(woken.0.notified());
         }
     }
 
-    /// Starts a task.
     pub(super) fn spawn<F>(&self, task: F) -> Result<tokio::task::JoinHandle<F::Output>>
     where
         F: Future<Output: Send> + Send + 'static,
@@ -169,7 +162,7 @@ impl Runtime {
         Ok(driver.tokio.spawn(task))
     }
 
-    /// Runs the tasks that this caller woke, if nobody else would before the next [`PAUSE`].
+    /// Runs the tasks that this caller woke, if they would otherwise wait for the next [`PAUSE`].
     fn flush(&self) {
         let driver = self.driver();
         if driver.tokio.metrics().global_queue_depth() == 0 || self.refuse_fork().is_err() {
@@ -177,7 +170,8 @@ impl Runtime {
         }
         let mut duty = driver.duty.lock();
         if !duty.thread_rests {
-            // The thread drives. This caller may still be alone, and wait for the same work next.
+            // The thread is driving. Keep `alone`, since this caller may wait for the same work
+            // next.
             return;
         }
         if may_drive() {
@@ -189,13 +183,13 @@ impl Runtime {
     }
 }
 
-/// Tokio's `block_on` panics on a thread of another runtime, and on a thread that ends.
+/// Tokio's `block_on` panics inside another runtime, and on an exiting thread.
 fn may_drive() -> bool {
     Handle::try_current().is_err_and(|error| error.is_missing_context())
 }
 
 impl Driver {
-    /// The life of the thread.
+    /// The background thread's main loop.
     fn serve(&self) {
         let mut duty = self.duty.lock();
         while !duty.ends {
@@ -218,7 +212,6 @@ impl Driver {
         }
     }
 
-    /// Blocks a caller until it is woken.
     fn wait(&self, woken: impl Future<Output = ()>) {
         let mut duty = self.duty.lock();
         duty.waiting += 1;
@@ -236,7 +229,7 @@ impl Driver {
         if drives {
             let mut woken = pin!(woken);
             self.tokio.block_on(poll_fn(|context| {
-                // Tasks run only between two polls.
+                // Tasks only run between polls.
                 let polled = woken.as_mut().poll(context);
                 if polled.is_pending() && !std::mem::replace(&mut has_driven, true) {
                     self.duty.lock().pauses_left = MOST_PAUSES;
@@ -253,7 +246,7 @@ impl Driver {
         }
     }
 
-    /// Dropping a runtime would wait for its blocking tasks, and panic inside another runtime.
+    /// Dropping a runtime would wait for its blocking tasks, and panics inside another runtime.
     fn shut_down(driver: Arc<Self>) {
         if let Some(driver) = Arc::into_inner(driver) {
             driver.tokio.shutdown_background();
@@ -261,12 +254,12 @@ impl Driver {
     }
 }
 
-/// The last handle is gone, and the background task releases the holds. This lets it finish.
+/// Gives the background task time to release the remaining holds.
 impl Drop for Runtime {
     fn drop(&mut self) {
         let Some((driver, thread)) = self.running.take() else { return };
         if self.refuse_fork().is_err() {
-            // Its end would wait for the thread.
+            // Shutting down would wait for a thread that does not exist here.
             std::mem::forget((driver, thread));
             return;
         }
@@ -289,8 +282,8 @@ impl Drop for Runtime {
     }
 }
 
-/// The runtime of a value whose drop releases a hold. As the last field of this value, it sends the
-/// release at once.
+/// A runtime handle that flushes on drop. Declare it after a guard, so that dropping the guard
+/// sends its release immediately.
 #[derive(Debug)]
 pub(super) struct Releasing(Arc<Runtime>);
 
@@ -322,13 +315,13 @@ mod tests {
 
     const PATIENCE: Duration = Duration::from_mins(1);
 
-    /// The thread on which a task runs while this thread waits for it.
+    /// Returns the thread that runs a task while this thread waits for it.
     fn driver_of_a_wait(runtime: &Runtime) -> thread::ThreadId {
         let task = async { Ok(tokio::spawn(async { thread::current().id() }).await.unwrap()) };
         runtime.wait(task).unwrap()
     }
 
-    /// A runtime that this thread has just driven. On a busy machine, this may take many waits.
+    /// Returns a runtime that this thread has just driven, which may take many waits under load.
     fn driven_here() -> Runtime {
         let runtime = Runtime::new(Vec::new()).unwrap();
         let mut drivers = std::iter::repeat_with(|| driver_of_a_wait(&runtime)).take(100_000);
@@ -336,11 +329,11 @@ mod tests {
         runtime
     }
 
-    /// Starts a task that reports after a timer, without a call of the thread.
+    /// Spawns a timer task without waking the background thread.
     fn timer(runtime: &Runtime) -> mpsc::Receiver<()> {
         let (alarm, fired) = mpsc::channel();
         runtime.driver().tokio.spawn(async move {
-            // sleep: somebody has to drive the timers.
+            // sleep: only completes if some thread drives the timers.
             tokio::time::sleep(PAUSE * 4).await;
             alarm.send(()).unwrap();
         });
@@ -365,7 +358,7 @@ mod tests {
         assert!(!duty.thread_rests);
     }
 
-    /// The binding for Python polls each request once before it waits for it.
+    /// The Python binding polls each request once before waiting for it.
     #[test]
     fn a_lone_caller_stays_alone_if_its_work_wakes_a_task() {
         let runtime = Runtime::new(Vec::new()).unwrap();
@@ -378,7 +371,7 @@ mod tests {
         assert_eq!(runtime.driver().duty.lock().alone, ALONE);
     }
 
-    /// An observer of a wait may block.
+    /// An `on_wait` callback may block.
     #[test]
     fn a_future_that_blocks_holds_up_no_task() {
         let runtime = driven_here();
@@ -386,7 +379,7 @@ mod tests {
         runtime.wait(blocks).unwrap().unwrap();
     }
 
-    /// Such a caller waits all the time, and never runs a task.
+    /// Such a caller is always waiting, but never runs a task.
     #[test]
     fn a_future_that_wakes_itself_holds_up_no_task() {
         let runtime = driven_here();
@@ -424,8 +417,7 @@ mod tests {
         assert_ne!(inner, thread::current().id());
     }
 
-    /// A fork needs unsafe code. So this test changes the process number, which differs in a child.
-    /// Such a child once waited for ever.
+    /// Forking needs unsafe code, so this test changes the stored process ID instead.
     #[test]
     fn a_call_in_a_forked_child_fails() {
         let mut runtime = Runtime::new(Vec::new()).unwrap();

@@ -1,4 +1,4 @@
-//! The blocking twins of the locks that several holders share.
+//! Blocking read-write locks and semaphores.
 
 use std::sync::Arc;
 
@@ -6,14 +6,14 @@ use leasehold_store::error::Result;
 
 use super::{Guard, Lock, Runtime};
 
-/// The blocking twin of [`crate::RwLock`].
+/// The blocking version of [`crate::RwLock`].
 #[derive(Debug, Clone)]
 pub struct RwLock {
     reader: Lock,
     writer: Lock,
 }
 
-/// The blocking twin of [`crate::Semaphore`].
+/// The blocking version of [`crate::Semaphore`].
 #[derive(Debug, Clone)]
 pub struct Semaphore {
     semaphore: crate::Semaphore,
@@ -27,34 +27,34 @@ impl RwLock {
         Self { reader, writer }
     }
 
-    /// As [`crate::RwLock::reader`].
+    /// Returns the read lock.
     #[must_use]
     pub const fn reader(&self) -> &Lock {
         &self.reader
     }
 
-    /// As [`crate::RwLock::writer`].
+    /// Returns the write lock.
     #[must_use]
     pub const fn writer(&self) -> &Lock {
         &self.writer
     }
 
-    /// As [`crate::RwLock::read`].
+    /// Acquires a read lock. See [`crate::RwLock::read`].
     pub fn read(&self) -> Result<Guard> {
         self.reader.lock()
     }
 
-    /// As [`crate::RwLock::write`].
+    /// Acquires the write lock. See [`crate::RwLock::write`].
     pub fn write(&self) -> Result<Guard> {
         self.writer.lock()
     }
 
-    /// As [`crate::RwLock::try_read`].
+    /// Tries a read lock. See [`crate::RwLock::try_read`].
     pub fn try_read(&self) -> Result<Option<Guard>> {
         self.reader.try_lock()
     }
 
-    /// As [`crate::RwLock::try_write`].
+    /// Tries the write lock. See [`crate::RwLock::try_write`].
     pub fn try_write(&self) -> Result<Option<Guard>> {
         self.writer.try_lock()
     }
@@ -65,34 +65,34 @@ impl Semaphore {
         Self { semaphore, runtime: Arc::clone(runtime) }
     }
 
-    /// As [`crate::Semaphore::limit`].
+    /// Returns the total number of units.
     #[must_use]
     pub const fn limit(&self) -> u32 {
         self.semaphore.limit()
     }
 
-    /// As [`crate::Semaphore::units`].
+    /// Returns a lock on `units` units. See [`crate::Semaphore::units`].
     pub fn units(&self, units: u32) -> Result<Lock> {
         Ok(Lock::new(self.semaphore.units(units)?, &self.runtime))
     }
 
-    /// As [`crate::Semaphore::acquire`].
+    /// Acquires one unit. See [`crate::Semaphore::acquire`].
     pub fn acquire(&self) -> Result<Guard> {
         self.acquire_many(1)
     }
 
-    /// As [`crate::Semaphore::acquire_many`].
+    /// Acquires several units. See [`crate::Semaphore::acquire_many`].
     pub fn acquire_many(&self, units: u32) -> Result<Guard> {
         self.units(units)?.lock()
     }
 
-    /// As [`crate::Semaphore::try_acquire`].
+    /// Tries to acquire one unit. See [`crate::Semaphore::try_acquire`].
     pub fn try_acquire(&self) -> Result<Option<Guard>> {
         self.units(1)?.try_lock()
     }
 }
 
-/// The blocking twin of [`crate::Slots`].
+/// The blocking version of [`crate::Slots`].
 #[derive(Debug, Clone)]
 pub struct Slots {
     slots: crate::Slots,
@@ -104,28 +104,28 @@ impl Slots {
         Self { slots, runtime: Arc::clone(runtime) }
     }
 
-    /// As [`crate::Slots::get`].
+    /// Reads the slot count. See [`crate::Slots::get`].
     pub fn get(&self) -> Result<Option<u32>> {
         self.runtime.wait(self.slots.get())
     }
 
-    /// As [`crate::Slots::set`].
+    /// Sets the slot count. See [`crate::Slots::set`].
     pub fn set(&self, slots: u32) -> Result<()> {
         self.runtime.wait(self.slots.set(slots))
     }
 
-    /// As [`crate::Slots::units`].
+    /// Returns a lock on `units` slots. See [`crate::Slots::units`].
     #[must_use]
     pub fn units(&self, units: u32) -> Lock {
         Lock::new(self.slots.units(units), &self.runtime)
     }
 
-    /// As [`crate::Slots::acquire`].
+    /// Acquires one slot. See [`crate::Slots::acquire`].
     pub fn acquire(&self) -> Result<Guard> {
         self.units(1).lock()
     }
 
-    /// As [`crate::Slots::try_acquire`].
+    /// Tries to acquire one slot. See [`crate::Slots::try_acquire`].
     pub fn try_acquire(&self) -> Result<Option<Guard>> {
         self.units(1).try_lock()
     }

@@ -1,4 +1,4 @@
-//! For operators: the lists of jobs and offices, and the pause of a job.
+//! Operator calls that list jobs and elections, and pause or resume jobs.
 
 use std::fmt;
 
@@ -13,10 +13,10 @@ use crate::records;
 use crate::session::Handle;
 
 impl Client {
-    /// The offices whose leaders kept a [history](crate::ClientBuilder::history), also those
-    /// without a leader.
+    /// Lists the elections whose leaders kept a [history](crate::ClientBuilder::history), including
+    /// those with no current leader.
     ///
-    /// Its cancel safety and its errors are those of [`Client::job_list`].
+    /// See [`Client::job_list`] for cancel safety and errors.
     pub async fn office_list(&self) -> Result<Listing<Key>> {
         let listing = self.of_all_shards(
             |key| key,
@@ -39,50 +39,49 @@ impl Client {
         listing.await
     }
 
-    /// The offices of [`Client::office_list`]. If some may be missing, only the log says so.
+    /// Lists elections like [`Client::office_list`], but only logs gaps.
     pub async fn offices(&self) -> Result<Vec<Key>> {
         self.office_list().await.map(Listing::without_gaps)
     }
 
-    /// The jobs whose keys begin with `prefix`, each with its last runs and its
-    /// [health](JobStatus::health), and the reasons why jobs may be missing.
+    /// Lists the jobs under `prefix` with their recent runs and [health](JobStatus::health), and
+    /// any reasons why jobs may be missing.
     ///
-    /// The list has room for 100,000 jobs with keys of 100 bytes. A job that has had only one
-    /// version leaves the list a week after its success. It stays done. If the store has lost the
-    /// entry of a job, each client that asks for the job repairs it. Until then, the job is found
-    /// if `prefix` is its key, or if it has an [incident](Client::incidents).
+    /// The list fits 100,000 jobs with 100-byte keys. A job with only one version is delisted a
+    /// week after it succeeds, but stays done. If the store loses a job's entry, the next client
+    /// that requests the job restores it. Until then, the job is found if `prefix` is its exact key
+    /// or it has an [incident](Client::incidents).
     ///
-    /// Cancel safe: it only reads.
+    /// Cancel safe.
     ///
     /// # Errors
     ///
-    /// If the store cannot be reached or refuses; [`ErrorKind::Unsupported`] for a store that keeps
-    /// no records.
+    /// [`ErrorKind::Unsupported`] if the store does not support records. Also fails if a store
+    /// request fails.
     pub async fn job_list(&self, prefix: &str) -> Result<Listing<JobStatus>> {
         self.of_all_shards(|job: &JobStatus| &job.key, |handle| job::list(handle, prefix)).await
     }
 
-    /// Waits until the jobs that this client has asked for are in the [list](Client::job_list), for
-    /// at most ten seconds. A program that ends right after a job calls this before
-    /// [`Client::close`], because a busy list may take longer than the job.
+    /// Waits up to ten seconds for this client's jobs to appear in the [job
+    /// list](Client::job_list). If you exit right after a job, call this before [`Client::close`],
+    /// because updating a busy list may take longer than the job.
     ///
-    /// Cancel safe: the writes go on in the background.
+    /// Cancel safe: the writes continue in the background.
     pub async fn flush_job_list(&self) {
         futures::future::join_all(self.handles.iter().map(|handle| job::flush(handle))).await;
     }
 
-    /// The jobs of [`Client::job_list`]. If some may be missing, only the log says so.
+    /// Lists jobs like [`Client::job_list`], but only logs gaps.
     pub async fn job_statuses(&self, prefix: &str) -> Result<Vec<JobStatus>> {
         self.job_list(prefix).await.map(Listing::without_gaps)
     }
 
-    /// The jobs of [`Client::job_statuses`], each with its last run.
+    /// Lists jobs like [`Client::job_statuses`], with only their last runs.
     pub async fn jobs(&self, prefix: &str) -> Result<Vec<(Key, Run)>> {
         let jobs = self.job_statuses(prefix).await?;
         Ok(jobs.into_iter().map(|job| (job.key, job.last)).collect())
     }
 
-    /// The entries that `list` finds at each shard, in order.
     async fn of_all_shards<'a, T, F: Future<Output = Result<Listing<T>>>>(
         &'a self,
         key_of: fn(&T) -> &Key,
@@ -92,7 +91,7 @@ impl Client {
         let mut all = Listing::default();
         for (shard, Listing { found, gaps }) in try_join_all(listing).await?.into_iter().enumerate()
         {
-            // A job that moved to another shard is still in the list of the old one.
+            // A job that moved to another shard is still listed on the old one.
             let is_own = |key: &Key| self.store.shard_of(key) == shard;
             all.found.extend(found.into_iter().filter(|entry| is_own(key_of(entry))));
             all.gaps.extend(gaps.into_iter().filter(|gap| gap.key.as_ref().is_none_or(is_own)));
@@ -101,21 +100,22 @@ impl Client {
         Ok(all)
     }
 
-    /// Pauses a job. Until `end` or [`Client::resume_job`], no run begins
-    /// ([`Begin::Paused`](crate::Begin::Paused)), and the job raises no alarm. A run that has begun
-    /// goes on. A second call replaces the reason and the end. `by` names the operator.
+    /// Pauses a job until `end` or [`Client::resume_job`]. `by` names the operator.
     ///
-    /// **A release up to 0.1.0 does not know pauses, and runs the job.** So does a runner that has
-    /// no right to read the keys that begin with `leasehold:`.
+    /// While paused, the job starts no runs ([`Begin::Paused`](crate::Begin::Paused)) and raises no
+    /// alerts. A run in progress continues. Pausing again replaces the reason and end time.
+    ///
+    /// **Releases up to 0.1.0 ignore pauses and run the job**, as does a runner without permission
+    /// to read keys that start with `leasehold:`.
     ///
     /// # Cancel safety
     ///
-    /// Dropping the future leaves it open whether the job is paused.
+    /// If the future is dropped, the job may or may not be paused.
     ///
     /// # Errors
     ///
-    /// [`ErrorKind::Invalid`] if no job has run under `key`, if `end` has passed, and if `reason`
-    /// has more than 1024 bytes; and as for [`Client::job_list`].
+    /// [`ErrorKind::Invalid`] if no job has run under `key`, `end` is in the past, or `reason`
+    /// exceeds 1024 bytes. Also any error from [`Client::job_list`].
     pub async fn pause_job(
         &self,
         key: impl TryInto<Key, Error: fmt::Display>,
@@ -131,16 +131,17 @@ impl Client {
         job::pause(self.handle_of(&key), &key, by, reason.as_str(), end).await
     }
 
-    /// Ends the pause of a job, and returns it; `None` if the job was not paused. The job may run
-    /// at once if it is due. It is overdue only if it misses the next period that begins.
+    /// Resumes a job, and returns the pause that it lifted, if any. The job may run immediately if
+    /// it is due, but only becomes overdue if it misses the next period.
     ///
     /// # Cancel safety
     ///
-    /// Dropping the future leaves it open whether the job is still paused.
+    /// If the future is dropped, the job may still be paused.
     ///
     /// # Errors
     ///
-    /// [`ErrorKind::Invalid`] if no job has run under `key`, and as for [`Client::job_list`].
+    /// [`ErrorKind::Invalid`] if no job has run under `key`, or any error from
+    /// [`Client::job_list`].
     pub async fn resume_job(
         &self,
         key: impl TryInto<Key, Error: fmt::Display>,

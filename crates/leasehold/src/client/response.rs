@@ -1,4 +1,4 @@
-//! How long a caller waits for a store that says nothing.
+//! The response timeout, which limits how long a caller waits for an unresponsive store.
 
 use std::time::Duration;
 
@@ -12,34 +12,35 @@ use super::Client;
 use crate::clock;
 use crate::session::Handle;
 
-/// The silence is counted in so many steps.
+/// The timeout is measured in this many steps.
 const STEPS: u32 = 10;
 
-/// A step is repeated if its timer is so late, but at most so often.
+/// A step whose timer fires this late is repeated, up to `REPEATS` attempts.
 const LATE: Duration = Duration::from_millis(50);
 const REPEATS: u32 = 5;
 
-/// How many answers a claim or a key may need: an attempt, its record, and their repetitions.
+/// The responses that one claim or key may need: an attempt, a record read, and a retry of each.
 const ANSWERS_EACH: u64 = 4;
 
-/// The default timeout of a client that has had no answer yet, because it has to connect.
+/// The default timeout before the first response, which includes connecting.
 const FIRST_TIMEOUT: Duration = Duration::from_secs(3);
 
 impl Client {
-    /// The default of [`Client::with_response_timeout`].
+    /// The default for [`Client::with_response_timeout`].
     pub const DEFAULT_RESPONSE_TIMEOUT: Duration = Duration::from_secs(1);
 
-    /// Runs `request`, such as a try of `keys`, until the store has been silent for `timeout`.
-    /// Default: one second, and three for the first request of the client, which connects.
+    /// Runs `request`, such as a try-lock on `keys`, and fails if the store is unresponsive for
+    /// `timeout`. The default is one second, or three for the client's first request, which
+    /// connects.
     ///
-    /// A plain timeout would blame a healthy store for the time in the client's own queue. Here,
-    /// that time does not count while the store answers the requests ahead.
+    /// Unlike a plain timeout, this excludes time spent in the client's own queue while the store
+    /// is responding to earlier requests.
     ///
-    /// As cancel safe as `request`.
+    /// Cancel safe if `request` is.
     ///
     /// # Errors
     ///
-    /// [`ErrorKind::Unavailable`] after the silence, and those of `request`.
+    /// [`ErrorKind::Unavailable`] on timeout, or any error from `request`.
     pub async fn with_response_timeout<T>(
         &self,
         keys: &[Key],
@@ -48,14 +49,15 @@ impl Client {
     ) -> Result<T> {
         let Some(first) = keys.first() else { return request.await };
         let handle = self.handle_of(first);
-        // Tokio's budget would make one task with thousands of these poll them again and again.
+        // Tokio's cooperative budget would make a task with thousands of these poll them
+        // repeatedly.
         let Some(_admitted) = unconstrained(handle.shared.admission.admit()).await else {
             return Err(silent(handle, timeout.unwrap_or(default_timeout(handle.answers()))));
         };
         tokio::select! {
             biased;
             answer = request => answer,
-            // This is on the heap, and only a request that has to wait pays for it.
+            // Boxed lazily, so that only requests that wait allocate.
             error = async { Box::pin(unconstrained(self.silence(first, keys, timeout))).await } => {
                 Err(error)
             }
@@ -69,7 +71,7 @@ impl Client {
         let answers = || handles.iter().map(|handle| handle.answers()).sum::<u64>();
         let mut seen = answers();
         let timeout = timeout.unwrap_or(default_timeout(seen));
-        // Answers after this number are for later requests, and say nothing about this one.
+        // Responses beyond this count belong to later requests, so they do not restart the timeout.
         let mut last = None;
         let quiet_since = loop {
             let began_with = seen;
@@ -112,8 +114,8 @@ fn silent(handle: &Handle, timeout: Duration) -> Error {
     handle.error(ErrorKind::Unavailable, "query the store", detail)
 }
 
-/// Waits for a time in which this process could have read an answer. A timer that fires late shows
-/// that the process was busy or stopped.
+/// Sleeps for `length`, and repeats if the timer fires late, because a busy or stopped process
+/// could not have read a response.
 async fn step(length: Duration) {
     for _ in 0..REPEATS {
         let began = clock::now();
@@ -124,8 +126,8 @@ async fn step(length: Duration) {
     }
 }
 
-/// Ends if a store that may keep a request for seconds answers another request meanwhile. A
-/// register lets a try wait until a holder has had its turn to write.
+/// Resolves if a slow store responds to a separate read, which shows that it is alive. A register
+/// store may delay a try-lock for seconds to let the holder write.
 async fn probe(handle: &Handle, key: &Key, timeout: Duration) {
     if handle.store().guarantees().answers_slowly {
         sleep(timeout / 4).await;

@@ -1,5 +1,5 @@
-//! Claims that wait and hold without this process. Each claim has a session of its own, so that its
-//! lease ends alone, and any process with the token can go on with it.
+//! Acquiring detached locks. Each claim has its own session, so its lease expires independently and
+//! any process with the token can resume it.
 
 use std::pin::pin;
 use std::sync::Arc;
@@ -28,42 +28,40 @@ use crate::session::{Claimant, Handle, close_later, frozen, heard, pursue};
 
 pub(super) const ATTEMPT: &str = "claim";
 
-/// How long a notice may delay the answer to its claim.
+/// How long posting a deadlock notice may delay the claim's result.
 const NOTICE: Duration = Duration::from_secs(1);
 
-/// The answer to a detached claim.
+/// The result of a request for a detached lock.
 #[derive(Debug)]
 pub enum Claimed {
-    /// The claim holds. The holder may act until this moment. Compare it with
+    /// The lock was acquired, with this deadline. Compare it with
     /// [`clock::now`](crate::clock::now).
     Held(Grant, Moment),
-    /// Other claims are ahead. The claim keeps its place in line until this moment.
+    /// The lock is busy, and the request keeps its queue position until this time.
     Waiting(Grant, Moment, Ahead),
-    /// Other claims are ahead, and nothing of the claim is left.
+    /// The lock is busy, and the request is not queued.
     Refused(Ahead),
 }
 
-/// Detached claims.
 impl Client {
-    /// Claims `lock` for a detached hold if it is free. Returns [`Claimed::Held`] or
+    /// Acquires `lock` as a detached lock if it is free. Returns [`Claimed::Held`] or
     /// [`Claimed::Refused`].
     ///
-    /// After an answer with a grant, this process should [end](Client::end) the session of the
-    /// claim once the claim has ended.
+    /// If you get a grant, call [`Client::end`] in this process once the claim is over.
     ///
     /// # Cancel safety
     ///
-    /// If the future is dropped, the claim is given up in the background.
+    /// If the future is dropped, the claim is abandoned in the background.
     ///
     /// # Errors
     ///
-    /// If the store cannot be reached or refuses. The claim is then given up in the background.
+    /// Fails if a store request fails, and abandons the claim in the background.
     pub async fn try_claim(&self, lock: &Lock) -> Result<Claimed> {
         let lock = Box::pin(lock.with_present_share(Enter::Try)).await?;
         self.begin(&lock, Enter::Try, std::future::ready(())).await
     }
 
-    /// Waits with a new claim or with that of `place`. The share of `lock` is known.
+    /// Starts a new claim or resumes `place`. The share of `lock` must be known.
     pub(super) async fn claim_share(
         &self,
         lock: &Lock,
@@ -76,7 +74,7 @@ impl Client {
         }
     }
 
-    /// Goes on with the claim of a token.
+    /// Resumes a queued claim.
     async fn go_on(
         &self,
         lock: &Lock,
@@ -84,7 +82,7 @@ impl Client {
         patience: impl Future<Output = ()>,
     ) -> Result<Claimed> {
         let share = Share::from(&grant.claim);
-        // A token has whole milliseconds.
+        // Tokens have millisecond precision.
         let has_our_ttl = grant.ttl().as_millis() == self.timing().ttl().as_millis();
         if grant.key() != lock.key() || share != lock.share() || !has_our_ttl {
             let detail = "the `place` belongs to a request with a different key, share or TTL. \
@@ -96,7 +94,7 @@ impl Client {
         let mut patience = pin!(maybe_done(patience));
         let extended = loop {
             let sent = clock::now();
-            // Some stores turn to another server only when their caller gives up.
+            // Some stores only switch servers when the caller times out.
             let is_last = (&mut patience).now_or_never().is_some();
             let limit = if is_last { grant.ttl() } else { short_limit(grant.ttl()) };
             match Box::pin(self.renew_place(&grant, limit)).await {
@@ -115,41 +113,43 @@ impl Client {
         unless_superseded(lock, &claim.grant, claimed).await
     }
 
-    /// Ends the session of a detached claim, and with it everything of the claim that is left. Call
-    /// this after [`Client::release`], in the process that claimed: the store's handle remembers
-    /// each session that it opened or went on with, and some stores keep a connection for it. If
-    /// another process may release the hold, [`Client::check`] says whether it did. Then call
+    /// Closes a detached claim's session, which also removes whatever remains of the claim.
+    ///
+    /// Call this after [`Client::release`] in the process that claimed, because the store handle
+    /// tracks every session it opened or resumed, sometimes with a connection. If another process
+    /// may release the lock, detect that with [`Client::check`], and then call
     /// [`Client::forget_claim`] and this method.
     ///
     /// # Cancel safety
     ///
-    /// Dropping the future leaves it open whether the session was ended.
+    /// If the future is dropped, the session may still be open.
     ///
     /// # Errors
     ///
-    /// If the store cannot be reached or refuses.
+    /// Fails if the store request fails.
     pub async fn end(&self, grant: &Grant) -> Result<()> {
         let closing = self.store_of(grant).close(&grant.session);
         self.answered_within(grant.ttl(), grant, "end the session of", closing).await
     }
 
-    /// Lets the store's handle forget a claim that has ended in another process. Call this in place
-    /// of [`Client::release`] if only a look at the store says that the claim has ended. A look at
-    /// Redlock, or at Redis after a restart, can miss a hold whose holder still acts.
+    /// Makes the store handle forget a claim that another process has released.
+    ///
+    /// Use this instead of [`Client::release`] if your only evidence is a read from the store. On
+    /// Redlock, or Redis after a restart, a read can miss a lock whose holder is still working.
     ///
     /// # Cancel safety
     ///
-    /// Dropping the future leaves it open whether the claim was forgotten.
+    /// If the future is dropped, the claim might not be forgotten.
     ///
     /// # Errors
     ///
-    /// If the store cannot be reached or refuses.
+    /// Fails if the store request fails.
     pub async fn forget_claim(&self, grant: &Grant) -> Result<()> {
         let forgetting = || self.store_of(grant).forget_claim(&grant.session, &grant.claim);
         self.insist(grant, "withdraw the request for", forgetting).await.map(|answer| answer.body)
     }
 
-    /// Renews the session of a claim that others know. Returns `false` if the claim has ended.
+    /// Renews the session of a resumed claim. Returns `false` if the claim is gone.
     async fn renew_place(&self, grant: &Grant, limit: Duration) -> Result<bool> {
         let store = self.store_of(grant);
         if grant.lease == PlaceLease::Record {
@@ -159,7 +159,7 @@ impl Client {
             }
         }
         if store.guarantees().lease == LeaseScope::Claim {
-            // The question for the place renews the lease, and fails if the claim has ended.
+            // The next `enter` renews the lease, and fails if the claim is gone.
             return Ok(true);
         }
         let renewing = store.renew(&grant.session, std::slice::from_ref(&grant.claim));
@@ -167,8 +167,8 @@ impl Client {
         Ok(is_extended(&renewed))
     }
 
-    /// Opens a session and claims in it. A store may begin the session with the first request of
-    /// the claim. If this request is lost, a new claim begins.
+    /// Opens a session and makes a claim in it. Some stores only create the session with the
+    /// claim's first request, so start over if that request is lost.
     async fn begin(
         &self,
         lock: &Lock,
@@ -214,7 +214,6 @@ impl Client {
         }
     }
 
-    /// A new claim with its session.
     async fn open_claim<'a>(&'a self, lock: &'a Lock) -> Result<DetachedClaim<'a>> {
         let terms = Terms { detached: true, ..self.settings().terms.clone() };
         let handle = self.handle_of(lock.key());
@@ -244,12 +243,11 @@ async fn unless_superseded(
     claimed
 }
 
-/// Whether the renewal of one claim extended its lease.
 fn is_extended(renewed: &Renewed) -> bool {
     matches!(renewed, Renewed::Extended { lost } if lost.is_empty())
 }
 
-/// When a caller asks again for the session of its claim while the store is in trouble.
+/// The backoff for opening or renewing a claim's session.
 struct NextTry(Backoff);
 
 impl NextTry {
@@ -257,8 +255,7 @@ impl NextTry {
         Self(random::retries())
     }
 
-    /// Waits before the next try. Returns the error if another try cannot help, or if `patience` is
-    /// ready.
+    /// Sleeps before a retry. Returns `error` if it is permanent or `patience` completes.
     async fn after(
         &mut self,
         error: Error,
@@ -275,21 +272,21 @@ impl NextTry {
     }
 }
 
-/// A claim with its own session. Dropping it ends both, unless somebody else knows the token.
+/// A claim with its own session. Dropping it releases both, unless the token was handed out.
 struct DetachedClaim<'a> {
     client: &'a Client,
     lock: &'a Lock,
     grant: Grant,
-    /// When the last request that extended the lease was sent. If another process made the claim,
-    /// and the claim has a lease of its own, this counts only after `enter`.
+    /// When the latest request that extended the lease was sent. For a resumed claim with a
+    /// per-claim lease, this is only valid after `enter`.
     extended: Moment,
-    /// Whether others have the token. They may release the claim at any time.
+    /// Whether the token was handed out, so that another process may release the claim at any time.
     is_known: bool,
-    /// Whether the store may know the claim.
+    /// Whether the store may have the claim.
     has_entered: bool,
-    /// Whether the store has answered a request for the claim.
+    /// Whether the store has responded to a request for the claim.
     is_answered: bool,
-    /// The claims that name the holds around this claim, once it has waited.
+    /// The deadlock notices, once the claim has waited.
     notices: Option<Vec<Claim>>,
 }
 
@@ -331,7 +328,7 @@ impl Claimant for DetachedClaim<'_> {
     }
 
     async fn wait(&mut self, mut waiting: Waiting) -> Result<Event> {
-        // The next question renews the lease. A message may have come since the last renewal.
+        // Wake up in time for the next request to renew the lease, counting from the last renewal.
         let due = self.extended + self.client.timing().renew_every();
         waiting.recheck = waiting.recheck.min(due.since(clock::now()));
         let store = self.client.store_of(&self.grant);
@@ -358,8 +355,8 @@ impl<'a> DetachedClaim<'a> {
         Self { client, lock, grant, extended, is_known, has_entered, is_answered, notices: None }
     }
 
-    /// Whether the claim has a short lease while it waits. A token that others have must say so, if
-    /// they have to renew the session after the grant.
+    /// Whether the claim waits with a shortened lease. A token that was handed out must record this
+    /// if its user has to renew the session after the grant.
     fn shortens(&self) -> bool {
         let handle = self.lock.handle();
         handle.shared.shortens(true)
@@ -368,7 +365,7 @@ impl<'a> DetachedClaim<'a> {
                 || handle.store().guarantees().lease == LeaseScope::Claim)
     }
 
-    /// Asks the store until the claim holds or is refused, or `patience` is ready.
+    /// Drives the claim until it is granted or rejected, or `patience` completes.
     async fn settle(
         &mut self,
         enter: Enter,
@@ -415,7 +412,7 @@ impl<'a> DetachedClaim<'a> {
         claimed
     }
 
-    /// The answer to the caller, if the deadline of the lease allows it.
+    /// Builds the caller's result, or fails if the deadline has passed.
     async fn accept(&mut self, end: End) -> Result<Claimed> {
         let guarantees = self.client.store_of(&self.grant).guarantees();
         let is_outside =
@@ -423,13 +420,13 @@ impl<'a> DetachedClaim<'a> {
         match end {
             End::Held(fences) => {
                 self.take_notices_down();
-                // A hand-over does not extend a lease.
+                // A grant from the queue does not extend the lease.
                 self.extend().await?;
                 (self.grant.fence, self.grant.is_place) = (fences.first().copied(), false);
                 Ok(Claimed::Held(self.grant.clone(), self.deadline()?))
             }
-            // This asks the store nothing, because the store may be in trouble. The last renewal
-            // keeps the place.
+            // Send no request, because the store may be failing. The last renewal keeps the
+            // position.
             End::InLine(ahead) if guarantees.has(Property::Line) && !is_outside(&ahead) => {
                 self.grant.is_place = true;
                 let short = self.shortens().then(|| clock::now() + LEASE - HEARTBEAT);
@@ -441,8 +438,8 @@ impl<'a> DetachedClaim<'a> {
         }
     }
 
-    /// Names the holds around the claim, or renews their notice. The notice is in the session of
-    /// the claim, so it stays with the place between two calls.
+    /// Posts or renews the deadlock notices. They share the claim's session, so they persist
+    /// between calls.
     async fn post_notices(&mut self) {
         let (client, grant, lock) = (self.client, &self.grant, self.lock);
         let notices = self.notices.get_or_insert_with(|| watch::notices(lock, grant.claim.id));
@@ -457,8 +454,8 @@ impl<'a> DetachedClaim<'a> {
         }
     }
 
-    /// Ends the notice in the background. If this fails, the notice does no harm, because it counts
-    /// only while its claim waits.
+    /// Removes the notices in the background. A failure is harmless, because a notice only applies
+    /// while its claim waits.
     fn take_notices_down(&mut self) {
         let earlier = || self.is_known.then(|| watch::notices(self.lock, self.grant.claim.id));
         for notice in self.notices.take().or_else(earlier).unwrap_or_default() {
@@ -470,7 +467,7 @@ impl<'a> DetachedClaim<'a> {
         }
     }
 
-    /// Renews the lease, unless that was done a short time ago.
+    /// Renews the lease if a renewal is due.
     async fn extend(&mut self) -> Result<()> {
         let is_due = clock::now().since(self.extended) >= self.client.timing().renew_every();
         if is_due { self.renew().await } else { Ok(()) }
@@ -489,7 +486,6 @@ impl<'a> DetachedClaim<'a> {
         Ok(())
     }
 
-    /// The end of the lease for its owner.
     fn deadline(&self) -> Result<Moment> {
         self.client.deadline(&self.grant, ATTEMPT, self.extended)
     }
@@ -500,7 +496,7 @@ impl Drop for DetachedClaim<'_> {
         if !self.is_known
             && let Ok(runtime) = tokio::runtime::Handle::try_current()
         {
-            // This must not keep the client, which ends when it is dropped.
+            // Do not capture the client, or dropping it would no longer shut it down.
             let shared = Arc::clone(&self.client.handle_of(self.grant.key()).shared);
             let claim = self.has_entered.then(|| self.grant.claim.clone());
             runtime.spawn(close_later(shared, self.grant.session.clone(), claim));
@@ -515,7 +511,7 @@ mod tests {
     use super::*;
     use crate::stores::Memory;
 
-    /// Once, the client refused its own token, because its TTL has a part of a millisecond.
+    /// The client must accept its own token even if the TTL has fractional milliseconds.
     #[tokio::test]
     async fn a_place_is_kept_with_any_ttl() {
         let builder = Client::builder().store(Memory::new()).ttl(Duration::from_secs(100) / 3);

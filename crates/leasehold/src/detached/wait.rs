@@ -1,4 +1,4 @@
-//! The wait of a detached claim, which begins anew when the number of stored slots changes.
+//! Waiting for a detached lock, including requeueing when the stored slot count changes.
 
 use std::pin::pin;
 use std::sync::Arc;
@@ -19,44 +19,43 @@ use crate::session::close_later;
 use crate::slot_count::SlotShare;
 
 impl Client {
-    /// Claims `lock` for a detached hold, and waits for it until `patience` is ready.
+    /// Acquires `lock` as a detached lock, waiting until `patience` completes.
     ///
-    /// If the claim still waits then, it keeps its [place](Claimed::Waiting) for the rest of its
-    /// lease: by default more than half of the TTL, while the store works. With a TTL above 30
-    /// seconds it is 15 seconds on most stores, so that a dead waiter blocks nobody for long. To go
-    /// on, call this with the same lock and the grant of the answer as `place`, in this process or in another. A call
-    /// with a `place` may be repeated after a lost answer: a claim that holds gets the same fence
-    /// again. [`Client::release`] gives a place up.
+    /// If the lock is still busy then, the claim keeps its [queue position](Claimed::Waiting) for
+    /// the rest of its lease. By default, that is more than half the TTL while the store is
+    /// healthy. For a TTL above 30 seconds, most stores use 15 seconds, so that a dead waiter does
+    /// not block others for long. A store without [a queue](crate::Property::Line) returns
+    /// [`Claimed::Refused`] instead.
     ///
-    /// A claim that is in line answers as soon as `patience` is ready, whatever the store does.
-    /// Before that, the store gets the time for one answer.
+    /// To resume from any process, call this with the same lock and the returned grant as `place`.
+    /// Such a call can be retried after a lost response, and returns the same fencing token if the
+    /// lock was granted. [`Client::release`] abandons the position.
     ///
-    /// A store without [a queue](crate::Property::Line) has no places.
-    /// It answers [`Claimed::Refused`] then.
+    /// A queued claim returns as soon as `patience` completes, even if the store hangs. A claim
+    /// that is not queued yet first waits for one response.
     ///
-    /// After an answer with a grant, this process should [end](Client::end) the session of the
-    /// claim once the claim has ended.
+    /// If you get a grant, call [`Client::end`] in this process once the claim is over.
     ///
     /// # Cancel safety
     ///
-    /// Without a `place`, nobody else knows the claim. If the future is dropped, the claim is given
-    /// up in the background. With a `place`, the claim stays for up to a TTL, because its owner may
-    /// ask again.
+    /// Without a `place`, dropping the future abandons the claim in the background. With a `place`,
+    /// the claim remains for up to one TTL, because its owner may retry.
     ///
     /// # Errors
     ///
-    /// [`ErrorKind::Lost`] if the claim has ended and no newer request has superseded it: begin
-    /// again without a `place`. For stored slots, see [`Lock::fail_on_outdated_place`].
-    /// [`ErrorKind::Invalid`] if `place` belongs to another lock or TTL. Otherwise as for
-    /// [`Lock::lock`], and if the store was in trouble when `patience` was ready. After
-    /// [`ErrorKind::Deadlock`] and [`ErrorKind::Superseded`], release the `place`.
+    /// - [`ErrorKind::Lost`] if the claim is gone and was not superseded. Start over without a
+    ///   `place`. For stored slots, see [`Lock::fail_on_outdated_place`].
+    /// - [`ErrorKind::Invalid`] if `place` belongs to a different lock or TTL.
+    /// - The store's error, if it was failing when `patience` completed.
+    /// - Any error from [`Lock::lock`]. After [`ErrorKind::Deadlock`] or [`ErrorKind::Superseded`],
+    ///   release the `place`.
     pub async fn claim(
         &self,
         lock: &Lock,
         place: Option<Grant>,
         patience: impl Future<Output = ()>,
     ) -> Result<Claimed> {
-        // The rare steps are on the heap, so that thousands of claims that wait stay small.
+        // Rare paths are boxed to keep thousands of waiting futures small.
         let share = match &place {
             Some(place) => Share::from(&place.claim),
             None => Box::pin(lock.with_present_share(Enter::Try)).await?.share(),
@@ -118,8 +117,9 @@ impl Client {
         }
     }
 
-    /// Fails with [`ErrorKind::Lost`], and ends the place if it certainly still waits. Otherwise the
-    /// release is left to the caller, which may hold already by the answer to another request.
+    /// Fails with [`ErrorKind::Lost`], and removes the claim only if it is certainly still queued.
+    /// Otherwise it leaves the release to the caller, which may already have received the lock
+    /// through another request.
     async fn end_place(&self, lock: &Lock, place: &Grant) -> Result<Claimed> {
         let store = self.store_of(place);
         if store.guarantees().freezes {
@@ -131,7 +131,7 @@ impl Client {
     }
 }
 
-/// A claim whose token no caller has. Dropping it gives the claim up in the background.
+/// A claim whose token has not been returned yet. Dropping it abandons the claim in the background.
 struct UndeliveredClaim<'a> {
     client: &'a Client,
     lock: &'a Lock,

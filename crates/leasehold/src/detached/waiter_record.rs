@@ -1,5 +1,5 @@
-//! Takes over a place of the release acfd1079. Its clients revoke a hold whose record says that its
-//! waiter is overdue, so the record must say otherwise before the claim goes on.
+//! Resumes a queue position created by release 0.2.1. Its clients revoke a hold whose waiter record
+//! is overdue, so the record must be marked as collected first.
 
 use leasehold_core::{Key, Provided, Record};
 use leasehold_store::error::Result;
@@ -9,7 +9,7 @@ use serde_json::{Value, json};
 use crate::grant::Grant;
 use crate::records::WAITER_OF;
 
-/// Returns `false` if such a client has begun to revoke the claim.
+/// Returns `false` if a 0.2.1 client has started revoking the claim.
 pub(super) async fn retire(store: &dyn Store, place: &Grant) -> Result<bool> {
     let key = Key::new(&[WAITER_OF, &place.claim.id.to_hex()].concat()).expect("it is short");
     let ttl = place.ttl();

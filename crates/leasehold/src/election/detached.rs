@@ -1,4 +1,4 @@
-//! The office of a process that has a [`Grant`] and no [`Leader`](super::Leader).
+//! Elections for a process that has a [`Grant`] instead of a [`Leader`](super::Leader).
 
 use std::num::NonZeroU32;
 
@@ -10,20 +10,20 @@ use super::history::OfficeChange;
 use crate::grant::Grant;
 use crate::{metrics, records};
 
-/// Elections with a detached hold of [`Election::lock`], as
-/// [`Client::claim`](crate::Client::claim) makes it.
+/// Operations on a detached hold of [`Election::lock`], from
+/// [`Client::claim`](crate::Client::claim).
 impl Election {
-    /// Tells the observers that the holder leads, or that it is about to resign. Returns whether
-    /// the hold is still ours. After an error the same call may be repeated.
+    /// Notifies observers that the holder has become the leader, or is about to resign. Returns
+    /// whether the lock is still held. It is safe to retry after an error.
     ///
     /// # Cancel safety
     ///
-    /// Dropping the future leaves it open whether observers are told.
+    /// If the future is dropped, observers might not be notified.
     ///
     /// # Errors
     ///
-    /// If the store cannot be reached or refuses, and [`ErrorKind::Invalid`] if the record of the
-    /// key belongs to something else.
+    /// [`ErrorKind::Invalid`] if the key's record has another use. Also fails if a store request
+    /// fails.
     pub async fn announce(&self, grant: &Grant, resigns: bool) -> Result<bool> {
         let (handle, key) = (self.lock.handle(), self.lock.key());
         let holder = handle.holder(key).await?;
@@ -45,16 +45,16 @@ impl Election {
         }
     }
 
-    /// Changes the note of the leader and tells the observers. Returns whether the hold is still
-    /// ours. After an error the same call may be repeated.
+    /// Updates the leader's note and notifies observers. Returns whether the lock is still held. It
+    /// is safe to retry after an error.
     ///
     /// # Cancel safety
     ///
-    /// Dropping the future leaves it open which note counts, and whether observers are told.
+    /// If the future is dropped, either note may apply, and observers might not be notified.
     ///
     /// # Errors
     ///
-    /// As for [`Election::announce`], and [`ErrorKind::Invalid`] for an invalid note.
+    /// [`ErrorKind::Invalid`] for an invalid note, or any error from [`Election::announce`].
     pub async fn proclaim(&self, grant: &Grant, note: &str) -> Result<bool> {
         let (handle, key) = (self.lock.handle(), self.lock.key());
         let attempt = "change the note of";

@@ -1,4 +1,4 @@
-//! The record of an office: its last changes, for observers.
+//! An election's record, which lists recent leadership changes for observers.
 
 use std::collections::VecDeque;
 
@@ -11,26 +11,24 @@ use super::{Election, Leadership};
 use crate::key_list::{Arrival, KeyList};
 use crate::records;
 
-/// The kind of record that an election writes.
 const KIND: &str = "election/1";
 
-/// The greatest number of changes in the record of an office.
+/// The maximum number of changes in the record.
 const REMEMBERED: usize = 64;
 
-/// The last changes of an office, the newest last.
+/// Recent changes, oldest first.
 #[derive(Debug, Default, Serialize, Deserialize)]
 pub(super) struct History {
-    /// The number of the latest change.
+    /// The sequence number of the latest change.
     last: u64,
     changes: VecDeque<OfficeChange>,
 }
 
-/// The part of a history that an observer has read.
+/// An observer's position in the history.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct ReadHistory {
-    /// The number of the latest change.
     last: u64,
-    /// The greatest term.
+    /// The highest term seen.
     term: u64,
 }
 
@@ -39,13 +37,12 @@ pub(super) struct OfficeChange {
     pub(super) term: u64,
     pub(super) owner: String,
     pub(super) note: String,
-    /// The leader resigned.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub(super) resigned: bool,
 }
 
 impl Election {
-    /// The last changes, if the store keeps records.
+    /// Returns `None` if the store does not support records.
     pub(super) async fn history(&self) -> Result<Option<History>> {
         let handle = self.lock.handle();
         if !handle.store().guarantees().has(Property::Records) {
@@ -55,8 +52,8 @@ impl Election {
         Ok(Some(history.unwrap_or_default()))
     }
 
-    /// The history with another change; `None` if the store keeps no records. `change` is called
-    /// after the read, because another task may change the note meanwhile.
+    /// Returns the record with `change` appended, if the store supports records. `change` runs
+    /// after the read, during which another task may update the note.
     pub(super) async fn history_with(
         &self,
         change: impl FnOnce() -> OfficeChange,
@@ -76,7 +73,7 @@ impl Election {
 
 impl History {
     fn add(&mut self, change: OfficeChange) {
-        // The first request was carried out, but its answer was lost.
+        // An earlier attempt succeeded, but its response was lost.
         if self.changes.back() == Some(&change) {
             return;
         }
@@ -87,7 +84,7 @@ impl History {
         }
     }
 
-    /// The newest part of the history that fits into a record.
+    /// Serializes the history, dropping the oldest changes until it fits.
     fn record(&mut self) -> Option<Record> {
         loop {
             if let Some(record) = records::record(KIND, self, Record::MAX_KEEP) {
@@ -100,17 +97,16 @@ impl History {
         }
     }
 
-    /// All of the history.
+    /// The position at the end of the history.
     pub(super) fn all(&self) -> ReadHistory {
         let terms = self.changes.iter().map(|change| change.term);
         ReadHistory { last: self.last, term: terms.max().unwrap_or_default() }
     }
 
-    /// The changes after those that were `read`, and how many of them are forgotten.
+    /// Returns the number of missed changes, and the changes after `read`.
     ///
-    /// If the answer to a write was lost, a copy of the write may arrive late. It takes later
-    /// changes of the same leader back, and the next leader uses their numbers again. So a leader
-    /// with a greater term is new, whatever its number.
+    /// A delayed duplicate write can undo a leader's later changes, and the next leader then reuses
+    /// their sequence numbers. A higher term is therefore always new, whatever its number.
     pub(super) fn since(&self, read: ReadHistory) -> (u64, impl Iterator<Item = &OfficeChange>) {
         let remembered = u64::try_from(self.changes.len()).unwrap_or(u64::MAX);
         let new = self.last.saturating_sub(read.last);
@@ -120,12 +116,11 @@ impl History {
         (missed, self.changes.iter().skip(leader.map_or(skipped, |leader| leader.min(skipped))))
     }
 
-    /// The term of the last change.
     pub(super) fn last_term(&self) -> Option<Fence> {
         self.changes.back().map(|last| Fence::new(last.term))
     }
 
-    /// Whether this leader has resigned. It holds the lock until its release arrives.
+    /// A leader that has resigned still holds the lock until its release arrives.
     pub(super) fn has_resigned(&self, leader: &Leadership) -> bool {
         let last = self.changes.back();
         last.is_some_and(|last| last.resigned && leader.term == Some(Fence::new(last.term)))
@@ -168,7 +163,7 @@ mod tests {
         history.add(change(7, "first note"));
         history.add(change(7, "second note"));
         let read = history.all();
-        // The first write arrives again.
+        // A duplicate of the first write arrives.
         history.changes.pop_back();
         history.last -= 1;
         history.add(change(9, "n"));
@@ -188,7 +183,7 @@ mod tests {
     fn a_history_of_long_notes_still_fits_a_record() {
         let mut history = History::default();
         for term in 0..200 {
-            // This is the worst case for JSON, where each byte becomes six.
+            // The worst case for JSON, which escapes each byte to six.
             history.add(change(term, &"\u{1}".repeat(Note::MAX_BYTES)));
         }
         let record = history.record().expect("fits");

@@ -1,4 +1,4 @@
-//! The observer of an office.
+//! Polls an election and turns its history into events.
 
 use std::time::Duration;
 
@@ -9,11 +9,11 @@ use leasehold_store::error::{Error, Result};
 use super::history::{OfficeChange, ReadHistory};
 use super::{Election, Leadership, Observed};
 
-/// How often [`Election::observe`] looks.
+/// How often [`Election::observe`] polls.
 const LOOK: Duration = Duration::from_millis(500);
 
-/// An observer that looks at an office when the caller wants it, for example at once after the
-/// leader did not answer. [`Election::observe`] looks by itself.
+/// An election observer that polls on demand, for example right after the leader fails to respond.
+/// [`Election::observe`] polls automatically.
 ///
 /// ```
 /// # leasehold::doc_test(async {
@@ -30,11 +30,11 @@ const LOOK: Duration = Duration::from_millis(500);
 #[derive(Debug)]
 pub struct OfficeObserver {
     election: Election,
-    /// The changes that were reported; `None` before the first look.
+    /// `None` before the first poll.
     seen: Option<ReadHistory>,
     /// The last event, unless changes were missed since.
     latest: Option<Observed>,
-    /// The events that the caller has not got yet.
+    /// Events not yet returned to the caller.
     news: Vec<Observed>,
 }
 
@@ -43,29 +43,29 @@ impl OfficeObserver {
         Self { election: election.clone(), seen: None, latest: None, news: Vec::new() }
     }
 
-    /// The events since the last look, in their order. The last event of the first look is the
-    /// present state. A later look is empty if nothing has changed.
+    /// Returns the events since the previous call, in order. The first call's last event is the
+    /// current state. Later calls return nothing if nothing changed.
     ///
-    /// The state that the events end with is not older than this call.
+    /// The resulting state is at least as recent as the start of this call.
     ///
-    /// Cancel safe: the next look returns the events.
+    /// Cancel safe: the next call returns the events.
     ///
     /// # Errors
     ///
-    /// If the store cannot be reached or refuses. The next look returns the events.
+    /// Fails if a store request fails. The next call returns the events.
     pub async fn look(&mut self) -> Result<Vec<Observed>> {
-        // The record may name a leader that is gone since. So the line is read again after it.
+        // The record may name a leader that has since left, so read the holder again.
         if self.read().await? {
             self.read().await?;
         }
         Ok(std::mem::take(&mut self.news))
     }
 
-    /// Reads the present leader and the latest changes. The history must not be older than the
-    /// leader that was seen, so it is read afterwards. Returns whether there were changes.
+    /// Reads the leader and then the history, which must not be older than that leader. Returns
+    /// whether there were changes.
     async fn read(&mut self) -> Result<bool> {
         if self.seen.is_none() {
-            // The history is read before the first leader, so that every later leader is a change.
+            // Read the history first, so that every later leader appears as a change.
             self.seen = self.election.history().await?.map(|history| history.all());
         }
         let leader = self.election.leader().await?;
@@ -83,8 +83,7 @@ impl OfficeObserver {
             }
             self.seen = Some(history.all());
         }
-        // The history may have a newer leader than the one that was seen. Then the next reading
-        // tells who leads.
+        // If the history changed, it may be newer than `leader`, so leave that to the next read.
         if !is_changed {
             let has_resigned = |leader: &Leadership| {
                 history.as_ref().is_some_and(|history| history.has_resigned(leader))
@@ -103,8 +102,7 @@ impl OfficeObserver {
     }
 }
 
-/// The events of an observer that looks again and again. Ends after an error that asking again
-/// cannot help.
+/// Polls until a permanent error occurs.
 pub(super) fn events(
     observer: OfficeObserver,
 ) -> impl Stream<Item = Result<Observed>> + Send + Unpin {
@@ -130,7 +128,7 @@ impl From<&OfficeChange> for Observed {
         if change.resigned {
             return Self::Vacant;
         }
-        // These texts were valid notes when they were written.
+        // These were valid notes when they were written.
         let note = |text: &str| Note::new(text).unwrap_or_default();
         Self::Leads(Leadership {
             term: Some(Fence::new(change.term)),

@@ -1,9 +1,9 @@
-//! etcd: a transaction that is guarded by the hold itself.
+//! Makes an etcd transaction conditional on holding the lock.
 //!
-//! If the resource is in the same etcd cluster as the lock, it needs no fence: the key of the claim
-//! *is* the hold. etcd deletes this key in the step that ends the hold (a release, the end of the
-//! lease, a revocation), before anybody else is granted. A transaction that compares the key is
-//! carried out while the claim holds or not at all, whatever the writer's clock says.
+//! A resource in the same etcd cluster as the lock needs no fencing token, because the claim's key
+//! *is* the hold. etcd deletes that key atomically on release, expiry or revocation, before it
+//! grants the lock again. A transaction that compares the key commits while the lock is held or not
+//! at all, regardless of the writer's clock.
 //!
 //! ```no_run
 //! # leasehold::doc_test(async {
@@ -17,7 +17,7 @@
 //! let client = Client::builder().shared_store(store.clone()).build()?;
 //! let guard = client.mutex("jobs/42")?.lock().await?;
 //! let hold = etcd::hold(&store, &guard)?;
-//! // With any client of etcd, as in `etcdctl txn`:
+//! // With any etcd client, as in `etcdctl txn`:
 //! //     create("jobs/42/694d…-07f3…") > "0"      hold.key, hold.after
 //! //     create("jobs/42/694d…-07f3…") < "1235"   hold.key, hold.before
 //! //
@@ -26,9 +26,9 @@
 //! # Ok(()) });
 //! ```
 //!
-//! The transaction compares the revision of the key's creation, because leasehold changes the value
-//! during a hold. Use the same comparisons in every transaction that writes the resource. The
-//! writers need permission to read the key.
+//! Compare the creation revision, because leasehold changes the value during a hold. Use these
+//! comparisons in every transaction that writes the resource. Writers need permission to read the
+//! key.
 
 use leasehold_core::Fence;
 use leasehold_store::block;
@@ -37,26 +37,26 @@ use leasehold_store::error::{Error, ErrorKind, Result};
 use crate::guard::Guard;
 use crate::stores::etcd::Etcd;
 
-/// The comparisons that a transaction needs: the `create_revision` of `key` must be greater than
-/// `after` and smaller than `before`.
+/// A transaction's conditions: the `create_revision` of `key` must be strictly between `after` and
+/// `before`.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Hold {
-    /// The key of the claim, which exists as long as the claim holds.
+    /// The claim's key, which exists as long as the lock is held.
     pub key: String,
-    /// 0: the key exists.
+    /// Always 0, which checks that the key exists.
     pub after: i64,
-    /// One more than the revision of the grant: the key was made for this grant and not later.
+    /// The grant's revision plus one, which checks that the key was not recreated later.
     pub before: i64,
-    /// The fence of the grant.
+    /// The grant's fencing token.
     pub fence: Fence,
 }
 
-/// The comparisons for this guard. Call this once, after the lock was granted. No IO happens.
+/// Returns the comparisons for `guard`. Call it once, after acquiring the lock. Performs no I/O.
 ///
 /// # Errors
 ///
-/// [`ErrorKind::Lost`] if the guard knows that its hold is lost, [`ErrorKind::Invalid`] if the
-/// guard belongs to another store handle.
+/// [`ErrorKind::Lost`] if the lock is known to be lost, or [`ErrorKind::Invalid`] if the guard
+/// belongs to another store handle.
 pub fn hold(store: &Etcd, guard: &Guard) -> Result<Hold> {
     guard.check()?;
     let (session, claim) = guard.claim();

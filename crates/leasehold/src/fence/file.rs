@@ -1,27 +1,23 @@
-//! Files: a second file keeps the fence.
+//! Fences writes to a file, using a sidecar file for the token.
 //!
-//! `FILE.fence` has the greatest fence that `FILE` has seen. [`write()`] checks the fence, updates
-//! it and replaces the file, all under a lock on `FILE.fence.lock`. [`guarded`] does other work
-//! under this lock.
+//! `FILE.fence` stores the highest fencing token seen. [`write()`] checks and updates it and
+//! replaces `FILE`, all while locking `FILE.fence.lock`. [`guarded`] runs other work under that
+//! lock.
 //!
-//! - The fence is on disk before the write begins, and the new file is on disk before it gets its
-//!   name. After a crash at any moment, the file is the old one or the new one as a whole, and no
-//!   older holder is accepted.
-//! - The kernel's lock (`flock`, `LockFileEx`) ends with its process. A process that is *stopped* in
-//!   the middle keeps the lock. The others wait until it goes on or is killed, so nothing can
-//!   overtake it.
-//! - All writers must use this module or `leasehold fence write`, on one machine. Some file systems
-//!   do not pass `flock` on, and there nothing is protected: some network file systems, and the
-//!   directories of the host in Docker Desktop.
-//! - `FILE` may be a symbolic link. The target is written, and all links to it share one fence. A
-//!   replaced file keeps its permissions, but it has a new inode: hard links still lead to the old
-//!   file.
-//! - A damaged `FILE.fence` refuses everybody. If you delete it, the greatest fence is forgotten.
-//! - If `FILE.fence.lock` is deleted during a write, the next writer does not wait for this write.
-//!   The first writer then gets an error. So keep `FILE` out of directories that are cleaned, such
-//!   as `/tmp`.
-//! - Windows does not replace a file that a program has open. [`write()`] waits ten seconds for such
-//!   a reader, and then fails with the new fence and the old file.
+//! - The token is synced to disk before the write starts, and the new file before it is renamed. A
+//!   crash at any point leaves the complete old or new file, and no older holder is accepted.
+//! - The file lock (`flock`, `LockFileEx`) is released when its process exits. A *stopped* process
+//!   keeps it, so other writers wait until that process resumes or is killed.
+//! - All writers must run on one machine, and use this module or `leasehold fence write`. There is
+//!   no protection on file systems that do not propagate `flock`, such as some network file systems
+//!   and Docker Desktop host mounts.
+//! - If `FILE` is a symbolic link, its target is written, and all links to it share one token. A
+//!   replaced file keeps its permissions but gets a new inode, so hard links keep the old contents.
+//! - A corrupt `FILE.fence` rejects all writers. Deleting it forgets the highest token.
+//! - If `FILE.fence.lock` is deleted during a write, the next writer does not wait, and the first
+//!   gets an error. Keep `FILE` out of directories that are cleaned automatically, such as `/tmp`.
+//! - Windows cannot replace an open file. [`write()`] waits ten seconds for readers, and then
+//!   fails, leaving the new token and the old file.
 //!
 //! ```
 //! use leasehold::Fence;
@@ -47,32 +43,32 @@ use leasehold_system::files::{self, Facts};
 
 const ATTEMPT: &str = "perform a fenced write";
 
-/// `FILE.fence` is a decimal number and a line break. A later format begins with this text and its
-/// number, from 2 on.
+/// `FILE.fence` contains a decimal number and a newline. Future formats start with this prefix and
+/// their version, from 2.
 const NEWER: &[u8] = b"leasehold-fence/";
 
-/// Replaces the contents of `path`, unless the file has seen a greater fence. Blocks.
+/// Replaces the contents of `path`, unless it has seen a higher token. This call blocks.
 ///
 /// # Errors
 ///
-/// [`ErrorKind::Stale`] if it has seen a greater fence; then nothing changed. Another error may
-/// leave the new fence with the old file.
+/// [`ErrorKind::Stale`] for a stale token, in which case nothing changed. Other errors may leave
+/// the new token with the old file.
 pub fn write(path: &Path, token: Fence, contents: &[u8]) -> Result<()> {
     guarded(path, token, |path| replace(path, &beside(path, ".fence.data"), contents))
 }
 
-/// Does `work` on a file, unless it has seen a greater fence. `path` may also be another resource,
-/// and need not exist. During the work nobody else works on it, and from then on a smaller fence is
-/// refused. Blocks.
+/// Runs `work` with exclusive access to `path`, unless it has seen a higher token. Lower tokens are
+/// rejected from then on. This call blocks.
 ///
-/// `work` gets the path with symbolic links resolved. It must handle a crash of the machine in the
-/// middle of the work itself.
+/// `path` need not exist, and may stand for another resource. `work` receives it with symbolic
+/// links resolved, and is responsible for its own crash safety.
 ///
 /// # Errors
 ///
-/// [`ErrorKind::Stale`] if the file has seen a greater fence; then `work` was not begun. Otherwise
-/// the errors of `work`; then the new fence stays. [`ErrorKind::Unavailable`] if the file of the
-/// lock was deleted meanwhile: others may have worked at the same time.
+/// - [`ErrorKind::Stale`] for a stale token, in which case `work` did not run.
+/// - Any error from `work`. The new token stays recorded.
+/// - [`ErrorKind::Unavailable`] if the lock file was deleted, so that other writers may have run
+///   concurrently.
 pub fn guarded<T>(
     path: &Path,
     token: Fence,
@@ -82,14 +78,13 @@ pub fn guarded<T>(
     let named = |error| failed(path, error);
     let mut lock = wait_for_lock(path).map_err(named)?;
     if is_deleted(&lock).map_err(named)? {
-        // The file was deleted during the wait. Other processes lock a new file.
+        // The file was deleted while we waited, so other processes are locking a new one.
         lock = wait_for_lock(path).map_err(named)?;
     }
     let kept = beside(path, ".fence");
     let greatest = read(&kept)?;
     token.check(&path.display().to_string(), greatest)?;
-    // The fence is written before the work. Otherwise an older holder could overwrite the work
-    // after a crash in between.
+    // Record the token first. Otherwise, after a crash, an older holder could overwrite the work.
     if greatest != Some(token) {
         replace(&kept, &beside(path, ".fence.next"), format!("{token}\n").as_bytes())
             .map_err(named)?;
@@ -104,7 +99,7 @@ pub fn guarded<T>(
         return Err(Error::new(ErrorKind::Unavailable, ATTEMPT, detail).outcome_unknown());
     }
     Ok(done)
-    // Closing the file ends the lock.
+    // Closing the file releases the lock.
 }
 
 fn wait_for_lock(path: &Path) -> io::Result<File> {
@@ -117,11 +112,11 @@ fn is_deleted(file: &File) -> io::Result<bool> {
     Ok(Facts::of(file)?.links == 0)
 }
 
-/// The greatest fence that `path` has seen. Does not wait for a lock.
+/// Returns the highest token that `path` has seen, without locking.
 ///
 /// # Errors
 ///
-/// [`ErrorKind::Corrupt`] if the file with the fence is damaged.
+/// [`ErrorKind::Corrupt`] if `FILE.fence` is corrupt.
 pub fn greatest(path: &Path) -> Result<Option<Fence>> {
     let path = resolve(path).map_err(|error| failed(path, error))?;
     read(&beside(&path, ".fence"))
@@ -133,7 +128,7 @@ fn read(kept: &Path) -> Result<Option<Fence>> {
         Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(None),
         Err(error) => return Err(failed(kept, error)),
     };
-    // Without its line break, the text may be the beginning of a longer number.
+    // Without its newline, the number may be truncated.
     let fence = text.strip_suffix(b"\n").and_then(|text| str::from_utf8(text).ok()?.parse().ok());
     fence.map(Some).ok_or_else(|| {
         let kept = kept.display();
@@ -149,7 +144,7 @@ fn read(kept: &Path) -> Result<Option<Fence>> {
     })
 }
 
-/// Replaces a file as a whole. At any moment the old file or the new file is there.
+/// Atomically replaces `path` by way of the temporary file `aside`.
 fn replace(path: &Path, aside: &Path, contents: &[u8]) -> io::Result<()> {
     let exists = match fs::metadata(path) {
         Ok(old) if old.is_file() => true,
@@ -160,7 +155,7 @@ fn replace(path: &Path, aside: &Path, contents: &[u8]) -> io::Result<()> {
         Err(error) if error.kind() == io::ErrorKind::NotFound => false,
         Err(error) => return Err(error),
     };
-    // A file that a crash left behind is overwritten.
+    // Overwrites any leftover from a crash.
     let mut file = File::create(aside)?;
     let write = move || {
         if exists {
@@ -172,12 +167,12 @@ fn replace(path: &Path, aside: &Path, contents: &[u8]) -> io::Result<()> {
         files::replace(aside, path)
     };
     write().inspect_err(|_| {
-        // The rest would keep a full disk full.
+        // A partial file would keep a full disk full.
         let _ = fs::remove_file(aside);
     })
 }
 
-/// The path without symbolic links, so that one file has one fence.
+/// Resolves symbolic links, so that each file has one token.
 fn resolve(path: &Path) -> io::Result<PathBuf> {
     match files::real_path(path) {
         Err(error) if error.kind() == io::ErrorKind::NotFound => {
@@ -187,7 +182,7 @@ fn resolve(path: &Path) -> io::Result<PathBuf> {
                     "the symbolic link's target does not exist",
                 ));
             }
-            // On Windows, this also removes the dots and blanks that do not count in a name.
+            // On Windows, this also strips insignificant dots and spaces.
             let path = std::path::absolute(path)?;
             let name = path.file_name().ok_or(io::ErrorKind::InvalidInput)?;
             Ok(files::real_path(path.parent().unwrap_or(Path::new("/")))?.join(name))
@@ -235,7 +230,7 @@ mod tests {
             ..ProptestConfig::default()
         })]
 
-        /// Only the text that this module writes is a fence.
+        /// Only the exact format that this module writes is accepted.
         #[test]
         fn any_text_in_place_of_a_fence_can_be_read(
             text in proptest::collection::vec(select(b"0123456789\n -\xff".to_vec()), 0..22),
@@ -260,7 +255,7 @@ mod tests {
             assert_eq!(error.kind(), ErrorKind::Corrupt, "{garbled:?}");
             assert!(!path.exists());
         }
-        // A file that cannot be read must also refuse.
+        // An unreadable file must also reject writers.
         fs::remove_file(beside(&path, ".fence")).unwrap();
         fs::create_dir(beside(&path, ".fence")).unwrap();
         write(&path, Fence::new(u64::MAX), b"new").unwrap_err();
@@ -284,7 +279,7 @@ mod tests {
         assert_eq!(greatest(&path).unwrap(), Some(Fence::new(6)));
     }
 
-    /// Only root can give files away, so for other users the owner is the same anyway.
+    /// Only root can change a file's owner, so the owner check is trivial for other users.
     #[test]
     fn a_file_keeps_its_owner_and_a_pipe_is_refused() {
         let directory = tempfile::tempdir().unwrap();
@@ -318,7 +313,7 @@ mod tests {
         let directory = tempfile::tempdir().unwrap();
         let [path, before] = ["f", "before"].map(|name| directory.path().join(name));
         write(&path, Fence::new(7), b"seven").unwrap();
-        // A process that has the old file open reads it to its end.
+        // The link stands in for a reader that has the old file open.
         fs::hard_link(&path, &before).unwrap();
         write(&path, Fence::new(8), b"8").unwrap();
         assert_eq!(fs::read(&before).unwrap(), b"seven");
@@ -332,7 +327,7 @@ mod tests {
         let failing = guarded(&path, Fence::new(7), |_| Err::<(), _>(io::ErrorKind::Other.into()));
         assert!(failing.is_err());
         assert_eq!(write(&path, Fence::new(6), b"").unwrap_err().kind(), ErrorKind::Stale);
-        // Another process then makes a lock of its own, and does not wait.
+        // Another process would create its own lock file and not wait.
         let unlocked =
             guarded(&path, Fence::new(8), |path| fs::remove_file(beside(path, ".fence.lock")));
         assert_eq!(unlocked.unwrap_err().kind(), ErrorKind::Unavailable);
@@ -340,7 +335,7 @@ mod tests {
         assert_eq!(write(&nowhere, Fence::new(1), b"").unwrap_err().kind(), ErrorKind::Invalid);
     }
 
-    /// It worked beside the next writer, and then got an error.
+    /// Otherwise it would run concurrently with the next writer, and then fail.
     #[cfg(target_os = "linux")]
     #[test]
     fn a_writer_that_waits_for_a_deleted_lock_takes_the_new_one() {

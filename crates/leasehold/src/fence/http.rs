@@ -1,26 +1,26 @@
-//! HTTP: a header, and a tower layer that refuses older fences.
+//! Fences HTTP requests with a header and a Tower layer.
 //!
-//! A holder sends its fence with each request that writes:
+//! The holder sends its fencing token with each write request:
 //!
 //! ```text
 //! PUT /jobs/42 HTTP/1.1
 //! Leasehold-Fence: 34
 //! ```
 //!
-//! The value is a decimal number from 0 to 2^64 − 1. (It is not a structured field of RFC 9651,
-//! whose integers have at most fifteen digits. Fences can have twenty.) [`FenceLayer`] compares it
-//! with the greatest fence that the resource has seen and records it. Only then the request goes
-//! on, with the [`Fence`] in its extensions. A refusal is a problem document (RFC 9457):
+//! The value is a decimal number from 0 to 2^64 − 1. It is not an RFC 9651 structured field, whose
+//! integers have at most 15 digits. [`FenceLayer`] compares it with the resource's highest token,
+//! records it, and only then forwards the request with the [`Fence`] in its extensions. Rejections
+//! are RFC 9457 problem documents:
 //!
 //! | status | when |
 //! |---|---|
-//! | 412 Precondition Failed | the resource has seen a greater fence: do not try again |
-//! | 428 Precondition Required | the request has no fence |
-//! | 400 Bad Request | there is more than one fence, or it is not a number |
-//! | 503 Service Unavailable | the ledger failed or is full; no request goes on |
+//! | 412 Precondition Failed | the resource has seen a higher token. Do not retry |
+//! | 428 Precondition Required | the token is missing |
+//! | 400 Bad Request | there are several tokens, or the token is not a number |
+//! | 503 Service Unavailable | the ledger failed or is full, so the request is not forwarded |
 //!
-//! The status is 412 and not 409, because the fence is a precondition of the request that failed
-//! (RFC 9110, 15.5.13). Status 428 goes with 412, and no client repeats a request because of a 412.
+//! The status is 412 rather than 409 because the token is a failed precondition (RFC 9110,
+//! 15.5.13), it pairs with 428, and clients do not retry it.
 //!
 //! ```
 //! use std::sync::Arc;
@@ -37,20 +37,19 @@
 //!     .layer(FenceLayer::new(ledger));
 //! ```
 //!
-//! # What it cannot do
+//! # Limits
 //!
-//! **The layer judges a request when it arrives, not when it writes.** Suppose a request with fence
-//! 33 passes the layer a moment before the first request with fence 34. The older request may still
-//! be at work when the newer one is done, and write last. The layer refuses only requests that
-//! *arrive* late, such as those of a paused holder. To refuse every stale write, the write itself
-//! must compare the fence: pass it from the extensions on to a [database](super::sql) or
+//! **The layer checks a request when it arrives, not when it writes.** A request with token 33 that
+//! passes just before one with token 34 may still finish later and write last. The layer only
+//! rejects requests that *arrive* late, such as those from a paused holder. To reject every stale
+//! write, the write itself must compare the token, so pass it on to a [database](super::sql) or
 //! [file](super::file).
 //!
-//! Several servers in front of one resource need one ledger. A `SQLite` file is enough for the
-//! processes of one machine.
+//! All servers for a resource must share one ledger. On a single machine, a `SQLite` file is
+//! enough.
 //!
-//! The resource is the path of the request, byte for byte. Requests that change nothing (GET, HEAD,
-//! OPTIONS, TRACE) are not checked. [`FenceLayer::resource`] changes both.
+//! By default, the resource is the exact request path, and safe methods (GET, HEAD, OPTIONS, TRACE)
+//! are not checked. [`FenceLayer::resource`] changes both.
 
 use std::fmt;
 use std::sync::Arc;
@@ -68,27 +67,27 @@ use tower_service::Service;
 
 use super::Ledger;
 
-/// The header with the writer's fence: `Leasehold-Fence`.
+/// The `Leasehold-Fence` header, which carries the writer's fencing token.
 pub const HEADER: HeaderName = HeaderName::from_static("leasehold-fence");
 
-/// The beginning of the `type` of a problem. It names the page that explains the problems. It is
-/// no link, because the server of the application does not have this page.
+/// The prefix of each problem `type`. It names the manual page with a URN, because the
+/// application's server does not host that page.
 const TYPES: &str = "urn:leasehold:docs/fences.md";
 
-/// Why a request has no fence to compare.
+/// Why a request has no usable fencing token.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum HeaderError {
     /// The header is missing.
     Missing,
-    /// There is more than one header, or it is not a number.
+    /// The header is repeated or is not a number.
     Garbled,
 }
 
-/// The fence in the headers of a request.
+/// Extracts the fencing token from request headers.
 ///
 /// # Errors
 ///
-/// If there is not exactly one valid fence.
+/// Fails unless there is exactly one valid token.
 pub fn fence_of(headers: &HeaderMap) -> Result<Fence, HeaderError> {
     let mut values = headers.get_all(HEADER).iter();
     match (values.next(), values.next()) {
@@ -103,8 +102,8 @@ pub fn fence_of(headers: &HeaderMap) -> Result<Fence, HeaderError> {
 
 type Resource = dyn Fn(&Parts) -> Option<String> + Send + Sync;
 
-/// Refuses requests with a smaller fence than the greatest that their resource has seen. See the
-/// [module's documentation](self).
+/// A layer that rejects requests whose fencing token is lower than one their resource has seen. See
+/// the [module documentation](self).
 #[derive(Clone)]
 pub struct FenceLayer {
     ledger: Arc<dyn Ledger>,
@@ -112,14 +111,14 @@ pub struct FenceLayer {
 }
 
 impl FenceLayer {
-    /// A layer that keeps the greatest fences in `ledger`.
+    /// Creates a layer that records tokens in `ledger`.
     #[must_use]
     pub fn new(ledger: Arc<dyn Ledger>) -> Self {
         Self { ledger, resource: Arc::new(path_of_writes) }
     }
 
-    /// Changes how the layer finds the resource of a request; `None` lets the request through
-    /// unchecked. All requests that one lock protects must have the same resource.
+    /// Sets the function that maps a request to its resource. Returning `None` skips the check. All
+    /// requests protected by one lock must map to the same resource.
     #[must_use]
     pub fn resource(
         mut self,
@@ -129,7 +128,6 @@ impl FenceLayer {
         self
     }
 
-    /// The fence of an accepted request, or the answer to a refused one.
     async fn judge(&self, resource: &str, headers: &HeaderMap) -> Result<Fence, Problem> {
         let token = fence_of(headers).map_err(Problem::Header)?;
         self.ledger.advance(resource, token).await.map_err(|error| Problem::of(&error))?;
@@ -137,7 +135,7 @@ impl FenceLayer {
     }
 }
 
-/// The path, if the request may change something (RFC 9110, 9.2.1).
+/// Returns the path unless the method is safe (RFC 9110, 9.2.1).
 fn path_of_writes(parts: &Parts) -> Option<String> {
     (!parts.method.is_safe()).then(|| parts.uri.path().to_owned())
 }
@@ -150,7 +148,7 @@ impl<S> Layer<S> for FenceLayer {
     }
 }
 
-/// A service behind a [`FenceLayer`].
+/// A service wrapped by [`FenceLayer`].
 #[derive(Debug, Clone)]
 pub struct Fenced<S> {
     layer: FenceLayer,
@@ -198,12 +196,11 @@ impl fmt::Debug for FenceLayer {
     }
 }
 
-/// Why a request is refused.
 #[derive(Debug)]
 enum Problem {
     Header(HeaderError),
     Stale(StaleFence),
-    /// The ledger failed. The text is for the client.
+    /// The ledger failed. The message is sent to the client.
     Ledger(&'static str),
 }
 
@@ -212,8 +209,7 @@ impl Problem {
         if let Some(stale) = error.stale_fence() {
             return Self::Stale(stale.clone());
         }
-        // The location of the ledger is logged and not sent, because it does not concern the
-        // client.
+        // The error contains the ledger's location, so log it instead of sending it.
         tracing::error!(%error, "the fencing token ledger failed, so a request was rejected");
         Self::Ledger(if error.kind() == ErrorKind::Full {
             "The limit on tracked resources has been reached."
@@ -258,7 +254,7 @@ impl Problem {
         });
         if let Self::Stale(stale) = self {
             document["fence"] = stale.fence.get().into();
-            // Clients know the fence by either name.
+            // Clients read either field name.
             document["token"] = stale.fence.get().into();
             document["greatest"] = stale.greatest.get().into();
         }

@@ -1,4 +1,4 @@
-//! Keeps the greatest fences of resources that cannot keep them themselves.
+//! Ledgers, which track fencing tokens for resources that cannot store them.
 
 use std::collections::HashMap;
 use std::fmt;
@@ -8,28 +8,27 @@ use leasehold_core::Fence;
 use leasehold_store::error::{Error, ErrorKind, Result};
 use parking_lot::Mutex;
 
-/// The greatest fence that each resource has seen.
+/// Tracks the highest fencing token that each resource has seen.
 #[async_trait]
 pub trait Ledger: fmt::Debug + Send + Sync + 'static {
-    /// Accepts a fence that is not smaller than the greatest one of `resource`, and records it.
-    /// This is one step, and is finished before the answer.
+    /// Atomically checks that `token` is not lower than the highest token for `resource`, and
+    /// records it before returning.
     ///
     /// # Cancel safety
     ///
-    /// Dropping the future leaves it open whether the fence was recorded.
+    /// If the future is dropped, the token may or may not be recorded.
     ///
     /// # Errors
     ///
-    /// [`ErrorKind::Stale`] for a smaller fence. After any other error the write is not allowed
-    /// either.
+    /// [`ErrorKind::Stale`] for a lower token. Do not write after any error.
     async fn advance(&self, resource: &str, token: Fence) -> Result<()>;
 }
 
-/// A ledger in memory. It forgets everything when its process ends.
+/// An in-memory ledger.
 ///
-/// After a restart every fence is accepted once more. So use it for resources that are also lost
-/// with the process. The ledger never forgets a resource to make room for another one, because a
-/// stale writer could then get in. When it is full, it refuses unknown resources.
+/// It accepts any token again after a restart, so use it for resources that are also lost with the
+/// process. When full, it rejects unknown resources. It never evicts one, because that could admit
+/// a stale writer.
 #[derive(Debug)]
 pub struct MemoryLedger {
     limit: usize,
@@ -37,7 +36,7 @@ pub struct MemoryLedger {
 }
 
 impl MemoryLedger {
-    /// A ledger for at most `limit` resources. Each one takes its name and about 50 bytes.
+    /// Creates a ledger for at most `limit` resources. Each uses about 50 bytes plus its name.
     #[must_use]
     pub fn new(limit: usize) -> Self {
         Self { limit, greatest: Mutex::default() }

@@ -1,39 +1,38 @@
-//! Refuses a stale writer at the resource that the lock protects.
+//! Fencing: rejecting stale writers at the resource that a lock protects.
 //!
-//! A process may be paused for longer than its lease. It wakes up, does not know that it lost the
-//! lock, and writes. No lock can prevent this, but the resource can. Every grant has a
-//! [`Fence`](crate::Fence), and there is one rule:
+//! A process that is paused for longer than its lease may resume and write without knowing that it
+//! lost the lock. No lock can prevent this, but the resource can. Every grant has a [fencing
+//! token](crate::Fence), and the rule is:
 //!
-//! *A resource keeps the greatest fence that it has seen and refuses a smaller one. An equal fence
-//! is the same holder, which writes again. The comparison, the update of the greatest fence and the
-//! write are one atomic step.*
+//! *The resource stores the highest token it has seen, and rejects lower ones. An equal token is
+//! the same holder writing again. The comparison, the token update and the write must be one atomic
+//! step.*
 //!
-//! **Check first, then read.** Until the new holder's first fenced step, the resource accepts the
-//! old holder. So check the fence first, and read what you will change after that, in the same
-//! transaction. A resource in the same etcd or ZooKeeper as the lock can compare the hold itself.
-//! It then refuses the old holder from the beginning, because the old hold ends before anybody else
-//! is granted.
+//! **Check the token before you read.** A resource accepts the old holder until the new holder's
+//! first fenced operation. Check the token first, and then read the data you will change in the
+//! same transaction. A resource in the same etcd or ZooKeeper as the lock can check the hold itself
+//! instead. That rejects the old holder immediately, because its hold is removed before the next
+//! grant.
 //!
-//! | resource | how it refuses | in one step with the write |
+//! | resource | mechanism | atomic with the write |
 //! |---|---|---|
-//! | PostgreSQL, MySQL, `SQLite` | [`sql`]: a function, or a trigger | the transaction |
-//! | Redis | [`redis`](mod@redis): a script around the command | the script |
-//! | etcd | `etcd::hold`: the transaction compares the hold itself | the transaction |
-//! | ZooKeeper | `zookeeper::hold_node`: the transaction checks the hold's node | the transaction |
-//! | a service over HTTP | `http`: a header and a tower layer | no: see the module |
-//! | a file | [`file`](mod@file): a second file with the fence | yes, under a lock of the kernel |
-//! | anything else | a [`Ledger`], or `leasehold fence check` | no: as for HTTP |
+//! | PostgreSQL, MySQL, `SQLite` | [`sql`]: a function or trigger | yes, in the transaction |
+//! | Redis | [`redis`](mod@redis): a script that wraps the command | yes, in the script |
+//! | etcd | `etcd::hold`: compares the hold's key | yes, in the transaction |
+//! | ZooKeeper | `zookeeper::hold_node`: checks the hold's node | yes, in the transaction |
+//! | an HTTP service | `http`: a header and a Tower layer | no, see the module |
+//! | a file | [`file`](mod@file): a sidecar file | yes, under a file lock |
+//! | anything else | a [`Ledger`], or `leasehold fence check` | no, as for HTTP |
 //!
-//! [`Fence::check`](crate::Fence::check) is the rule for resources that keep the number themselves.
-//! A refusal is always a [`StaleFence`]. As an error of this library it has the kind
-//! [`ErrorKind::Stale`](crate::ErrorKind::Stale), and
-//! [`Error::stale_fence`](crate::Error::stale_fence) returns it.
+//! If your resource stores the token itself, apply the rule with
+//! [`Fence::check`](crate::Fence::check). Every rejection is a [`StaleFence`]. Library errors
+//! report it as [`ErrorKind::Stale`](crate::ErrorKind::Stale), with details in
+//! [`Error::stale_fence`](crate::Error::stale_fence).
 //!
-//! A fence does not protect against:
-//!
-//! - writers that do not send a fence;
-//! - two locks for one resource, because the fences of different keys or stores are not comparable;
-//! - a resource that forgets the greatest fence, for example after it was restored from a backup.
+//! Fencing does not protect against:
+//! - writers that send no token;
+//! - two locks for one resource, because tokens from different keys or stores are not comparable;
+//! - a resource that forgets its highest token, for example when restored from a backup.
 
 #[cfg(feature = "etcd")]
 pub mod etcd;

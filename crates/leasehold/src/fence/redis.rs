@@ -1,8 +1,8 @@
-//! Redis: one script around the write.
+//! Fences Redis writes with a script that wraps the command.
 //!
-//! The script compares the fence, writes, and records the new greatest fence in one atomic step.
-//! [`SCRIPT`] is its text, which `leasehold fence redis` prints. Any client can use it, also by
-//! `EVALSHA`. [`LIBRARY`] is the same as a function for Redis 7 and later.
+//! [`SCRIPT`] atomically checks the fencing token, writes, and records the token.
+//! `leasehold fence redis` prints it for use from any client, including with `EVALSHA`. [`LIBRARY`]
+//! is the equivalent function for Redis 7 and later.
 //!
 //! ```text
 //! EVALSHA <sha1> 2 leasehold:fence:{report} report   34 0   SET report "…"
@@ -12,22 +12,22 @@
 //! FCALL leasehold_write 2 leasehold:fence:{report} report 34 0 SET report "…"
 //! ```
 //!
-//! The script returns the answer of the command. If it refuses, nothing was written, and it returns
-//! the error `STALEFENCE fence 33, greatest 34` ([`refusal`] reads it). Without a command it only
-//! checks and records the fence. A write that follows is then not in one step with the check.
+//! The script returns the command's reply. For a stale token, it writes nothing and returns the
+//! error `STALEFENCE fence 33, greatest 34`, which [`refusal`] parses. Without a command, it only
+//! checks and records the token, so a later write is not atomic with the check.
 //!
-//! **A cluster** needs both keys in one slot. [`fence_key`] makes a name in the slot of any key.
+//! **On Redis Cluster**, both keys must be in the same slot. [`fence_key`] derives such a name.
 //!
-//! **The second argument** is the time for which the greatest fence is remembered. "For ever" costs
-//! one small key for each resource. With a time, a writer is not refused if it was paused for
-//! longer than this after the last write. So choose days rather than minutes. Some servers forget
-//! earlier: those that evict keys (`maxmemory-policy allkeys-…`), restart without persistence, or
-//! fail over to a replica that is behind.
+//! **The second argument** is how long the token is retained. Keeping it forever costs one small
+//! key per resource. With a time limit, a writer that stays paused for longer than that after the
+//! last write is accepted, so choose days rather than minutes. A server may lose the token earlier
+//! if it evicts keys (`maxmemory-policy allkeys-…`), restarts without persistence, or fails over to
+//! a lagging replica.
 //!
 //! ```
 //! use leasehold::fence::redis::{fence_key, refusal};
 //!
-//! // With the crate `redis`:
+//! // With the `redis` crate:
 //! // redis::Script::new(leasehold::fence::redis::SCRIPT)
 //! //     .key(fence_key("report")?).key("report")
 //! //     .arg(guard.fence().get()).arg(0)
@@ -45,23 +45,23 @@ use leasehold_store::error::{Error, ErrorKind, Result};
 /// The script, for `EVAL`, `EVALSHA` and `SCRIPT LOAD`.
 pub const SCRIPT: &str = concat!(include_str!("write.lua"), "\nreturn write(KEYS, ARGV)\n");
 
-/// The same as the function `leasehold_write`, for `FUNCTION LOAD`.
+/// The script as the function `leasehold_write`, for `FUNCTION LOAD`.
 pub const LIBRARY: &str = concat!(
     "#!lua name=leasehold_fence\n\n",
     include_str!("write.lua"),
     "\nredis.register_function('leasehold_write', write)\n"
 );
 
-/// The name of the key that keeps the greatest fence of `key`, in the same slot of a cluster.
+/// Returns the key that stores the fencing token for `key`, in the same cluster slot.
 ///
 /// # Errors
 ///
-/// [`ErrorKind::Invalid`] for a key with a closing brace and no hash tag. No other name is certain
-/// to be in the slot of such a key, so choose a name yourself.
+/// [`ErrorKind::Invalid`] if `key` is empty, or has a closing brace but no hash tag. No derived
+/// name is guaranteed to share its slot, so choose one yourself.
 pub fn fence_key(key: &str) -> Result<String> {
     let has_tag = hashed_part(key) != key;
     if has_tag {
-        // No brace opens before the key, so its tag is also the tag of this name.
+        // The prefix has no braces, so the name keeps the key's hash tag.
         return Ok(format!("leasehold:fence:tagged:{key}"));
     }
     if key.is_empty() || key.contains('}') {
@@ -72,7 +72,7 @@ pub fn fence_key(key: &str) -> Result<String> {
     Ok(format!("leasehold:fence:{{{key}}}"))
 }
 
-/// Reads the script's refusal from the text of an error; `None` for other errors.
+/// Parses the script's stale-token error. Returns `None` for other errors.
 #[must_use]
 pub fn refusal(resource: &str, error: &str) -> Option<StaleFence> {
     let (_, rest) = error.split_once("STALEFENCE")?;

@@ -1,8 +1,10 @@
-//! PostgreSQL, MySQL and `SQLite`: the transaction of the write checks and updates the fence.
+//! Fences writes to PostgreSQL, MySQL and `SQLite` by checking the token in the same transaction.
 //!
-//! The texts are plain SQL, which `leasehold fence sql` prints. Run them once, as a migration.
+//! Run the setup SQL once, as a migration. `leasehold fence sql` also prints it.
 //!
-//! **PostgreSQL**: call the function first in the transaction of the write.
+//! # PostgreSQL
+//!
+//! Call the function at the start of the transaction:
 //!
 //! ```sql
 //! BEGIN;
@@ -11,7 +13,7 @@
 //! COMMIT;
 //! ```
 //!
-//! In Rust, for example with `tokio-postgres`:
+//! With `tokio-postgres`:
 //!
 //! ```no_run
 //! # async fn example(
@@ -27,29 +29,31 @@
 //! # }
 //! ```
 //!
-//! [`refusal`] tells a stale fence from other errors.
+//! [`refusal`] distinguishes a stale token from other errors.
 //!
-//! - An accepted transaction keeps the row of the resource locked until it ends. So the
-//!   transactions on one resource run one after the other, and each sees the result of the one
-//!   before, even for a new resource. A transaction that rolls back leaves no fence.
+//! - An accepted transaction locks the resource's row until it finishes. Transactions on one
+//!   resource therefore run serially and each sees the previous one's result, even for a new
+//!   resource. A rollback also discards the token.
 //! - Under `REPEATABLE READ` and `SERIALIZABLE`, a transaction that had to wait may fail with
-//!   40001, as always. Run it again.
-//! - A transaction that writes several resources calls the function for each of them. Use the same
-//!   order everywhere, or two transactions may deadlock (40P01: run it again).
-//! - Call the function first, also before you read. Under `READ COMMITTED`, each *statement* sees
-//!   the data that were committed before it began. The statements after this call begin after its
-//!   wait, and no older holder can change what they read.
+//!   SQLSTATE 40001 and need a retry.
+//! - To write several resources, call the function for each. Use the same order everywhere, or
+//!   transactions may deadlock (40P01) and need a retry.
+//! - Call the function before you read. Under `READ COMMITTED`, each *statement* sees the data
+//!   committed before it started. Later statements start after the function's wait, so no older
+//!   holder can change what they read.
 //!
-//! **A trigger** checks all writes to a table except `TRUNCATE` ([`postgres_table`]). It takes the
-//! fence from `SET LOCAL leasehold.fence = 34`, or else from a column of the written row. A
-//! `DELETE` needs `SET LOCAL`.
+//! Alternatively, a [trigger](postgres_table) checks every write to a table except `TRUNCATE`. It
+//! takes the token from `SET LOCAL leasehold.fence = 34`, or else from a column of the written row.
+//! A `DELETE` needs `SET LOCAL`.
 //!
-//! An `UPDATE` that does not change the column counts as a write with the row's own fence,
-//! so that of a stale writer is accepted. If this is not enough, name no column. Writers without a
-//! fence are then refused (SQLSTATE LHF02).
+//! An `UPDATE` that leaves that column unchanged uses the row's existing token, so it is accepted
+//! even from a stale writer. To prevent this, configure no column. Writers without a token are then
+//! rejected with SQLSTATE LHF02.
 //!
-//! **MySQL** and MariaDB have a procedure in place of the function ([`MYSQL`]). The rules above
-//! apply, but the transaction stays open after a refusal: roll it back and never commit it.
+//! # MySQL and MariaDB
+//!
+//! [`MYSQL`] defines a procedure instead of a function. The same rules apply, but the transaction
+//! stays open after a rejection. Roll it back, and never commit it.
 //!
 //! ```sql
 //! START TRANSACTION;
@@ -58,10 +62,11 @@
 //! COMMIT;
 //! ```
 //!
-//! [`mysql_table`] checks the inserts and updates of a table by a column.
+//! [`mysql_table`] checks a table's inserts and updates using a token column.
 //!
-//! **`SQLite`** has neither functions in SQL nor variables of a transaction. A view with a trigger
-//! takes the place of the function:
+//! # `SQLite`
+//!
+//! `SQLite` has no stored functions or transaction variables, so it uses a view with a trigger:
 //!
 //! ```sql
 //! BEGIN IMMEDIATE;
@@ -70,14 +75,18 @@
 //! COMMIT;
 //! ```
 //!
-//! A stale fence fails with "leasehold: stale fence". `SQLite` leaves the transaction open then:
-//! roll it back and never commit it. The `sqlite3` shell goes on after an error, unless it is
-//! called with `-bail`. [`sqlite_table`] checks the inserts and updates of a table by a column,
-//! even if the program ignores the error. As in PostgreSQL, a stale `UPDATE` that does not change
-//! the column is accepted.
+//! A stale token fails with "leasehold: stale fence" and leaves the transaction open. Roll it back,
+//! and never commit it. The `sqlite3` shell continues after an error unless you pass `-bail`.
+//! [`sqlite_table`] checks inserts and updates using a token column, even if your application
+//! ignores the error. As on PostgreSQL, a stale `UPDATE` that leaves the column unchanged is
+//! accepted.
 //!
-//! A fence is a `u64`, but the databases count only to 2^63 − 1. The fences of all stores stay far
-//! below this. Greater ones are refused and do not wrap.
+//! # Token range
+//!
+//! Tokens are `u64`, but these databases only store up to 2^63 − 1. All stores issue far lower
+//! tokens, and higher ones are rejected rather than wrapped.
+//!
+//! # Generating a migration
 //!
 //! ```
 //! use leasehold::fence::sql;
@@ -94,39 +103,40 @@
 use leasehold_core::StaleFence;
 use leasehold_store::error::{Error, ErrorKind, Result};
 
-/// The SQLSTATE of a refusal in PostgreSQL and MySQL.
+/// The SQLSTATE for a stale token on PostgreSQL and MySQL.
 pub const STALE: &str = "LHF01";
 
-/// The SQLSTATE of a write without a fence in PostgreSQL and MySQL.
+/// The SQLSTATE for a write without a token on PostgreSQL and MySQL.
 pub const MISSING: &str = "LHF02";
 
 /// A table whose writes are fenced.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Table<'a> {
-    /// The name of the table, which is also the name of the resource. Use `schema.name` for another
-    /// schema.
+    /// The table name, which is also the resource name. On PostgreSQL, use `schema.name` for
+    /// another schema.
     pub name: &'a str,
-    /// The column that identifies the row, if each row is a resource of its own: `name/value`.
+    /// The row's key column, if each row is a separate resource named `name/value`.
     pub key: Option<&'a str>,
-    /// The column with the writer's fence.
+    /// The column that contains the writer's fencing token.
     pub column: Option<&'a str>,
 }
 
-/// The SQL for a PostgreSQL database, in `schema`: a table, the function `leasehold_fence` and the
-/// trigger function. Writers need `SELECT`, `INSERT` and `UPDATE` on `leasehold_fences`.
+/// Returns PostgreSQL setup SQL that creates a table, the `leasehold_fence` function and the
+/// trigger function in `schema`. Writers need `SELECT`, `INSERT` and `UPDATE` on
+/// `leasehold_fences`.
 ///
 /// # Errors
 ///
-/// [`ErrorKind::Invalid`] for a name that cannot be written into the SQL.
+/// [`ErrorKind::Invalid`] for a name that cannot be quoted safely.
 pub fn postgres(schema: &str) -> Result<String> {
     Ok(fill(include_str!("postgres.sql"), &[("schema", identifier(schema)?)]))
 }
 
-/// The SQL that protects a table there. Run [`postgres`] with the same schema first.
+/// Returns SQL that fences a PostgreSQL table. Run [`postgres`] with the same schema first.
 ///
 /// # Errors
 ///
-/// [`ErrorKind::Invalid`] for a name that cannot be written into the SQL.
+/// [`ErrorKind::Invalid`] for a name that cannot be quoted safely.
 pub fn postgres_table(schema: &str, table: &Table<'_>) -> Result<String> {
     let values = [
         ("schema", identifier(schema)?),
@@ -138,16 +148,15 @@ pub fn postgres_table(schema: &str, table: &Table<'_>) -> Result<String> {
     Ok(fill(include_str!("postgres_table.sql"), &values))
 }
 
-/// The SQL for a database of MySQL 8.0.29 or later, or of MariaDB: a table, and the procedure
-/// `leasehold_fence`. It has the command `DELIMITER` of the program `mysql`.
+/// Setup SQL for MySQL 8.0.29 or later and MariaDB, which creates a table and the `leasehold_fence`
+/// procedure. It uses the `mysql` client's `DELIMITER` command.
 pub const MYSQL: &str = include_str!("mysql.sql");
 
-/// The SQL that protects a table there. Run [`MYSQL`] first, in the same database.
+/// Returns SQL that fences a MySQL table. Run [`MYSQL`] in the same database first.
 ///
 /// # Errors
 ///
-/// [`ErrorKind::Invalid`] without a column for the fence, and for a name that cannot be written
-/// into the SQL.
+/// [`ErrorKind::Invalid`] if there is no token column, or a name cannot be quoted safely.
 pub fn mysql_table(table: &Table<'_>) -> Result<String> {
     let Some(column) = table.column else {
         return Err(invalid("a MySQL table needs a column for the fencing token. Specify one"));
@@ -161,25 +170,24 @@ pub fn mysql_table(table: &Table<'_>) -> Result<String> {
     triggers(include_str!("mysql_table.sql"), table, column, quoted, concat)
 }
 
-/// The SQL for a `SQLite` database.
+/// Setup SQL for `SQLite`.
 pub const SQLITE: &str = include_str!("sqlite.sql");
 
-/// The SQL that protects a table there. Run [`SQLITE`] first. The column must have integers.
+/// Returns SQL that fences a `SQLite` table. Run [`SQLITE`] first. The token column must contain
+/// integers.
 ///
 /// # Errors
 ///
-/// [`ErrorKind::Invalid`] without a column for the fence, and for a name that cannot be written
-/// into the SQL.
+/// [`ErrorKind::Invalid`] if there is no token column, or a name cannot be quoted safely.
 pub fn sqlite_table(table: &Table<'_>) -> Result<String> {
     let Some(column) = table.column else {
         return Err(invalid("a SQLite table needs a column for the fencing token. Specify one"));
     };
     let concat = |first: &str, second: &str| format!("{first} || {second}");
-    // A trigger of SQLite is in the schema of its table, and its name must not have another schema.
+    // A SQLite trigger lives in its table's schema, so its name must not specify another.
     triggers(include_str!("sqlite_table.sql"), table, column, identifier, concat)
 }
 
-/// Fills in the triggers of a table, for a dialect that quotes names and joins texts in this way.
 fn triggers(
     template: &str,
     table: &Table<'_>,
@@ -203,14 +211,14 @@ fn triggers(
     Ok(fill(template, &values))
 }
 
-/// Reads a refusal of PostgreSQL from the SQLSTATE and the detail of an error, or a refusal of
-/// MySQL from the SQLSTATE and the message. `None` for other errors.
+/// Parses a stale-token error from its SQLSTATE and its detail (PostgreSQL) or message (MySQL).
+/// Returns `None` for other errors.
 #[must_use]
 pub fn refusal(resource: &str, sqlstate: &str, detail: &str) -> Option<StaleFence> {
     if sqlstate == STALE { StaleFence::parse(resource, detail) } else { None }
 }
 
-/// Replaces each colon with a name by its value. The text of a value is not searched again.
+/// Substitutes `:name` placeholders, without rescanning the inserted values.
 fn fill(template: &str, values: &[(&str, String)]) -> String {
     let mut filled = String::with_capacity(template.len() * 2);
     let mut rest = template;
@@ -229,7 +237,7 @@ fn fill(template: &str, values: &[(&str, String)]) -> String {
     filled + rest
 }
 
-/// `schema.name`, with quotes around each part.
+/// Quotes each part of `schema.name`.
 fn path(name: &str) -> Result<String> {
     let parts = name.split('.').map(identifier).collect::<Result<Vec<_>>>()?;
     Ok(parts.join("."))
@@ -246,8 +254,8 @@ fn literal(text: &str) -> String {
     format!("'{}'", text.replace('\'', "''"))
 }
 
-/// Names are also written into comments, which end at a line break, and into function bodies, which
-/// end at two dollars.
+/// Names also appear in comments, which a newline would terminate, and in function bodies, which
+/// `$$` would terminate.
 fn checked(name: &str) -> Result<&str> {
     if name.contains(char::is_control) || name.contains("$$") {
         return Err(invalid("a name contains a control character or two dollar signs"));

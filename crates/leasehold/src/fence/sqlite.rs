@@ -1,5 +1,4 @@
-//! A ledger in a `SQLite` file. It survives its process, and the processes of a machine can share
-//! it.
+//! A persistent ledger in a `SQLite` file, shared by the processes on one machine.
 
 use std::fmt;
 use std::path::{Path, PathBuf};
@@ -22,37 +21,38 @@ use crate::stores::sqlite::{
 
 const ATTEMPT: &str = "record a fencing token";
 
-/// How long to wait for other users of the file. Each of them needs it for one write to the disk.
+/// The busy timeout. Other users of the file each need it for one disk write.
 const PATIENCE: Duration = Duration::from_secs(10);
 
-/// The format of the ledger. The file may be a database of the user, so its `user_version` is not
-/// ours. A later format adds the table `leasehold_fences_format`, with its number in `format`.
+/// The ledger's format version. The file may be the user's own database, so `user_version` is not
+/// available. Future formats store their version in `leasehold_fences_format.format`.
 const FORMAT: i64 = 1;
 
-/// The pause between two tries to open a file that another process is making.
+/// The retry interval while another process is creating the file.
 const PAUSE: Duration = Duration::from_millis(10);
 
-/// A ledger in a file, with the tables of [`sql::SQLITE`]. An accepted fence is on disk before the
-/// caller gets the answer, so it survives a loss of power.
+/// A ledger in a file, using the tables from [`sql::SQLITE`]. An accepted token is on disk before
+/// the call returns, so it survives a power failure.
 ///
-/// Programs in other languages can use the same file with this SQL. The file grows by one row for
-/// each resource. To forget a resource, delete its row when no old holder can be left.
+/// Applications in other languages can share the file by using that SQL. The file grows by one row
+/// per resource. Delete a resource's row only when no old holder can remain.
 #[derive(Clone)]
 pub struct SqliteLedger {
     path: Arc<Path>,
     connection: Arc<Mutex<Connection>>,
-    /// The file and the files beside it, which all users must share.
+    /// The database and its sidecar files, which all users must share.
     files: Arc<FilesInUse>,
 }
 
 impl SqliteLedger {
-    /// The ledger in the file at `path`. The file and its directory are made if they do not exist.
+    /// Opens the ledger at `path`, creating the file and its directory if needed.
     ///
     /// # Errors
     ///
-    /// If the file cannot be opened. [`ErrorKind::Corrupt`] if it is not a database.
-    /// [`ErrorKind::Unsupported`] on a network filesystem, and in a forked child of a process that
-    /// used a `SQLite` file.
+    /// - The file cannot be opened.
+    /// - [`ErrorKind::Corrupt`] if it is not a database.
+    /// - [`ErrorKind::Unsupported`] on a network file system, or in a forked child of a process
+    ///   that used a `SQLite` file.
     pub fn open(path: &Path) -> Result<Self> {
         refuse_fork().map_err(|failure| failure.into_error(ATTEMPT))?;
         let path = std::path::absolute(path).map(files::plain_name).map_err(|error| {
@@ -62,7 +62,7 @@ impl SqliteLedger {
         if !path.exists() {
             prepare_directory(&path).map_err(|failure| failure.into_error(ATTEMPT))?;
         }
-        // If `path` is a link, the log is beside the target.
+        // If `path` is a link, the write-ahead log is next to its target.
         let path = files::real_path(&path).unwrap_or(path);
         check_place(&path).map_err(|failure| failure.into_error(ATTEMPT))?;
         Self::of(&path, connect_patiently)
@@ -70,7 +70,7 @@ impl SqliteLedger {
 
     fn of(path: &Path, connect: impl Fn(&Path) -> rusqlite::Result<Connection>) -> Result<Self> {
         let inode = || Facts::at(path).map(|found| found.id).ok();
-        // `None` if `SQLite` makes the file.
+        // `None` if the file does not exist yet.
         let before = inode();
         let connection = connect(path).map_err(|error| failed(path, error))?;
         let files = FilesInUse::by_connection(FileIdentity::at(path));
@@ -79,23 +79,25 @@ impl SqliteLedger {
         Ok(Self { path: path.into(), connection: Arc::new(Mutex::new(connection)), files })
     }
 
-    /// The path of the user's ledger on this machine: `fences.db` in leasehold's state directory.
+    /// Returns the path of the user's default ledger, `fences.db` in leasehold's state directory.
     ///
     /// # Errors
     ///
-    /// [`ErrorKind::Invalid`] if there is no such directory.
+    /// [`ErrorKind::Invalid`] if there is no state directory.
     pub fn default_path() -> Result<PathBuf> {
         let store = crate::stores::Sqlite::new("sqlite:")?;
         Ok(store.path().with_file_name("fences.db"))
     }
 
-    /// [`Ledger::advance`] for code without async.
+    /// The blocking version of [`Ledger::advance`].
     ///
     /// # Errors
     ///
-    /// [`ErrorKind::Stale`] for a smaller fence, [`ErrorKind::Invalid`] for a fence above 2^63 − 1.
-    /// [`ErrorKind::Corrupt`] for a damaged ledger, and for the format of a newer leasehold. After
-    /// any error the write is not allowed.
+    /// Do not write after any error.
+    ///
+    /// - [`ErrorKind::Stale`] for a lower token.
+    /// - [`ErrorKind::Invalid`] for a token above 2^63 − 1.
+    /// - [`ErrorKind::Corrupt`] if the ledger is corrupt or has a newer format.
     pub fn advance_blocking(&self, resource: &str, token: Fence) -> Result<()> {
         refuse_fork().map_err(|failure| failure.into_error(ATTEMPT))?;
         let mut connection = self.connection.lock();
@@ -106,7 +108,7 @@ impl SqliteLedger {
         let greatest = advance(&mut connection, resource, number);
         let greatest = greatest.map_err(|error| failed(&self.path, error))?;
         let greatest = greatest.map_err(|format| newer(&self.path, format))?;
-        // The check comes last, so that it also covers the wait for others.
+        // Check last, to also detect a replacement while waiting for other writers.
         if !self.files.are_still_at(&self.path) {
             return Err(replaced(&self.path));
         }
@@ -124,7 +126,6 @@ impl Ledger for SqliteLedger {
             let detail = "no tokio runtime is running. Use `advance_blocking` outside a runtime";
             Error::new(ErrorKind::Invalid, ATTEMPT, detail).because(error)
         })?;
-        // The call waits for the disk.
         let advanced = runtime.spawn_blocking(move || ledger.advance_blocking(&resource, token));
         advanced.await.unwrap_or_else(|error| {
             let detail = "the ledger's writer thread has stopped";
@@ -139,8 +140,8 @@ impl fmt::Debug for SqliteLedger {
     }
 }
 
-/// Connects, also to a file that another process is making. `SQLite` does not wait for a process
-/// that changes the mode of the journal.
+/// Retries while another process is creating the file, because `SQLite`'s busy timeout does not
+/// cover a journal mode change.
 fn connect_patiently(path: &Path) -> rusqlite::Result<Connection> {
     for _ in 0..PATIENCE.as_millis() / PAUSE.as_millis() {
         match connect(path) {
@@ -173,8 +174,8 @@ fn format_of(connection: &Connection) -> rusqlite::Result<i64> {
     connection.query_row("SELECT format FROM leasehold_fences_format", [], |row| row.get(0))
 }
 
-/// Records the fence, unless a greater one was seen. Returns the greater one. The inner error is
-/// the number of a newer format.
+/// Records `token`, or returns the higher token already seen. The inner error is a newer format's
+/// version.
 fn advance(
     connection: &mut Connection,
     resource: &str,
@@ -192,7 +193,7 @@ fn advance(
     if greatest.is_some_and(|greatest| greatest > token) {
         return Ok(Ok(greatest));
     }
-    // The view refuses as well, but does not tell the number.
+    // The view would also reject a stale token, but without reporting the highest one.
     transaction
         .prepare_cached("INSERT INTO leasehold_fence (resource, token) VALUES (?1, ?2)")?
         .execute((resource, token))?;
@@ -221,7 +222,7 @@ fn replaced(path: &Path) -> Error {
 
 fn failed(path: &Path, error: rusqlite::Error) -> Error {
     let kind = match error.sqlite_error_code() {
-        // Without a code, the ledger has a value that is no fence.
+        // No error code means that a stored value is not a valid token.
         None | Some(ErrorCode::NotADatabase | ErrorCode::DatabaseCorrupt) => ErrorKind::Corrupt,
         Some(ErrorCode::DiskFull) => ErrorKind::Full,
         Some(ErrorCode::PermissionDenied | ErrorCode::ReadOnly | ErrorCode::CannotOpen) => {
@@ -246,7 +247,7 @@ fn failed(path: &Path, error: rusqlite::Error) -> Error {
 mod tests {
     use super::*;
 
-    /// Its connection would write to a file that nobody else reads.
+    /// Its connection would write to a file that no other process reads.
     #[test]
     fn a_ledger_that_is_replaced_while_it_opens_is_refused() {
         let directory = tempfile::tempdir().unwrap();
@@ -262,8 +263,8 @@ mod tests {
         assert_eq!(opened.unwrap_err().kind(), ErrorKind::Unavailable);
     }
 
-    /// `SQLite` gives both connections the same shared memory. Once, the second one accepted fences
-    /// that other processes had refused.
+    /// `SQLite` gives both connections the same shared memory, so the second would accept tokens
+    /// that other processes reject.
     #[test]
     fn a_ledger_is_not_opened_beside_one_with_removed_files() {
         let directory = tempfile::tempdir().unwrap();

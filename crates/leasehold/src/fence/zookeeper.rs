@@ -1,9 +1,9 @@
-//! ZooKeeper: a transaction that is guarded by the hold itself.
+//! Makes a ZooKeeper transaction conditional on holding the lock.
 //!
-//! If the resource is in the same ensemble as the lock, it needs no fence: the node of the claim
-//! *is* the hold. The ensemble deletes this node when the session ends, before anybody else is
-//! granted, and no other node ever gets its name. A `multi` with a `check` of the node is carried
-//! out while the claim holds or not at all, whatever the writer's clock says.
+//! A resource in the same ensemble as the lock needs no fencing token, because the claim's node
+//! *is* the hold. ZooKeeper deletes that node when the session closes or expires, before the next
+//! grant, and never reuses its name. A `multi` that checks the node commits while the lock is held
+//! or not at all, regardless of the writer's clock.
 //!
 //! ```no_run
 //! # leasehold::doc_test(async {
@@ -15,7 +15,7 @@
 //! let client = Client::builder().store(store.clone()).build()?;
 //! let guard = client.mutex("jobs/42")?.lock().await?;
 //! let node = zookeeper::hold_node(&store, &guard)?;
-//! // With any client of ZooKeeper, as in kazoo:
+//! // With any ZooKeeper client, such as kazoo:
 //! //     transaction = client.transaction()
 //! //     transaction.check(node, -1)
 //! //     transaction.set_data("/results/42", b"done")
@@ -24,22 +24,21 @@
 //! # Ok(()) });
 //! ```
 //!
-//! Use the same check in every transaction that writes the resource. A `check` needs permission to
-//! read the node.
+//! Use this check in every transaction that writes the resource. It needs permission to read the
+//! node.
 
 use leasehold_store::error::{Error, ErrorKind, Result};
 
 use crate::guard::Guard;
 use crate::stores::zookeeper::ZooKeeper;
 
-/// The path of the node that exists as long as the claim holds, with the chroot. It stays the same
-/// for the whole hold, also if a writer becomes a reader. Any version of the node is right (−1). No
-/// IO happens.
+/// Returns the path of the node that exists while the lock is held, including the chroot. The path
+/// stays the same after a downgrade. Check it with version −1 (any). Performs no I/O.
 ///
 /// # Errors
 ///
-/// [`ErrorKind::Lost`] if the guard knows that its hold is lost, [`ErrorKind::Invalid`] if the
-/// guard belongs to another store handle.
+/// [`ErrorKind::Lost`] if the lock is known to be lost, or [`ErrorKind::Invalid`] if the guard
+/// belongs to another store handle.
 pub fn hold_node(store: &ZooKeeper, guard: &Guard) -> Result<String> {
     guard.check()?;
     let (session, claim) = guard.claim();

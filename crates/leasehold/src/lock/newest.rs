@@ -1,4 +1,4 @@
-//! A request for a lock whose newest waiter wins. `core::recipes::newest` has the rule.
+//! The I/O for newest-wins locks. The rules are in `core::recipes::newest`.
 
 use std::time::Duration;
 
@@ -15,13 +15,13 @@ use crate::session::{self, Handle};
 
 const KIND: &str = "newest/1";
 
-/// The pause between two readings of a waiter. It is ten times as long at a slow store.
+/// How often a waiter polls the record. Slow stores use ten times this interval.
 const PAUSE: Duration = Duration::from_millis(250);
 
-/// How long a record without a number is kept. A waiter that finds none announces itself again.
+/// The retention of a record without a sequence number. If it expires, waiters announce themselves
+/// again.
 const KEEP: Duration = Duration::from_hours(24 * 7);
 
-/// The way out for a pipeline whose numbers have begun again.
 const START_ANEW: &str = ". If the numbering has restarted, for example after renaming a \
                           workflow, run `leasehold forget KEY`";
 
@@ -53,23 +53,23 @@ impl Named {
     }
 }
 
-/// The name of the record for the lock `key`.
+/// The key of the record for the lock `key`.
 pub(crate) fn name(key: &Key) -> Option<Key> {
     Key::new(&format!("{NEWEST_OF}{key}")).ok()
 }
 
-/// The greatest number that has had the lock `key`.
+/// The highest sequence number that has held `key`.
 pub(crate) async fn greatest(handle: &Handle, key: &Key) -> Result<Option<u64>> {
     let Some(record) = name(key) else { return Ok(None) };
     match records::read::<Stored>(handle, &record, KIND).await {
         Ok((stored, _)) => Ok(stored.and_then(|stored| stored.started?.sequence)),
         Err(error) if error.is_transient() => Err(error),
-        // The store may keep no records, or the user may have no right to them.
+        // The store may not support records, or the user may lack permission.
         Err(_) => Ok(None),
     }
 }
 
-/// The part of one request in the contest for its key.
+/// One request competing for a newest-wins lock.
 pub(crate) struct Contender<'a> {
     lock: &'a Lock,
     record: Key,
@@ -77,7 +77,7 @@ pub(crate) struct Contender<'a> {
 }
 
 impl<'a> Contender<'a> {
-    /// `None` for an ordinary lock. The id of a claim is a secret, so the record has its hash.
+    /// Returns `None` for an ordinary lock. Claim IDs are secret, so the record stores a hash.
     pub(crate) fn of(lock: &'a Lock, claim: &ClaimId) -> Option<Self> {
         let (sequence, record) = (lock.contest?.sequence, name(lock.key())?);
         let hash = Sha256::digest(claim.as_bytes());
@@ -87,17 +87,17 @@ impl<'a> Contender<'a> {
         Some(Self { lock, record, own: Named { id, sequence, owner, note } })
     }
 
-    /// Makes this request the newest waiter, or fails if a greater number has begun.
+    /// Registers this request as the newest waiter, or fails if a higher number has started.
     pub(crate) async fn announce(&self) -> Result<()> {
         self.judge(true, false).await
     }
 
-    /// Resolves when a newer request is known.
+    /// Resolves when a newer request appears.
     pub(crate) async fn superseded(&self) -> Error {
         let is_slow = self.lock.handle().store().guarantees().answers_slowly;
         loop {
             tokio::time::sleep(if is_slow { PAUSE * 10 } else { PAUSE }).await;
-            // The wait itself reports trouble with the store.
+            // The lock wait already reports transient errors.
             if let Err(error) = self.judge(false, false).await
                 && !error.is_transient()
             {
@@ -106,14 +106,14 @@ impl<'a> Contender<'a> {
         }
     }
 
-    /// Records that the request begins its work, or fails if a newer one is known. `is_new` says that
-    /// it has not announced itself.
+    /// Records that the work is starting, or fails if a newer request exists. `is_new` means that
+    /// this request has not been announced.
     pub(crate) async fn start(&self, is_new: bool) -> Result<()> {
         self.judge(is_new, true).await
     }
 
-    /// Fails if a newer request is known. Call this before reporting that a detached claim has
-    /// ended, because its caller would retry with a new claim and supersede the newer request.
+    /// Fails if a newer request exists. Call this before reporting a detached claim as expired, or
+    /// its caller would retry with a new claim and supersede the newer request.
     pub(crate) async fn check_expired(&self) -> Result<()> {
         let (stored, _) = records::read::<Stored>(self.lock.handle(), &self.record, KIND).await?;
         let mut stored = stored.unwrap_or_default();
@@ -122,7 +122,7 @@ impl<'a> Contender<'a> {
         self.verdict(&stored, false).map(drop)
     }
 
-    /// Like `step`, and through trouble with the store.
+    /// Retries `step` on transient errors.
     pub(super) async fn insist<F: Future<Output = Result<()>>>(
         &self,
         step: impl Fn() -> F,
@@ -139,7 +139,7 @@ impl<'a> Contender<'a> {
             let contest = stored.contest();
             match self.verdict(&stored, is_new)? {
                 Verdict::Stays if !starts => return Ok(()),
-                // A start ends only the smaller numbers, so it needs no announcement.
+                // Starting only supersedes lower numbers, so it needs no announcement.
                 _ if starts => {}
                 _ => stored.announced = Some(self.own.clone()),
             }
@@ -163,7 +163,7 @@ impl<'a> Contender<'a> {
         }
     }
 
-    /// Returns an error if the request has to yield.
+    /// Fails if this request is superseded.
     fn verdict(&self, stored: &Stored, is_new: bool) -> Result<Verdict> {
         let verdict = stored.contest().judge(self.own.candidate(), is_new);
         match (verdict, &stored.announced, &stored.started) {
@@ -184,12 +184,12 @@ impl<'a> Contender<'a> {
     }
 }
 
-/// The guard of a request that has `started`. A superseded request releases before it fails, so that
-/// it does not keep the newer one out.
+/// Returns `guard` if `started` succeeded. A superseded request releases first, so that it does not
+/// block the newer one.
 pub(super) async fn unless_superseded(guard: Guard, started: Result<()>) -> Result<Guard> {
     match started {
         Err(error) if error.kind() == ErrorKind::Superseded => {
-            // If the release fails, the TTL ends the hold.
+            // If the release fails, the lock expires.
             guard.release().await.ok();
             Err(error)
         }

@@ -1,5 +1,5 @@
-//! A wait inside other holds: it names them, and looks from time to time whether it is part of a
-//! deadlock.
+//! Deadlock detection for nested waits. A waiter publishes the holds that enclose it, and
+//! periodically checks for a cycle.
 
 use std::future::pending;
 use std::time::Duration;
@@ -14,34 +14,34 @@ use crate::guard::Guard;
 use crate::session::{Notices, Observer, Wait};
 use crate::why::{NamedHold, Notice, OwnDeadlock, WaitGraph, Why, has_boards};
 
-/// A task that waits for less than this sends nothing for it.
+/// Waits shorter than this cause no deadlock detection requests.
 const QUIET: Duration = Duration::from_millis(100);
 
-/// The time before the first look, and between the two readings of a deadlock. Notices that are
-/// posted or taken down at the same moment have arrived by then.
+/// The delay before the first check and before confirming a deadlock. It lets concurrently posted
+/// or removed notices arrive.
 const SETTLE: Duration = Duration::from_millis(200);
 
-/// The first pause between two looks. It is also the pause before a notice is posted again.
+/// The initial interval between checks, and the delay before reposting a notice.
 const PAUSE: Duration = Duration::from_secs(1);
 
-/// The longest pause after a look that followed notices, and after one that listed all keys.
+/// The maximum interval after a check that followed notices, and after one that listed all keys.
 const LONGEST: Duration = Duration::from_secs(30);
 const LONGEST_AFTER_LIST: Duration = Duration::from_mins(5);
 
-/// How many holds a wait names.
+/// The maximum number of holds that a wait publishes.
 const MOST_HOLDS: usize = 128;
 
-/// How many holds an error or a warning shows.
+/// The maximum number of holds in an error or warning.
 const MOST_SHOWN: usize = 8;
 
-/// Whether a wait for `lock` may be part of a deadlock that the store can show.
+/// Whether a wait for `lock` could be part of a detectable deadlock.
 pub(crate) fn applies(lock: &Lock, taken: &[Guard]) -> bool {
     let is_inside =
         !taken.is_empty() || lock.handle.settings().watch.is_inner || within::is_inside();
     is_inside && lock.purpose != Purpose::OneOfSeveral && has_boards(lock.handle.store().as_ref())
 }
 
-/// Watches the wait of a task. Ends only if the wait has to give way.
+/// Monitors a task's wait. Returns only if it is chosen as the deadlock victim.
 pub(super) async fn of_task(lock: &Lock, taken: &[Guard]) -> Error {
     sleep(QUIET).await;
     let settings = &lock.handle.settings().watch;
@@ -67,13 +67,13 @@ pub(super) async fn of_task(lock: &Lock, taken: &[Guard]) -> Error {
     }
 }
 
-/// Watches the wait of a detached claim, which posts its [`notices`] itself.
+/// Monitors a detached claim, which posts its own [`notices`].
 pub(crate) async fn of_detached(lock: &Lock, claim: ClaimId) -> Error {
     sleep(QUIET).await;
     Watch::new(lock, &[]).until_it_gives_way(claim).await
 }
 
-/// The claims by which a detached claim names the holds around it.
+/// The claims that publish a detached claim's enclosing holds.
 pub(crate) fn notices(lock: &Lock, claim: ClaimId) -> Vec<Claim> {
     if applies(lock, &[]) { Watch::new(lock, &[]).claims(claim, true) } else { Vec::new() }
 }
@@ -99,12 +99,12 @@ impl<'a> Watch<'a> {
         while self.lock.gives_way || !self.has_told {
             sleep(pause).await;
             let began = clock::now();
-            // The wait itself reports trouble with the store.
+            // The lock wait already reports store errors.
             let (found, has_listed) = self.look(id, may_list).await.unwrap_or_default();
             pause = match (&found, has_listed) {
                 (None, true) => (pause * 5).min(LONGEST_AFTER_LIST),
                 (None, false) => (pause * 2).min(LONGEST),
-                // The deadlock may go on after another wait has given way.
+                // The deadlock may persist after another victim fails.
                 (Some(_), _) => PAUSE,
             };
             pause = pause.max(PAUSE).max((clock::now().since(began) * 10).min(LONGEST));
@@ -116,11 +116,11 @@ impl<'a> Watch<'a> {
         pending().await
     }
 
-    /// The deadlock of the wait if two readings show it, and whether all keys were listed.
+    /// Returns the deadlock if two reads confirm it, and whether all keys were listed.
     async fn look(&self, id: ClaimId, may_list: bool) -> Result<(Option<OwnDeadlock>, bool)> {
         let (settings, key) = (self.lock.handle.settings(), &self.lock.key);
         let (store, owner) = (settings.watch.store.as_ref(), settings.terms.owner.as_str());
-        // A circle leads back to one of the holds. Those of a `leasehold run` are not known here.
+        // A cycle leads back to an enclosing hold, but those of a `leasehold run` are unknown here.
         let own = settings.watch.is_inner.then(|| key.clone());
         let keys = self.holds.iter().filter_map(NamedHold::key).chain(own).collect();
         let (mut graph, has_listed) = WaitGraph::behind(store, keys, may_list).await?;
@@ -132,7 +132,7 @@ impl<'a> Watch<'a> {
         Ok((graph.deadlock_of(key, id, owner), has_listed))
     }
 
-    /// Reports a deadlock once. Returns the error if this wait gives way.
+    /// Reports a deadlock once. Returns an error if this wait is the victim.
     fn tell(&mut self, found: &OwnDeadlock) -> Option<Error> {
         let (lock, is_news) = (self.lock, !std::mem::replace(&mut self.has_told, true));
         if let (true, Some(Observer(observer))) = (is_news, &lock.observer) {
@@ -158,7 +158,7 @@ impl<'a> Watch<'a> {
     }
 }
 
-/// Names the holders of a circle. Their names are escaped, because anybody may have written them.
+/// Describes a cycle. Holder names are untrusted, so they are escaped.
 fn describe(why: &Why) -> String {
     let shown = why.links.iter().take(MOST_SHOWN).map(|link| {
         format!("{:?} is held by {}", link.key.as_str(), link.holder.owner.as_str().escape_debug())

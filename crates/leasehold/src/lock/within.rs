@@ -1,5 +1,6 @@
-//! The holds around the present code: those of outer calls of [`Lock::run`] and [`inside`]. They
-//! cannot end before this code does. A new task or thread does not inherit them.
+//! Tracks the holds that enclose the running code, from outer calls to [`Lock::run`] and
+//! [`inside`]. They cannot be released until that code returns. New tasks and threads do not
+//! inherit them.
 
 use std::sync::Arc;
 
@@ -16,7 +17,8 @@ tokio::task_local! {
     pub(crate) static HELD: Vec<Held>;
 }
 
-/// The name of a hold for [`inside`]. It does not keep the hold, and means nothing after its end.
+/// Identifies a hold for [`inside`]. It does not keep the lock held, and has no effect after the
+/// lock is released or lost.
 #[derive(Debug, Clone)]
 pub struct OuterHold {
     fence: Fence,
@@ -25,7 +27,7 @@ pub struct OuterHold {
 
 #[derive(Debug, Clone)]
 enum HoldOrigin {
-    /// A guard. Later guards of the same entry have other turns.
+    /// `turn` distinguishes successive guards of the same entry.
     Guard {
         entry: Arc<Entry>,
         turn: u32,
@@ -35,13 +37,14 @@ enum HoldOrigin {
 }
 
 impl OuterHold {
-    /// The detached hold of `key` with this fence, at the store of the locks that wait inside it.
+    /// Identifies a detached hold by key and fencing token. It must be in the same store as the
+    /// locks that wait inside it.
     #[must_use]
     pub const fn new(key: Key, fence: Fence) -> Self {
         Self { fence, origin: HoldOrigin::Detached(key) }
     }
 
-    /// The hold as a wait for `lock` names it. `None` if it has ended, or is at another store.
+    /// Returns `None` if the hold is over, or is in a different store from `lock`.
     fn named(&self, lock: &Lock) -> Option<NamedHold> {
         let (entry, turn, client) = match &self.origin {
             HoldOrigin::Detached(key) => return Some(NamedHold::new(key, self.fence, None)),
@@ -51,7 +54,7 @@ impl OuterHold {
         if !Arc::ptr_eq(ours, theirs) && ours.to_string() != theirs.to_string() {
             return None;
         }
-        // The name would also fit a later task that gets the hold.
+        // Disable handoff, or the name would also match the next task's hold.
         entry.pin();
         let name = || NamedHold::new(&entry.claim.key, self.fence, Some(entry.claim.id));
         (entry.turn() == turn && !entry.is_lost()).then(name)
@@ -67,9 +70,10 @@ impl From<&Guard> for OuterHold {
     }
 }
 
-/// Runs `work`, and promises that the caller keeps `holds` until `work` ends. Each wait of `work`
-/// then names them, so that a [deadlock](crate::guide::deadlock) is noticed. [`Lock::run`] does
-/// this by itself. A task that `work` spawns is not inside.
+/// Runs `work` with [deadlock detection](crate::guide::deadlock), declaring that the caller keeps
+/// `holds` until `work` finishes.
+///
+/// [`Lock::run`] does this automatically. Tasks that `work` spawns are not covered.
 ///
 /// ```
 /// # leasehold::doc_test(async {
@@ -83,16 +87,16 @@ pub fn inside<F: Future, H: IntoIterator<Item: Into<OuterHold>>>(
     work: F,
 ) -> impl Future<Output = F::Output> + use<F, H> {
     let holds = holds.into_iter().map(Into::into).collect();
-    // The scopes around the place that polls the future count, and not those around this call.
+    // Inherit the scopes where the future is polled, not where it is created.
     async move { HELD.scope(keeping(holds, Polled::ByFuture), work).await }
 }
 
-/// How the code of a scope is run.
+/// How a scope's code runs.
 #[derive(Debug, Clone, Copy)]
 pub(crate) enum Polled {
     ByFuture,
-    /// By a thread, in this task. The tasks of a runtime that the thread drives see its scope, but
-    /// are not inside.
+    /// Synchronously, in the given task. Other tasks that the thread drives can see the scope, but
+    /// are not inside it.
     ByThread(Option<tokio::task::Id>),
 }
 
@@ -102,12 +106,12 @@ impl Polled {
     }
 }
 
-/// A hold with work in progress.
+/// A hold that encloses running work.
 #[derive(Debug, Clone)]
 pub(crate) struct Held {
     hold: OuterHold,
     polled: Polled,
-    /// Whether the scope owns the guard, so that nobody can release it early.
+    /// Whether the scope owns the guard, so that it cannot be released early.
     is_run: bool,
 }
 
@@ -120,27 +124,25 @@ impl Held {
     }
 }
 
-/// The holds of the outer calls, and the guard of a `run`.
+/// The enclosing holds plus the guard of a `run`.
 pub(crate) fn running(guard: &Guard, polled: Polled) -> Vec<Held> {
     let mut held = HELD.try_with(Clone::clone).unwrap_or_default();
     held.push(Held { hold: guard.into(), polled, is_run: true });
     held
 }
 
-/// The holds of the outer calls, and `holds`.
+/// The enclosing holds plus `holds`.
 pub(crate) fn keeping(holds: Vec<OuterHold>, polled: Polled) -> Vec<Held> {
     let mut held = HELD.try_with(Clone::clone).unwrap_or_default();
     held.extend(holds.into_iter().map(|hold| Held { hold, polled, is_run: false }));
     held
 }
 
-/// Whether the present code is inside a hold.
 pub(super) fn is_inside() -> bool {
     HELD.try_with(|held| held.iter().any(Held::is_around)).unwrap_or_default()
 }
 
-/// Whether a scope around the present code holds the key of `lock`, or a `leasehold` around this
-/// process.
+/// Whether an enclosing scope or `leasehold` process holds the key of `lock`.
 pub(crate) async fn is_nested(lock: &Lock) -> Result<bool> {
     if holds_key_of(lock) {
         return Ok(true);
@@ -150,13 +152,12 @@ pub(crate) async fn is_nested(lock: &Lock) -> Result<bool> {
         return Ok(false);
     }
     let holder = Box::pin(lock.handle().holder(lock.key())).await.or_else(|error| {
-        // The request for the lock tells of a quarantine.
+        // The lock request will report the quarantine.
         if error.quarantine().is_some() { Ok(None) } else { Err(error) }
     })?;
     Ok(holder.is_some_and(|it| outer().any(|name| name == it.owner.as_str())))
 }
 
-/// Whether the present code is inside a hold on the key of `lock`.
 pub(crate) fn holds_key_of(lock: &Lock) -> bool {
     let has_key = |held: &Held| {
         let key = match &held.hold.origin {
@@ -168,7 +169,7 @@ pub(crate) fn holds_key_of(lock: &Lock) -> bool {
     HELD.try_with(|held| held.iter().any(has_key)).unwrap_or_default()
 }
 
-/// At most `most` of the holds around a wait for `lock`, the innermost first.
+/// Up to `most` enclosing holds, innermost first.
 pub(super) fn named(lock: &Lock, taken: &[Guard], most: usize) -> Vec<NamedHold> {
     let scopes = HELD.try_with(Clone::clone).unwrap_or_default();
     let scopes = scopes.into_iter().filter(Held::is_around).map(|held| held.hold);
@@ -176,16 +177,16 @@ pub(super) fn named(lock: &Lock, taken: &[Guard], most: usize) -> Vec<NamedHold>
     all.rev().filter_map(|hold| hold.named(lock)).take(most).collect()
 }
 
-/// Whether the holds of the outer `run`s can never leave enough room for `lock`.
+/// Whether the enclosing `run` calls hold too much of the key for `lock` to ever be granted.
 pub(super) fn would_wait_for_itself(lock: &Lock) -> bool {
     let share = |held: &Held| {
         let HoldOrigin::Guard { entry, client, .. } = &held.hold.origin else { return None };
         let is_ours = Arc::ptr_eq(client, &lock.handle().settings().watch);
         let counts = held.is_run && is_ours && entry.claim.key == *lock.key() && held.is_around();
-        // An amendment may have given units back.
+        // Use the current units, which a downgrade may have reduced.
         counts.then(|| Share { units: entry.units(), limit: entry.claim.limit() })
     };
-    // This assumes that nobody else is in the line. Other claims only take more room.
+    // Assume an otherwise empty queue, since other claims can only use up more capacity.
     let taken = HELD.try_with(|held| held.iter().filter_map(share).collect::<Vec<_>>());
     taken.is_ok_and(|taken| {
         let line = taken.iter().copied().chain([lock.share()]);

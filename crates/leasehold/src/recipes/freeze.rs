@@ -1,7 +1,7 @@
-//! A freeze keeps new holders from a key.
+//! Freezes, which block new holders of a key.
 //!
-//! A freeze is a claim in a session of its own, whose TTL is the length of the freeze and which
-//! nobody renews. So every release of leasehold waits for it, and no lock has to ask about it.
+//! A freeze is a claim in its own session, which is never renewed and whose TTL is the freeze's
+//! duration. Clients of every version therefore wait for it, with no extra check.
 
 use std::fmt;
 use std::time::Duration;
@@ -19,38 +19,42 @@ use crate::session::frozen::REPEATS;
 
 const ATTEMPT: &str = "freeze";
 
-/// The size of the longest reason, in bytes. It is a part of a note.
+/// In bytes. The reason is stored in a note, after a prefix.
 const MAX_REASON: usize = 1000;
 
-/// How long a freeze waits for one waiter to join the queue again, and for all of them.
+/// How long to wait for one waiter to requeue, and for all of them.
 const REJOINING: (Duration, Duration) = (Duration::from_secs(2), Duration::from_secs(6));
-/// The pause between two looks at the queue. A waiter may join twice, so the last look is repeated.
+/// The queue polling interval. A waiter may requeue twice, so the order must be stable for
+/// `CALM_LOOKS` polls.
 const LOOK: Duration = Duration::from_millis(20);
 const CALM_LOOKS: u32 = 10;
 
-/// A holder may pass the key to its next task for [`LINGER_PATIENCE`] after it last saw no waiter.
-/// The rest of this time is for the drift of its clock.
+/// A holder may hand the key to its next task for [`LINGER_PATIENCE`] after it last saw no waiter.
+/// The extra time covers clock drift.
 const HAND_OVERS: Duration = LINGER_PATIENCE.saturating_add(Duration::from_millis(50));
 
-/// A freeze that has begun.
+/// The result of a successful [`Client::freeze`].
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Frozen {
-    /// The holders that had the key before. They go on until they release it.
+    /// The existing holders, which keep the key until they release it.
     pub holders: Vec<Party>,
-    /// The ways in which the freeze may not do what its operator expects. They are also logged.
+    /// Ways in which the freeze may not behave as expected. These are also logged.
     pub warnings: Vec<String>,
 }
 
 impl Client {
-    /// Keeps new holders from `key` for `length`, or until [`Client::unfreeze`]. Present holders go
-    /// on, and present waiters wait behind the freeze. It needs no living process. Waiters see `by`
-    /// and `reason`. A second freeze replaces the first. See [the guide](crate::guide::deploy).
+    /// Blocks new holders of `key` for `length`, or until [`Client::unfreeze`].
+    ///
+    /// Current holders continue. Current waiters queue behind the freeze, and see `by` and
+    /// `reason`. A freeze needs no running process, and replaces an earlier one. See [the
+    /// guide](crate::guide::deploy).
     ///
     /// # Errors
     ///
-    /// [`ErrorKind::Unsupported`] if the store cannot keep a freeze. [`ErrorKind::Invalid`] for a
-    /// length above [`Timing::MAX_FREEZE`]. After trouble with the store, repeat the call.
+    /// [`ErrorKind::Unsupported`] if the store does not support freezes, or [`ErrorKind::Invalid`]
+    /// if `reason` is blank or exceeds 1000 bytes, or `length` is not between the store's minimum
+    /// TTL and [`Timing::MAX_FREEZE`]. Retry after a transient store error.
     pub async fn freeze(
         &self,
         key: impl TryInto<Key, Error: fmt::Display>,
@@ -84,7 +88,7 @@ impl Client {
         let (terms, mut repeats) = (Terms { ttl: length, owner, detached: true }, 0);
         let (claim, ahead) = loop {
             match join(&lock, &terms).await {
-                // The first user of a semaphore came after the look at the limit.
+                // A semaphore's first user arrived after `join` read the limit.
                 Err(error) if error.kind() == ErrorKind::Disagrees && repeats < REPEATS => {
                     repeats += 1;
                 }
@@ -103,11 +107,11 @@ impl Client {
         Ok(frozen)
     }
 
-    /// Ends the freeze of `key`. Returns whether it had one.
+    /// Lifts the freeze on `key`, and returns whether there was one.
     ///
     /// # Errors
     ///
-    /// If the store cannot be reached or refuses.
+    /// Fails if a store request fails.
     pub async fn unfreeze(&self, key: impl TryInto<Key, Error: fmt::Display>) -> Result<bool> {
         let lock = self.mutex(key)?;
         let Line { holders, waiters, .. } = line_of(&lock).await?;
@@ -119,9 +123,9 @@ impl Client {
     }
 }
 
-/// Makes the claim of a freeze. Returns it with the waiters that it has passed.
+/// Queues the freeze's claim, and returns it with the waiters that it overtook.
 async fn join(lock: &Lock, terms: &Terms) -> Result<(Claim, Vec<Party>)> {
-    // All claims of a key must agree on its limit. A request of another program has none.
+    // All claims on a key must agree on its limit. Foreign requests have none.
     let (handle, line) = (lock.handle(), line_of(lock).await?);
     let first = line.holders.iter().chain(&line.waiters).find(|party| party.claim.is_some());
     let limit = first.map_or(1, |party| party.limit);
@@ -130,8 +134,8 @@ async fn join(lock: &Lock, terms: &Terms) -> Result<(Claim, Vec<Party>)> {
     match go_ahead(lock, &session, &claim).await {
         Ok(ahead) => Ok((claim, ahead)),
         Err(error) => {
-            // Without its session, a late request freezes nothing. If these requests fail too,
-            // `unfreeze` finds the claim.
+            // Closing the session neutralizes a delayed request. If this also fails, `unfreeze` can
+            // find the claim.
             let _ = handle.shared.answered(ATTEMPT, handle.store().leave(&session, &claim)).await;
             let _ = handle.shared.answered(ATTEMPT, handle.store().close(&session)).await;
             Err(error.about(lock.key()))
@@ -139,10 +143,10 @@ async fn join(lock: &Lock, terms: &Terms) -> Result<(Claim, Vec<Party>)> {
     }
 }
 
-/// Joins the queue, and ends the waiters ahead. Their clients join again. Returns these waiters.
+/// Queues the freeze, and revokes and returns the waiters ahead of it. Their clients requeue.
 ///
-/// The last waiter is ended first, because its end lets nobody else in. A waiter that is granted the
-/// key meanwhile is a holder like any other.
+/// Revoking from the back avoids granting the key to another waiter. A waiter that is granted it in
+/// the meantime is an ordinary holder.
 async fn go_ahead(lock: &Lock, session: &SessionId, freeze: &Claim) -> Result<Vec<Party>> {
     let entering = lock.handle().store().enter(session, freeze, Enter::Wait);
     if let Place::Refused(_) = lock.handle().shared.answered(ATTEMPT, entering).await? {
@@ -159,8 +163,8 @@ async fn go_ahead(lock: &Lock, session: &SessionId, freeze: &Claim) -> Result<Ve
     Ok(ended)
 }
 
-/// Ends the freezes directly ahead of this one. The end of any other freeze would let in the waiter
-/// behind it, which belongs to another program.
+/// Revokes the freezes directly ahead of this one. Revoking any other would admit the foreign
+/// waiter behind it.
 async fn replace_older(lock: &Lock, freeze: &Claim, length: Duration) -> Result<Frozen> {
     let (key, line) = (lock.key().as_str(), line_of(lock).await?);
     let mut holders = line.holders.clone();
@@ -202,7 +206,7 @@ async fn replace_older(lock: &Lock, freeze: &Claim, length: Duration) -> Result<
     Ok(Frozen { holders, warnings })
 }
 
-/// The texts are escaped, because anybody may have written them.
+/// The owner and note are untrusted, so they are escaped.
 fn describe(freeze: &Party) -> String {
     let [owner, note] = [&freeze.owner, &freeze.note].map(|text| text.as_str().escape_debug());
     let left = freeze.left.map(|left| left.as_secs()).map(|seconds| {
@@ -212,7 +216,7 @@ fn describe(freeze: &Party) -> String {
     format!("{owner} ({note}) with {} left", left.as_deref().unwrap_or("an unknown time"))
 }
 
-/// The waiters ahead of a freeze, and those behind it. `None` if a newer freeze has replaced it.
+/// The waiters ahead of and behind a freeze, or `None` if a newer freeze replaced it.
 fn around(lock: &Lock, freeze: &Claim, line: Line) -> Result<Option<(Vec<Party>, Vec<Party>)>> {
     let is_own = |party: &Party| party.claim == Some(freeze.id);
     if line.holders.iter().any(is_own) {
@@ -225,8 +229,8 @@ fn around(lock: &Lock, freeze: &Claim, line: Line) -> Result<Option<(Vec<Party>,
     }
 }
 
-/// Sends the waiters behind a freeze to the end of the queue, one by one, until they have this order.
-/// They have new claims, so they are known by their owners and notes.
+/// Restores `order` by sending misplaced waiters to the back of the queue, one at a time. They have
+/// new claims, so they are matched by owner and note.
 async fn restore_order(lock: &Lock, freeze: &Claim, mut order: Vec<Party>) -> Result<()> {
     let (until, mut changed, mut calm) = (clock::now() + REJOINING.1, clock::now(), 0);
     let is_same = |one: &Party, other: &Party| one.owner == other.owner && one.note == other.note;
@@ -264,7 +268,7 @@ async fn line_of(lock: &Lock) -> Result<Line> {
     line.quarantine.map_or(Ok(line), |left| Err(handle.quarantined(ATTEMPT, left).about(key)))
 }
 
-/// The request of another program cannot be ended.
+/// Foreign requests cannot be revoked.
 async fn revoke(lock: &Lock, party: &Party) -> Result<bool> {
     let Some(claim) = &party.claim else { return Ok(false) };
     lock.handle().shared.answered(ATTEMPT, lock.handle().store().revoke(lock.key(), claim)).await

@@ -1,4 +1,4 @@
-//! Work that is done once for an id, such as the handling of a message.
+//! Idempotency keys, which run work once per ID, such as handling a message.
 
 mod detached;
 
@@ -23,23 +23,23 @@ use crate::{clock, records};
 const KIND: &str = "idempotency/1";
 const ATTEMPT: &str = "process";
 
-/// The note of the lock is `payload FINGERPRINT`. That of a detached hold may begin with
-/// `keep_ms NUMBER `. The token cannot carry these, because older gateways must read it.
+/// The lock's note is `payload FINGERPRINT`, optionally preceded by `keep_ms NUMBER ` for a
+/// detached hold. The token cannot carry these, because older gateways must parse it.
 const NOTE: &str = "payload ";
 const NOTE_OF_KEEP: &str = "keep_ms ";
 
-/// The first line of a typed result begins with this, and with the number of its format.
+/// The prefix of a typed result's first line, followed by the format version.
 const TYPED_RESULT: &str = "leasehold-result/";
 
-/// The first and the longest pause of a caller that waits for another caller's work.
+/// The initial and maximum backoff while waiting for another caller.
 const PAUSES: (Duration, Duration) = (Duration::from_millis(20), Duration::from_millis(500));
 
-/// No read follows a claim that took longer to fail, because it would add a second timeout.
+/// If a claim takes longer than this to fail, skip the fallback read to avoid a second timeout.
 const PROMPT: Duration = Duration::from_millis(500);
 
 #[derive(Serialize, Deserialize)]
 struct Done {
-    /// It makes the bytes differ from those of any other holder.
+    /// Makes each holder's record unique.
     fence: u64,
     #[serde(default, skip_serializing_if = "String::is_empty")]
     fingerprint: String,
@@ -47,7 +47,7 @@ struct Done {
     result: Option<String>,
 }
 
-/// The `keep` and the fingerprint in the note of a holder.
+/// Parses `keep` and the fingerprint from a holder's note.
 fn read_note(note: &Note) -> (Option<Duration>, &str) {
     let (keep, rest) = match note.as_str().strip_prefix(NOTE_OF_KEEP) {
         Some(rest) => rest.split_once(' ').unwrap_or((rest, "")),
@@ -65,8 +65,8 @@ impl fmt::Debug for ReplayCallback {
     }
 }
 
-/// An idempotency key: its work is done once, and later callers get the stored result.
-/// [The guide](crate::guide::idempotency) has the limits.
+/// An idempotency key, which runs its work once and returns the stored result to later callers. See
+/// [the guide](crate::guide::idempotency) for its limits.
 ///
 /// ```
 /// # leasehold::doc_test(async {
@@ -86,17 +86,17 @@ pub struct IdempotencyKey {
     on_replay: Option<ReplayCallback>,
 }
 
-/// The next step of a caller with an id.
+/// Whether the caller should run the work for an ID.
 #[derive(Debug)]
 pub enum Delivery<T = Processing> {
-    /// The caller does the work.
+    /// The work was not done yet, so this caller runs it.
     First(T),
-    /// The work is done. This is its result, unless that could not be stored. A client in another
-    /// language may have stored [types](IdempotencyKey::plain_result) with it.
+    /// The work is already done. Contains its result, unless that could not be stored. Clients in
+    /// other languages may add [type information](IdempotencyKey::plain_result).
     Done(Option<String>),
 }
 
-/// The right to do the work for an id. Dropping it frees the id for the next caller.
+/// A guard for running an ID's work. Dropping it frees the ID for the next caller.
 #[derive(Debug)]
 #[must_use = "dropping it frees the id"]
 pub struct Processing {
@@ -105,11 +105,11 @@ pub struct Processing {
 }
 
 impl Client {
-    /// The idempotency key `key`. This does nothing in the store.
+    /// Creates an idempotency key. Performs no I/O.
     ///
     /// # Errors
     ///
-    /// If the key is not valid, or if the store keeps no records.
+    /// Fails if the key is invalid or the store does not support records.
     pub fn idempotency_key(
         &self,
         key: impl TryInto<Key, Error: fmt::Display>,
@@ -131,16 +131,16 @@ impl Client {
 impl IdempotencyKey {
     /// How long a result is kept by default.
     pub const DEFAULT_KEEP: Duration = Duration::from_hours(24);
-    /// The size of the largest result, in bytes.
+    /// The maximum size of a result, in bytes.
     pub const MAX_RESULT: usize = 8000;
-    /// The size of the longest fingerprint, in bytes.
+    /// The maximum size of a fingerprint, in bytes.
     pub const MAX_FINGERPRINT: usize = 64;
 
-    /// The same key, which is remembered for `keep` after its work is done.
+    /// Sets how long the key is remembered after its work is done.
     ///
     /// # Errors
     ///
-    /// [`ErrorKind::Invalid`] unless the time is from 100 ms to ten years.
+    /// [`ErrorKind::Invalid`] unless `keep` is between 100 ms and ten years.
     pub fn keep(self, keep: Duration) -> Result<Self> {
         match Record::new(&[], keep) {
             Ok(_) => Ok(Self { keep, is_keep_given: true, ..self }),
@@ -148,23 +148,22 @@ impl IdempotencyKey {
         }
     }
 
-    /// The same key for this payload. A caller with another payload gets
-    /// [`ErrorKind::PayloadMismatch`]. Only the SHA-256 of the payload is stored.
+    /// Binds the key to `payload`, so that a caller with a different payload gets
+    /// [`ErrorKind::PayloadMismatch`]. Only its SHA-256 hash is stored.
     #[must_use]
     pub fn payload(self, payload: &[u8]) -> Self {
         let mut fingerprint = String::new();
         for byte in Sha256::digest(payload) {
-            // Writing to a `String` cannot fail.
             let _ = write!(fingerprint, "{byte:02x}");
         }
         self.with_fingerprint(fingerprint)
     }
 
-    /// Like [`IdempotencyKey::payload`], for a caller that has the hash of the payload.
+    /// Like [`IdempotencyKey::payload`], but takes a precomputed hash.
     ///
     /// # Errors
     ///
-    /// [`ErrorKind::Invalid`] unless it has 1 to 64 letters, digits, `-` and `_`.
+    /// [`ErrorKind::Invalid`] unless `hash` consists of 1 to 64 letters, digits, `-` or `_`.
     pub fn fingerprint(self, hash: &str) -> Result<Self> {
         let is_plain = |byte: u8| byte.is_ascii_alphanumeric() || b"-_".contains(&byte);
         if (1..=Self::MAX_FINGERPRINT).contains(&hash.len()) && hash.bytes().all(is_plain) {
@@ -180,13 +179,12 @@ impl IdempotencyKey {
         Self { lock: noted.unwrap_or(self.lock), fingerprint, ..self }
     }
 
-    /// The same key, which calls `callback` when a caller finds the work done by an earlier call.
+    /// Sets a callback that runs when a call finds the work already done.
     #[must_use]
     pub fn on_replay(self, callback: impl Fn() + Send + Sync + 'static) -> Self {
         Self { on_replay: Some(ReplayCallback(Arc::new(callback))), ..self }
     }
 
-    /// Counts a replay, and calls the callback of [`IdempotencyKey::on_replay`].
     pub(crate) fn report_replay(&self) {
         self.count(IdOutcome::Replayed);
         if let Some(ReplayCallback(callback)) = &self.on_replay {
@@ -194,8 +192,8 @@ impl IdempotencyKey {
         }
     }
 
-    /// A stored result without the first line in which another language names its types. `None` if
-    /// the result has a newer format.
+    /// Strips the type header that clients in other languages add to a stored result. Returns
+    /// `None` if the result has a newer format.
     #[must_use]
     pub fn plain_result(stored: &str) -> Option<&str> {
         let typed = stored.strip_prefix(TYPED_RESULT).and_then(|rest| {
@@ -205,7 +203,6 @@ impl IdempotencyKey {
         typed.map_or(Some(stored), |(format, json)| (format == 1).then_some(json))
     }
 
-    /// The answer to a caller that needs the result of work that is done.
     pub(crate) fn replayed(&self, stored: Option<&str>) -> Result<String> {
         let plain = Self::plain_result(stored.ok_or_else(|| self.without_result())?);
         let detail = "the work is done, but its result was written by a newer version of \
@@ -213,20 +210,21 @@ impl IdempotencyKey {
         plain.map(str::to_owned).ok_or_else(|| self.error(ErrorKind::Invalid, detail).no_result())
     }
 
-    /// The lock that the first caller holds during its work.
+    /// Returns the lock that the first caller holds while it works.
     #[must_use]
     pub const fn lock(&self) -> &Lock {
         &self.lock
     }
 
-    /// Runs `work` unless it is done, and returns its result or the stored one. While another caller
-    /// works, this waits. An error of `work` frees the id. If the hold is lost, the future of `work`
-    /// is dropped, as in [`Lock::run`].
+    /// Runs `work` unless it is already done, and returns the new or stored result.
+    ///
+    /// This waits while another caller is working. If `work` fails, the ID is freed. If the lock is
+    /// lost, the `work` future is dropped, as in [`Lock::run`].
     ///
     /// # Errors
     ///
-    /// The error of `work`, or one of [`IdempotencyKey::begin`] and [`Processing::finish`]. If
-    /// [`Error::is_no_result`], the work for [its key](Error::key) is done.
+    /// Any error from `work`, [`IdempotencyKey::begin`] or [`Processing::finish`]. If
+    /// [`Error::is_no_result`] is true, the work for [that error's key](Error::key) is done.
     pub async fn run<E: From<Error>>(
         &self,
         work: impl AsyncFnOnce(&Guard) -> Result<String, E>,
@@ -245,27 +243,28 @@ impl IdempotencyKey {
         };
         match &result {
             Ok(result) => first.finish(Some(result)).await?,
-            // If the release fails, the TTL frees the id.
+            // If the release fails, the lock expires.
             Err(_) => drop(first.release().await),
         }
         result
     }
 
-    /// Finds out whether this caller does the work. It waits for another caller's work, and through
-    /// trouble with the store, for `wait`. `None` has no end.
+    /// Determines whether this caller should run the work. It waits for another caller and retries
+    /// transient errors for up to `wait`, or indefinitely for `None`.
     ///
     /// # Errors
     ///
-    /// [`ErrorKind::InProgress`] if another caller still works after the wait,
-    /// [`ErrorKind::PayloadMismatch`], [`ErrorKind::Nested`] for a wait inside a hold of the same key,
-    /// and the errors of [`Lock::try_lock`].
+    /// - [`ErrorKind::InProgress`] if another caller is still working after `wait`.
+    /// - [`ErrorKind::PayloadMismatch`] if the ID was used with a different payload.
+    /// - [`ErrorKind::Nested`] if it would wait inside a hold on the same key.
+    /// - Any error from [`Lock::try_lock`].
     pub async fn begin(&self, wait: Option<Duration>) -> Result<Delivery> {
         self.begin_by(wait, || self.attempt()).await
     }
 
-    /// [`IdempotencyKey::begin`] without a wait.
+    /// Like [`IdempotencyKey::begin`], but does not wait.
     pub async fn attempt(&self) -> Result<Delivery> {
-        // If the release fails, the TTL ends the hold.
+        // If the release fails, the lock expires.
         let release = |guard: Guard| async { drop(guard.release().await) };
         Ok(match self.try_by(self.lock.attempt(), release).await? {
             Delivery::First(guard) => Delivery::First(Processing { key: self.clone(), guard }),
@@ -273,9 +272,9 @@ impl IdempotencyKey {
         })
     }
 
-    /// Like [`IdempotencyKey::attempt`], for a caller that takes [the lock](IdempotencyKey::lock)
-    /// in its own way. `claim` is awaited at most once. If its hold is not needed, `release` is
-    /// awaited before the answer. Dropping the hold must release the lock too.
+    /// Like [`IdempotencyKey::attempt`], but you acquire [the lock](IdempotencyKey::lock) in
+    /// `claim`, which is awaited at most once. If the hold turns out to be unnecessary, `release`
+    /// is awaited before returning. Dropping the hold must also release the lock.
     pub async fn attempt_by<T, F: Future<Output = ()>>(
         &self,
         claim: impl Future<Output = Result<Attempt<T>>>,
@@ -298,11 +297,12 @@ impl IdempotencyKey {
         }
     }
 
-    /// [`IdempotencyKey::attempt_by`] in one request, if the store
-    /// [seals](crate::store::Guarantees::seals).
+    /// Like [`IdempotencyKey::attempt_by`], but needs only one request if the store [supports
+    /// sealing](crate::store::Guarantees::seals).
     ///
-    /// **`claim` must be a try** of [`IdempotencyKey::lock`] or [`IdempotencyKey::detached_lock`],
-    /// such as [`Client::try_claim`]. The store grants any other request even if the work is done.
+    /// **`claim` must be a try-lock** on [`IdempotencyKey::lock`] or
+    /// [`IdempotencyKey::detached_lock`], such as [`Client::try_claim`]. The store grants any other
+    /// request even if the work is done.
     pub async fn try_by<T, F: Future<Output = ()>>(
         &self,
         claim: impl Future<Output = Result<Attempt<T>>>,
@@ -316,13 +316,13 @@ impl IdempotencyKey {
             Ok(Attempt::Held(hold)) => Ok(self.first(hold)),
             Ok(Attempt::Refused(ahead)) => self.refused(&ahead).await,
             Err(error) if error.kind() == ErrorKind::Unavailable => {
-                // Without its standby, a server may refuse the session and still answer a read.
+                // A server without its standby may reject the session but still serve reads.
                 if error.effect() != crate::Effect::None || clock::now() > prompt_until {
                     return Err(error);
                 }
                 self.done().await?.ok_or(error)
             }
-            // A store that takes no claim, for example because it is full, still has its records.
+            // A store that rejects claims, for example because it is full, still has its records.
             Err(error) => self.done().await?.ok_or(error),
         }
     }
@@ -342,7 +342,7 @@ impl IdempotencyKey {
         done.ok_or_else(|| self.held_by(ahead))
     }
 
-    /// Like [`IdempotencyKey::begin`], for a caller that makes each attempt in its own way.
+    /// Like [`IdempotencyKey::begin`], with a custom function for each attempt.
     pub async fn begin_by<T, F: Future<Output = Result<T>>>(
         &self,
         wait: Option<Duration>,
@@ -358,7 +358,8 @@ impl IdempotencyKey {
         self.repeat_measured(wait, attempt).await.inspect_err(|error| self.count_refusal(error))
     }
 
-    /// [`IdempotencyKey::repeat`], whose caller is a waiter in the [metrics] between its attempts.
+    /// Like [`IdempotencyKey::repeat`], but counts the caller as waiting in the [metrics] between
+    /// attempts.
     pub async fn repeat_measured<T, F: Future<Output = Result<T>>>(
         &self,
         wait: Option<Duration>,
@@ -378,7 +379,7 @@ impl IdempotencyKey {
         Self::repeat(wait, attempt).await
     }
 
-    /// Stops a caller from waiting for its own hold. A caller that does not wait is not at fault.
+    /// Stops a caller from waiting for its own hold. Non-waiting calls are exempt.
     async fn unless_nested<T>(&self, wait: Option<Duration>, outcome: Result<T>) -> Result<T> {
         let is_busy = outcome.as_ref().is_err_and(|error| error.kind() == ErrorKind::InProgress);
         if is_busy && wait != Some(Duration::ZERO) && within::is_nested(&self.lock).await? {
@@ -387,8 +388,8 @@ impl IdempotencyKey {
         outcome
     }
 
-    /// Counts the error that ends a call in the [metrics]. This is for a caller that makes its
-    /// attempts without [`IdempotencyKey::begin_by`], because an attempt may not be the last one.
+    /// Counts a call's final error in the [metrics]. Use it if you make attempts without
+    /// [`IdempotencyKey::begin_by`], because an attempt cannot know whether it is the last.
     pub fn count_refusal(&self, error: &Error) {
         if let Some(outcome) = IdOutcome::of_error(error.kind()) {
             self.count(outcome);
@@ -399,7 +400,7 @@ impl IdempotencyKey {
         metrics::delivered(&self.lock.handle().settings().groups, self.lock.key(), outcome);
     }
 
-    /// Like [`IdempotencyKey::begin_by`], for a caller that logs trouble with the store itself.
+    /// Like [`IdempotencyKey::begin_by`], but leaves logging store errors to the caller.
     pub async fn repeat<T, F: Future<Output = Result<T>>>(
         wait: Option<Duration>,
         attempt: impl Fn() -> F,
@@ -433,8 +434,8 @@ impl IdempotencyKey {
         }
     }
 
-    /// The record of a result, and the error if the result is too large for it. The work is done in
-    /// both cases, so it must be recorded.
+    /// Builds the record, along with an error if the result is too large. The work is done either
+    /// way, so it must be recorded.
     fn record(&self, fence: Fence, result: Option<&str>) -> (Record, Result<()>) {
         let of = |result: Option<&str>| {
             let (fingerprint, result) = (self.fingerprint.clone(), result.map(str::to_owned));
@@ -446,7 +447,7 @@ impl IdempotencyKey {
         }
     }
 
-    /// The error of a caller that needs a result which could not be stored.
+    /// Returns the error for completed work whose result could not be stored.
     #[must_use]
     pub fn without_result(&self) -> Error {
         let detail = format!(
@@ -507,25 +508,26 @@ impl IdempotencyKey {
 }
 
 impl Processing {
-    /// The hold of the id, with its fencing token.
+    /// Returns the guard of the ID's lock.
     pub const fn guard(&self) -> &Guard {
         &self.guard
     }
 
-    /// Records that the work is done, and releases the hold. Without a `result`, later callers
-    /// learn only that the work is done.
+    /// Records the work as done, and releases the lock. Without a `result`, later callers only
+    /// learn that it is done.
     ///
     /// # Errors
     ///
-    /// [`Error::is_no_result`] if the result is [too large](IdempotencyKey::MAX_RESULT): the work is
-    /// then recorded without it. After any other error, another caller may repeat the work.
+    /// If the result is [too large](IdempotencyKey::MAX_RESULT), the work is recorded without it,
+    /// and [`Error::is_no_result`] is true. After any other error, another caller may repeat the
+    /// work.
     pub async fn finish(self, result: Option<&str>) -> Result<()> {
         let Self { key, guard } = self;
         let (record, stored) = key.record(guard.fence(), result);
         match guard.seal(&record).await {
             Ok(()) => stored,
             Err(error) => {
-                // `Invalid` would say that the work is recorded.
+                // `Invalid` would imply that the work was recorded.
                 let is_invalid = error.kind() == ErrorKind::Invalid;
                 let kind = if is_invalid { ErrorKind::Unsupported } else { error.kind() };
                 Err(key.not_recorded(kind).outcome_unknown().because(error))
@@ -533,7 +535,7 @@ impl Processing {
         }
     }
 
-    /// Frees the id after a failure of the work. It fails like [`Guard::release`].
+    /// Frees the ID after the work has failed. See [`Guard::release`] for errors.
     pub async fn release(self) -> Result<Released> {
         self.guard.release().await
     }

@@ -1,4 +1,4 @@
-//! The patterns that are built from locks and records. `core::recipes` has the rules.
+//! Higher-level patterns built on locks and records. Their rules are in `core::recipes`.
 
 pub(crate) mod freeze;
 pub(crate) mod idempotency;

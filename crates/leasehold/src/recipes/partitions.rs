@@ -1,4 +1,4 @@
-//! Partitions that are spread over the living workers of a group.
+//! Distributes partitions across the live workers of a group.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::convert::Infallible;
@@ -24,14 +24,14 @@ use crate::records::AT_ONCE;
 
 const ATTEMPT: &str = "distribute the partitions of";
 
-/// The pause between two looks at the group. It is ten times as long at a slow store.
+/// How often a worker polls the group. Slow stores use ten times this interval.
 const PAUSE: Duration = Duration::from_millis(500);
-/// How long a step waits for one answer, and for how long it begins to read more partitions. A step
-/// thus ends before a gateway gives it up.
+/// The timeout for one response, and the time after which a step starts no more reads. Together
+/// they keep a step within a gateway's timeout.
 const ANSWER: Duration = Duration::from_secs(3);
 const SEARCH: Duration = Duration::from_secs(2);
 
-/// A group of workers that share some partitions. The partition `NAME` of the group `GROUP` is the
+/// A group of workers that share a set of partitions. Partition `NAME` of group `GROUP` is the
 /// mutex `GROUP/NAME`. See [the guide](crate::guide::pool).
 ///
 /// ```
@@ -42,7 +42,7 @@ const SEARCH: Duration = Duration::from_secs(2);
 /// tokio::spawn(async move {
 ///     println!("{} has the fence {}", partition.name(), partition.guard.fence());
 ///     partition.revoked().cancelled().await;
-///     // Finish the work here. The next owner begins when the partition is dropped.
+///     // Finish the work here. The next owner starts when the partition is dropped.
 ///     drop(partition);
 /// });
 /// # Ok(()) });
@@ -50,47 +50,47 @@ const SEARCH: Duration = Duration::from_secs(2);
 #[derive(Debug, Clone)]
 pub struct PartitionGroup {
     client: Client,
-    /// Each worker is a reader of the group's key, with its id in the note.
+    /// Each worker holds a read lock on the group's key, with its ID in the note.
     membership: Lock,
     partitions: Arc<[(String, Lock)]>,
 }
 
-/// The steps by which a worker gets its share.
+/// The actions that a worker should take to reach its share.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Rebalance {
-    /// The partitions that it hands over.
+    /// The partitions to hand over.
     pub release: Vec<String>,
-    /// The partitions that were free. It tries them in this order, until it has got `wanted` of them.
+    /// Partitions that were free. Try them in order until `wanted` are acquired.
     pub acquire: Vec<String>,
-    /// How many partitions it lacks.
+    /// How many more partitions the worker needs.
     pub wanted: usize,
-    /// The pause before it asks again.
+    /// The delay before the next step.
     pub again: Duration,
-    /// After the partitions, it tries the group's key as a reader with this note. Then it releases
-    /// its earlier hold of that key, also after a refusal.
+    /// If set, try a read lock on the group's key with this note after handling the partitions.
+    /// Then release the previous hold on that key, even if the attempt failed.
     pub join: Option<String>,
-    /// The warnings for its log.
+    /// Warnings to log.
     pub warnings: Vec<String>,
-    /// The `state` of its next report.
+    /// The `state` to pass in the next report.
     pub state: String,
 }
 
-/// The input of [`PartitionGroup::step`], from a worker that takes its locks by itself.
+/// The input to [`PartitionGroup::step`], from a worker that manages its own locks.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct WorkerReport {
-    /// Whether it holds the key of the group.
+    /// Whether the worker holds the group's key.
     pub is_joined: bool,
-    /// The partitions whose work goes on.
+    /// The partitions that it is working on.
     pub owned: Vec<String>,
-    /// The partitions whose work has to stop, after a hand-over or a loss, and has not ended.
+    /// The partitions whose work is still stopping after a handover or loss.
     pub stopping: Vec<String>,
-    /// The `state` of the last answer. It is empty at first.
+    /// The `state` from the previous step, initially empty.
     pub state: String,
 }
 
-/// The form in which a worker carries its state from step to step, so that any gateway can answer.
+/// The state that a worker carries between steps, so that any gateway can serve it.
 #[derive(Serialize, Deserialize)]
 #[serde(remote = "Worker")]
 struct State {
@@ -111,19 +111,20 @@ struct Work {
     ended: CancellationToken,
 }
 
-/// The partitions that a worker gains. Dropping this leaves the group, and revokes all of them.
+/// The partitions assigned to a worker. Dropping this leaves the group and revokes them all.
 #[derive(Debug)]
 pub struct Partitions {
     gains: mpsc::UnboundedReceiver<Result<Partition>>,
     _task: AbortOnDropHandle<()>,
 }
 
-/// A partition that this worker owns. Dropping it hands the partition over. Keep it until its work
-/// has ended: also after a loss, this worker does not gain the partition again before the drop.
+/// A partition that this worker owns. Dropping it hands the partition over, so keep it until its
+/// work has stopped. Even after a loss, this worker does not regain the partition until it is
+/// dropped.
 #[derive(Debug)]
 #[must_use = "dropping a partition hands it over"]
 pub struct Partition {
-    /// The hold, with the fencing token of this owner.
+    /// The partition's lock and fencing token.
     pub guard: Guard,
     name: String,
     revoked: CancellationToken,
@@ -131,14 +132,15 @@ pub struct Partition {
 }
 
 impl Partition {
-    /// The name, without that of the group.
+    /// Returns the name, without the group prefix.
     #[must_use]
     pub fn name(&self) -> &str {
         &self.name
     }
 
-    /// Is cancelled when the partition should go to another worker, or is lost. After a loss,
-    /// [`Guard::check`] fails and the work must stop at once. Otherwise the work may finish first.
+    /// Returns a token that is cancelled when the partition is lost or should be handed over. After
+    /// a loss, [`Guard::check`] fails and the work must stop immediately. Otherwise it may finish
+    /// first.
     #[must_use]
     pub fn revoked(&self) -> CancellationToken {
         self.revoked.child_token()
@@ -146,11 +148,11 @@ impl Partition {
 }
 
 impl Partitions {
-    /// Waits for the next partition that this worker gains. Cancel safe.
+    /// Waits for the next partition assigned to this worker. Cancel safe.
     ///
     /// # Errors
     ///
-    /// For problems that do not go away by waiting. The worker has then left the group.
+    /// Fails on a permanent error, after which the worker has left the group.
     pub async fn next(&mut self) -> Result<Partition> {
         let ended = || {
             Error::new(ErrorKind::Invalid, "wait for a partition", "the worker has left the group")
@@ -160,12 +162,12 @@ impl Partitions {
 }
 
 impl Client {
-    /// The group `group` with the partitions `names`, which all its workers must agree on. This does
-    /// nothing in the store.
+    /// Creates a partition group. All its workers must pass the same `names`. Performs no I/O.
     ///
     /// # Errors
     ///
-    /// If a name is empty or given twice, with no names or too many, and at a store without readers.
+    /// Fails if a name is empty or duplicated, if there are no names or too many, or if the store
+    /// does not support read locks.
     pub fn partition_group(
         &self,
         group: impl TryInto<Key, Error: fmt::Display>,
@@ -193,19 +195,19 @@ impl Client {
 }
 
 impl PartitionGroup {
-    /// The greatest number of partitions.
+    /// The maximum number of partitions.
     pub const MAX_PARTITIONS: usize = 4096;
 
-    /// The locks of the partitions.
+    /// Returns the partitions' locks.
     pub fn locks(&self) -> impl Iterator<Item = &Lock> {
         self.partitions.iter().map(|(_, lock)| lock)
     }
 
-    /// Joins the group as one worker. A task of tokio keeps its share until the result is dropped.
+    /// Joins the group as one worker. A Tokio task maintains its share until the result is dropped.
     ///
     /// # Errors
     ///
-    /// Outside a runtime of tokio, and if the client is closed.
+    /// Fails outside a Tokio runtime, or if the client is closed.
     pub fn join(&self) -> Result<Partitions> {
         self.membership.handle().ensure_task()?;
         let (group, (sender, gains)) = (self.clone(), mpsc::unbounded_channel());
@@ -267,18 +269,19 @@ impl PartitionGroup {
         }
     }
 
-    /// A shard that falls silent must not keep the worker from the other shards for a whole TTL.
+    /// An unresponsive shard must not keep the worker from the other shards for a whole TTL.
     async fn try_lock(&self, lock: &Lock) -> Result<Option<Guard>> {
         let (keys, trying) = (std::slice::from_ref(lock.key()), Box::pin(lock.try_lock()));
         self.client.with_response_timeout(keys, Some(ANSWER * 2), trying).await
     }
 
-    /// Like [`PartitionGroup::step`], for a worker that keeps no state and is a reader of the group's
-    /// key with the note `member`. Beside such a worker, each dead member keeps a share.
+    /// Like [`PartitionGroup::step`], for a stateless worker that holds a read lock on the group's
+    /// key with the note `member`. While such a worker is in the group, dead members keep their
+    /// shares.
     ///
     /// # Errors
     ///
-    /// If the store cannot be reached or refuses.
+    /// Fails if a store request fails.
     pub async fn rebalance(&self, member: &str, owned: &[String]) -> Result<Rebalance> {
         let report = WorkerReport { owned: owned.to_vec(), ..WorkerReport::default() };
         let mut worker = Worker::default();
@@ -288,14 +291,14 @@ impl PartitionGroup {
         Ok(Rebalance { release, acquire, wanted, again: self.pause(), ..Rebalance::default() })
     }
 
-    /// One step of [`PartitionGroup::join`], for a worker that takes its locks by itself. `member` is
-    /// its random id. This only reads.
+    /// Computes one step of [`PartitionGroup::join`] for a worker that manages its own locks.
+    /// `member` is its random ID. This only reads from the store.
     ///
     /// # Errors
     ///
-    /// If the store refuses, or shows neither the group nor a partition.
+    /// Fails if the store rejects a request, or if neither the group nor any partition can be read.
     pub async fn step(&self, member: &str, report: &WorkerReport) -> Result<Rebalance> {
-        // With the state of another version, the worker begins anew and keeps its partitions.
+        // State from another version is reset, and the worker keeps its partitions.
         let mut state = serde_json::Deserializer::from_str(&report.state);
         let mut worker = State::deserialize(&mut state).unwrap_or_default();
         let plan = self.decide(member, report, &mut worker).await?;
@@ -367,8 +370,8 @@ impl PartitionGroup {
         if self.client.store().guarantees().answers_slowly { PAUSE * 10 } else { PAUSE }
     }
 
-    /// Reads the wanted partitions, at each shard by itself. It may run out of time, so each
-    /// `round` begins at another place.
+    /// Reads the wanted partitions, each shard independently. Time may run out, so each `round`
+    /// starts at a different offset.
     async fn search(
         &self,
         is_wanted: impl Fn(usize) -> bool,
@@ -447,7 +450,7 @@ fn see(partition: &Line) -> Seen {
     }
 }
 
-/// A quarantine may hide workers and owners, so it counts as no answer.
+/// A quarantine may hide workers and owners, so it is treated as an error.
 async fn look(lock: &Lock, most: usize) -> Result<Line> {
     let (handle, key) = (lock.handle(), lock.key());
     let head = handle.shared.answered_within(ANSWER, "inspect", handle.store().head(key, most));

@@ -1,4 +1,4 @@
-//! One lock of several: the first that is free.
+//! Pools, which acquire whichever of several locks is free first.
 
 use std::collections::BTreeSet;
 use std::pin::pin;
@@ -14,16 +14,17 @@ use crate::lock::{Attempt, Lock};
 
 const ATTEMPT: &str = "lock a member of a pool";
 
-/// After this silence of a member, the members at other shards are tried.
+/// If a member does not respond within this time, members on other shards are tried.
 const HEDGE: Duration = Duration::from_millis(250);
-/// After this silence, all members are tried, because the nodes of a cluster fail one by one too.
+/// After this long without a response, all members are tried, because cluster nodes also fail
+/// individually.
 const SILENCE: Duration = Duration::from_secs(2);
 
-/// Locks of which a caller needs any one, such as staging servers or worker ids. [`Guard::key`] says
-/// which it got. See [the guide](crate::guide::pool).
+/// A set of interchangeable locks, such as staging servers or worker IDs. [`Guard::key`] identifies
+/// the one you acquired. See [the guide](crate::guide::pool).
 ///
-/// A waiter stands in the queue of each member. So waiters are served in order, also beside those
-/// of other pools and of single keys.
+/// A waiter joins every member's queue, so it is served in order with waiters for other pools and
+/// single keys.
 ///
 /// ```
 /// # leasehold::doc_test(async {
@@ -40,15 +41,15 @@ pub struct Pool {
 }
 
 impl Pool {
-    /// The greatest number of members.
+    /// The maximum number of members.
     pub const MAX_MEMBERS: usize = 1024;
 
-    /// A pool of these locks. If several are free, a caller gets the first in this order.
+    /// Creates a pool. If several members are free, the first in this order is acquired.
     ///
     /// # Errors
     ///
-    /// [`ErrorKind::Invalid`] without members or with too many, if a key is named twice, and for a
-    /// lock whose [newest waiter wins](Lock::newest_wins).
+    /// [`ErrorKind::Invalid`] if there are no members or too many, a key is duplicated, or a lock
+    /// uses [`Lock::newest_wins`].
     pub fn new(members: impl IntoIterator<Item = Lock>) -> Result<Self> {
         let members: Vec<_> = members.into_iter().map(Lock::one_of_several).collect();
         if !(1..=Self::MAX_MEMBERS).contains(&members.len()) {
@@ -73,18 +74,18 @@ impl Pool {
         Ok(Self { members })
     }
 
-    /// The members, in their order.
+    /// Returns the members in order.
     #[must_use]
     pub fn members(&self) -> &[Lock] {
         &self.members
     }
 
-    /// Takes the first member that is free. Returns `None` if all are taken.
+    /// Acquires the first free member, or returns `None` if all are busy.
     ///
     /// # Errors
     ///
-    /// As for [`Lock::try_lock`]. A member that cannot be reached is passed over, and its error is
-    /// returned only if no other member is free.
+    /// Any error from [`Lock::try_lock`]. An unreachable member is skipped, and its error is only
+    /// returned if no other member is free.
     pub async fn try_lock(&self) -> Result<Option<Guard>> {
         Ok(match self.attempt().await? {
             Attempt::Held(guard) => Some(guard),
@@ -92,13 +93,13 @@ impl Pool {
         })
     }
 
-    /// Like [`Pool::try_lock`], but also returns the holder of the first member if none is free.
+    /// Like [`Pool::try_lock`], but also returns the first member's holder if none is free.
     pub async fn attempt(&self) -> Result<Attempt> {
         self.attempt_with(false, Lock::attempt).await
     }
 
-    /// Like [`Pool::attempt`], with another way to try one member, which must be cancel safe. A caller
-    /// that `waits` afterwards gets the error about a silent member soon.
+    /// Like [`Pool::attempt`], with a custom, cancel-safe function for trying a member. Set `waits`
+    /// if you will wait afterwards, to fail sooner on an unresponsive member.
     pub async fn attempt_with<'a, G, F: Future<Output = Result<Attempt<G>>>>(
         &'a self,
         waits: bool,
@@ -128,7 +129,7 @@ impl Pool {
             };
             open.remove(&at);
             if is_sharded && outcome.is_err() && !silence.is_zero() {
-                // Each further member of a silent shard would cost another timeout.
+                // Each remaining member on an unresponsive shard would cost another timeout.
                 let is_elsewhere = |it: &usize| !share_a_session(&all[at], &all[*it]);
                 untried.retain(is_elsewhere);
                 open.retain(is_elsewhere);
@@ -147,7 +148,8 @@ impl Pool {
         trouble.map_or_else(|| refusal.ok_or_else(silent), Err)
     }
 
-    /// Waits for any member. It fails and is cancel safe like [`Lock::lock`].
+    /// Acquires any member, waiting as long as necessary. See [`Lock::lock`] for errors and cancel
+    /// safety.
     pub async fn lock(&self) -> Result<Guard> {
         let guard = self.first_grant().await;
         self.leave_others(guard).await
@@ -157,14 +159,14 @@ impl Pool {
         match self.attempt_with(true, Lock::attempt).await {
             Ok(Attempt::Held(guard)) => return Ok(guard),
             Err(error) if !error.is_transient() => return Err(error),
-            // The wait goes on through this trouble and reports it.
+            // The wait below retries and reports transient errors.
             Ok(Attempt::Refused(_)) | Err(_) => {}
         }
         select_all(self.members.iter().map(|member| Box::pin(member.lock()))).await.0
     }
 
-    /// A caller that detaches its hold would keep the other places of its session alive with it.
-    /// Another shard may be down, so the caller hardly waits for that.
+    /// Waits for the other queue positions to be released, or detaching the hold would keep them
+    /// alive in its session. Other shards may be down, so it only waits briefly for those.
     async fn leave_others(&self, guard: Result<Guard>) -> Result<Guard> {
         let own = guard.as_ref().ok().map(|guard| &guard.handle().shared);
         let leaving = self.members.iter().map(|member| {
@@ -177,7 +179,7 @@ impl Pool {
         guard
     }
 
-    /// Like [`Pool::lock`], but waits at most for `wait`. It fails like [`Lock::lock_within`].
+    /// Acquires any member, waiting at most `wait`. See [`Lock::lock_within`] for errors.
     pub async fn lock_within(&self, wait: Duration) -> Result<Guard> {
         let handle = self.members[0].handle();
         if wait.is_zero() {

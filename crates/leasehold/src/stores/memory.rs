@@ -21,14 +21,14 @@ use leasehold_store::{Descriptor, text};
 
 use crate::clock;
 
-/// The properties of this store. The page above has their conditions and the missing ones.
+/// See the module documentation for conditions and missing properties.
 const PROPERTIES: Properties =
     Properties::of(&[Property::Line, Property::Wakes, Property::Counting, Property::Records]);
 
-/// The greatest fence that any store in this process has issued.
+/// The highest fencing token issued by any in-memory store in this process.
 static LAST_FENCE: AtomicU64 = AtomicU64::new(0);
 
-/// This kind of store: its URL, and how to open it.
+/// The descriptor for `memory:` URLs.
 pub const DESCRIPTOR: Descriptor = {
     let mut kind = Descriptor::new("memory", &["memory"], |url| match url {
         "memory:" => Ok(Arc::new(Memory::new())),
@@ -39,7 +39,7 @@ pub const DESCRIPTOR: Descriptor = {
     kind
 };
 
-/// A store in this process's memory. Clones are handles to the same store.
+/// A store in this process's memory. Clones share the same store.
 ///
 /// ```
 /// # leasehold::doc_test(async {
@@ -62,20 +62,19 @@ struct MemoryState {
 }
 
 impl Memory {
-    /// An empty store.
+    /// Creates an empty store.
     #[must_use]
     pub fn new() -> Self {
         Self::default()
     }
 
-    /// Forgets all sessions and claims, like a server that had them only in its memory and crashed.
-    /// Keeps the records. The fences go on from the clock.
+    /// Simulates a crash that loses all sessions and claims but keeps records. Fencing tokens
+    /// continue from the clock.
     #[cfg(feature = "simulation")]
     pub fn forget(&self) {
         self.table().forget(leasehold_store::clock::wall_micros());
     }
 
-    /// Returns whether the claim had an owner.
     fn tell_revoked(&self, claim: ClaimId, owner: Option<SessionId>) -> bool {
         let Some(session) = owner else { return false };
         self.shared.mailbox.disturb(&session);
@@ -83,14 +82,14 @@ impl Memory {
         true
     }
 
-    /// Runs one step of the rule, and then wakes the claims that it granted.
+    /// Runs one table operation, and wakes the claims that it granted.
     fn step<T>(&self, step: impl FnOnce(&mut Table) -> T) -> T {
         let mut table = self.table();
         let outcome = if clock::is_simulated() {
-            step(&mut table) // a seed must not depend on other stores in the process
+            step(&mut table) // a seeded run must not depend on other stores
         } else {
-            // Tests share one database between clients and processes, so a fence must also exceed
-            // those of other stores. Microseconds since 1970 stay below 2^53 until the year 2255.
+            // Tests share one database between clients and processes, so tokens must also exceed
+            // those of other stores. Unix microseconds stay below 2^53 until 2255.
             let now = leasehold_store::clock::wall_micros();
             table.raise_fences(now.max(LAST_FENCE.load(Ordering::SeqCst)));
             let outcome = step(&mut table);
@@ -106,8 +105,7 @@ impl Memory {
     }
 
     fn table(&self) -> MutexGuard<'_, Table> {
-        // A panic inside the table is a bug, and the table may then break the rule. So all later
-        // calls panic too.
+        // After a panic, the table may violate mutual exclusion, so all later calls panic too.
         self.shared.table.lock().unwrap_or_else(|poisoned: PoisonError<_>| {
             panic!("the in-memory store panicked before: {poisoned}")
         })

@@ -18,8 +18,8 @@ pub use memory::Memory;
 use prefixed::Prefixed;
 pub use shard::Shards;
 
-/// Makes a module of each store's crate, and lists their descriptors. A user's feature is called
-/// like the module. Other schemes are named here, because a build without the store needs them.
+/// Re-exports each store crate as a module, and lists the descriptors. The user-facing feature has
+/// the module's name. Extra schemes are listed here, because builds without the store need them.
 macro_rules! built_in {
     ($($feature:literal $(| $scheme:literal)*: $module:ident = $source:ident::$store:ident;)+) => {
         $(
@@ -29,7 +29,7 @@ macro_rules! built_in {
         )+
         const BUILT_IN: &[Descriptor] =
             &[memory::DESCRIPTOR, $(#[cfg(feature = $feature)] $source::DESCRIPTOR),+];
-        /// Each feature with its other schemes, and whether this build has it.
+        /// Each feature's name and extra schemes, and whether it is enabled.
         const FEATURES: &[(&[&str], bool)] =
             &[$((&[stringify!($module) $(, $scheme)*], cfg!(feature = $feature))),+];
     };
@@ -49,15 +49,15 @@ built_in! {
     "dynamodb": dynamodb = leasehold_dynamodb::Dynamodb;
 }
 
-/// The kinds of stores that the program has added.
 static REGISTERED: RwLock<Vec<Descriptor>> = RwLock::new(Vec::new());
 
-/// Adds a kind of store to this process. [`connect`] and [`Client::open`](crate::Client::open) then
-/// take its URLs, also with `prefix` and as shards.
+/// Registers a custom store type in this process. [`connect`] and
+/// [`Client::open`](crate::Client::open) then accept its URLs, including with `prefix` and as
+/// shards.
 ///
 /// # Errors
 ///
-/// [`ErrorKind::Invalid`] if it has no scheme, or one that is not valid or that another store has.
+/// [`ErrorKind::Invalid`] if it has no scheme, or a scheme is invalid or already taken.
 pub fn register(kind: Descriptor) -> Result<()> {
     let refused = |detail: String| Err(Error::new(ErrorKind::Invalid, "register a store", detail));
     if kind.schemes.is_empty() {
@@ -82,29 +82,29 @@ pub fn register(kind: Descriptor) -> Result<()> {
     Ok(())
 }
 
-/// The kinds of stores of this build, and then those that were [registered](register).
+/// Returns the built-in store types, followed by the [registered](register) ones.
 #[must_use]
 pub fn descriptors() -> Vec<Descriptor> {
     let registered = REGISTERED.read().unwrap_or_else(PoisonError::into_inner);
     BUILT_IN.iter().chain(&*registered).copied().collect()
 }
 
-/// The store for `url`. This only parses and checks; no IO happens before the store is used.
+/// Creates a store from `url`. Performs no I/O until the store is used.
 ///
 /// # Errors
 ///
-/// [`ErrorKind::Invalid`] for a URL without a store or with invalid parts,
-/// [`ErrorKind::Unsupported`] for a store that this build does not contain.
+/// [`ErrorKind::Invalid`] for an invalid URL, or [`ErrorKind::Unsupported`] if the store is not in
+/// this build.
 pub fn connect(url: &str) -> Result<Arc<dyn Store>> {
     connect_with(url, None)
 }
 
-/// Like [`connect`], with the credentials of a provider in place of a password in the URL.
+/// Like [`connect`], but takes credentials from `provider` instead of the URL.
 ///
 /// # Errors
 ///
-/// With a provider, also [`ErrorKind::Invalid`] if the URL has a password or names its file, and
-/// [`ErrorKind::Unsupported`] for a store without a password.
+/// With a provider, also [`ErrorKind::Invalid`] if the URL has a password or password file, and
+/// [`ErrorKind::Unsupported`] if the store does not use passwords.
 pub fn connect_with(url: &str, provider: Option<&CredentialsProvider>) -> Result<Arc<dyn Store>> {
     if text::line(url)?.starts_with(SHARD) {
         Ok(Arc::new(shards_with(url, provider)?))
@@ -113,16 +113,16 @@ pub fn connect_with(url: &str, provider: Option<&CredentialsProvider>) -> Result
     }
 }
 
-/// The stores of `shard:URL,URL,…`, for an operator who [changes](Shards::adopt) them.
+/// Parses `shard:URL,URL,…` into [`Shards`], for [resharding](Shards::adopt).
 ///
 /// # Errors
 ///
-/// As for [`connect`] and [`Shards::new`].
+/// Any error from [`connect`] or [`Shards::new`].
 pub fn shards(url: &str) -> Result<Shards> {
     shards_with(url, None)
 }
 
-/// Like [`shards`], with one provider for all of them, as in [`connect_with`].
+/// Like [`shards`], with one credentials provider for all shards, as in [`connect_with`].
 pub fn shards_with(url: &str, provider: Option<&CredentialsProvider>) -> Result<Shards> {
     let urls = text::line(url)?.strip_prefix(SHARD).ok_or_else(|| {
         text::invalid("to use several stores, write a URL such as shard:redis://a,redis://b")
@@ -130,7 +130,7 @@ pub fn shards_with(url: &str, provider: Option<&CredentialsProvider>) -> Result<
     Shards::new(shard::urls(urls).into_iter().map(|url| one(url, provider)).collect::<Result<_>>()?)
 }
 
-/// A feature of this crate that `url` needs, and that this build lacks.
+/// Returns a Cargo feature that `url` needs and this build lacks, if any.
 #[must_use]
 pub fn missing_feature(url: &str) -> Option<&'static str> {
     let url = leasehold_store::input::trimmed(url);
@@ -143,13 +143,13 @@ pub fn missing_feature(url: &str) -> Option<&'static str> {
     (!is_built && !is_registered).then_some(feature)
 }
 
-/// The features of the stores that this build lacks.
+/// Returns the store features that this build lacks.
 #[must_use]
 pub fn absent_features() -> Vec<&'static str> {
     FEATURES.iter().filter(|(_, is_built)| !is_built).map(|(names, _)| names[0]).collect()
 }
 
-/// `NAMEs` and `NAME+…` are schemes of the store `NAME` too.
+/// `NAMEs` and `NAME+…` also belong to the store `NAME`.
 fn feature_of(scheme: &str) -> Option<(&'static str, bool)> {
     let stem = scheme.split('+').next()?;
     let is_named = |name: &&str| matches!(stem.strip_prefix(name), Some("" | "s"));
@@ -157,7 +157,6 @@ fn feature_of(scheme: &str) -> Option<(&'static str, bool)> {
     Some((names[0], *is_built))
 }
 
-/// The beginning of a URL that names several stores.
 const SHARD: &str = "shard:";
 
 fn one(url: &str, provider: Option<&CredentialsProvider>) -> Result<Arc<dyn Store>> {
@@ -207,7 +206,7 @@ fn without_prefix(url: &str, provider: Option<&CredentialsProvider>) -> Result<A
                       s3://BUCKET/PREFIX?endpoint=https://HOST, gs:// or az://";
         return Err(unsupported(detail.to_owned()));
     }
-    // The text before the colon may be a part of a password, so it is not repeated.
+    // Do not echo the scheme, which may be part of a password.
     let schemes = kinds.iter().flat_map(|kind| kind.schemes).filter(|known| **known != "memory");
     let schemes: Vec<_> =
         schemes.copied().chain(["shard", "and memory for single-process tests"]).collect();
@@ -215,7 +214,7 @@ fn without_prefix(url: &str, provider: Option<&CredentialsProvider>) -> Result<A
     Err(unsupported(detail))
 }
 
-/// The advice for a form that only the clients of one language have.
+/// Returns advice for JDBC URLs and Go DSNs.
 fn of_another_client(url: &str) -> Option<&'static str> {
     let is_of_go = !url.contains("://")
         && !url.starts_with("sqlite:")
@@ -229,8 +228,8 @@ fn of_another_client(url: &str) -> Option<&'static str> {
     }
 }
 
-/// Whether `url` has a password in it: as a part of its own, or as an option. Such a URL must not
-/// be shown or passed on. The `Display` of its [`Store`] shows it without the password.
+/// Returns whether `url` contains a password, either in its user info or as an option. Never
+/// display or forward such a URL. The [`Store`]'s `Display` output omits the password.
 #[must_use]
 pub fn has_password(url: &str) -> bool {
     if let Some(urls) = leasehold_store::input::trimmed(url).strip_prefix(SHARD) {
@@ -239,7 +238,7 @@ pub fn has_password(url: &str) -> bool {
     url::has_password(url)
 }
 
-/// Names the missing properties, and the stores that have them for such holds.
+/// Describes the missing properties and the stores that have them.
 pub(crate) fn without(missing: Properties, detached: bool) -> String {
     let of_holds = |has: Properties| if detached { has.of_detached() } else { has };
     let having = |wanted: Properties| {
@@ -253,8 +252,8 @@ pub(crate) fn without(missing: Properties, detached: bool) -> String {
     format!("it lacks these demanded properties (stores that have them are in brackets): {lacks}")
 }
 
-/// The end that a URL lacks, if the store would have everything that is demanded with it. This is
-/// the option `quarantine` of Redis. `longest` is the longest TTL of the store's clients.
+/// Returns the Redis `quarantine` option to append to `url`, if that would satisfy `demand`.
+/// `longest` is the longest TTL among the store's clients.
 pub(crate) fn lacking_option(
     url: &str,
     demand: Properties,
@@ -344,24 +343,23 @@ mod tests {
         assert!(connect("yours:").is_err(), "a refusal registers nothing");
     }
 
-    /// Once, `shard` was missing, and `memory` looked like the other stores.
+    /// The list must include `shard`, and mark `memory` as being for tests.
     #[test]
     fn an_unknown_scheme_is_answered_with_the_known_ones() {
         let said = connect("nosuch://h").unwrap_err().to_string();
         assert!(said.ends_with("shard, and memory for single-process tests"), "{said}");
     }
 
-    /// Once, the words for the same request depended on the store.
     #[tokio::test]
     async fn all_stores_name_themselves_and_requests_alike() {
         let id = ClaimId::from_random([1; 16]);
         let claim = Claim::exclusive(id, Key::new("k").unwrap(), Note::default());
         let hex = "0123456789abcdef";
         let schemes = BUILT_IN[1..].iter().flat_map(|kind| kind.schemes).copied();
-        // The URLs of these clouds contain no keys, so their driver would look for credentials.
+        // These URLs contain no keys, so their drivers would search for credentials.
         let schemes = schemes.filter(|scheme| !["gs", "az"].contains(scheme));
         for scheme in schemes.filter(|scheme| !scheme.contains('+')) {
-            // Nobody is there. The names of sessions are those that each store gives.
+            // Nothing listens at these addresses. Session IDs follow each store's format.
             let (place, session) = match scheme {
                 "sqlite" => ("/dev/null/locks.db", hex.repeat(2)),
                 "redis" | "rediss" => ("//127.0.0.1:1", format!("{}.30000.", hex.repeat(2))),
@@ -385,7 +383,7 @@ mod tests {
                 (store.renew(&session, roll).await.map(drop), "could not renew the session at "),
                 (store.leave(&session, &claim).await.map(drop), "could not release \"k\" at "),
             ] {
-                // A store over a register renews each key by itself.
+                // Register stores renew each key separately.
                 let said = answer.unwrap_err().to_string();
                 let said = said.replace("renew \"k\"", "renew the session");
                 assert!(said.starts_with(says), "{said}");

@@ -1,4 +1,4 @@
-//! A part of a store: all keys that begin with a prefix. This is the option `prefix` of every URL.
+//! Implements the `prefix` URL option, which namespaces all keys in a store.
 
 use std::borrow::Cow;
 use std::fmt;
@@ -19,9 +19,9 @@ use percent_encoding::{percent_decode_str, utf8_percent_encode};
 
 use leasehold_store::text::{PLAIN, invalid, is_rest_of_password};
 
-/// Takes the option `prefix` out of a URL. Returns the rest of the URL, and the prefix.
+/// Splits the `prefix` option from a URL.
 pub(super) fn split(url: &str) -> Result<(Cow<'_, str>, Option<Key>)> {
-    // If the `?` is in a password, the store refuses the URL and explains it.
+    // If the `?` is part of a password, the store rejects the URL with an explanation.
     let options = url.split_once('?').filter(|(_, options)| !is_rest_of_password(options));
     let Some((base, options)) = options else { return Ok((url.into(), None)) };
     let (prefixes, others): (Vec<_>, Vec<_>) =
@@ -42,14 +42,13 @@ pub(super) fn split(url: &str) -> Result<(Cow<'_, str>, Option<Key>)> {
     Ok((rest.into(), Some(prefix)))
 }
 
-/// The keys of a store that begin with `prefix`. Callers see these keys without the prefix.
+/// A view of the keys under `prefix`. Callers see them without the prefix.
 pub(super) struct Prefixed {
     pub(super) store: Arc<dyn Store>,
     pub(super) prefix: Key,
 }
 
 impl Prefixed {
-    /// The name of a key in the store.
     fn key(&self, key: &Key) -> Result<Key> {
         Key::new(&[self.prefix.as_str(), key.as_str()].concat()).map_err(|error| {
             let detail =
@@ -68,7 +67,7 @@ impl Prefixed {
         claims.iter().map(|claim| self.claim(claim)).collect()
     }
 
-    /// The outcome of a request, with the error as the caller knows the key and the store.
+    /// Rewrites an error to use the caller's key and store URL.
     fn told<T>(&self, outcome: Result<T>) -> Result<T> {
         outcome.map_err(|error| {
             let key = error.key().and_then(|key| self.without_prefix(key));
@@ -80,7 +79,7 @@ impl Prefixed {
         })
     }
 
-    /// The key as callers see it. `None` for the prefix alone, which is a key of others.
+    /// Returns `None` for the bare prefix, which is outside this namespace.
     fn without_prefix(&self, key: &Key) -> Option<Key> {
         Key::new(key.as_str().strip_prefix(self.prefix.as_str())?).ok()
     }
@@ -93,7 +92,7 @@ impl Store for Prefixed {
         self.store.guarantees()
     }
 
-    /// A prefix belongs to one store. The URL of each shard has its own.
+    /// A prefix applies to a single store. Each shard's URL has its own.
     fn shards(&self) -> Vec<Arc<dyn Store>> {
         Vec::new()
     }
@@ -240,7 +239,6 @@ impl Examine for Prefixed {
     }
 }
 
-/// The URL of the store, with the prefix as it is given there.
 impl fmt::Display for Prefixed {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let store = self.store.to_string();
@@ -286,8 +284,7 @@ mod tests {
         }
     }
 
-    /// The condition once had the key without the prefix. With a prefix, no job ran then and nobody
-    /// led, because most stores compare the key.
+    /// The write condition must use the prefixed key, because most stores compare it.
     #[tokio::test]
     async fn a_record_is_written_under_a_hold() {
         let client = crate::Client::open("memory:?prefix=app/").unwrap();

@@ -1,10 +1,10 @@
-//! The part of a transaction that the application supplies: its connection to the database.
+//! The database connection that an application supplies for fenced transactions.
 
 use std::fmt;
 
 use super::sql;
 
-/// The database that has the application's data.
+/// The type of database that holds the application's data.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Dialect {
@@ -17,13 +17,14 @@ pub enum Dialect {
 }
 
 impl Dialect {
-    /// The statements that create the two tables. They are safe to run again.
+    /// Returns the idempotent statements that create the two required tables.
     #[must_use]
     pub const fn tables(self) -> &'static [&'static str] {
         self.sql().tables
     }
 
-    /// The statement that deletes up to 10,000 expired ids. It is safe at any time.
+    /// Returns a statement that deletes up to 10,000 expired idempotency keys. It is safe to run at
+    /// any time.
     #[must_use]
     pub const fn prune(self) -> &'static str {
         self.sql().prune
@@ -45,15 +46,15 @@ impl Dialect {
     }
 }
 
-/// One connection to the database, with any driver. A pool is no connection.
+/// A single database connection, from any driver. It must not be a pool.
 pub trait Connection {
-    /// The database at its other end.
+    /// The type of database.
     const DIALECT: Dialect;
 
-    /// Runs one statement, and returns the text in the first column of its first row. Do not prepare
-    /// a statement without parameters, because MySQL refuses this for some of them.
+    /// Runs one statement, and returns the first column of its first row as a string. Do not
+    /// prepare statements that have no parameters, because MySQL cannot prepare some of them.
     ///
-    /// After a lost lock has cancelled the work, this is called once more before `discard`.
+    /// If a lost lock cancels the work, this is called once more before `discard`.
     fn query(
         &mut self,
         statement: &str,
@@ -67,18 +68,17 @@ pub trait Connection {
         false
     }
 
-    /// Called before the connection is dropped with a transaction that may be open, as after a
-    /// cancellation. It must then be closed or rolled back. Otherwise its next user would commit a
-    /// part of the work.
+    /// Called before the connection is dropped while a transaction may be open, such as after a
+    /// cancellation. Close it or roll back, or its next user would commit partial work.
     fn discard(&mut self);
 }
 
-/// An error of the driver.
+/// A database driver error.
 #[derive(Debug)]
 pub struct DatabaseError {
-    /// The SQLSTATE of PostgreSQL, or the error number of MySQL. Empty if there is none.
+    /// The PostgreSQL SQLSTATE or MySQL error number, or empty if there is none.
     pub code: String,
-    /// The driver's own error.
+    /// The driver's original error.
     pub cause: Box<dyn std::error::Error + Send + Sync>,
 }
 

@@ -1,7 +1,7 @@
-//! Fenced transactions: the locks, the check of their fencing tokens and the commit in one call.
+//! Fenced transactions, which acquire locks, check their fencing tokens and commit in one call.
 //!
-//! The locks may be in any store. The data are in PostgreSQL, MySQL or `SQLite`, and the
-//! application supplies the [`Connection`]. Create [the tables](Dialect::tables) first.
+//! The locks can be in any store. Your data is in PostgreSQL, MySQL or `SQLite`, and you supply the
+//! [`Connection`]. Create [the tables](Dialect::tables) first.
 //!
 //! ```
 //! # use leasehold::transaction::Connection;
@@ -39,7 +39,7 @@ use crate::lock::{Lock, within};
 use crate::metrics::{self, IdOutcome};
 use crate::recipes::idempotency::{Delivery, IdempotencyKey};
 
-/// The keys of a fenced transaction.
+/// A fenced transaction on a set of keys.
 #[derive(Debug, Clone)]
 pub struct Transaction {
     client: Client,
@@ -47,7 +47,8 @@ pub struct Transaction {
     wait: Option<Duration>,
 }
 
-/// A transaction that takes effect once for its id. The id is a row that commits with the work.
+/// A transaction that takes effect once per ID. The ID is stored in a row that commits with the
+/// work.
 #[derive(Debug, Clone)]
 pub struct IdempotentTransaction {
     transaction: Transaction,
@@ -57,8 +58,7 @@ pub struct IdempotentTransaction {
 }
 
 impl Client {
-    /// A fenced transaction under the locks of `keys`. A key that is named twice counts once. This
-    /// does nothing in the store.
+    /// Creates a fenced transaction that locks `keys`, ignoring duplicates. Performs no I/O.
     pub fn transaction<K: TryInto<Key, Error: fmt::Display>>(
         &self,
         keys: impl IntoIterator<Item = K>,
@@ -71,14 +71,14 @@ impl Client {
 }
 
 impl Transaction {
-    /// The same transaction, which waits for its locks at most for `wait`.
+    /// Limits how long the transaction waits for its locks.
     #[must_use]
     pub fn wait(self, wait: Duration) -> Self {
         Self { wait: Some(wait), ..self }
     }
 
-    /// The same transaction with an idempotency key. It then needs no other key. If the id is also
-    /// one of the keys, it is locked once.
+    /// Adds an idempotency key, which makes other keys optional. An ID that is also one of the keys
+    /// is locked once.
     pub fn idempotent(
         self,
         id: impl TryInto<Key, Error: fmt::Display>,
@@ -88,20 +88,30 @@ impl Transaction {
         Ok(IdempotentTransaction { transaction: self, id, keep, fingerprint })
     }
 
-    /// Locks the keys, awaits `connect`, begins, checks the fencing tokens, runs `work`, commits and
-    /// releases. The guards are in the order of their keys. At a loss, the future of `work` is dropped.
-    /// If this future is dropped during the commit, the work may have taken effect.
+    /// Runs `work` in a fenced transaction.
     ///
-    /// `work` must not commit, or no error can roll it back. It must not run another transaction
-    /// either, which would commit alone.
+    /// This locks the keys, awaits `connect`, begins a transaction, checks the fencing tokens, runs
+    /// `work`, commits and releases. The guards are sorted by key. If a lock is lost, the `work`
+    /// future is dropped.
+    ///
+    /// `work` must not commit, or errors cannot roll it back. It must not run another transaction
+    /// either, because that would commit independently.
+    ///
+    /// # Cancel safety
+    ///
+    /// If the future is dropped during the commit, the work may have taken effect.
     ///
     /// # Errors
     ///
-    /// After [`ErrorKind::CommitUnknown`] the work may have taken effect. After any other error, the
-    /// call has not committed: the error of `work`, [`ErrorKind::Stale`] after a loss,
-    /// [`ErrorKind::Conflict`], and [`ErrorKind::Invalid`] for a missing table, a connection with an
-    /// open transaction, or work that ended the transaction itself. The wait fails like
-    /// [`Client::lock_all_within`].
+    /// After [`ErrorKind::CommitUnknown`], the work may have taken effect. After any other error,
+    /// this call has not committed:
+    ///
+    /// - Any error from `work` or [`Client::lock_all_within`].
+    /// - [`ErrorKind::Stale`] if a lock was lost.
+    /// - [`ErrorKind::Conflict`] if it conflicted with another database transaction.
+    /// - [`ErrorKind::Nested`] if an enclosing scope holds one of the keys.
+    /// - [`ErrorKind::Invalid`] if a table is missing, the connection is already in a transaction,
+    ///   or `work` committed or rolled back by itself.
     pub async fn run<C: Connection, T, E: From<Error>>(
         &self,
         connect: impl Future<Output = Result<C, E>>,
@@ -142,13 +152,13 @@ impl Transaction {
         let connection = connect.await?;
         let statements = Statements { connection, id, keys: &keys, values, may_be_open: false };
         let outcome = transact(statements, work, result, count).await;
-        // The commit has decided. If a release fails, the TTL ends the hold.
+        // The outcome is final. If a release fails, the lock expires.
         let releases: Vec<_> = keys.into_iter().chain(own).map(Guard::release).collect();
         join_all(releases).await;
         outcome
     }
 
-    /// Returns the guard of the id, unless the id is also a key, and the guards of the keys.
+    /// Returns the ID's guard, unless the ID is also a key, and the keys' guards.
     async fn lock(&self, id: Option<&Lock>) -> Result<(Option<Guard>, Vec<Guard>)> {
         if let Some(held) = self.locks.iter().chain(id).find(|lock| within::holds_key_of(lock)) {
             let detail = "the caller holds this key already; let the transaction alone lock it";
@@ -227,27 +237,28 @@ async fn transact<C: Connection, T, E: From<Error>>(
 }
 
 impl IdempotentTransaction {
-    /// As [`IdempotencyKey::keep`].
+    /// Sets how long the ID is remembered. See [`IdempotencyKey::keep`].
     pub fn keep(self, keep: Duration) -> Result<Self> {
         let invalid = |why| self.id.error(ErrorKind::Invalid, "process", format!("`keep`: {why}"));
         Record::new(&[], keep).map_err(invalid)?;
         Ok(Self { keep, ..self })
     }
 
-    /// As [`IdempotencyKey::payload`].
+    /// Binds the ID to a payload. See [`IdempotencyKey::payload`].
     #[must_use]
     pub fn payload(self, payload: &[u8]) -> Self {
         Self { fingerprint: to_hex(&Sha256::digest(payload)), ..self }
     }
 
-    /// [`Transaction::run`], unless the id is done. A result that is
-    /// [too large](IdempotencyKey::MAX_RESULT) is not stored, but its work is committed. On
-    /// PostgreSQL, the same applies to a result that contains a NUL.
+    /// Like [`Transaction::run`], but skips the work if the ID is already done.
+    ///
+    /// If the result is [too large](IdempotencyKey::MAX_RESULT), or contains NUL on PostgreSQL, the
+    /// work is committed without storing it.
     ///
     /// # Errors
     ///
-    /// Also [`ErrorKind::InProgress`] and [`ErrorKind::PayloadMismatch`]. It is safe to call again
-    /// after any error.
+    /// Also returns [`ErrorKind::InProgress`] and [`ErrorKind::PayloadMismatch`]. It is safe to
+    /// retry after any error.
     pub async fn run<C: Connection, E: From<Error>>(
         &self,
         connect: impl Future<Output = Result<C, E>>,

@@ -1,4 +1,5 @@
-//! Runs the generated statements on a connection, as `TRANSACTIONS.md` of the crate `operations` says.
+//! Runs the generated statements on a connection, following `TRANSACTIONS.md` in the `operations`
+//! crate.
 
 use std::time::Duration;
 
@@ -10,21 +11,21 @@ use crate::guard::Guard;
 
 pub(super) const ATTEMPT: &str = "run a transaction";
 
-/// How long `verify` may wait for a statement of the cancelled work that is still running.
+/// How long `verify` waits for a statement that the cancelled work left running.
 const VERIFY_TIMEOUT: Duration = Duration::from_secs(1);
 
-/// The answer of the database to the checks.
+/// The result of the checks that precede the work.
 pub(super) enum Checked {
     Passed,
-    /// The id is done, with this result.
+    /// The ID is already done, with this result.
     Done(Option<String>),
 }
 
-/// A connection, and the values of the parameters for one transaction.
+/// A connection and the parameter values for one transaction.
 pub(super) struct Statements<'a, C: Connection> {
     pub(super) connection: C,
     pub(super) id: Option<&'a Guard>,
-    /// In the order of the keys.
+    /// Sorted by key.
     pub(super) keys: &'a [Guard],
     pub(super) values: Vec<(&'static str, String)>,
     pub(super) may_be_open: bool,
@@ -43,10 +44,10 @@ impl<C: Connection> Statements<'_, C> {
         let sql = C::DIALECT.sql();
         let is_idle = self.connection.is_idle();
         self.values.push(("confirmed", if is_idle { "yes" } else { "no" }.to_owned()));
-        // The probe of `SQLite` begins a transaction too.
+        // `SQLite`'s probe also begins a transaction.
         self.may_be_open = true;
         let probed = self.run("probe", if is_idle { &[] } else { sql.probe }).await;
-        // A transaction of the caller stays as it is.
+        // Leave a transaction that the caller opened untouched.
         self.may_be_open = !probed.as_ref().is_err_and(|error| error.kind() == ErrorKind::Invalid);
         probed?;
         let begun = self.connection.query(sql.begin, &[]).await;
@@ -73,14 +74,14 @@ impl<C: Connection> Statements<'_, C> {
         Ok(())
     }
 
-    /// Rolls back unless the transaction has ended, and gives the connection back.
+    /// Rolls back if the transaction may be open, and drops the connection.
     pub(super) async fn end(mut self) {
         if self.may_be_open {
             self.may_be_open = self.connection.query("ROLLBACK", &[]).await.is_err();
         }
     }
 
-    /// The error for work that a loss has cancelled, possibly in the middle of a statement.
+    /// The error for work that was cancelled by a loss, possibly in the middle of a statement.
     pub(super) async fn cancelled(&mut self) -> Error {
         // A driver might now return the response to that statement, so a success proves nothing.
         match tokio::time::timeout(VERIFY_TIMEOUT, self.verify()).await {
@@ -89,7 +90,7 @@ impl<C: Connection> Statements<'_, C> {
         }
     }
 
-    /// Names the problem after a loss. Only a transaction that the work left open can roll back.
+    /// Classifies a loss. A rollback is only possible if the work left the transaction open.
     async fn verify(&mut self) -> &'static str {
         let sql = C::DIALECT.sql();
         let statement = &sql.verify[0];

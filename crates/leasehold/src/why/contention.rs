@@ -1,7 +1,8 @@
-//! The callers that wait in the queues of their clients, where no store sees them.
+//! Reports on callers that are queued inside their clients, where the store cannot see them.
 //!
-//! A client reports them in the note of a hold on a *board*, like a notice. One report has many
-//! keys, and all keys share a few boards. So the number of requests does not grow with the keys.
+//! A client publishes a report as the note of a hold on a *board*, which is an internal key. Each
+//! report covers many keys and all keys share a few boards, so the request count does not grow with
+//! the number of keys.
 
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
@@ -18,20 +19,20 @@ use serde::{Deserialize, Serialize};
 
 use crate::clock;
 
-/// The beginning of the key of each board. Released programs hide all keys with `leasehold:waits:`.
+/// Existing releases hide all keys that start with `leasehold:waits:`.
 pub(crate) const REPORT_BOARDS: &str = "leasehold:waits:callers:";
 
 const FORMAT: &str = "callers/1";
 
-/// So many keys always fit into a note.
+/// This many keys always fit in a note.
 const MOST_KEYS: usize = 20;
 
-/// How many reports are read from one board, and how long this may take.
+/// The report limit and timeout for reading one board.
 const MOST_REPORTS: usize = 256;
 const PATIENCE: Duration = Duration::from_secs(5);
 
-/// The number of boards at a shard, and how many clients may share one. Some stores rewrite all
-/// claims of a key for each change, so one board would be too busy.
+/// The number of boards per shard, and how many clients may share one. Some stores rewrite all of a
+/// key's claims on each change, so a single board would be too busy.
 fn boards(store: &dyn Store) -> (usize, NonZeroU32) {
     let is_shared = store.guarantees().has(Property::Counting);
     if is_shared { (4, NonZeroU32::MAX) } else { (32, NonZeroU32::MIN) }
@@ -41,12 +42,12 @@ fn board(number: usize) -> Key {
     Key::new(&format!("{REPORT_BOARDS}{number}")).expect("it is short, and has no NUL")
 }
 
-/// A report does not name its keys, because its reader may have no right to them.
+/// Reports use digests, because a reader may not be allowed to see the keys.
 fn digest(key: &Key) -> u64 {
     hash(key.as_str()) >> 16
 }
 
-/// The digest of a key, the callers that its line lacks, and the longest wait in milliseconds.
+/// A key's digest, its locally queued callers, and the longest wait in milliseconds.
 #[derive(Debug, Clone, Copy, Serialize, Deserialize)]
 pub(crate) struct Backlog(u64, u32, u32);
 
@@ -57,13 +58,13 @@ impl Backlog {
     }
 }
 
-/// The worst backlogs of a client.
+/// A client's worst backlogs.
 #[derive(Debug, Serialize, Deserialize)]
 pub(crate) struct Report {
     leasehold: String,
-    /// A random number, because clients may have the same name.
+    /// Random, because client names are not unique.
     client: u64,
-    /// The monotonic clock of the client. Only its latest report counts.
+    /// The client's monotonic clock. Only its latest report is used.
     at: u64,
     keys: Vec<Backlog>,
 }
@@ -77,7 +78,7 @@ impl Report {
         Self { leasehold: FORMAT.to_owned(), client, at: clock::now().as_nanos(), keys }
     }
 
-    /// The claim that posts the report at a random board. `None` if there is nothing to report.
+    /// Returns a claim that posts the report on a random board, or `None` if it is empty.
     pub(crate) fn claim(&self, store: &dyn Store, id: ClaimId) -> Option<Claim> {
         self.keys.first()?;
         let note = Note::new(&serde_json::to_string(self).ok()?).ok()?;
@@ -86,23 +87,22 @@ impl Report {
     }
 }
 
-/// The threads or tasks of one owner that wait for a key. An owner is usually a process.
+/// The threads or tasks of one owner, usually a process, that are waiting for a key.
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Callers {
-    /// The name of their client; empty if unknown.
+    /// The owner's name, or empty if unknown.
     pub owner: Note,
-    /// How many wait, in the store's line and in the queue of the client.
+    /// How many are waiting, in both the store's queue and the client's.
     pub count: usize,
-    /// The longest of their waits, if it is known.
+    /// The longest wait, if known.
     pub longest_wait: Option<Duration>,
 }
 
-/// The reports of all clients about the callers in their own queues.
+/// All clients' reports of their locally queued callers.
 ///
-/// This is a hint for people. A client reports a key once a caller has waited for two seconds, and
-/// then every five seconds. It reports its 20 worst keys. The report of a dead client lapses within
-/// 15 seconds.
+/// This is only a diagnostic. A client reports its 20 worst keys, starting when a caller has waited
+/// for two seconds, and then every five seconds. A dead client's report expires within 15 seconds.
 #[derive(Debug, Clone, Default)]
 pub struct Contention {
     by_digest: BTreeMap<u64, Vec<Callers>>,
@@ -110,9 +110,9 @@ pub struct Contention {
 }
 
 impl Contention {
-    /// Reads the reports, with a few requests to each shard and for five seconds at most.
+    /// Reads the reports, using a few requests per shard and at most five seconds.
     ///
-    /// Cancel safe: it only reads.
+    /// Cancel safe.
     pub async fn read(store: &dyn Store) -> Self {
         let shards = store.shards();
         let mut reading = Vec::new();
@@ -142,23 +142,24 @@ impl Contention {
         Self { by_digest, is_complete }
     }
 
-    /// Whether all reports were read that this user of the store may read.
+    /// Returns whether all reports that this user may access were read.
     #[must_use]
     pub const fn is_complete(&self) -> bool {
         self.is_complete
     }
 
-    /// How many callers wait for `key` beside those in its line. `None` if no client reports it.
+    /// Returns how many callers wait for `key` outside the store's queue, or `None` if no client
+    /// reports it.
     #[must_use]
     pub fn queued(&self, key: &Key) -> Option<usize> {
         Some(self.by_digest.get(&digest(key))?.iter().map(|callers| callers.count).sum())
     }
 
-    /// The waiters in the `line` of `key` and the reported callers, by owner. The owner with the
-    /// most callers comes first.
+    /// Groups the waiters in `line` and the reported callers for `key` by owner, largest group
+    /// first.
     #[must_use]
     pub fn callers(&self, key: &Key, line: &Line) -> Vec<Callers> {
-        // A report about a free key is out of date.
+        // A report about a free key is stale.
         let is_used = !line.holders.is_empty() || !line.waiters.is_empty();
         let reported = self.by_digest.get(&digest(key)).filter(|_| is_used).into_iter().flatten();
         let reported = reported.map(|it| (&it.owner, it.count, it.longest_wait));
@@ -176,11 +177,11 @@ impl Contention {
     }
 }
 
-/// The holders of a board, and whether they are all.
+/// Returns a board's holders, and whether the list is complete.
 async fn read_board(shard: &dyn Store, board: Key) -> (Vec<Party>, bool) {
     match tokio::time::timeout(PATIENCE, shard.head(&board, MOST_REPORTS)).await {
         Ok(Ok(head)) => (head.line.holders, head.more_holders == 0),
-        // The server may allow this user only some keys.
+        // The server may restrict this user to certain keys.
         Ok(Err(error)) => (Vec::new(), !error.is_transient()),
         Err(_) => (Vec::new(), false),
     }

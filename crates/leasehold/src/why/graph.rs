@@ -1,4 +1,4 @@
-//! Reads from the store who waits for whom.
+//! Reads the wait-for graph from the store.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -12,34 +12,32 @@ use super::notice::{BOARDS, Notice, board, has_boards};
 use super::waits::{InnerWait, Waits};
 use super::{Why, outer_names};
 
-/// How many lines are read at the same time.
+/// The maximum number of concurrent queue reads.
 const AT_ONCE: usize = 32;
 
-/// After so many lines, a waiter follows no further notices.
+/// A waiter stops following notices after this many queues.
 const MOST_LINES: usize = 1024;
 
-/// The lines that claims wait in, and the holds around these waits. See
-/// [the guide](crate::guide::deadlock).
+/// A wait-for graph: the queues of contended keys, and the holds that enclose each wait. See [the
+/// guide](crate::guide::deadlock).
 #[derive(Debug, Clone, Default)]
 #[non_exhaustive]
 pub struct WaitGraph {
-    /// The line of each key. A line may have no waiters.
+    /// Each key's queue, which may have no waiters.
     pub lines: BTreeMap<Key, Line>,
-    /// Whether all lines could be read in time.
+    /// Whether all queues were read in time.
     pub are_complete: bool,
-    /// For each key, the holders of its board.
+    /// The holders of each key's notice board.
     boards: BTreeMap<Key, Vec<Party>>,
 }
 
-/// A deadlock, as one of its waiters sees it.
+/// A deadlock, as seen by one of its waiters.
 #[derive(Debug)]
 pub(crate) struct OwnDeadlock {
     pub(crate) why: Why,
-    /// Whether this waiter is the one to give way.
     pub(crate) is_victim: bool,
 }
 
-/// The line of a key, and the holders of its board.
 async fn read_key(store: &dyn Store, key: Key) -> Result<(Key, Line, Vec<Party>)> {
     let line = store.inspect(&key).await?;
     if line.waiters.is_empty() || !has_boards(store) {
@@ -50,13 +48,13 @@ async fn read_key(store: &dyn Store, key: Key) -> Result<(Key, Line, Vec<Party>)
     match shard.inspect(&board(&key)).await {
         Ok(posted) => Ok((key, line, posted.holders)),
         Err(error) if error.is_transient() => Err(error),
-        // The server may allow this user only some keys.
+        // The server may restrict this user to certain keys.
         Err(_) => Ok((key, line, Vec::new())),
     }
 }
 
-/// Keeps the claims that a later reading has, too, with the ages of that reading. Only the ages of
-/// one moment tell which waiter came last.
+/// Keeps only the claims that are also in `later`, and adopts their ages, because only ages from a
+/// single read show which waiter came last.
 fn keep_unchanged(earlier: &mut Vec<Party>, later: &[Party]) {
     let ages: BTreeMap<_, _> = later.iter().map(|it| ((it.claim, it.units), it.age)).collect();
     earlier.retain_mut(|party| {
@@ -69,19 +67,18 @@ fn keep_unchanged(earlier: &mut Vec<Party>, later: &[Party]) {
 }
 
 impl WaitGraph {
-    /// Reads the lines of all keys that begin with `prefix` and that somebody waits for. The lines
-    /// that take longer than `limit` are left out. The lines of a deadlock are read twice.
+    /// Reads the queues of all keys under `prefix` that have waiters, omitting those that take
+    /// longer than `limit`. Deadlocked queues are read twice.
     ///
-    /// Cancel safe: it only reads.
+    /// Cancel safe.
     ///
     /// # Errors
     ///
-    /// If the store cannot be reached or refuses.
+    /// Fails if a store request fails.
     pub async fn read(store: &dyn Store, prefix: &str, limit: Duration) -> Result<Self> {
         Self::of_keys(store, store.awaited(prefix).await?, limit).await
     }
 
-    /// Like [`WaitGraph::read`], for these keys.
     pub(crate) async fn of_keys(
         store: &dyn Store,
         keys: Vec<Key>,
@@ -93,9 +90,10 @@ impl WaitGraph {
         Ok(graph)
     }
 
-    /// Reads the lines of `keys`, those of the holds around their waiters, and so on. Only names
-    /// tell which holds are around a process inside a `leasehold run`. So if such a process waits
-    /// and `may_list` allows it, all lines with waiters are read. Returns whether they were.
+    /// Reads the queues of `keys`, and transitively those of the holds that enclose their waiters.
+    ///
+    /// A waiter inside `leasehold run` only identifies its enclosing holds by owner name. If there
+    /// is one and `may_list` is set, this reads all contended queues and returns `true`.
     pub(crate) async fn behind(
         store: &dyn Store,
         mut keys: BTreeSet<Key>,
@@ -110,7 +108,7 @@ impl WaitGraph {
             keys = graph.named_in(&keys);
             if has_inner && may_list && !has_listed {
                 has_listed = true;
-                // A server may refuse to list all keys.
+                // The server may not allow listing all keys.
                 keys.extend(store.awaited("").await.unwrap_or_default());
             }
             keys.retain(|key| !graph.lines.contains_key(key));
@@ -118,7 +116,7 @@ impl WaitGraph {
         Ok((graph, has_listed))
     }
 
-    /// The keys of the holds around the waits for `keys`.
+    /// The keys of the holds that enclose the waits for `keys`.
     fn named_in(&self, keys: &BTreeSet<Key>) -> BTreeSet<Key> {
         let boards = keys.iter().filter_map(|key| self.boards.get(key));
         let notices = boards.flat_map(|holders| Notice::read_all(holders).into_values());
@@ -144,9 +142,8 @@ impl WaitGraph {
         Ok(())
     }
 
-    /// Reads these lines again, and forgets the claims that have changed. The lines are not read at
-    /// one moment, so they may show a circle that never was. But the claims that both readings have
-    /// existed together between them.
+    /// Rereads these queues and drops the claims that changed. Reads are not atomic, so they can
+    /// show a cycle that never existed, but claims present in both reads did exist simultaneously.
     pub(crate) async fn confirm(
         &mut self,
         store: &dyn Store,
@@ -176,7 +173,8 @@ impl WaitGraph {
         waits.deadlocks().iter().flat_map(|holds| waits.keys(holds)).cloned().collect()
     }
 
-    /// The deadlock of a wait for `key`. A wait whose notice the store refused has only its owner.
+    /// The deadlock that includes this wait. If the store rejected its notice, it is matched by
+    /// owner.
     pub(crate) fn deadlock_of(&self, key: &Key, id: ClaimId, owner: &str) -> Option<OwnDeadlock> {
         let is_own = |wait: &InnerWait<'_>| {
             let has_no_notice = wait.notice.is_none() && wait.waiter.owner.as_str() == owner;
@@ -189,7 +187,8 @@ impl WaitGraph {
         Some(OwnDeadlock { why: waits.circle(&own), is_victim })
     }
 
-    /// The part with these keys. A holder that waits for another key seems to work there.
+    /// Returns the subgraph of the keys that `keeps` accepts. Holders that wait for other keys
+    /// appear to be working.
     #[must_use]
     pub fn only(&self, keeps: impl Fn(&Key) -> bool) -> Self {
         let mut part = self.clone();
@@ -197,20 +196,20 @@ impl WaitGraph {
         part
     }
 
-    /// Why `key` is not free, by these lines.
+    /// Explains why `key` is busy, according to this graph.
     #[must_use]
     pub fn why(&self, key: &Key) -> Why {
         self.waits().why(key)
     }
 
-    /// Like [`WaitGraph::why`], but reads the line of `key` first, and those of its deadlock again.
-    /// So the graph may be old, and may lack `key`.
+    /// Like [`WaitGraph::why`], but first reads the queue of `key` and rereads those in its
+    /// deadlock, so the graph may be stale or lack `key`.
     ///
-    /// Cancel safe: it only reads.
+    /// Cancel safe.
     ///
     /// # Errors
     ///
-    /// If the store cannot be reached or refuses.
+    /// Fails if a store request fails.
     pub async fn why_now(mut self, store: &dyn Store, key: &Key) -> Result<Why> {
         self.load(store, BTreeSet::from([key.clone()]), Duration::MAX).await?;
         let circle = self.why(key).deadlock().iter().map(|link| link.key.clone()).collect();
@@ -218,15 +217,15 @@ impl WaitGraph {
         Ok(self.why(key))
     }
 
-    /// One circle of each deadlock. All [links](Why::links) of a result belong to its circle.
+    /// Returns one cycle for each deadlock. Its [links](Why::links) contain only the cycle.
     #[must_use]
     pub fn deadlocks(&self) -> Vec<Why> {
         let waits = self.waits();
         waits.deadlocks().iter().map(|holds| waits.circle(holds)).collect()
     }
 
-    /// Whether the holders of a key are no locks, but reports about waits. Leave such keys out if
-    /// you show [`Store::keys`] to people.
+    /// Returns whether `key` holds internal wait reports rather than locks. Hide such keys when you
+    /// display [`Store::keys`].
     #[must_use]
     pub fn is_notice_key(key: &Key) -> bool {
         key.as_str().starts_with(BOARDS)

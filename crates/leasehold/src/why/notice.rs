@@ -1,9 +1,9 @@
-//! A notice: the claim by which a wait names the holds around it.
+//! Notices, with which a waiter publishes its enclosing holds for deadlock detection.
 //!
-//! The waiting claim itself cannot name them. Its note belongs to the user and may be full, and one
-//! claim may stand in line for many tasks. So the wait holds a *board* as a reader: a key of
-//! leasehold's own for each awaited key. The note of this hold is the notice, and its lease ends
-//! the notice if the waiter dies.
+//! The waiting claim cannot carry them, because its note belongs to the user and may be full, and
+//! one claim may queue for many tasks. Instead, the waiter takes a read lock on a *board*, an
+//! internal key for each awaited key. That hold's note is the notice, and it expires with the lease
+//! if the waiter dies.
 
 use std::collections::BTreeMap;
 use std::num::NonZeroU32;
@@ -17,36 +17,35 @@ use serde::{Deserialize, Serialize};
 
 use crate::clock;
 
-/// The beginning of the key of each board.
 pub(super) const BOARDS: &str = "leasehold:waits:";
 
 const FORMAT: &str = "wait/1";
 
-/// How many claims a notice may have, if its holds do not fit into one note.
+/// The maximum number of claims across which a large notice is split.
 const MOST_PARTS: u8 = 16;
 
-/// Whether the store shows its waiters, and lets readers share a board.
+/// Whether the store exposes its waiters and supports shared locks.
 pub(crate) fn has_boards(store: &dyn Store) -> bool {
     let guarantees = store.guarantees();
     guarantees.has(Property::Line) && guarantees.has(Property::Counting)
 }
 
-/// The key with the notices of the waits for `key`. It is at the shard of `key`.
+/// The board for `key`, on the same shard as `key`.
 pub(super) fn board(key: &Key) -> Key {
     Key::new(&format!("{BOARDS}{:016x}", hash(key.as_str()))).expect("it is short, and has no NUL")
 }
 
-/// A hold around a wait.
+/// A hold that encloses a wait.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub(crate) struct NamedHold {
     key: String,
     fence: u64,
-    /// The digest of the claim. If a hold went from task to task, the store shows another fence.
+    /// The claim's digest. After a local handoff, the store shows a different fencing token.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     claim: Option<u64>,
 }
 
-/// A note is not secret, and the id of a claim is. So this has only 48 bits.
+/// Notes are public and claim IDs are secret, so this keeps only 48 bits.
 fn digest(claim: ClaimId) -> u64 {
     hash(&claim.to_hex()) >> 16
 }
@@ -60,7 +59,7 @@ impl NamedHold {
         Key::new(&self.key).ok()
     }
 
-    /// Whether a holder of the key has this hold, and not an earlier or a later one.
+    /// Whether `holder` is this hold, rather than an earlier or later one.
     pub(super) fn is_of(&self, holder: &Party) -> bool {
         match self.claim {
             Some(claim) => holder.claim.map(digest) == Some(claim),
@@ -69,25 +68,25 @@ impl NamedHold {
     }
 }
 
-/// A wait, and the holds that cannot end before it.
+/// A wait, and the holds that cannot be released before it completes.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub(crate) struct Notice {
     leasehold: String,
     part: u8,
     units: u32,
     limit: u32,
-    /// The digest of the note of the waiting claim.
+    /// The hash of the waiting claim's note.
     note: u64,
-    /// The clock of the waiter, in milliseconds. It gives all readers the same order of the waits.
+    /// The waiter's clock in milliseconds, so that all readers order the waits identically.
     pub(super) since: u64,
-    /// Whether the wait ends with an error to resolve a deadlock.
+    /// Whether the wait may fail to resolve a deadlock.
     pub(super) gives_way: bool,
-    /// Whether the id of the notice is that of the waiting claim.
+    /// Whether the notice has the same ID as the waiting claim.
     detached: bool,
     pub(super) within: Vec<NamedHold>,
 }
 
-/// Turns the id of a notice into that of the claim of a part, and back.
+/// Converts between a notice's ID and the claim ID of one of its parts.
 fn flip(id: ClaimId, part: u8) -> ClaimId {
     let mut bytes = *id.as_bytes();
     bytes[15] ^= part.wrapping_add(1);
@@ -109,8 +108,7 @@ impl Notice {
         }
     }
 
-    /// The claims that post the notice of a wait for `key`. The last of `holds` are left out if
-    /// they do not fit.
+    /// Returns the claims that post this notice, omitting trailing `holds` that do not fit.
     pub(crate) fn claims(self, key: &Key, id: ClaimId, holds: &[NamedHold]) -> Vec<Claim> {
         let (mut parts, mut last) = (Vec::new(), self.clone());
         for hold in holds {
@@ -135,12 +133,11 @@ impl Notice {
         parts.iter().filter_map(claim).collect()
     }
 
-    /// `None` if it is too long.
     fn as_note(&self) -> Option<Note> {
         Note::new(&serde_json::to_string(self).ok()?).ok()
     }
 
-    /// The notices of the holders of a board by their ids, each with its owner.
+    /// Reassembles a board's notices by ID, each with its owner.
     pub(super) fn read_all(holders: &[Party]) -> BTreeMap<ClaimId, (Self, &Note)> {
         let mut all = BTreeMap::<_, (Self, _)>::new();
         for holder in holders {
@@ -157,8 +154,8 @@ impl Notice {
         all
     }
 
-    /// The waiter that the notice speaks for. A notice without one is left over, and says nothing.
-    /// A task may wait in the queue of its client, while another task stands in line for it.
+    /// Finds this notice's waiter. Without one, the notice is stale. The task may be queued inside
+    /// its client while another task's claim represents it in the store.
     pub(super) fn waiter(&self, id: ClaimId, owner: &Note, waiters: &[Party]) -> Option<Party> {
         if self.detached {
             return waiters.iter().find(|waiter| waiter.claim == Some(id)).cloned();

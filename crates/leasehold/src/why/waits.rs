@@ -1,4 +1,4 @@
-//! Which holds wait for which keys, and which of them wait for ever. This does no IO.
+//! Finds deadlocks in a wait-for graph and chooses their victims. Performs no I/O.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
@@ -11,23 +11,23 @@ use leasehold_core::{ClaimId, Key, Line, Party};
 use super::notice::{NamedHold, Notice};
 use super::{Link, Why, outer_names};
 
-/// With more waits that may give way, the last one does, whatever its effect.
+/// With more candidates than this, the victim is the latest wait.
 const MOST_COMPARED: usize = 32;
 
-/// Indexes of holds.
+/// Indexes into `Waits::holds`.
 pub(super) type Holds = BTreeSet<usize>;
 
-/// A wait inside of holds.
+/// A wait that is nested inside holds.
 pub(super) struct InnerWait<'a> {
     pub(super) key: &'a Key,
     pub(super) waiter: Party,
-    /// The id of its notice, or else of its claim.
+    /// The ID of its notice, or else of its claim.
     pub(super) id: Option<ClaimId>,
-    /// A process inside a `leasehold run` may have none: its name tells what it is inside of.
+    /// May be absent inside `leasehold run`, where the owner name identifies the enclosing holds.
     pub(super) notice: Option<Notice>,
 }
 
-/// The holds of some lines, and the waits inside of them.
+/// The holds in a set of queues, and the waits nested inside them.
 #[derive(Default)]
 pub(super) struct Waits<'a> {
     holds: Vec<(&'a Key, &'a Party)>,
@@ -35,11 +35,10 @@ pub(super) struct Waits<'a> {
     quarantines: BTreeMap<&'a Key, Duration>,
     freezes: BTreeMap<&'a Key, &'a Party>,
     inner: Vec<InnerWait<'a>>,
-    /// For each hold, the indexes of the waits inside of it.
+    /// For each hold, the indexes of its nested waits.
     inside: Vec<Vec<usize>>,
 }
 
-/// The waits for a key that may be inside of holds.
 fn inner_waits<'a>(key: &'a Key, line: &Line, board: &[Party]) -> Vec<InnerWait<'a>> {
     let noticed = Notice::read_all(board).into_iter().filter_map(|(id, (notice, owner))| {
         let waiter = notice.waiter(id, owner, &line.waiters)?;
@@ -57,7 +56,7 @@ fn inner_waits<'a>(key: &'a Key, line: &Line, board: &[Party]) -> Vec<InnerWait<
     waits
 }
 
-/// The keys that can be reached from `start`, and `start`.
+/// The keys reachable from `start`, inclusive.
 fn reach<'a>(start: &'a Key, edges: &BTreeMap<&'a Key, Vec<&'a Key>>) -> BTreeSet<&'a Key> {
     let (mut seen, mut next) = (BTreeSet::new(), vec![start]);
     while let Some(key) = next.pop() {
@@ -69,7 +68,7 @@ fn reach<'a>(start: &'a Key, edges: &BTreeMap<&'a Key, Vec<&'a Key>>) -> BTreeSe
 }
 
 impl<'a> Waits<'a> {
-    /// `boards` has the holders of the board of each key.
+    /// `boards` contains the holders of each key's notice board.
     pub(super) fn new(lines: &'a BTreeMap<Key, Line>, boards: &BTreeMap<Key, Vec<Party>>) -> Self {
         let mut all = Self::default();
         let mut of_owner = BTreeMap::<&str, Vec<usize>>::new();
@@ -97,7 +96,7 @@ impl<'a> Waits<'a> {
         Self { inside, ..all }
     }
 
-    /// Holders that share a key may have the same fence. Only one of them is meant.
+    /// Picks one holder, since holders that share a key may have the same fencing token.
     fn find(&self, named: &NamedHold, waiter: &Party) -> Option<usize> {
         let holder = |hold: &usize| self.holds[*hold].1;
         let same = self.holds_of(&named.key()?).filter(|hold| named.is_of(holder(hold)));
@@ -108,7 +107,7 @@ impl<'a> Waits<'a> {
         self.of_key.get(key).cloned().unwrap_or_default()
     }
 
-    /// Whether a wait does not fit beside these holds, even if all other claims end.
+    /// Whether `by` blocks `wait` even if all other claims are released.
     fn is_blocked(&self, wait: usize, by: &Holds) -> bool {
         let InnerWait { key, waiter, .. } = &self.inner[wait];
         let stay = by.range(self.holds_of(key)).map(|hold| self.holds[*hold].1);
@@ -117,12 +116,13 @@ impl<'a> Waits<'a> {
         together.len() > 1 && line::holders(together.iter().copied()) < together.len()
     }
 
-    /// The waits inside of `hold` that these holds block.
+    /// The waits inside `hold` that `by` blocks.
     fn blocked(&self, hold: usize, by: &Holds) -> impl Iterator<Item = usize> {
         self.inside[hold].iter().copied().filter(move |wait| self.is_blocked(*wait, by))
     }
 
-    /// Those of `holds` that never end, even if all other holds and the wait `without` do.
+    /// The subset of `holds` that stays blocked even if all other holds and the wait `without`
+    /// finish.
     fn stuck(&self, mut holds: Holds, without: Option<usize>) -> Holds {
         loop {
             let waits_on =
@@ -135,8 +135,8 @@ impl<'a> Waits<'a> {
         }
     }
 
-    /// The deadlocks. The holds of each wait for each other, and stay stuck if all other deadlocks
-    /// end. A hold that only waits behind a deadlock belongs to none.
+    /// Returns each set of holds that wait for each other and stay blocked even if all other
+    /// deadlocks are resolved. Holds that merely wait behind a deadlock are excluded.
     pub(super) fn deadlocks(&self) -> Vec<Holds> {
         let (mut found, mut open) = (Vec::new(), vec![(0..self.holds.len()).collect()]);
         while let Some(holds) = open.pop() {
@@ -162,24 +162,22 @@ impl<'a> Waits<'a> {
         found
     }
 
-    /// The keys of these holds, each once.
     pub(super) fn keys(&self, holds: &Holds) -> BTreeSet<&'a Key> {
         holds.iter().map(|hold| self.holds[*hold].0).collect()
     }
 
-    /// The waits of a deadlock, with their indexes.
     pub(super) fn members(&self, deadlock: &Holds) -> Vec<(usize, &InnerWait<'a>)> {
         let waits = deadlock.iter().flat_map(|hold| self.blocked(*hold, deadlock));
         let waits: BTreeSet<usize> = waits.collect();
         waits.into_iter().map(|at| (at, &self.inner[at])).collect()
     }
 
-    /// The one wait that gives way. All waiters of the deadlock come to the same result: of those
-    /// that want to, the wait that frees the most holds, and then the last one.
+    /// Chooses the wait that fails, so that all waiters agree. Among those that opted in, it picks
+    /// the one that frees the most holds, and then the latest.
     pub(super) fn victim(&self, deadlock: &Holds) -> Option<&InnerWait<'a>> {
         let members = self.members(deadlock);
-        // A `leasehold run` of the release 22aa289d posts no notice. It gives way if it came last,
-        // and if the names alone show the circle.
+        // `leasehold run` 0.0.2 posts no notice. It fails if it came last and owner names alone
+        // reveal the cycle.
         let all = || members.iter().map(|(_, wait)| *wait);
         let last = all().min_by_key(|wait| (wait.waiter.age, Reverse(wait.waiter.claim)))?;
         if last.notice.is_none()
@@ -197,14 +195,13 @@ impl<'a> Waits<'a> {
         best.map(|(_, wait, _)| wait)
     }
 
-    /// Follows the holders from `key`.
     pub(super) fn why(&self, key: &Key) -> Why {
         let why = self.follow(key, &self.stuck((0..self.holds.len()).collect(), None));
         let freeze = self.freezes.get(key).copied().cloned();
         Why { quarantine: self.quarantines.get(key).copied(), freeze, ..why }
     }
 
-    /// A circle of a deadlock.
+    /// One cycle in a deadlock.
     pub(super) fn circle(&self, deadlock: &Holds) -> Why {
         let first = deadlock.first().map(|hold| self.follow(self.holds[*hold].0, deadlock));
         Why {
@@ -219,8 +216,7 @@ impl<'a> Waits<'a> {
         let (mut holds, mut last) = (self.holds_of(key), None::<usize>);
         loop {
             let waits = |hold: &usize| !self.inside[*hold].is_empty();
-            // A claim of the whole key needs the end of every hold. Another claim may need only one
-            // of them.
+            // An exclusive claim needs every hold to be released. A shared claim may need only one.
             let needs_all = last.is_none_or(|wait| {
                 let waiter = &self.inner[wait].waiter;
                 waiter.units == waiter.limit || self.is_blocked(wait, stuck)

@@ -1,4 +1,5 @@
-//! Work whose hold is detached, so that one gateway can begin it and another can record it.
+//! Idempotency keys with detached locks, so that one gateway can start the work and another can
+//! record it.
 
 use leasehold_core::{Fence, Note, Provided, Record};
 use leasehold_store::error::{ErrorKind, Result};
@@ -9,8 +10,8 @@ use crate::lock::Lock;
 use crate::records;
 
 impl IdempotencyKey {
-    /// [The lock](IdempotencyKey::lock) for a detached hold. Its note also has `keep`, which
-    /// [`IdempotencyKey::finish_detached`] reads in any process.
+    /// Returns [the lock](IdempotencyKey::lock) for a detached hold. Its note includes `keep`, so
+    /// that [`IdempotencyKey::finish_detached`] can read it in any process.
     #[must_use]
     pub fn detached_lock(&self) -> Lock {
         let keep = format!("{NOTE_OF_KEEP}{}", self.keep.as_millis());
@@ -22,14 +23,15 @@ impl IdempotencyKey {
         self.lock.clone().note(&note).unwrap_or_else(|_| self.lock.clone())
     }
 
-    /// [`Processing::finish`](super::Processing::finish) for a detached hold with this fencing token.
-    /// The caller then releases the grant, unless the store [seals](crate::store::Guarantees::seals).
-    /// It may be repeated.
+    /// Records the work as done, like [`Processing::finish`](super::Processing::finish), for a
+    /// detached hold. Release the grant afterwards, unless the store [supports
+    /// sealing](crate::store::Guarantees::seals). The call can be retried.
     ///
-    /// Returns `false` if the work is recorded [without its result](IdempotencyKey::without_result).
+    /// Returns `false` if the work was recorded [without its
+    /// result](IdempotencyKey::without_result).
     ///
-    /// The fingerprint of [the hold](IdempotencyKey::detached_lock) comes before that of this key.
-    /// If both were given a `keep`, the longer time counts.
+    /// [The hold's](IdempotencyKey::detached_lock) fingerprint takes precedence over this key's. If
+    /// both set `keep`, the longer one applies.
     pub async fn finish_detached(
         &self,
         grant: &Grant,
@@ -37,7 +39,7 @@ impl IdempotencyKey {
         result: Option<&str>,
     ) -> Result<bool> {
         let (handle, key) = (self.lock.handle(), self.lock.key());
-        // A grant that was read from a token lacks the note.
+        // A grant parsed from a token lacks the note.
         let begun = if grant.claim.is_unless_recorded() && self.seals(grant) {
             Some(self.as_begun(&grant.claim.note))
         } else {
@@ -51,14 +53,14 @@ impl IdempotencyKey {
         if begun.is_none() && self.confirm(grant, fence, result).await? {
             return Ok(stored.is_ok());
         }
-        // Another copy of the request may have been faster.
+        // A duplicate request may have won the race.
         if self.write(grant, &record).await? || self.confirm(grant, fence, result).await? {
             return Ok(stored.is_ok());
         }
         Err(self.not_recorded(ErrorKind::Lost))
     }
 
-    /// This key with the values in the note of its hold. Those of a plain lock may not be valid.
+    /// Applies the settings in a hold's note. Invalid ones, as from a plain lock, are ignored.
     fn as_begun(&self, note: &Note) -> Self {
         let (keep, fingerprint) = read_note(note);
         let begun = self.clone().fingerprint(fingerprint).unwrap_or_else(|_| self.clone());
@@ -82,12 +84,10 @@ impl IdempotencyKey {
         }
     }
 
-    /// Whether the store can write the record and release the hold in one step.
     fn seals(&self, grant: &Grant) -> bool {
         self.lock.handle().store().guarantees().seals && grant.key() == self.lock.key()
     }
 
-    /// Writes the record under the hold, and returns whether the store accepted it.
     async fn write(&self, grant: &Grant, record: &Record) -> Result<bool> {
         let handle = self.lock.handle();
         match grant.provided_held() {

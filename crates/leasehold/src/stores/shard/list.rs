@@ -1,5 +1,5 @@
-//! The list of the shards. Each shard keeps it, so that clients with another list are refused: they
-//! would look for a key in another store, and two clients would hold it.
+//! The shard list, stored on every shard so that clients with a different list are rejected. They
+//! would look for a key on a different shard, and two clients could hold it.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -13,35 +13,32 @@ use serde::{Deserialize, Serialize};
 
 use crate::clock;
 
-/// The key of the record. All names of leasehold's own begin like this.
 const NAME: &str = super::Shards::LIST;
 const KIND: &str = "shards/1";
 const ATTEMPT: &str = "verify the shard list";
 
-/// How often a client that runs compares the lists again. After this time it notices that an
-/// operator changed the list.
+/// How often a client rechecks the list to detect resharding.
 const REVIEW: Duration = Duration::from_mins(1);
 
-/// How often a write is repeated when another client was faster.
+/// The maximum number of compare-and-set attempts.
 const TRIES: usize = 8;
 
 #[derive(Serialize, Deserialize)]
 struct ShardList {
     leasehold: String,
     shards: Vec<String>,
-    /// Whether all these shards had the list already. Otherwise clients with another list may have
-    /// been faster at some of them, and the list does not count.
+    /// Whether every listed shard had this list. Until then it is not binding, because a competing
+    /// list may have reached some shards first.
     agreed: bool,
 }
 
-/// A shard, and the list that this client has.
 pub(super) struct Shard {
     pub(super) store: Arc<dyn Store>,
-    /// The names of all shards, in order.
+    /// The sorted names of all shards.
     pub(super) list: Arc<[String]>,
-    /// All shards, in the order of their names.
+    /// All shards, sorted by name.
     all: Arc<[Arc<dyn Store>]>,
-    /// When the lists were compared. `None` until the shard had the same list.
+    /// When the lists last matched.
     agreed: Mutex<Option<Moment>>,
 }
 
@@ -54,8 +51,8 @@ impl Shard {
         Self { store, list: Arc::clone(list), all: Arc::clone(all), agreed: Mutex::default() }
     }
 
-    /// The store, for a request that begins something or looks at something. Fails if the shard has
-    /// another list. Requests for claims that exist need no comparison.
+    /// Returns the store, or fails if it has a different list. Requests that start or read
+    /// something need this check, but requests for existing claims do not.
     pub(super) async fn agreed(&self) -> Result<&Arc<dyn Store>> {
         self.agreed_at(clock::now()).await
     }
@@ -75,13 +72,12 @@ impl Shard {
         {
             return self.is_ours(&known);
         }
-        // Nobody has used this store yet, so a wrong URL may name it. The other stores know.
-        // Nothing is written before all of them have answered.
+        // This store is unused, so the URL may be wrong. Check every other store before writing.
         for (known, _) in try_join_all(self.all.iter().map(|store| self.read(store))).await? {
             known.map_or(Ok(()), |known| self.is_ours(&known))?;
         }
-        // Another client may begin at the same moment with other stores, some of which are ours.
-        // At most one of the two lists gets to all of its stores, and only such a list counts.
+        // Another client may be initializing an overlapping set of stores. At most one list reaches
+        // all its stores, and only that list becomes binding.
         for agreed in [false, true] {
             for store in &*self.all {
                 self.replace(store, agreed, |known| self.is_ours(known)).await?;
@@ -102,18 +98,16 @@ impl Shard {
         Err(self.error(ErrorKind::Invalid, detail))
     }
 
-    /// The list that the shard has.
     pub(super) async fn known(&self) -> Result<Vec<String>> {
         Ok(self.read(&self.store).await?.0.map(|known| known.shards).unwrap_or_default())
     }
 
-    /// Replaces the list of the shard by the list of this client.
+    /// Overwrites the shard's list with this client's.
     pub(super) async fn adopt(&self) -> Result<()> {
         self.replace(&self.store, true, |_| Ok(())).await
     }
 
-    /// Writes the list of this client to a store, unless the store has it. `may` can refuse to
-    /// replace the list that the store has.
+    /// Writes this client's list unless the store already has it. `may` can veto the replacement.
     async fn replace(
         &self,
         store: &Arc<dyn Store>,
@@ -135,7 +129,6 @@ impl Shard {
         Err(self.error(ErrorKind::Unavailable, "other clients are changing it. Try again"))
     }
 
-    /// The list that a store has, and the version of its record.
     async fn read(&self, store: &Arc<dyn Store>) -> Result<(Option<ShardList>, Option<Version>)> {
         let Reading { written, .. } = store.read(&self.key()?).await?;
         let Some(written) = written else { return Ok((None, None)) };
@@ -150,7 +143,6 @@ impl Shard {
         }
     }
 
-    /// Writes the list of this client if the record still has this version.
     async fn write(
         &self,
         store: &Arc<dyn Store>,
@@ -158,7 +150,7 @@ impl Shard {
         agreed: bool,
     ) -> Result<bool> {
         let kept = ShardList { leasehold: KIND.to_owned(), shards: self.list.to_vec(), agreed };
-        // Texts can always be written as JSON.
+        // Serializing strings cannot fail.
         let bytes = serde_json::to_vec(&kept).unwrap_or_default();
         let record = Record::new(&bytes, Record::MAX_KEEP)
             .map_err(|error| self.error(ErrorKind::Invalid, error.to_string()))?;
@@ -190,7 +182,7 @@ mod tests {
         Shard::new(shared(store), &Arc::from(list), &Arc::from(all))
     }
 
-    /// Such a client would hold keys there that others hold elsewhere.
+    /// Such a client would lock keys there that others hold on another shard.
     #[tokio::test]
     async fn a_client_that_names_an_unused_store_is_refused() {
         let (used, unused) = (Memory::new(), Memory::new());
@@ -216,8 +208,8 @@ mod tests {
         assert!(other.agreed().await.is_err(), "it stays refused");
     }
 
-    /// Both clients begin with unused stores. Once, the slower one accepted the store to which it
-    /// had written its list, and held keys there that the other client held elsewhere.
+    /// Both clients start with unused stores. The slower one must not accept a store just because
+    /// it wrote its own list there.
     #[tokio::test]
     async fn a_list_that_got_to_some_stores_only_is_refused() {
         let [one, both, other] = [(); 3].map(|()| Memory::new());
@@ -240,8 +232,7 @@ mod tests {
         old.agreed_at(began + REVIEW).await.map(|_| ()).unwrap_err();
     }
 
-    /// Such callers once put the review off by a minute each time, so a client could keep an old
-    /// list for ever.
+    /// Otherwise repeated cancellations could keep an outdated list in use forever.
     #[cfg(feature = "sqlite")]
     #[tokio::test]
     async fn a_caller_that_gives_up_does_not_put_the_review_off() {
@@ -254,7 +245,7 @@ mod tests {
         new.adopt().await.unwrap();
         let began = clock::now();
         *old.agreed.lock() = Some(began);
-        // The first request of a handle goes to another thread, so its caller has to wait.
+        // A handle's first request goes to another thread, so the first poll is pending.
         let mut given_up = Box::pin(old.agreed_at(began + REVIEW));
         drop(futures::poll!(&mut given_up));
         drop(given_up);

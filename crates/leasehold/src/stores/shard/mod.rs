@@ -15,30 +15,30 @@ use leasehold_store::store::{Guarantees, Store};
 use self::list::Shard;
 use super::text::is_scheme;
 
-/// A store without one of these cannot be a shard. The list of the shards is a record. And if a key
-/// moves, only fences that follow the clock go on growing.
+/// The properties that a shard needs. The shard list is a record, and only clock-based fencing
+/// tokens keep increasing when a key moves.
 const NEEDED: Properties =
     Properties::of(&[Property::Machines, Property::Records, Property::FencesSurviveDataLoss]);
 
-/// Several stores that share the keys among them. Clones are handles to the same stores.
+/// A store that distributes keys across several stores. Clones share the same stores.
 #[derive(Clone)]
 pub struct Shards {
     members: Vec<Arc<Shard>>,
     ways: shard::Shards,
-    /// Whether this is one of several shards, as a client uses it.
+    /// Whether this is a client's view of a single shard.
     is_part: bool,
 }
 
 impl Shards {
-    /// The key of the record that lists the shards.
+    /// The key of the shard list record.
     pub(crate) const LIST: &str = "leasehold:shards";
 
-    /// Divides the keys among these stores.
+    /// Creates a store that shards keys across `stores`.
     ///
     /// # Errors
     ///
-    /// [`ErrorKind::Invalid`] if there is no store, if a store is named twice, or if the stores are
-    /// of different kinds. [`ErrorKind::Unsupported`] for a store that cannot be a shard.
+    /// [`ErrorKind::Invalid`] if `stores` is empty, has duplicates or mixes store types, or
+    /// [`ErrorKind::Unsupported`] for a store that cannot be a shard.
     pub fn new(stores: Vec<Arc<dyn Store>>) -> Result<Self> {
         let invalid = |detail: &str| Error::new(ErrorKind::Invalid, "set up the shards", detail);
         let Some(first) = stores.first() else { return Err(invalid("no stores are listed")) };
@@ -69,19 +69,18 @@ impl Shards {
         Ok(Self { members, ways, is_part: false })
     }
 
-    /// Makes these stores the shards that all clients must use, and returns the names of the stores
-    /// that are no shards any more. Clients with another list take no new locks from then on, after
-    /// a minute at the latest.
+    /// Makes these stores the shards that all clients must use, and returns the names of the
+    /// removed shards. Clients with a different list stop acquiring new locks within a minute.
     ///
     /// # Cancel safety
     ///
-    /// Dropping the future leaves it open which shards have the new list. Call it again.
+    /// If the future is dropped, only some shards may have the new list. Call it again.
     ///
     /// # Errors
     ///
-    /// If a shard cannot be reached or refuses. Some shards may have the new list then.
+    /// Fails if a request to any shard fails. Some shards may then have the new list.
     pub async fn adopt(&self) -> Result<Vec<String>> {
-        // Nothing is written before all shards have answered.
+        // Write nothing until every shard has responded.
         let known = try_join_all(self.members.iter().map(|member| member.known())).await?;
         join_all(self.members.iter().map(|member| member.adopt()))
             .await
@@ -94,12 +93,10 @@ impl Shards {
         Ok(gone)
     }
 
-    /// The shard that has the key.
     fn member(&self, key: &Key) -> &Arc<Shard> {
         &self.members[self.ways.of(key)]
     }
 
-    /// The abilities that all shards have.
     fn common(&self) -> Guarantees {
         let mut common = self.members[0].store.guarantees();
         // Other libraries do not know which shard has a key.
@@ -121,7 +118,7 @@ impl Shards {
     }
 }
 
-/// Divides `URL,URL,…`. Only a comma before a scheme divides, because a URL may have several hosts.
+/// Splits `URL,URL,…`, but only at commas before a scheme, because a URL may list several hosts.
 pub(super) fn urls(text: &str) -> Vec<&str> {
     let begins =
         |rest: &str| rest.split_once("://").is_some_and(|(scheme, _)| is_scheme(scheme.trim()));
@@ -133,7 +130,7 @@ pub(super) fn urls(text: &str) -> Vec<&str> {
     urls
 }
 
-/// The name that all clients know a store by. They may have different users.
+/// A store's URL without the user, which may differ between clients.
 fn name(shown: &str) -> String {
     let Some((scheme, rest)) = shown.split_once("://") else { return shown.to_owned() };
     let (authority, place) = rest.split_at(rest.find(['/', '?']).unwrap_or(rest.len()));
@@ -141,7 +138,7 @@ fn name(shown: &str) -> String {
     format!("{scheme}://{hosts}{place}")
 }
 
-/// The URL of the store. A single shard has its own URL, so that an error names the shard.
+/// A single shard displays its own URL, so that errors identify it.
 impl fmt::Display for Shards {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         if !self.is_part {
@@ -194,7 +191,7 @@ mod tests {
         }
     }
 
-    /// The session was once closed at all shards before the holders heard of the loss.
+    /// Closing the session on all shards would free locks before their holders learn of the loss.
     #[tokio::test]
     async fn a_shard_without_the_session_frees_no_hold_of_others() {
         let stores = [(); 2].map(|()| Arc::new(Memory::new()) as Arc<dyn Store>);
@@ -216,8 +213,8 @@ mod tests {
         assert_eq!(stores[1].inspect(&claim.key).await.unwrap().holders.len(), 1);
     }
 
-    /// The tasks of a client keep a hold while nobody waits. After a change of the list, others may
-    /// look for the key at another shard.
+    /// A client keeps a lock between tasks while it sees no waiters. After resharding, waiters may
+    /// be on another shard.
     #[tokio::test]
     async fn a_client_with_an_old_list_is_not_told_that_nobody_waits() {
         let store = Arc::new(Memory::new()) as Arc<dyn Store>;

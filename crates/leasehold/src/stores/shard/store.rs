@@ -1,6 +1,6 @@
-//! The contract over several stores. A session here has a session at each shard.
+//! Implements `Store` for shards, with a composite session that has one part per shard.
 //!
-//! A [`Client`](crate::Client) does not need such a session: it has a session for each shard.
+//! A [`Client`](crate::Client) does not use composite sessions. It opens one per shard.
 
 use std::num::NonZeroU32;
 use std::sync::Arc;
@@ -20,16 +20,14 @@ use leasehold_system::Lifeline;
 use super::Shards;
 use super::list::Shard;
 
-/// Divides the names of the sessions. No store that can be a shard has it in a name.
+/// Separates the parts of a session ID. No shardable store uses it in its IDs.
 const BETWEEN: char = ',';
 
-/// The session at the shard with this index.
 fn part(session: &SessionId, at: usize) -> SessionId {
     SessionId::new(session.as_str().split(BETWEEN).nth(at).unwrap_or_default())
 }
 
 impl Shards {
-    /// The shard that has `key`, and the session there.
     fn find(&self, session: &SessionId, key: &Key) -> (&Shard, SessionId) {
         let at = self.shard_of(key);
         (&self.members[at], part(session, at))
@@ -67,7 +65,7 @@ impl Store for Shards {
         if opened.iter().any(Result::is_err) {
             let all = self.members.iter().zip(&opened);
             let open = all.filter_map(|(shard, id)| Some((shard, id.as_ref().ok()?)));
-            // If this fails, the TTL ends the session.
+            // If closing fails, the session expires.
             join_all(open.map(|(shard, id)| shard.store.close(id))).await;
         }
         let opened = opened.into_iter().collect::<Result<Vec<_>>>()?;
@@ -75,7 +73,7 @@ impl Store for Shards {
         Ok(SessionId::new(&names.join(&BETWEEN.to_string())))
     }
 
-    /// A client uses one shard for a claim. With several, the session needs a part at each of them.
+    /// A client calls this on a single shard. With several, open a composite session.
     async fn open_for(&self, terms: &Terms, claim: &Claim) -> Result<SessionId> {
         let [only] = &*self.members else { return self.open(terms).await };
         self.guarantees().admit(terms.ttl).map_err(|error| error.at(self))?;
@@ -92,7 +90,8 @@ impl Store for Shards {
         });
         let mut all = Vec::new();
         for renewed in try_join_all(renewing).await? {
-            // The other parts last for their TTL. The holders act until they hear of the loss.
+            // Let the other parts expire, because holders keep working until they learn of the
+            // loss.
             let Renewed::Extended { lost } = renewed else { return Ok(Renewed::Ended) };
             all.extend(lost);
         }
@@ -145,7 +144,7 @@ impl Store for Shards {
         select_all(each).await;
     }
 
-    /// Stores with a server do not notice the end of a process.
+    /// Server-based stores cannot detect that a process has exited.
     async fn lifeline(&self) -> Result<Option<Lifeline>> {
         Ok(None)
     }
@@ -204,7 +203,7 @@ impl Store for Shards {
     async fn records(&self, prefix: &str) -> Result<Vec<(Key, Duration)>> {
         let listing = self.members.iter().enumerate().map(|(at, shard)| async move {
             let mut all = shard.agreed().await?.records(prefix).await?;
-            // A key that moved has left its old record behind.
+            // A key that moved leaves its old record behind.
             all.retain(|(key, _)| self.shard_of(key) == at);
             Result::<_>::Ok(all)
         });
@@ -241,7 +240,7 @@ impl Store for Shards {
             self.members.iter().map(|shard| async { shard.agreed().await?.keys(prefix).await });
         let mut keys = try_join_all(listing).await?.concat();
         keys.sort_unstable();
-        // A key that moved may still be held at its old shard.
+        // A key that moved may still be held on its old shard.
         keys.dedup();
         Ok(keys)
     }
@@ -255,7 +254,7 @@ impl Store for Shards {
 
 #[async_trait]
 impl Examine for Shards {
-    /// A shard that cannot be used is a finding, unless no shard can be used.
+    /// Reports an unusable shard as a finding, and only fails if all are unusable.
     async fn examine(&self, ttl: Duration) -> Result<Examination> {
         let examining =
             self.members.iter().map(|shard| async { shard.agreed().await?.examine(ttl).await });
@@ -280,7 +279,7 @@ impl Examine for Shards {
             all.servers.extend(found.servers);
             all.detaches_probe |= found.detaches_probe;
             for finding in found.findings {
-                // A finding about no server is often the same for each shard.
+                // Findings that are not about a server often repeat across shards.
                 if !all.findings.contains(&finding) {
                     all.add(finding);
                 }
