@@ -1,6 +1,6 @@
-//! The way of a task from a key to a grant: the queue of this client's tasks, then one claim after
-//! the other in the store's line. Several keys take the same way if the store can try them in one
-//! step.
+//! Lock acquisition for a task. The task first waits in the client's local queue, and then submits
+//! claims to the store until one is granted. Multi-key requests also go through here if the store
+//! can try them atomically.
 
 pub(crate) mod frozen;
 
@@ -21,16 +21,16 @@ use super::request::{Observer, Request, Wait, Wanted};
 use super::{Acquired, Background, Handle, Hold, PROMPT};
 use crate::clock;
 
-/// How long the store may be silent before the waiter is told of trouble. A server that drops
-/// packets never answers.
+/// How long to wait for a first response before reporting a store error to the waiter. A server
+/// that drops packets would never produce one.
 const SILENCE: Duration = Duration::from_secs(5);
 
-/// After this time, operators get to see the queue of a wait. A shorter wait pays nothing for it.
+/// Waits longer than this are reported to operators. Shorter waits avoid that cost.
 const LONG_WAIT: Duration = Duration::from_secs(2);
 
-/// Acquires the keys of `request`.
+/// Acquires the keys in `request`.
 ///
-/// Cancel safe: if the future is dropped, the claims are given up in the background.
+/// Cancel safe: if the future is dropped, its claims are released in the background.
 pub(crate) fn acquire(
     handle: &Arc<Handle>,
     request: &Request<'_>,
@@ -38,7 +38,7 @@ pub(crate) fn acquire(
     in_one_step(async move {
         if handle.queues.lingers()
             && let Some(idle) = take_idle(handle, request)?
-            // This is on the heap, so that the futures of clients without a linger stay small.
+            // Boxed to keep the future small for clients without linger.
             && let Ok(hold) = Box::pin(idle.resume()).await
         {
             return Ok(Acquired::Held(vec![hold]));
@@ -51,11 +51,11 @@ pub(crate) fn acquire(
                 {
                     return Ok(Acquired::Refused(ahead));
                 }
-                // This is on the heap, so that thousands of tasks in the queue stay small.
+                // Boxed to keep the futures of thousands of queued tasks small.
                 return Box::pin(claim(handle, request, None, None)).await;
             }
         };
-        // Without a runtime, the timer below panics.
+        // The timer below would panic without a runtime.
         handle.ensure_task()?;
         let mut acquiring = std::pin::pin!(wait_in_queue(handle, request, wanted));
         let began = clock::now();
@@ -68,7 +68,7 @@ pub(crate) fn acquire(
     })
 }
 
-/// The rest of a wait that has lasted for [`LONG_WAIT`].
+/// Continues a wait that has reached [`LONG_WAIT`].
 async fn wait_long(
     handle: &Arc<Handle>,
     request: &Request<'_>,
@@ -93,11 +93,11 @@ async fn wait_long(
     acquiring.await
 }
 
-/// The idle hold of the key, if the task may have it. Other idle holds of the wanted keys go back
-/// to the store.
+/// Takes the key's idle hold if the task may use it. Any other idle holds on the requested keys are
+/// released.
 fn take_idle(handle: &Arc<Handle>, request: &Request<'_>) -> Result<Option<Hold>> {
     handle.ensure_task()?;
-    // The parent process has the same idle holds.
+    // After a fork, the parent process owns the same idle holds.
     if handle.settings().background.as_ref().is_some_and(Background::is_forked) {
         let detail = "this process was forked after the client was created. Create a new client \
                       in the child";
@@ -113,8 +113,8 @@ fn silence(handle: &Handle) -> Error {
     handle.error(ErrorKind::Unavailable, "lock", detail)
 }
 
-/// Reads something that a wait for `key` needs first. Like the wait itself, this goes on
-/// through trouble with the store, and reports it.
+/// Performs a read that must precede a wait for `key`. Like the wait, it reports transient errors
+/// and retries.
 pub(crate) async fn outlast<T, F: Future<Output = Result<T>>>(
     handle: &Handle,
     key: &Key,
@@ -129,7 +129,7 @@ pub(crate) async fn outlast<T, F: Future<Output = Result<T>>>(
     };
     let mut backoff = random::retries();
     loop {
-        // Without a runtime, the timers below panic. A closed client ends the wait.
+        // Fails if the client is closed, or if there is no runtime for the timers below.
         handle.ensure_task()?;
         let mut reading = std::pin::pin!(read());
         let answer = if let Ok(answer) = tokio::time::timeout(SILENCE, &mut reading).await {
@@ -146,7 +146,8 @@ pub(crate) async fn outlast<T, F: Future<Output = Result<T>>>(
     }
 }
 
-/// A task in the queue. If it gives up just when it was served, its claim or hold moves on.
+/// A task in the local queue. If it is cancelled just after being served, dropping this forwards
+/// the claim or hold that it received.
 struct Queued<'a> {
     handle: &'a Arc<Handle>,
     task: WaitingTask,
@@ -164,7 +165,7 @@ impl Drop for Queued<'_> {
     }
 }
 
-/// Waits until another task passes its hold on, or until this task has to ask the store.
+/// Waits until another task hands over its hold, or until it is this task's turn at the store.
 async fn wait_in_queue(
     handle: &Arc<Handle>,
     request: &Request<'_>,
@@ -178,7 +179,8 @@ async fn wait_in_queue(
         let hold = {
             let task = handle.queues.join(key, share, note, request.takes_over);
             let mut queued = Queued { handle, task };
-            // The queue of a client that is closed meanwhile may be emptied before this task joins.
+            // If the client was closed concurrently, the queue may have been cleared before we
+            // joined.
             handle.ensure_task()?;
             if let Some(ahead) = handle.queues.ahead(key) {
                 report(handle, request, None, Wait::Behind(&ahead));
@@ -202,8 +204,8 @@ async fn wait_in_queue(
     Box::pin(claim(handle, request, seat, claimed)).await
 }
 
-/// Makes new claims as long as this can help. `seat` is the place in the client's queue, which a
-/// try does not have. `claimed` is the claim of a task that gave up.
+/// Submits new claims until one is decided or a retry cannot help. `seat` is the position in the
+/// local queue (`None` for a try-lock), and `claimed` is a claim inherited from a cancelled task.
 async fn claim(
     handle: &Arc<Handle>,
     request: &Request<'_>,
@@ -211,11 +213,11 @@ async fn claim(
     mut claimed: Option<Pending>,
 ) -> Result<Acquired> {
     let given_up = &handle.shared.given_up;
-    // A try does not wait in the queue, so it may overtake a release that waits for its batch.
+    // A try-lock skips the local queue, so it can overtake a release that is waiting to be batched.
     let overtakes = |key: &Key| request.enter == Enter::Try && handle.queues.is_releasing(key);
     let has_given_up = request.wanted.iter().any(|it| given_up.has(it.key) || overtakes(it.key));
-    // If this task gives up, a claim in line goes to the next task only together with its seat.
-    // So nothing may be awaited while they are apart.
+    // If this task is cancelled, its queued claim can only be handed over together with its seat.
+    // Never await while the two are separated.
     if has_given_up && claimed.is_none() {
         handle.begin_releases().await;
     }
@@ -232,7 +234,7 @@ async fn claim(
         };
         let is_refused = match &outcome {
             Ok(acquired) => matches!(acquired, Acquired::Refused(_)),
-            // The old claims may have another limit.
+            // Our own abandoned claims may have a different limit.
             Err(error) => error.kind() == ErrorKind::Disagrees,
         };
         if is_refused && rounds.may_be_own() {
@@ -280,8 +282,8 @@ async fn claim(
     }
 }
 
-/// Fails with the `refusal` of a limit, unless a freeze may have caused it. Returns the freeze to a
-/// try. `None` if the task has to ask again.
+/// Handles a limit mismatch, which may be caused by a freeze. Returns the freeze for a try-lock,
+/// `None` if the task should retry, or `refusal` as the error if no freeze can be the cause.
 async fn outwait_freeze(
     handle: &Handle,
     request: &Request<'_>,
@@ -312,7 +314,7 @@ mod tests {
     use crate::stores::Memory;
     use crate::{Client, Guard, Lock};
 
-    /// No lease and no quantum ends during a test.
+    /// Long enough that no lease or quantum expires during a test.
     const LONG: Duration = Duration::from_mins(10);
     const PATIENCE: Duration = Duration::from_secs(30);
 
@@ -342,7 +344,7 @@ mod tests {
     async fn a_claim_that_its_next_task_never_saw_is_given_up() {
         let store = Memory::new();
         let (ours, other) = (mutex(&store), mutex(&store));
-        // This opens the session, so that one poll brings a claim into the line.
+        // Open the session first, so that a single poll queues a claim.
         ours.lock().await.unwrap().release().await.unwrap();
         let guard = other.lock().await.unwrap();
         let (first, next) = (waiting(&ours).await, waiting(&ours).await);

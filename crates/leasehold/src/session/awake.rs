@@ -1,9 +1,9 @@
-//! Keeps the runtime of a session awake.
+//! Keeps a session's timers running while a task blocks a Tokio worker.
 //!
-//! One worker of a tokio runtime waits for the timers and the sockets. If a task blocks this
-//! worker, the others sleep on, and nobody looks at the timers
-//! (<https://github.com/tokio-rs/tokio/issues/4730>). The task would lose its lock, because nobody
-//! renews it. An empty task from another thread wakes a worker, which then looks at the timers.
+//! Only one worker polls timers and sockets. If a task blocks that worker, the others stay parked
+//! and no timer fires (<https://github.com/tokio-rs/tokio/issues/4730>), so the task's lock would
+//! not be renewed. Spawning an empty task from another thread wakes a worker, which then polls the
+//! timers.
 
 use std::sync::mpsc::{self, RecvTimeoutError, Sender};
 use std::thread;
@@ -11,11 +11,10 @@ use std::time::Duration;
 
 use tokio::runtime::{Handle, RuntimeFlavor};
 
-/// The thread needs hardly any memory.
 const STACK: usize = 64 * 1024;
 
-/// Wakes a worker of the runtime from time to time, until the sender is dropped. `None` if the
-/// runtime has no second worker that could help.
+/// Wakes a worker periodically until the returned sender is dropped. Returns `None` if the runtime
+/// has no second worker.
 pub(super) fn keep(runtime: &Handle, every: Duration) -> Option<Sender<()>> {
     if runtime.runtime_flavor() != RuntimeFlavor::MultiThread || runtime.metrics().num_workers() < 2
     {
@@ -47,15 +46,15 @@ mod tests {
     #[test]
     fn a_task_that_blocks_its_thread_keeps_its_lock() {
         let ttl = Duration::from_secs(6);
-        // With two workers, only one is left to look at the timers.
+        // With two workers, only one is left to poll the timers.
         let blocked = [2, 4].map(|workers| {
             let runtime = tokio::runtime::Builder::new_multi_thread();
             let runtime = { runtime }.worker_threads(workers).enable_all().build().unwrap();
             let client = Client::builder().url("memory:").ttl(ttl).build().unwrap();
             let blocked = runtime.spawn(async move {
                 let guard = client.mutex("k").unwrap().lock().await.unwrap();
-                // sleep: afterwards, the worker of this task is the one that looked at the timers.
-                // It is blocked for longer than the lease.
+                // sleep: makes this task resume on the worker that polls the timers, which it then
+                // blocks for longer than the lease.
                 tokio::time::sleep(Duration::from_millis(50)).await;
                 sleep(ttl * 7 / 6);
                 guard.check()

@@ -1,10 +1,9 @@
-//! The thread on which the clients with a linger have their sessions and their connections.
+//! The thread that runs the sessions and connections of clients that use linger.
 //!
-//! After `release`, a caller may compute for a long time, and its runtime may have no other thread.
-//! The idle hold has to go back meanwhile. A timer on another thread is not enough for this,
-//! because a connection works only while the runtime runs on which it was made. So each request of
-//! such a client is polled in the context of this thread's runtime, which thereby gets the sockets
-//! and the tasks of the store.
+//! An idle hold must be released even if the caller keeps its only runtime thread busy after
+//! `release`. A timer on another thread is not enough, because a connection only works while the
+//! runtime that created it is running. Every request is therefore polled in the context of this
+//! thread's runtime, which then owns the store's sockets and tasks.
 
 use std::fmt;
 use std::future::{pending, poll_fn};
@@ -27,11 +26,9 @@ use parking_lot::Mutex;
 use tokio::runtime::{Builder, Handle};
 use tokio_util::sync::CancellationToken;
 
-/// The thread of this process. It never ends, because several clients may share a store, and with
-/// it a connection.
+/// One thread per process. It never exits, because clients may share a store's connection.
 static THREAD: Mutex<Option<Background>> = Mutex::new(None);
 
-/// The runtime of the thread.
 #[derive(Debug, Clone)]
 pub(crate) struct Background {
     pub(super) runtime: Handle,
@@ -39,14 +36,14 @@ pub(crate) struct Background {
 }
 
 impl Background {
-    /// The thread of this process. The first call starts it.
+    /// Returns the process's background thread, starting it on first use.
     pub(crate) fn get() -> io::Result<Self> {
         let mut known = THREAD.lock();
         if let Some(background) = known.as_ref().filter(|known| !known.is_forked()) {
             return Ok(background.clone());
         }
         let (started, start) = mpsc::channel();
-        // The thread builds the runtime, because the caller's runtime forbids to drop another one.
+        // Build the runtime on the new thread, because Tokio forbids dropping one in async code.
         thread::Builder::new().name("leasehold".to_owned()).spawn(move || {
             match Builder::new_current_thread().thread_name("leasehold").enable_all().build() {
                 Ok(runtime) => {
@@ -60,12 +57,12 @@ impl Background {
         Ok(known.insert(Self { runtime, process: process::id() }).clone())
     }
 
-    /// Whether this process is a forked child of the process that has the thread.
+    /// Whether this process was forked from the one that owns the thread.
     pub(super) fn is_forked(&self) -> bool {
         self.process != process::id()
     }
 
-    /// Blocks the caller until `ended` is cancelled, or for `limit`.
+    /// Blocks until `ended` is cancelled, for at most `limit`.
     pub(super) fn wait_for(&self, ended: CancellationToken, limit: Duration) {
         let (done, wait) = mpsc::channel();
         self.runtime.spawn(async move {
@@ -75,7 +72,7 @@ impl Background {
         let _ = wait.recv_timeout(limit);
     }
 
-    /// The same store, with its connections on this thread.
+    /// Wraps a store so that its connections run on this thread.
     pub(crate) fn host(&self, store: Arc<dyn Store>) -> Arc<dyn Store> {
         Arc::new(Hosted { store, background: self.clone() })
     }

@@ -1,4 +1,4 @@
-//! The requests of one renewal: its batches, and how long their answers are awaited.
+//! Sends the batches of a renewal, and applies their timeouts.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -14,21 +14,20 @@ use crate::clock;
 
 const ATTEMPT: &str = "renew the session";
 
-/// The result of one batch.
 pub(super) struct BatchResult {
     pub(super) sent: Moment,
     pub(super) batch: Vec<Arc<Entry>>,
     pub(super) renewed: Result<Renewed>,
-    /// Whether the request goes on after this failure.
+    /// Whether the request is still in flight after timing out.
     pub(super) goes_on: bool,
 }
 
-/// A batch that goes on although its renewal has ended.
+/// A batch that is still in flight after its renewal has finished.
 pub(super) type SlowRenewal = BoxFuture<'static, BatchResult>;
 
-/// Renews all batches, at first `at_once` at the same time. This number doubles each time that the
-/// store answers none of them for a while. If the others waited until the requests that hang are
-/// given up, a renewal of many holds could take several TTLs.
+/// Renews all batches, initially `at_once` at a time. The concurrency doubles whenever the store
+/// stays silent for a while, because waiting for hung requests to time out could make a large
+/// renewal take several TTLs.
 pub(super) async fn renew_all(
     shared: &Arc<Shared>,
     session: &SessionId,
@@ -56,8 +55,8 @@ pub(super) async fn renew_all(
     }
 }
 
-/// Renews one batch. It fails early enough for another attempt. If the store may be slow, the
-/// request goes on.
+/// Renews one batch, timing out early enough to retry. For a slow store, also returns the request
+/// that timed out, because it may still succeed.
 async fn renew_soon(
     shared: &Arc<Shared>,
     session: &SessionId,

@@ -1,5 +1,4 @@
-//! Limits how many claims of a client ask the store at the same time. The releases have a limit of
-//! their own, by the same rule.
+//! Limits a client's concurrent store requests. Claims and releases have separate limits.
 
 use std::future::poll_fn;
 use std::sync::Arc;
@@ -15,26 +14,24 @@ use tokio_util::sync::CancellationToken;
 use super::PROMPT;
 use crate::clock;
 
-/// How many claims of a client ask the store at the same time, and how many releases. If thousands
-/// did, a busy store would answer the last ones after their deadlines. It would give the locks for
-/// nothing, and get the releases again.
+/// The maximum number of claims (or releases) in flight. With thousands, a busy store would grant
+/// the last ones after their deadlines, and then have to release them again.
 const AT_ONCE: usize = 512;
 
-/// The longest wait for a permit, before the permits in use count no more.
+/// The longest that a round may stall before a new round starts.
 const LONGEST: Duration = Duration::from_secs(2);
 
-/// Lets a request count as one step of its task, when it ends.
+/// Charges a whole request as one unit of Tokio's cooperative budget, when it completes.
 ///
-/// Tokio lets a task take 128 steps, and then its futures do nothing until the next poll of the
-/// task. They cannot even begin to wait for a permit. Each request has several steps. So a task
-/// that awaited 100,000 locks at once polled nearly all of them again for every few locks that it
-/// got.
+/// Once a task has used its 128 units, its futures cannot even queue for a permit until the next
+/// poll. A request normally uses several units, so a task awaiting 100,000 locks would poll nearly
+/// all of them again for every few that it acquired.
 pub(super) fn in_one_step<F: Future>(request: F) -> impl Future<Output = F::Output> {
     cooperative(unconstrained(request))
 }
 
-/// Limits the requests that have a response timeout. Thousands of them would keep the runtime so
-/// busy with their first steps and their timers that it read no answer in time.
+/// Limits requests that have a response timeout. Starting thousands of them and their timers would
+/// keep the runtime too busy to read any response in time.
 #[derive(Debug)]
 pub(crate) struct Admission {
     free: Semaphore,
@@ -48,7 +45,7 @@ impl Default for Admission {
 }
 
 impl Admission {
-    /// Waits for a permit, in the order of the calls. `None` if the store has fallen silent.
+    /// Waits for a permit in FIFO order. Returns `None` if the store has stopped responding.
     pub(crate) async fn admit(&self) -> Option<SemaphorePermit<'_>> {
         tokio::select! {
             biased;
@@ -57,28 +54,26 @@ impl Admission {
         }
     }
 
-    /// Ends the waits for a permit, because a request ahead of them has found the store silent.
+    /// Fails all waiting requests, because an earlier request got no response.
     pub(crate) fn refuse_waiting(&self) {
         self.refused.notify_waiters();
     }
 }
 
-/// The limit for all claims of a client, or for all its releases.
 #[derive(Debug, Default)]
 pub(super) struct ConcurrencyLimit {
     round: Mutex<Round>,
-    /// Notified by each request that has to wait.
     awaited: Notify,
 }
 
-/// Permits that count together.
+/// One generation of permits.
 #[derive(Debug)]
 struct Round {
     free: Arc<Semaphore>,
-    /// When the last free permit was taken, or when requests began to wait. Or when the store
-    /// answered a request of an earlier round.
+    /// When the stall timer was last reset: the last permit was taken, requests started waiting, or
+    /// a request from an earlier round got a response.
     since: Moment,
-    /// How long requests wait since then before another round begins.
+    /// How long after `since` the next round starts.
     patience: Duration,
 }
 
@@ -90,12 +85,11 @@ impl Default for Round {
 }
 
 impl ConcurrencyLimit {
-    /// Waits for a permit to ask the store, in the order of the calls. Dropping the permit gives it
-    /// back. [`ConcurrencyLimit::watch`] must run meanwhile.
+    /// Waits for a permit in FIFO order. [`ConcurrencyLimit::watch`] must be running.
     pub(super) async fn permit(&self) -> OwnedSemaphorePermit {
         loop {
             let free = Arc::clone(&self.round.lock().free);
-            // This is polled after the request has got its place in the queue.
+            // Polled only after the request has joined the semaphore's queue.
             let waits = poll_fn(|_| {
                 self.awaited.notify_one();
                 Poll::<()>::Pending
@@ -105,9 +99,9 @@ impl ConcurrencyLimit {
                 permit = free.acquire_owned() => permit,
                 () = waits => continue,
             };
-            // An error means that a new round has begun.
+            // The semaphore is closed when a new round starts.
             if let Ok(permit) = permit {
-                // Nobody needs this time while permits are left, and most clients never take all.
+                // Avoid the clock and the lock while permits remain, which is the common case.
                 if permit.semaphore().available_permits() == 0 {
                     self.round.lock().since = clock::now();
                 }
@@ -116,8 +110,8 @@ impl ConcurrencyLimit {
         }
     }
 
-    /// Like [`ConcurrencyLimit::permit`], but returns `None` after `ended`, when nobody watches the
-    /// limit.
+    /// Like [`ConcurrencyLimit::permit`], but returns `None` once `ended` is cancelled, because
+    /// `watch` has stopped by then.
     pub(super) async fn permit_until(
         &self,
         ended: &CancellationToken,
@@ -129,28 +123,26 @@ impl ConcurrencyLimit {
         }
     }
 
-    /// Notes that the store answered the request with this permit.
+    /// Records that the request with this permit got a response.
     pub(super) fn answered(&self, permit: &OwnedSemaphorePermit) {
         let mut round = self.round.lock();
         if Arc::ptr_eq(permit.semaphore(), &round.free) {
             round.patience = PROMPT;
         } else {
-            // The requests of the earlier round do not hang. The requests of this round may be
-            // behind them at the server.
+            // The earlier round is not hung, and this round may be queued behind it at the server.
             round.since = clock::now();
         }
     }
 
-    /// Begins a new round if requests wait and none of them gets a permit within [`PROMPT`]. The
-    /// permits in use then count no more. Their requests may hang, because a node of a cluster is
-    /// away. Or nobody polls their futures, because their task waits for something else. A store
-    /// that is only slow goes on answering, and gets no more requests.
+    /// Starts a new round of permits if no waiting request gets one within [`PROMPT`].
     ///
-    /// A slow store may give its first answers later than that. So each round waits twice as long
-    /// for them as the round before, until the store answers a request of the present round.
+    /// The requests that hold the old permits may be hung, because a cluster node is unreachable or
+    /// their task is not polling them. A store that is merely slow keeps responding, so it gets no
+    /// extra requests. Its first responses may be late, though, so each round waits twice as long
+    /// as the previous one until a request from the current round gets a response.
     ///
-    /// The requests cannot do this themselves, because nobody may poll those that wait, either. A
-    /// timer for each of a hundred thousand requests would cost too much.
+    /// Waiting requests cannot do this themselves: they may not be polled either, and 100,000
+    /// timers would be too expensive.
     pub(super) async fn watch(&self) {
         loop {
             let (free, stale) = {
@@ -158,7 +150,7 @@ impl ConcurrencyLimit {
                 (Arc::clone(&round.free), round.since + round.patience)
             };
             if free.available_permits() > 0 {
-                // No request waits, because it would have got this permit.
+                // No request is waiting, or it would have taken the permit.
                 self.awaited.notified().await;
                 self.round.lock().since = clock::now();
             } else if clock::now() < stale {
@@ -185,7 +177,6 @@ mod tests {
 
     use super::*;
 
-    /// A new limit, and a task that watches it.
     fn watched() -> Arc<ConcurrencyLimit> {
         clock::simulate();
         let limit = Arc::new(ConcurrencyLimit::default());
@@ -194,15 +185,14 @@ mod tests {
         limit
     }
 
-    /// The most requests at the same time, if the last of them takes `longest` times as long as
-    /// [`PROMPT`], and the others less.
+    /// Returns the peak concurrency when latency grows up to `longest` times [`PROMPT`].
     async fn most_at_once(longest: u32) -> u64 {
         let (limit, now, most) = (watched(), AtomicU64::new(0), AtomicU64::new(0));
         let count = 4 * u32::try_from(AT_ONCE).unwrap();
         join_all((1..=count).map(async |number| {
             let permit = limit.permit().await;
             most.fetch_max(now.fetch_add(1, Ordering::Relaxed) + 1, Ordering::Relaxed);
-            // sleep: the store answers slowly.
+            // sleep: simulates a slow store.
             sleep(PROMPT * longest * number / count).await;
             now.fetch_sub(1, Ordering::Relaxed);
             drop(permit);
@@ -211,16 +201,16 @@ mod tests {
         most.into_inner()
     }
 
-    /// Once, a slow store got all requests at once. It then answered after the deadlines, and the
-    /// claims asked again without an end.
+    /// A slow store that got all requests at once would respond after their deadlines, and the
+    /// claims would retry forever.
     #[tokio::test(start_paused = true)]
     async fn a_slow_store_gets_no_more_requests() {
         assert_eq!(most_at_once(8).await, AT_ONCE as u64);
     }
 
-    /// A claim may need several requests, and a server handles the requests of all claims in the
-    /// order of their arrival. So the first claims keep their permits for long. Once, more and more
-    /// claims asked meanwhile, and the store was too slow for all of them.
+    /// A claim may need several requests, which the server handles in arrival order, so the first
+    /// claims hold their permits for a long time. Admitting ever more claims would overload the
+    /// store.
     #[tokio::test(start_paused = true)]
     async fn a_store_that_answers_late_gets_few_more_requests() {
         const EACH: Duration = Duration::from_millis(1);
@@ -253,8 +243,8 @@ mod tests {
         later.await.expect("a whole new round begins soon");
     }
 
-    /// Once, the answer counted only if it came while all permits were taken. So a client with few
-    /// claims after some trouble noticed the next trouble late.
+    /// A response must reset the stall timeout even while permits are free. Otherwise a lightly
+    /// loaded client would be slow to detect the next outage.
     #[tokio::test(start_paused = true)]
     async fn an_answer_ends_the_patience_with_a_slow_store() {
         let limit = watched();
@@ -267,24 +257,22 @@ mod tests {
             timeout(PROMPT * 3 / 2, limit.permit()).await.expect("a new round begins soon");
     }
 
-    /// The client does nothing while permits are left.
     #[tokio::test(start_paused = true)]
     async fn a_calm_time_is_no_reason_for_more_patience() {
         let limit = watched();
-        // sleep: the clock is simulated, and this takes no time.
+        // sleep: instant on the simulated clock.
         sleep(LONGEST * 8).await;
         let _hanging = join_all((0..AT_ONCE).map(|_| limit.permit())).await;
         let _permit =
             timeout(PROMPT * 3 / 2, limit.permit()).await.expect("a new round begins soon");
     }
 
-    /// Once, only the claim that had waited longest had a timer. If nobody polled this claim, the
-    /// client got no lock any more.
+    /// If only the oldest waiting claim had a timer, not polling it would block the whole client.
     #[tokio::test(start_paused = true)]
     async fn a_waiting_claim_that_nobody_polls_holds_up_no_others() {
         let limit = watched();
         let _hanging = join_all((0..AT_ONCE).map(|_| limit.permit())).await;
-        // A task may poll only some futures before it has to yield.
+        // Reset the task's cooperative budget.
         tokio::task::yield_now().await;
         let mut unpolled = Box::pin(limit.permit());
         assert!(poll!(&mut unpolled).is_pending());

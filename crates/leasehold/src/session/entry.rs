@@ -1,4 +1,4 @@
-//! One claim of this process. The session, its waiter and its guard share it.
+//! The state of one claim, shared by the session, the waiter and the guard.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU8, AtomicU32, AtomicU64, Ordering};
@@ -11,76 +11,70 @@ use tracing::Span;
 use crate::metrics::{HoldMetrics, KeyGroups};
 use crate::traces;
 
-/// A claim and the state of its lease.
 #[derive(Debug)]
 pub(crate) struct Entry {
     pub(crate) claim: Claim,
     pub(crate) session: SessionId,
     timing: Arc<Timing>,
-    /// The units of the claim, after the last amendment.
     units: AtomicU32,
-    /// The [`ClaimStage`], as a number. Each renewal reads the stages of all claims, so they are
-    /// not behind the lock of the owner.
+    /// The [`ClaimStage`]. Atomic rather than in `owner`, because each renewal reads every stage.
     stage: AtomicU8,
-    /// Whether a request for the claim has no answer yet, or its answer was lost. The request may
-    /// still arrive after the claim was left. This is possible in every stage.
+    /// Whether a request for the claim is in flight or lost its response. Such a request may reach
+    /// the store after the release. This can happen in any stage.
     suspect: AtomicBool,
     /// When the first request for the claim was sent, in nanoseconds.
     asked: AtomicU64,
-    /// When the last acknowledged request that extends the lease was sent, in nanoseconds.
+    /// When the last acknowledged request that extended the lease was sent, in nanoseconds.
     sent: AtomicU64,
-    /// The end of `max_hold`, in nanoseconds.
+    /// When `max_hold` expires, in nanoseconds.
     cap: AtomicU64,
     owner: Mutex<Owner>,
 }
 
-/// How far a claim has come. It may leave out a stage, but never goes back.
+/// A claim's progress. It may skip stages, but never moves backwards.
 ///
-/// A claim can be lost in every stage. The loss is not a stage, because it is signalled to the
-/// owner.
+/// Loss is tracked in `Owner` instead, because it can happen in any stage.
 #[derive(Debug, Clone, Copy)]
 enum ClaimStage {
-    /// The store has not said that it keeps the claim.
+    /// Not yet acknowledged by the store.
     New,
-    /// The store keeps the claim, so a renewal may contain it. The claim waits, or its task has not
-    /// accepted the grant yet.
+    /// Acknowledged, so renewals may include it. The claim is waiting, or its task has not yet
+    /// accepted the grant.
     Entered,
-    /// The same, but a message of the store about a grant may be too old
-    /// ([`Entry::set_entered`]), or the grant may have a short lease.
+    /// Like `Entered`, but a grant notification may be stale ([`Entry::set_entered`]), or the grant
+    /// may have a short lease.
     Doubtful,
-    /// The task has accepted the grant. The loss of the claim is now worth a warning.
+    /// The task has accepted the grant. From now on, a loss logs a warning.
     Held,
-    /// The hold must stay with its present task. Others know the claim by its id, or a request for
-    /// this task may still arrive.
+    /// The hold cannot be handed to another task, because others know the claim's ID or one of this
+    /// task's requests may still reach the store.
     Pinned,
-    /// The task has begun to release the hold.
+    /// The task has started releasing the hold.
     Leaving,
 }
 
-/// The task that has the claim now.
+/// The task that currently owns the claim.
 #[derive(Debug, Default)]
 struct Owner {
     task: Option<tokio::task::Id>,
     is_lost: bool,
-    /// Whether the hold lingers without a task.
     is_idle: bool,
-    /// How many owners came before.
+    /// The number of previous owners.
     turn: u32,
-    /// Tells the task of the loss. It is made when somebody first waits for the loss, because most
-    /// holders only check their hold, and a process may have 100,000 holds.
+    /// The loss signal. Allocated lazily, because most holders only call `check`, and a process may
+    /// have 100,000 holds.
     signal: Option<CancellationToken>,
-    /// The span of its hold.
     traced: Option<Box<traces::HoldSpan>>,
     measured: Option<HoldMetrics>,
     run: Option<Box<JobRun>>,
 }
 
-/// The run of a job under a hold.
+/// The job run that a hold protects.
 #[derive(Debug)]
 struct JobRun {
-    /// The record for the signal of `max_hold`, until the session or the runner takes it.
+    /// The record to write if `max_hold` expires.
     overrun: Option<Record>,
-    /// Whether the loss was signalled only because the client closes.
+    /// Whether the loss was signaled only because the client is closing.
     is_recalled: bool,
 }
 
@@ -106,10 +100,10 @@ impl Entry {
         }
     }
 
-    /// Records that the claim has come to `stage`, or further.
+    /// Advances the claim to at least `stage`.
     fn reach(&self, stage: ClaimStage) {
-        // `Shared::disturbed` needs the same order. Either the renewal after a message of the store
-        // contains this claim, or the task of the claim sees that there was a message.
+        // `SeqCst` pairs with `Shared::disturbed`: either the renewal that follows a loss
+        // notification includes this claim, or the claim's task sees the notification.
         self.stage.fetch_max(stage as u8, Ordering::SeqCst);
     }
 
@@ -117,36 +111,35 @@ impl Entry {
         self.stage.load(Ordering::SeqCst) >= stage as u8
     }
 
-    /// Records an acknowledged request that was sent at `sent` and extends the lease.
+    /// Extends the lease, counting from when the acknowledged request was `sent`.
     pub(super) fn extend(&self, sent: Moment) {
         self.sent.fetch_max(sent.as_nanos(), Ordering::AcqRel);
     }
 
-    /// Ends the hold at `cap`, even if it is renewed.
+    /// Makes the hold expire at `cap` despite renewals.
     pub(super) fn cap(&self, cap: Moment) {
         self.cap.store(cap.as_nanos(), Ordering::Release);
     }
 
-    /// Records that the store is asked for the claim at `now`.
+    /// Records the time of the first request. Later calls have no effect.
     pub(super) fn asks(&self, now: Moment) {
         self.asked.fetch_min(now.as_nanos(), Ordering::AcqRel);
     }
 
-    /// When the first request for the claim was sent.
     pub(super) fn asked(&self) -> Moment {
         Moment::from_nanos(self.asked.load(Ordering::Acquire))
     }
 
-    /// Records that the store answered at `now` and knows the claim. With `sent`, the request that
-    /// was sent then extended the lease.
+    /// Records that the store acknowledged the claim at `now`. Pass `sent` if the request also
+    /// extended the lease.
     ///
-    /// If a lease has passed since the first request, or since the last answer, the store may have
-    /// granted the claim and let it lapse. It may then have put the claim in line again, while the
-    /// message about the old grant is still on its way. So such messages are only hints then.
+    /// If a full lease has passed since the first request or the last response, the store may have
+    /// granted the claim, expired it and queued it again while the notification of the old grant is
+    /// still in transit. From then on, grant notifications are only hints.
     pub(super) fn set_entered(&self, now: Moment, sent: Option<Moment>) {
         let since = if self.is_entered() { self.lease().sent() } else { self.asked() };
         let is_late = Lease::new(since, *self.timing).lost_at() <= now;
-        // Another thread may look for overdue claims. It must not see an entered claim without its
+        // Extend first, so that a concurrent expiry check never sees an entered claim without a
         // lease.
         if let Some(sent) = sent {
             self.extend(sent);
@@ -158,7 +151,7 @@ impl Entry {
         self.reach(ClaimStage::Doubtful);
     }
 
-    /// Whether a message about a grant is only a hint for this claim, which waits.
+    /// Whether this waiting claim must confirm grant notifications with the store.
     pub(super) fn is_doubtful(&self) -> bool {
         self.stage.load(Ordering::SeqCst) == ClaimStage::Doubtful as u8
     }
@@ -183,7 +176,7 @@ impl Entry {
         self.suspect.load(Ordering::Acquire)
     }
 
-    /// Keeps the hold with the task that has it now.
+    /// Prevents the hold from being handed to another task.
     pub(crate) fn pin(&self) {
         self.reach(ClaimStage::Pinned);
     }
@@ -200,22 +193,21 @@ impl Entry {
         self.has_reached(ClaimStage::Leaving)
     }
 
-    /// The condition that the claim holds.
+    /// The write precondition that this claim is still held.
     pub(crate) const fn provided_held(&self) -> Provided<'_> {
         Provided::Held(&self.session, &self.claim)
     }
 
-    /// The timing of the claim.
     pub(crate) fn timing(&self) -> Timing {
         *self.timing
     }
 
-    /// The units of the claim, after the last amendment.
+    /// The claim's units after the latest amendment.
     pub(crate) fn units(&self) -> u32 {
         self.units.load(Ordering::Acquire)
     }
 
-    /// Records that the holder relies on at most so many units from now on.
+    /// Records that the holder now relies on at most `units`.
     pub(crate) fn reduce_to(&self, units: u32) {
         self.units.fetch_min(units, Ordering::AcqRel);
     }
@@ -228,28 +220,28 @@ impl Entry {
         Moment::from_nanos(self.cap.load(Ordering::Acquire))
     }
 
-    /// The moment until which the holder may act.
+    /// The time until which the holder may act.
     pub(crate) fn deadline(&self) -> Moment {
         self.lease().deadline().min(self.cap_moment())
     }
 
-    /// The moment of the loss signal, if the lease is not extended.
+    /// When the loss is signaled unless the lease is extended.
     pub(crate) fn lost_at(&self) -> Moment {
         self.lapses_at().min(self.capped_at())
     }
 
-    /// The moment at which others give the loss signal, because the task of the session may stand
-    /// still. Half of the grace is left then.
+    /// When the watchdog signals the loss in case the renewal task has stalled. Half of the grace
+    /// period remains at that point.
     pub(crate) fn overdue_at(&self) -> Moment {
         self.lost_at() + self.timing.grace() / 2
     }
 
-    /// The moment of the loss signal by the lease alone, without the cap.
+    /// Like [`Entry::lost_at`], ignoring `max_hold`.
     pub(super) fn lapses_at(&self) -> Moment {
         self.lease().lost_at()
     }
 
-    /// The moment of the loss signal by the cap alone, if every renewal succeeds.
+    /// When `max_hold` signals the loss even if every renewal succeeds.
     pub(crate) fn capped_at(&self) -> Moment {
         self.cap_moment() - self.timing.grace()
     }
@@ -259,18 +251,18 @@ impl Entry {
         !self.is_lost() && now < self.lost_at()
     }
 
-    /// Notes that the hold has the run of a job. The session writes `overrun` at the signal of
-    /// `max_hold`, because work that hangs reports nothing.
+    /// Marks the hold as a job run. Hung work cannot report its own failure, so the session writes
+    /// `overrun` when `max_hold` signals the loss.
     pub(crate) fn begin_run(&self, overrun: Option<Record>) {
         self.owner.lock().run = Some(Box::new(JobRun { overrun, is_recalled: false }));
     }
 
-    /// Only one of the session and the runner gets the record, so that it replaces no success.
+    /// Either the session or the runner gets the record, so it never overwrites a success.
     pub(crate) fn take_overrun(&self) -> Option<Record> {
         self.owner.lock().run.as_mut()?.overrun.take()
     }
 
-    /// Signals the loss because the client closes. The run of a job may still record its end.
+    /// Signals the loss because the client is closing. A job run may still record its result.
     pub(super) fn recall(&self) {
         let mut owner = self.owner.lock();
         let was_held = !owner.is_lost;
@@ -282,35 +274,35 @@ impl Entry {
         self.end_measuring();
     }
 
-    /// Whether this is the run of a job whose client closes, and whose lease is good at `now`.
+    /// Whether this is a job run whose client is closing and whose lease is still valid.
     pub(crate) fn is_recalled_run(&self, now: Moment) -> bool {
         self.owner.lock().run.as_ref().is_some_and(|run| run.is_recalled) && now < self.lost_at()
     }
 
-    /// Whether another task may get the hold at `now`. It needs time to work.
+    /// Whether the hold can be handed to another task, with enough time left to do some work.
     pub(super) fn may_pass(&self, now: Moment) -> bool {
         let lasts = self.lost_at() >= now + self.timing.renew_every();
         lasts && self.is_good(now) && !self.is_pinned() && !self.is_suspect()
     }
 
-    /// Whether the loss was signalled to the task that has the claim now.
+    /// Whether the loss has been signaled to the current owner.
     pub(crate) fn is_lost(&self) -> bool {
         self.owner.lock().is_lost
     }
 
-    /// Signals the loss of a hold to its guard, or of a place to its waiter.
+    /// Signals the loss to the guard or the waiter.
     pub(super) fn lose(&self) {
         let mut owner = self.owner.lock();
         owner.is_lost = true;
         let signal = owner.signal.clone();
-        // The signal wakes tasks, which may need the lock.
+        // Cancelling wakes tasks that may need this mutex.
         drop(owner);
         if let Some(signal) = signal {
             signal.cancel();
         }
     }
 
-    /// Cancelled when the claim is lost, for the task that has it now.
+    /// Returns the current owner's loss signal.
     pub(crate) fn lost(&self) -> CancellationToken {
         let mut owner = self.owner.lock();
         let is_lost = owner.is_lost;
@@ -324,17 +316,16 @@ impl Entry {
         signal.clone()
     }
 
-    /// Whether the task that has the claim now has asked for the signal of its loss.
+    /// Whether the current owner has requested the loss signal.
     pub(super) fn has_signal(&self) -> bool {
         self.owner.lock().signal.is_some()
     }
 
-    /// The task that has the claim now, if there is one.
     pub(super) fn task(&self) -> Option<tokio::task::Id> {
         self.owner.lock().task
     }
 
-    /// Gives the claim to another task of this client. The old task gets no signal any more.
+    /// Hands the claim to another local task. The previous owner no longer receives its signal.
     pub(super) fn change_owner(&self) {
         let mut owner = self.owner.lock();
         // A lost claim stays lost for every owner.
@@ -343,7 +334,7 @@ impl Entry {
         }
     }
 
-    /// Takes the hold from its task, until [`Entry::belongs_here`].
+    /// Leaves the hold without an owner until [`Entry::belongs_here`] is called.
     pub(super) fn set_idle(&self) {
         self.change_owner();
         self.owner.lock().is_idle = true;
@@ -353,12 +344,12 @@ impl Entry {
         self.owner.lock().is_idle
     }
 
-    /// Tells the owners of the claim apart.
+    /// A number that distinguishes the claim's successive owners.
     pub(crate) fn turn(&self) -> u32 {
         self.owner.lock().turn
     }
 
-    /// Counts the present task's hold, until the result is dropped or the hold is lost.
+    /// Counts the hold in the metrics until it is lost or the result is dropped.
     pub(super) fn measure(&self, groups: &KeyGroups) -> HoldMetrics {
         let measured = HoldMetrics::begin(groups, &self.claim.key);
         if let Some(shared) = measured.share() {
@@ -370,38 +361,34 @@ impl Entry {
         measured
     }
 
-    /// A lost hold does not count as held, although its task may keep the guard.
+    /// Stops counting a lost hold, whose task may still have the guard.
     pub(super) fn end_measuring(&self) {
         let measured = self.owner.lock().measured.take();
-        // The recorder runs outside of the lock.
+        // Dropping calls the metrics recorder, so do it outside the mutex.
         drop(measured);
     }
 
-    /// Begins the span of the present task's hold. It ends with this entry, or when another task
-    /// gets the claim.
+    /// Starts the hold's span, which closes when the entry is dropped or changes owner.
     pub(super) fn trace(&self, fence: Fence) {
         let traced = traces::HoldSpan::begin(&self.claim, fence);
         self.owner.lock().traced = traced;
     }
 
-    /// Notes the cause of a loss in the span of the hold.
     pub(super) fn trace_loss(&self, cause: &'static str) {
         if let Some(hold) = &self.owner.lock().traced {
             hold.is_lost(cause);
         }
     }
 
-    /// The span of a renewal.
     pub(super) fn trace_renewal(&self) -> Option<Span> {
         self.owner.lock().traced.as_ref().map(|hold| hold.renewal(&self.claim))
     }
 
-    /// The span of a release.
     pub(crate) fn trace_release(&self) -> Option<traces::ReleaseSpan> {
         self.owner.lock().traced.as_ref().map(|hold| hold.release(&self.claim))
     }
 
-    /// Records that the present task has the claim.
+    /// Makes the current task the owner.
     pub(super) fn belongs_here(&self) {
         let mut owner = self.owner.lock();
         (owner.task, owner.is_idle) = (tokio::task::try_id(), false);
@@ -426,7 +413,7 @@ mod tests {
         Entry::new(claim, SessionId::new("session"), sent, &timing)
     }
 
-    /// The message about an old grant may still be on its way when the store answers in time again.
+    /// A stale grant notification may still be in transit after the store has recovered.
     #[test]
     fn a_prompt_answer_does_not_end_the_doubt_about_messages() {
         let asked = Moment::ORIGIN + TTL;
@@ -457,14 +444,13 @@ mod tests {
         assert!(entry.lost().is_cancelled());
     }
 
-    /// A process may have 100,000 holds, each with an entry.
     #[test]
     fn an_entry_is_small() {
         let size = size_of::<Entry>();
         assert!(size <= 200, "{size} bytes");
     }
 
-    /// A process may have 100,000 holds, and a signal takes more than 100 bytes.
+    /// A process may have 100,000 holds, and a signal takes over 100 bytes.
     #[tokio::test]
     async fn a_hold_has_no_signal_until_somebody_waits_for_its_loss() {
         let client = crate::Client::open("memory:").unwrap();

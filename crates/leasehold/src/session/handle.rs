@@ -1,4 +1,5 @@
-//! A client's access to one store: its session, the claims in it, and the orders to its task.
+//! A client's handle to one store. It opens the session, registers claims, and sends commands to
+//! the renewal task.
 
 use std::collections::HashMap;
 use std::fmt;
@@ -27,29 +28,28 @@ use super::{ClaimEnd, Entry, Open, PROMPT, SessionState, Settings, Shared, TaskO
 use super::{awake, losses, opening, quarantine, renewals};
 use crate::clock;
 
-/// The task says within this time how long it needs to release everything.
+/// How long `close` waits for the renewal task to estimate its shutdown time.
 const CLOSING: Duration = Duration::from_secs(5);
 
-/// How long the drop of a client waits for the release of its idle holds.
+/// How long dropping a client blocks while its idle holds are released.
 const RETURNING: Duration = Duration::from_secs(1);
 
-/// The number of slots that the waiters for a key read last, and when they asked for it.
+/// The slot count that a key's waiters last read, and when that read started.
 pub(crate) type LastSlotCount = tokio::sync::Mutex<(Option<u32>, Moment)>;
 
-/// A client's access to one store.
 pub(crate) struct Handle {
     pub(crate) shared: Arc<Shared>,
-    /// The handle whose session this one uses, and the settings of this one.
+    /// If this handle borrows a session: the handle that owns it, and this handle's own settings.
     guest: Option<Box<(Arc<Self>, Settings)>>,
     pub(super) queues: Arc<Queues>,
     pub(super) orders: UnboundedSender<TaskOrder>,
-    /// The task's end of the channel, until the first use within a runtime spawns the task.
+    /// The command receiver, until the first use inside a runtime spawns the renewal task.
     unspawned: Mutex<Option<UnboundedReceiver<TaskOrder>>>,
-    /// Opens a session for all callers that need one.
+    /// Deduplicates concurrent attempts to open a session.
     opening: Flights<(), (), Error>,
-    /// The tasks that add keys to lists.
+    /// Tasks that add keys to the job and election lists.
     pub(crate) listing: TaskTracker,
-    /// The keys with stored slots that tasks wait for.
+    /// Cached slot counts for the keys that tasks are waiting for.
     pub(crate) slot_counts: Mutex<HashMap<Key, Weak<LastSlotCount>>>,
 }
 
@@ -60,7 +60,7 @@ impl Handle {
         Self::over(shared, orders, Some(receiver), None)
     }
 
-    /// A handle that uses the same session with another owner or another longest hold.
+    /// Creates a handle that shares this session, with its own owner name or `max_hold`.
     pub(crate) fn guest(self: &Arc<Self>, settings: Settings) -> Arc<Self> {
         let host = Arc::clone(self.guest.as_ref().map_or(self, |guest| &guest.0));
         let guest = Some(Box::new((host, settings)));
@@ -74,8 +74,8 @@ impl Handle {
         guest: Option<Box<(Arc<Self>, Settings)>>,
     ) -> Arc<Self> {
         let settings = guest.as_ref().map_or(&shared.settings, |guest| &guest.1);
-        // Each task needs a fence of its own. `max_hold` counts for each hold by itself, and a
-        // detached hold may be known to other processes.
+        // No local handoff unless each task can get its own fencing token. `max_hold` applies per
+        // hold, and other processes may know a detached hold.
         let reserves = shared.store.guarantees().reserves;
         let passes = reserves && settings.max_hold.is_none() && !settings.terms.detached;
         let quantum = if passes { settings.quantum } else { Duration::ZERO };
@@ -92,17 +92,16 @@ impl Handle {
         })
     }
 
-    /// The handle that opens the session and starts its task.
+    /// The handle that owns the session and its renewal task.
     fn host(&self) -> &Self {
         self.guest.as_ref().map_or(self, |guest| &guest.0)
     }
 
-    /// How many requests the store has answered.
+    /// The number of successful store requests.
     pub(crate) fn answers(&self) -> u64 {
         self.shared.answers.load(Ordering::Relaxed)
     }
 
-    /// How many claims the session has.
     pub(crate) fn claims(&self) -> usize {
         self.shared.state.lock().entries.len()
     }
@@ -115,7 +114,7 @@ impl Handle {
         self.guest.as_ref().map_or(&self.shared.settings, |guest| &guest.1)
     }
 
-    /// Releases everything and ends the task. The remaining guards are lost.
+    /// Releases everything and stops the renewal task. Remaining guards lose their locks.
     pub(crate) async fn close(&self) -> Result<()> {
         self.shared.state.lock().closed = true;
         if self.host().unspawned.lock().take().is_some() {
@@ -126,9 +125,9 @@ impl Handle {
         self.queues.close();
         loop {
             match tokio::time::timeout(CLOSING, self.shared.ended.cancelled()).await {
-                // Several calls may close the client, and each of them gets the result.
+                // Clone the error, so that every call to `close` gets it.
                 Ok(()) => return self.shared.state.lock().unconfirmed.clone().map_or(Ok(()), Err),
-                // Many claims take longer.
+                // The renewal task needs longer for many claims.
                 Err(_) if clock::now() < self.shared.state.lock().closes_by + CLOSING => {}
                 Err(_) => break,
             }
@@ -138,7 +137,7 @@ impl Handle {
         Err(self.error(ErrorKind::Unavailable, "close the client", detail))
     }
 
-    /// Gives back the idle hold of `key`, or all idle holds, and waits for the store's answers.
+    /// Releases the idle hold on `key`, or all idle holds, and waits for the responses.
     pub(crate) async fn release_idle(&self, key: Option<&Key>) {
         if !self.queues.lingers() {
             return;
@@ -150,7 +149,7 @@ impl Handle {
         self.given_up_are_released(&keys).await;
     }
 
-    /// Waits, for a limited time, until the claims on these keys that were given up are released.
+    /// Waits, with a timeout, until the abandoned claims on `keys` are released.
     pub(crate) async fn given_up_are_released(&self, keys: &[Key]) {
         let given_up = &self.shared.given_up;
         let keys: Vec<_> = keys.iter().filter(|key| given_up.has(key)).collect();
@@ -160,21 +159,21 @@ impl Handle {
         }
     }
 
-    /// The delays, losses and recoveries since the last call.
+    /// Returns and resets the renewal statistics.
     pub(crate) fn take_renewals(&self) -> Experience {
         std::mem::take(&mut *self.shared.renewals.lock())
     }
 
-    /// Cancelled when the last handle is gone and everything was released.
+    /// Cancelled once the last handle is dropped and everything has been released.
     pub(crate) fn ended(&self) -> CancellationToken {
         self.shared.ended.clone()
     }
 
-    /// Waits at most for `wait`. `None` if that was too short.
+    /// Runs `future` with a timeout, and returns `None` if it times out.
     ///
     /// # Errors
     ///
-    /// If there is no runtime with a timer, or the client was closed.
+    /// Fails if there is no runtime with a timer, or if the client is closed.
     pub(crate) async fn within<F: Future>(
         &self,
         wait: Duration,
@@ -185,12 +184,11 @@ impl Handle {
     }
 
     pub(super) fn order(&self, order: TaskOrder) {
-        // Without a task, because its runtime was shut down, nothing can be done. The TTL ends the
-        // holds.
+        // If the runtime has shut down, the task is gone and the holds expire after their TTL.
         let _ = self.orders.send(order);
     }
 
-    /// Spawns the task at the first use.
+    /// Spawns the renewal task on first use.
     pub(crate) fn ensure_task(&self) -> Result<()> {
         if self.is_closed(&self.shared.state.lock()) {
             return Err(self.shared.closed());
@@ -222,31 +220,30 @@ impl Handle {
         state.closed || self.orders.is_closed()
     }
 
-    /// Gives up a claim in the background.
+    /// Releases a claim in the background.
     pub(super) fn give_up(&self, entry: &Arc<Entry>, end: ClaimEnd) {
         self.shared.give_up(&self.orders, entry, end);
     }
 
-    /// Removes a claim from the renewals without leaving it. It lasts for its TTL.
+    /// Stops renewing a claim without releasing it, so that it lasts for its TTL.
     pub(crate) fn detach(&self, entry: &Entry) {
         let mut state = self.shared.state.lock();
         state.entries.remove(&entry.claim.id);
-        // The guard of a lost hold can be detached later than its session ended.
+        // A lost hold's guard can be detached after its session has expired.
         let is_open = state.open.as_ref().is_some_and(|open| open.id == entry.session);
         state.detached |= is_open;
     }
 
-    /// Removes a claim from the renewals, before a request that ends it.
+    /// Call this before sending a request that releases the claim.
     pub(crate) fn stop_renewing(&self, entry: &Entry) {
         self.shared.state.lock().entries.remove(&entry.claim.id);
     }
 
-    /// Removes a claim from the renewals and asks the store once to end it. The claim is renewed
-    /// until the request has a permit.
+    /// Makes one attempt to release a claim. Renewal continues until the request has a permit.
     pub(crate) async fn leave(&self, entry: &Entry) -> Result<Left> {
         let leaving = async {
-            // The claim leaves the roll first. A pending renewal may then report it lost, which
-            // concerns nobody.
+            // Unregister first, so that it is harmless if an in-flight renewal reports the claim
+            // lost.
             self.stop_renewing(entry);
             self.store().leave(&entry.session, &entry.claim).await
         };
@@ -254,8 +251,8 @@ impl Handle {
         left.map_err(|error| error.about(&entry.claim.key))
     }
 
-    /// The holder of a mutex. Thousands may wait for it, so this does not read the whole line.
-    /// Fails if a [quarantine](Error::quarantine) may hide the holder.
+    /// Returns a mutex's holder without reading the whole queue, which may have thousands of
+    /// waiters. Fails if a [quarantine](Error::quarantine) may be hiding the holder.
     pub(crate) async fn holder(&self, key: &Key) -> Result<Option<Party>> {
         let head = self.shared.answered("inspect", self.store().head(key, 1)).await;
         let line = head.map_err(|error| error.about(key))?.line;
@@ -265,10 +262,10 @@ impl Handle {
         }
     }
 
-    /// The error of a wait for keys that ran out after `wait`. Each key comes with its session. The
-    /// error distinguishes a busy lock from a store in trouble. `missed` is the message for a busy
-    /// lock. Call this before the wait is dropped, because the queues then forget the last news of
-    /// the store.
+    /// Builds the error for a wait that timed out, distinguishing a busy lock (described by
+    /// `missed`) from a failing store. Each key is paired with its session's handle.
+    ///
+    /// Call this before dropping the wait, which discards the queues' last known store status.
     pub(crate) fn ran_out<'a>(
         &self,
         keys: impl IntoIterator<Item = (&'a Self, &'a Key)>,
@@ -280,7 +277,7 @@ impl Handle {
         let heard = |(handle, key): (&'a Self, &Key)| Some((handle, handle.queues.heard(key)?));
         let mut heard: Vec<_> = keys.into_iter().filter_map(heard).collect();
         if heard.is_empty() {
-            // The wait did not get as far as the queues.
+            // The wait never reached the local queues.
             heard.extend(self.shared.waiting.last().map(|error| (self, StoreNews::Trouble(error))));
         }
         for (handle, heard) in heard {
@@ -296,7 +293,7 @@ impl Handle {
         }
         if silent || !answered {
             let detail = format!("the store did not respond within {}", exact(wait));
-            // A healthy store may need longer than a shorter wait.
+            // A very short timeout says nothing about the store's health.
             let is_trouble = wait >= PROMPT;
             let kind = if is_trouble { ErrorKind::Unavailable } else { ErrorKind::TimedOut };
             return self.error(kind, attempt, detail);
@@ -304,26 +301,25 @@ impl Handle {
         self.error(ErrorKind::TimedOut, attempt, format!("{missed} within {}", exact(wait)))
     }
 
-    /// The entry of a claim, if it is one of this session.
     pub(crate) fn entry_of(&self, claim: &leasehold_core::ClaimId) -> Option<Arc<Entry>> {
         self.shared.state.lock().entries.get(claim).cloned()
     }
 
-    /// Handles the store's answer that it does not know a hold any more.
+    /// Marks a hold as lost after the store responded that it no longer has it.
     pub(crate) fn lost(&self, entry: &Entry) {
         let known = self.shared.state.lock().entries.remove(&entry.claim.id);
         entry.lose();
         losses::lose(&self.shared, known.as_slice(), losses::UNKNOWN);
     }
 
-    /// Asks the task for a renewal and waits until it was tried.
+    /// Triggers a renewal and waits for the attempt to finish.
     pub(super) async fn renew_now(&self) {
         let (done, renewed) = oneshot::channel();
         self.order(TaskOrder::Renew(done));
         let _ = renewed.await;
     }
 
-    /// The open session. Opens one if there is none.
+    /// Returns the open session, opening one if needed.
     pub(super) async fn open(&self) -> Result<Open> {
         loop {
             self.ensure_task()?;
@@ -335,10 +331,10 @@ impl Handle {
         }
     }
 
-    /// Registers a claim, so that it is renewed from the moment at which the store acknowledges it.
+    /// Registers a claim, which is renewed as soon as the store acknowledges it.
     pub(super) fn register(&self, claim: Claim, open: &Open) -> Arc<Entry> {
-        // With a lease for the session, a claim lasts as long as the session. With a lease of its
-        // own, it has none until its `enter` is acknowledged.
+        // A per-session lease covers the claim already. A per-claim lease only starts once `enter`
+        // is acknowledged.
         let shares_lease = self.store().guarantees().lease == LeaseScope::Session;
         let sent = if shares_lease { open.sent } else { Moment::ORIGIN };
         let entry = Arc::new(Entry::new(claim, open.id.clone(), sent, &self.settings().timing));
@@ -351,12 +347,13 @@ impl Handle {
         entry
     }
 
-    /// Extends claims to the last renewal of their session, if they last as long as the session. A
-    /// claim that waits for its first permit to ask is in no renewal.
+    /// With a per-session lease, extends unacknowledged claims to the session's last renewal.
+    /// Claims that are waiting for their first permit are not included in renewals.
     ///
-    /// This is safe as long as the store has not acknowledged the claim: only the answer to a later
-    /// request can then make it a hold. An acknowledged claim may also become a hold by a message,
-    /// and the last renewal may have failed for its batch. So only its own renewals extend it.
+    /// This is only safe before the store acknowledges a claim, because only the response to a
+    /// later request can then grant it. An acknowledged claim can also be granted by a
+    /// notification, and its batch may have failed in the last renewal, so only renewals that
+    /// include it may extend it.
     pub(super) fn extend_to_session(&self, entries: &[Arc<Entry>]) {
         if self.store().guarantees().lease != LeaseScope::Session {
             return;
@@ -369,17 +366,16 @@ impl Handle {
             .for_each(|entry| entry.extend(open.sent));
     }
 
-    /// Lets the task of the session send the releases of dropped guards before the next request. A
-    /// `yield_now` is not enough: outside of a worker of tokio, as in a blocking client, it lets no
-    /// other task run.
+    /// Lets the renewal task send the releases of dropped guards before the caller's next request.
+    /// `yield_now` would run no other task outside a Tokio worker, as in the blocking client.
     pub(super) async fn begin_releases(&self) {
         let (done, begun) = oneshot::channel();
         self.order(TaskOrder::Report(done));
-        // The runtime of the session may stand still. Then the request goes first.
+        // If the session's runtime is stalled, send the request anyway.
         let _ = self.within(self.settings().timing.patience(), begun).await;
     }
 
-    /// Counts the longest time of these holds from `now`.
+    /// Restarts the `max_hold` timer of these holds at `now`.
     pub(crate) fn count_from<'a>(
         &self,
         now: Moment,
@@ -393,18 +389,17 @@ impl Handle {
             loss = loss.into_iter().chain([entry.lapses_at()]).min();
         }
         drop(state);
-        // After any order, the task plans for the next cap.
+        // Any command makes the renewal task reschedule for the next cap.
         if let Some(loss) = loss {
             self.order(TaskOrder::Expect(loss));
         }
     }
 
-    /// Lets a hold last without a longest time until [`Handle::count_from`].
+    /// Suspends a hold's `max_hold` timer until [`Handle::count_from`] restarts it.
     pub(crate) fn count_later(&self, entry: &Entry) {
         self.shared.state.lock().entries.uncap(entry);
     }
 
-    /// A new claim.
     pub(crate) fn claim(&self, wanted: &Wanted<'_>) -> Result<Claim> {
         let (id, key, note) = (self.shared.ids.next()?, wanted.key.clone(), wanted.note.clone());
         let Share { units, limit } = wanted.share;
@@ -420,9 +415,8 @@ impl Handle {
         Ok(claim.with_owner(owner).unless_recorded(wanted.unless_recorded))
     }
 
-    /// Fails if a quarantine keeps a claim out, and no holder does. Call this before a caller
-    /// hears that a lock is not free. A caller that took a quarantine for a busy lock would skip
-    /// its work. So the store counts as unavailable.
+    /// Fails if a claim is blocked only by a quarantine. Call this before reporting a lock as busy,
+    /// because the caller might skip its work. A quarantined store is unavailable instead.
     pub(crate) fn check_quarantine(&self, attempt: &'static str, ahead: &Ahead) -> Result<()> {
         ahead.quarantine().map_or(Ok(()), |left| Err(self.quarantined(attempt, left)))
     }
@@ -441,7 +435,7 @@ impl Handle {
     }
 }
 
-/// The debug text of clients, locks and guards contains this. So it has no more than the store.
+/// Prints only the store, because this appears in the debug output of clients, locks and guards.
 impl fmt::Debug for Handle {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{}", self.store())
@@ -451,14 +445,14 @@ impl fmt::Debug for Handle {
 impl Drop for Handle {
     fn drop(&mut self) {
         if self.guest.is_some() {
-            // The session goes on, and the idle holds of these queues go back after their linger.
+            // The session stays open, and this handle's idle holds are released after their linger.
         } else if self.unspawned.lock().is_some() {
             self.shared.ended.cancel();
         } else if let Some(background) = &self.settings().background
             && (self.queues.is_in_use() || !self.shared.given_up.is_empty())
             && !background.is_forked()
         {
-            // The caller has released its holds, and may end the process next.
+            // The caller considers its holds released, and may exit the process next.
             self.order(TaskOrder::Close);
             background.wait_for(self.ended(), RETURNING);
         }

@@ -1,4 +1,4 @@
-//! A grant that passes from task to task within one client. `queues.rs` chooses the next task.
+//! A granted claim that can be handed between a client's tasks. `queues.rs` picks the next task.
 
 use std::fmt;
 use std::num::NonZeroU32;
@@ -14,37 +14,35 @@ use super::{ClaimEnd, Entry, Handle, losses};
 use crate::clock;
 use crate::metrics::{self, HoldMetrics, WaitOutcome};
 
-/// How many fences the store is asked for at least when a hold is first passed on. Each time they
-/// are used up, the store is asked for twice as many, so that few requests serve many tasks and few
-/// fences are skipped.
+/// The minimum number of fencing tokens to reserve at the first handoff. Each later reservation
+/// doubles, which keeps both requests and unused tokens low.
 const FENCES: u32 = 16;
 const MOST_FENCES: u32 = 8192;
-/// The same with a linger. A lone task waits for each request, and leaves no queue behind that
-/// knows how many fences its last hold needed.
+/// The minimum with linger. A lone task has to wait for every reservation, and no queue survives to
+/// remember how many tokens the previous hold used.
 const LINGER_FENCES: u32 = 1024;
 
-/// The result of a request.
 #[derive(Debug)]
 pub(crate) enum Acquired {
-    /// The holds, in the order of the request.
+    /// The holds, in request order.
     Held(Vec<Hold>),
     Refused(Ahead),
-    /// The store cannot lock these keys in one step.
+    /// The store cannot lock these keys atomically.
     Apart,
 }
 
 impl Acquired {
-    /// Completes the metrics and the span of the request that has this result.
+    /// Records the result in the request's metrics and span.
     pub(crate) fn ends(request: Request<'_>, acquired: Result<Self>) -> Result<Self> {
         let (outcome, hold) = match &acquired {
             Ok(Self::Held(holds)) if holds.iter().any(Hold::was_passed_on) => {
                 (WaitOutcome::PassedOn, holds.first())
             }
             Ok(Self::Held(holds)) => (WaitOutcome::Granted, holds.first()),
-            // The replay of an id is no sign of contention, and has its own metric.
+            // An idempotent replay is not contention, and has its own metric.
             Ok(Self::Refused(ahead)) if ahead.record.is_some() => (WaitOutcome::Continued, None),
             Ok(Self::Refused(_)) => (WaitOutcome::Refused, None),
-            // The locks are asked for one by one then.
+            // The caller falls back to locking the keys one by one.
             Ok(Self::Apart) => (WaitOutcome::Continued, None),
             Err(error) => {
                 request.traced.failed(error.kind());
@@ -56,17 +54,16 @@ impl Acquired {
     }
 }
 
-/// A hold of one task. If it is dropped, it goes to the next task of the client that waits for the
-/// same share, or back to the store in the background.
+/// A hold owned by one task. On drop, it is handed to the next local task that wants the same
+/// share, or released in the background.
 pub(crate) struct Hold {
     handle: Arc<Handle>,
     claim: NumberedClaim,
-    /// The place in the client's queue. `None` after the hold was passed on, or if nothing has to
-    /// be released.
+    /// The position in the local queue. `None` after a handoff, or if there is nothing to release.
     seat: Option<Seat>,
-    /// How the hold ends if this value is dropped.
+    /// How to release the hold on drop.
     end: Mutex<ClaimEnd>,
-    /// Whether the hold may stay in the client after this task.
+    /// Whether the hold may be cached after this task releases it.
     lingers: bool,
     _measured: HoldMetrics,
 }
@@ -79,19 +76,18 @@ impl fmt::Debug for Hold {
 }
 
 impl Hold {
-    /// A hold that the store granted.
+    /// Wraps a new grant from the store.
     pub(super) fn new(handle: &Arc<Handle>, entry: Arc<Entry>, fence: Fence, seat: Seat) -> Self {
         entry.trace(fence);
         Self::of(handle, seat, NumberedClaim { entry, fence, spare: None, reserved: 0 })
     }
 
-    /// The hold of a task that begins now.
     pub(super) fn of(handle: &Arc<Handle>, seat: Seat, claim: NumberedClaim) -> Self {
         let measured = claim.entry.measure(&handle.settings().groups);
         Self::passed(handle, PassedHold { seat, claim, measured })
     }
 
-    /// A hold that another task passed on. It needs [a fence of its own](Hold::renumber).
+    /// Wraps a hold from another task. It still needs [its own fencing token](Hold::renumber).
     pub(super) fn passed(handle: &Arc<Handle>, passed: PassedHold) -> Self {
         let PassedHold { seat, claim, measured } = passed;
         let (handle, seat, end) = (Arc::clone(handle), Some(seat), Mutex::default());
@@ -110,7 +106,7 @@ impl Hold {
         self.claim.fence
     }
 
-    /// Whether another task of this client had the hold before.
+    /// Whether a previous local task owned this hold.
     pub(crate) const fn was_passed_on(&self) -> bool {
         self.claim.reserved > 0
     }
@@ -120,8 +116,8 @@ impl Hold {
         self.entry().is_good(clock::now())
     }
 
-    /// Counts the loss of a hold that ends after its time, unless the renewal task has noticed it.
-    /// After a pause of the process, either may come first.
+    /// Counts a hold that is released too late as lost, unless the renewal task already has. After
+    /// a process pause, either may run first.
     pub(crate) fn count_if_overdue(&self) {
         let entry = self.entry();
         if !self.is_good()
@@ -132,7 +128,7 @@ impl Hold {
         }
     }
 
-    /// Counts a loss that only the answer to the release has shown.
+    /// Counts a loss that was only discovered from the release's response.
     pub(crate) fn count_as_unknown(&self) {
         self.count_loss(losses::UNKNOWN);
     }
@@ -143,13 +139,14 @@ impl Hold {
         }
     }
 
-    /// Marks the hold as ended: the store has ended it, or somebody else will.
+    /// Disarms the release on drop, because the hold is already released or is now managed
+    /// elsewhere.
     pub(crate) fn forget(&mut self) {
         self.seat = None;
     }
 
-    /// Keeps the hold with this task until it goes back to the store: a request for its claim may
-    /// still be pending, or others know the claim by its id. Both would then affect the next task.
+    /// Prevents a local handoff. Use this if a request for the claim may still be in flight or
+    /// others know its ID, since either could affect the next task.
     pub(crate) fn keep(&self) {
         self.entry().pin();
         if let Some(seat) = &self.seat {
@@ -157,19 +154,17 @@ impl Hold {
         }
     }
 
-    /// Decides how the hold ends if it is dropped. With [`ClaimEnd::Now`], which is the default,
-    /// another task may get it instead.
+    /// Sets how the hold is released on drop. The default, [`ClaimEnd::Now`], allows a handoff.
     pub(crate) fn if_dropped(&self, end: ClaimEnd) {
         *self.end.lock() = end;
     }
 
-    /// Lets the hold linger after its task, if the client has a linger.
     pub(crate) fn allow_linger(&mut self) {
         self.lingers = self.handle.queues.lingers();
     }
 
-    /// Passes the hold on to the next task of this client that waits for the same share, or lets it
-    /// linger. Returns `false`, without an effect, if the hold has to go back to the store.
+    /// Hands the hold to the next local task that wants the same share, or lets it linger. Returns
+    /// `false`, with no effect, if it must be released to the store.
     pub(crate) fn pass_on(&mut self) -> bool {
         let entry = &self.claim.entry;
         if !entry.may_pass(clock::now()) {
@@ -182,7 +177,7 @@ impl Hold {
             Served::Held(PassedHold { seat, claim: self.claim.clone(), measured })
         });
         match passed {
-            // The next task is gone. Its hold goes to another task, or back to the store.
+            // The next task was cancelled. Dropping its hold hands it on or releases it.
             Ok(Some(Served::Held(unread))) => drop(Self::passed(&self.handle, unread)),
             Ok(_) => {}
             Err(seat) if self.lingers && seat.linger(self.claim.clone()) => {}
@@ -191,7 +186,7 @@ impl Hold {
         self.seat.is_none()
     }
 
-    /// Whether the hold is good and about to linger, and has no fence for the next task.
+    /// Whether the hold is about to linger but has no fencing token reserved for the next task.
     pub(crate) fn lacks_fences_to_linger(&self) -> bool {
         self.lingers
             && self.claim.spare.is_none()
@@ -199,10 +194,10 @@ impl Hold {
             && self.seat.as_ref().is_some_and(Seat::may_linger)
     }
 
-    /// Takes the next fence for the task that now has the hold.
+    /// Assigns the next fencing token to the hold's new owner.
     ///
-    /// Returns `Err` with the place in the queue if the hold is lost or the store reserved no
-    /// fences. The hold is then released, and the task asks the store itself.
+    /// If the hold is lost or no tokens could be reserved, releases it and returns the queue
+    /// position, so that the task can submit its own claim.
     pub(super) async fn renumber(mut self) -> Result<Self, Option<Seat>> {
         self.entry().belongs_here();
         if self.claim.spare.is_none() {
@@ -216,15 +211,15 @@ impl Hold {
         if self.is_good() { Ok(self) } else { Err(self.give_up()) }
     }
 
-    /// [`Hold::renumber`] for a hold that was idle. It is also released if another client may wait,
-    /// because that client may be a freeze.
+    /// Like [`Hold::renumber`], for an idle hold. Also releases the hold if another client may be
+    /// waiting, because that could be a freeze.
     pub(super) async fn resume(self) -> Result<Self, Option<Seat>> {
         let hold = self.renumber().await?;
         let Some(seat) = &hold.seat else { return Err(None) };
         if seat.confirm().await && hold.is_good() { Ok(hold) } else { Err(hold.give_up()) }
     }
 
-    /// Asks the store for the fences of the next tasks. Returns whether it gave any.
+    /// Reserves fencing tokens for the next tasks, and returns whether it got any.
     pub(crate) async fn reserve(&mut self) -> bool {
         let expected = || self.seat.as_ref().map_or(0, Seat::expected_tasks);
         let least = if self.handle.queues.lingers() { LINGER_FENCES } else { FENCES };
@@ -233,7 +228,7 @@ impl Hold {
         let entry = self.entry();
         let reserving = self.handle.store().reserve(&entry.session, &entry.claim, count);
         match self.handle.shared.answered_soon("reserve fencing tokens for", reserving).await {
-            // A server that came back with old data may offer fences again.
+            // A server that was restored with old data may reissue tokens.
             Ok(Some(fences)) if fences.first > self.claim.fence => {
                 (self.claim.spare, self.claim.reserved) = (Some(fences), fences.count.get());
                 true
@@ -245,7 +240,7 @@ impl Hold {
         }
     }
 
-    /// Releases the hold to the store and keeps the place in the queue.
+    /// Releases the hold to the store, but keeps the local queue position.
     fn give_up(mut self) -> Option<Seat> {
         let seat = self.seat.take();
         self.handle.give_up(self.entry(), ClaimEnd::Now);
@@ -268,14 +263,12 @@ impl Drop for Hold {
     }
 }
 
-/// How many fences the store is asked for. `last` is the number that it reserved for this hold the
-/// last time, or zero. `expected` says how many tasks will probably get the hold.
-///
-/// While no other client waits, a hold may go through billions of tasks. So these numbers may be
-/// large.
+/// Returns how many fencing tokens to reserve, given the hold's `last` reservation (zero if none)
+/// and the `expected` number of tasks. Both may be large: an uncontended hold can pass through
+/// billions of tasks.
 fn fences_to_reserve(last: u32, expected: impl FnOnce() -> u32) -> u32 {
     let count = if last == 0 {
-        // A few more than expected, because a second request would take the tasks' time.
+        // Add headroom, because a second request would delay the tasks.
         (expected() / 4).saturating_mul(5)
     } else {
         last.saturating_mul(2)

@@ -1,5 +1,4 @@
-//! How claims and sessions end at the store. A request that failed is repeated until the store has
-//! certainly forgotten the claim.
+//! Releases claims and closes sessions, retrying until the store has definitely forgotten them.
 
 use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
@@ -18,28 +17,27 @@ use super::reporter::report;
 use super::{Entry, Shared};
 use crate::{clock, metrics};
 
-/// The longest first wait before the task repeats a request that failed. The later waits depend on
-/// the TTL. But most trouble is short, and a key must not stay blocked because the TTL is long.
+/// Caps the first retry delay. Later delays scale with the TTL, but most failures are brief, and a
+/// long TTL should not keep a key blocked.
 pub(super) const FIRST_WAIT: Duration = Duration::from_millis(500);
-/// How long the end of the task waits for the store, and how much longer for each claim.
+/// The shutdown timeout. Each claim adds `FINISH_EACH`.
 pub(super) const FINISH: Duration = Duration::from_secs(2);
 pub(super) const FINISH_EACH: Duration = Duration::from_micros(200);
-/// A store ends so many claims with one round of requests.
+/// A store can release this many claims in one round of requests.
 pub(super) const FEW: usize = 32;
 /// How many of its latest unanswered claims a session keeps releasing. Every acquisition that is
 /// cancelled during a request adds one, so a long-lived client needs a limit.
 const MOST_SUSPECTS: u64 = 10_000;
 
-/// The claims that were given up, by their keys, until the store has certainly forgotten them.
+/// Abandoned claims whose release is not yet confirmed, by key.
 ///
-/// A task may drop a guard and ask for the same key at once. The store may still have the old
-/// claim. It would refuse a try and each claim with another limit, and put other claims into the
-/// line.
+/// A task may drop a guard and immediately request the same key while the store still has the old
+/// claim. The store would then reject a try-lock or a claim with a different limit, and queue any
+/// other claim.
 #[derive(Debug, Default)]
 pub(super) struct GivenUpClaims {
-    /// The token of a claim is cancelled after the first attempt to release it. If this attempt
-    /// failed, there is no token any more. The claims are in an order, so that a simulation repeats
-    /// itself.
+    /// Each token is cancelled after the first release attempt, and becomes `None` if that attempt
+    /// failed. Claims are ordered to keep simulations deterministic.
     by_key: Mutex<HashMap<Key, BTreeMap<ClaimId, Option<CancellationToken>>>>,
 }
 
@@ -48,7 +46,7 @@ impl GivenUpClaims {
         self.by_key.lock().entry(claim.key.clone()).or_default().insert(claim.id, Some(answered));
     }
 
-    /// Notes the end of an attempt to release a claim. The claim stays here until it is gone.
+    /// Records a release attempt, and removes the claim if `is_gone`.
     fn answered(&self, claim: &Claim, is_gone: bool) {
         let mut by_key = self.by_key.lock();
         let Some(claims) = by_key.get_mut(&claim.key) else { return };
@@ -60,7 +58,7 @@ impl GivenUpClaims {
         if claims.is_empty() {
             by_key.remove(&claim.key);
         }
-        // This wakes tasks.
+        // Cancelling wakes tasks, so unlock first.
         drop(by_key);
         if let Some(answered) = answered {
             answered.cancel();
@@ -79,14 +77,12 @@ impl GivenUpClaims {
         self.by_key.lock().keys().min().cloned()
     }
 
-    /// Whether there is such a claim on `key`.
     pub(super) fn has(&self, key: &Key) -> bool {
         self.by_key.lock().contains_key(key)
     }
 
-    /// Waits for the first attempt to release each of the claims that are here now on `keys`. On a
-    /// busy key, other tasks give up claims all the time. Returns `false` if an attempt failed, so
-    /// that the claim is still to be released.
+    /// Waits for the first release attempt of each claim currently listed under `keys`, and returns
+    /// `false` if one failed. Later claims are not awaited, because on a busy key they never stop.
     pub(super) async fn are_released(&self, keys: &[&Key]) -> bool {
         let answers: Vec<CancellationToken> = {
             let by_key = self.by_key.lock();
@@ -103,8 +99,7 @@ impl GivenUpClaims {
 }
 
 impl Shared {
-    /// Sends a request that ends a claim, once it has a permit, and waits for the answer. The time
-    /// limit counts from the permit.
+    /// Sends a release request once a permit is available. The timeout starts after the permit.
     pub(super) async fn left_with_permit(
         &self,
         attempt: &'static str,
@@ -121,14 +116,14 @@ impl Shared {
         in_one_step(request).await
     }
 
-    /// How long the end of a session may still take.
+    /// The remaining shutdown timeout.
     pub(super) fn time_to_close(&self) -> Duration {
         FINISH.max(self.state.lock().closes_by.since(clock::now()))
     }
 }
 
-/// Releases a claim that is not renewed any more. The store may still have it, and a renewal of the
-/// session may extend it. The holder may work until its deadline.
+/// Releases a claim at its deadline, since the holder may work until then. The client no longer
+/// renews the claim, but the store may still have it and extend it along with the session.
 pub(super) async fn leave_at_deadline(shared: Arc<Shared>, entry: Arc<Entry>) {
     if entry.capped_at() <= clock::now()
         && let Some(record) = entry.take_overrun()
@@ -139,7 +134,7 @@ pub(super) async fn leave_at_deadline(shared: Arc<Shared>, entry: Arc<Entry>) {
     leave(shared, entry).await;
 }
 
-/// Writes a record if the store still has the hold, and releases the hold.
+/// Writes a record if the claim is still held, and then releases it.
 pub(super) async fn write_and_leave(shared: Arc<Shared>, entry: Arc<Entry>, record: Record) {
     write_last(&shared, &entry, &record).await;
     leave(shared, entry).await;
@@ -153,15 +148,15 @@ async fn write_last(shared: &Shared, entry: &Entry, record: &Record) {
     }
 }
 
-/// Closes a session. Its claims end with it.
+/// Closes a session, which releases its claims.
 pub(super) async fn close(shared: &Shared, session: &SessionId) -> Result<()> {
     let limit = shared.time_to_close();
     shared.answered_within(limit, "close the session", shared.store.close(session)).await
 }
 
-/// Closes a session with many claims, one of which is on `key`. A store may need a request for each
-/// claim, and does not tell how far it is. So this waits for as long as the store answers a question
-/// about `key`, until the TTL has ended the claims anyway.
+/// Closes a session that has many claims, one of them on `key`. The store may need a request per
+/// claim and reports no progress, so this waits as long as it responds to reads of `key`, up to the
+/// TTL.
 pub(super) async fn close_many(shared: &Shared, session: &SessionId, key: &Key) -> Result<()> {
     let began = clock::now();
     let limit = began + shared.time_to_close();
@@ -193,13 +188,12 @@ pub(super) async fn close_many(shared: &Shared, session: &SessionId, key: &Key) 
     }
 }
 
-/// Closes a session that nobody needs any more, as soon as the store answers. Until then its claims
-/// may block all clients, even this one.
+/// Closes an unused session as soon as the store responds. Until then, its claims may block any
+/// client, including this one.
 ///
-/// The handle of the store remembers the session until then, even if the session has lapsed. It
-/// also remembers a claim that waited, until the claim is left. So `claim` is left too, and this
-/// goes on for as long as the store is away. It stops once the client has ended and the session has
-/// lapsed.
+/// The store handle keeps local state for a session until it is closed, even after it expires, and
+/// for a waiting claim until it is released. This therefore also releases `claim`, and retries
+/// throughout an outage until both the client has shut down and the session has expired.
 pub(crate) async fn close_later(shared: Arc<Shared>, session: SessionId, claim: Option<Claim>) {
     let timing = &shared.settings.timing;
     let (ttl, lapsed) = (timing.ttl(), clock::now() + timing.ttl() + timing.drift());
@@ -224,16 +218,16 @@ pub(crate) async fn close_later(shared: Arc<Shared>, session: SessionId, claim: 
     }
 }
 
-/// Leaves the line for a claim, and repeats this until the store has certainly forgotten the claim.
+/// Releases a claim, retrying until the store has definitely forgotten it.
 pub(super) async fn leave(shared: Arc<Shared>, entry: Arc<Entry>) {
     let timing = &shared.settings.timing;
     let (ttl, give_up) = (timing.ttl(), clock::now() + timing.ttl() + timing.drift());
     let mut backoff = random::backoff(((ttl / 64).min(FIRST_WAIT), ttl / 4));
     let shares_lease = shared.store.guarantees().lease == LeaseScope::Session;
-    // A request whose answer was lost may still arrive. If the lease belongs to the session, its
-    // claim would live as long as the session. Such a claim is released repeatedly for one TTL here,
-    // and less often by `keep_leaving` after that. The TTL counts from the store's first response,
-    // because a server that was paused may handle the old request after the first `leave`.
+    // A request whose response was lost may still reach the store, and with a per-session lease its
+    // claim would last as long as the session. Release such a claim repeatedly for one TTL, and
+    // then less often in `keep_leaving`. That TTL starts at the store's first response, because a
+    // paused server may handle the old request after the first `leave`.
     let suspect = shares_lease && entry.is_suspect();
     let mut answers_since = None;
     let mut traced = entry.trace_release();
@@ -245,7 +239,7 @@ pub(super) async fn leave(shared: Arc<Shared>, entry: Arc<Entry>) {
         let left = shared.left_with_permit("release the lock on", leaving).await;
         let pause: Duration = backoff.next_wait();
         let next = clock::now() + pause;
-        // Without a successful leave, the claim lasts as long as its lease.
+        // Until a release succeeds, the claim lasts as long as its lease.
         let has_lapsed = next >= give_up && !(shares_lease && shared.goes_on(&entry.session));
         shared.given_up.answered(&entry.claim, left.is_ok() || has_lapsed);
         if let Err(error) = left {
@@ -280,7 +274,7 @@ async fn keep_leaving(shared: Arc<Shared>, session: SessionId, claim: Claim) {
             if !is_recent || !shared.goes_on(&session) {
                 return;
             }
-            // The next round repeats a release that failed.
+            // A failure is retried in the next iteration.
             let leaving = shared.store.leave(&session, &claim);
             let _ = shared.left_with_permit("release the lock on", leaving).await;
         }
@@ -297,7 +291,7 @@ mod tests {
 
     use super::*;
 
-    /// Once, a try on a busy key waited for all later releases too, until its time was up.
+    /// On a busy key, waiting for later releases too would make a try-lock time out.
     #[tokio::test]
     async fn a_try_waits_for_no_later_release() {
         let (given_up, key) = (GivenUpClaims::default(), Key::new("k").unwrap());

@@ -1,4 +1,4 @@
-//! The loss of claims: first the signals, and then the log and the metrics.
+//! Reports lost claims. All loss signals are sent before any logs or metrics.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -8,7 +8,7 @@ use super::{Entry, Shared};
 use crate::{clock, metrics};
 
 // The causes are label values of `leasehold_losses_total`, so their wording must not change.
-/// The cause of a loss that the store tells.
+/// The store reported the loss.
 pub(super) const UNKNOWN: &str = "somebody broke the lock, or the store forgot it";
 pub(super) const LAPSED: &str = "not renewed in time";
 pub(super) const USED_UP: &str = "held for as long as a hold may last";
@@ -16,13 +16,13 @@ pub(super) const USED_UP: &str = "held for as long as a hold may last";
 const UNKNOWN_IN_LOG: &str =
     "an operator broke the lock, or the store lost it in a restart, a failover or an eviction";
 
-/// The longest time that the end of a client leaves to the work under its guards.
+/// The longest that closing a client waits for work to drop its guards.
 const STOPPING: Duration = Duration::from_secs(1);
-/// The same for the run of a job, which would otherwise be repeated.
+/// How long closing a client waits for a job run, which would otherwise have to be repeated.
 pub(super) const FINISHING: Duration = Duration::from_secs(3);
 
-/// Signals the losses, and then logs and counts the losses of holds. The loss of a place in line
-/// concerns only the waiter, who asks again. The loss of an idle hold concerns nobody.
+/// Signals the losses, and then logs and counts them. Only active holds produce a warning and a
+/// metric: a waiter simply retries, and an idle hold has no user.
 pub(super) fn lose(shared: &Shared, entries: &[Arc<Entry>], cause: &'static str) {
     if entries.is_empty() {
         return;
@@ -54,9 +54,9 @@ pub(super) fn lose(shared: &Shared, entries: &[Arc<Entry>], cause: &'static str)
     });
 }
 
-/// Waits until the work that has heard of its loss has dropped its guard, for a grace at most.
-/// Otherwise the next holder could begin before this work was even woken. Also waits for the runs
-/// of jobs to record their end.
+/// Waits up to one grace period for tasks that watch the loss signal to drop their guards.
+/// Otherwise the next holder could start before they have even woken up. Also waits for job runs to
+/// record their results.
 pub(super) async fn let_work_stop(shared: &Shared, lost: &[Arc<Entry>]) {
     let finished = async {
         for entry in lost {

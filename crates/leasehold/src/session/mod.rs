@@ -1,16 +1,16 @@
-//! The session of a client at a store, with all claims of the client.
+//! A client's session with a store, which owns and renews all of the client's claims.
 //!
-//! | type | what it is |
+//! | type | role |
 //! |---|---|
-//! | `Handle` | a client's access to the store. The client, its locks and its guards share it (`handle.rs`) |
-//! | `Shared` | the part of the handle that the background task also uses. The task renews everything (`renewals.rs`) |
-//! | `Entry` | a claim of this process, with its lease |
-//! | `Pending` | the claims of one request, until they are granted (`pending.rs`) |
-//! | `Seat` | the place of a task in the client's queue for a key (`queues.rs`) |
-//! | `Hold` | a granted claim, and the task that has it now |
+//! | `Handle` | the entry point, shared by the client, its locks and its guards (`handle.rs`) |
+//! | `Shared` | state that the handle shares with the renewal task (`renewals.rs`) |
+//! | `Entry` | a claim and its lease |
+//! | `Pending` | a request's claims until they are granted (`pending.rs`) |
+//! | `Seat` | a task's position in the client's local queue for a key (`queues.rs`) |
+//! | `Hold` | a granted claim, owned by one task at a time |
 //!
-//! When the last owner of the handle is dropped, the channel to the task closes. The task then
-//! releases everything and ends.
+//! Dropping the last handle closes the channel to the renewal task, which then releases everything
+//! and exits.
 
 mod acquire;
 mod awake;
@@ -72,58 +72,55 @@ pub(crate) use request::{Observer, Request, Wanted};
 use trouble::Trouble;
 pub(crate) use watchdog::Alarm;
 
-/// A healthy store answers within this time.
+/// A healthy store responds within this time.
 pub(crate) const PROMPT: Duration = Duration::from_millis(250);
 
-/// The settings of a session.
 #[derive(Debug, Clone)]
 pub(crate) struct Settings {
-    /// Each claim refers to it, because a copy has 64 bytes.
+    /// In an `Arc` because every claim needs it and a copy takes 64 bytes.
     pub(crate) timing: Arc<Timing>,
     pub(crate) terms: Terms,
     pub(crate) max_hold: Option<Duration>,
-    /// How long after its grant a hold may be passed on within this process.
+    /// How long after its grant a hold may be handed between local tasks.
     pub(crate) quantum: Duration,
-    /// How long a released hold stays for the next task of this process.
+    /// How long a released hold is cached for the next local task.
     pub(crate) linger: Duration,
-    /// The thread of the session, if this is not the runtime of the first caller.
+    /// The thread that runs the session. If `None`, it runs on the first caller's runtime.
     pub(crate) background: Option<Background>,
     /// The properties that the store must have.
     pub(crate) demand: Properties,
-    /// The keys that the metrics distinguish.
+    /// The key groups that label metrics.
     pub(crate) groups: KeyGroups,
     pub(crate) watch: Arc<WatchSettings>,
 }
 
-/// The part of a [`Handle`] that the background task also uses.
+/// State that a [`Handle`] shares with the renewal task.
 pub(crate) struct Shared {
     store: Arc<dyn Store>,
     settings: Settings,
     state: Mutex<SessionState>,
     ids: ClaimIds,
-    /// Cancelled when the task has ended, or can never begin.
+    /// Cancelled when the renewal task has exited or can never start.
     ended: CancellationToken,
-    /// Trouble of the waiters and trouble of the renewals are separate, because one can go well
-    /// while the other fails.
+    /// Waits and renewals track failures separately, because one can fail while the other works.
     waiting: Trouble,
     renewing: Trouble,
-    /// The claims and the releases have separate limits, because a release must not wait for
-    /// claims.
+    /// Claims and releases have separate limits, so that a release never waits behind claims.
     entering: ConcurrencyLimit,
     leaving: ConcurrencyLimit,
     pub(crate) admission: Admission,
     given_up: GivenUpClaims,
-    /// How many claims were given up while one of their requests could still arrive.
+    /// How many claims were abandoned while a request for them could still reach the store.
     suspects: AtomicU64,
-    /// The delays, losses and recoveries since they were last taken, for advice on the TTL.
+    /// Renewal statistics since the last [`Handle::take_renewals`], used to recommend a TTL.
     renewals: Mutex<Experience>,
-    /// When the store last told of a loss, in nanoseconds.
+    /// When the store last reported a possible loss, in nanoseconds.
     disturbed: AtomicU64,
-    /// How many requests the store has answered.
+    /// The number of successful store requests.
     answers: AtomicU64,
-    /// When a task was last granted a claim, in nanoseconds, if waiters have a short lease.
+    /// When a task last received a grant, in nanoseconds. Only set if waiters use short leases.
     granted: AtomicU64,
-    /// Tells these waiters that a renewal has lengthened their leases.
+    /// Notifies waiters with short leases that a renewal has restored the full TTL.
     renewed: Notify,
 }
 
@@ -132,21 +129,20 @@ struct SessionState {
     open: Option<Open>,
     entries: Entries,
     closed: bool,
-    /// Whether a hold of the open session was detached, so that the session must outlive the task.
+    /// Whether the open session has a detached hold, and so must outlive the renewal task.
     detached: bool,
-    /// The latest deadline of the holds that have to lapse and must not be released earlier.
+    /// The latest deadline among holds that must expire instead of being released early.
     lapses_until: Moment,
-    /// When the task that ends waits for the store no longer.
+    /// When shutdown stops waiting for the store.
     closes_by: Moment,
-    /// Why the store may still have the session after the end of the task.
+    /// The reason why the session may still exist in the store after shutdown.
     unconfirmed: Option<Error>,
 }
 
 #[derive(Debug, Clone)]
 struct Open {
     id: SessionId,
-    /// When the last acknowledged opening or renewal was sent. For several batches, the first batch
-    /// counts.
+    /// When the last acknowledged open or renewal was sent (its first batch, if it had several).
     sent: Moment,
     short_lease: ShortLease,
 }
@@ -157,32 +153,31 @@ impl Open {
     }
 }
 
-/// The orders of the handle to the task.
+/// A command from the handle to the renewal task.
 #[derive(Debug)]
 enum TaskOrder {
-    /// A session was opened, or a grant was slow: plan again.
+    /// Reschedule, because a session was opened or a grant was slow.
     Look,
-    /// A hold may be lost at this moment, earlier than the next planned look.
+    /// Check for losses at this time, which may be before the next scheduled check.
     Expect(Moment),
-    /// End this claim, and repeat this until it is certain.
+    /// Release this claim, retrying until the store confirms it.
     GiveUp(Arc<Entry>, ClaimEnd),
-    /// Report that all earlier orders were begun.
+    /// Reply once all earlier commands have been started.
     Report(oneshot::Sender<()>),
-    /// Renew now, and report the end of the renewal.
+    /// Renew now, and reply when the renewal finishes.
     Renew(oneshot::Sender<()>),
-    /// Release everything and end.
+    /// Release everything and exit.
     Close,
 }
 
-/// How a claim ends that was given up.
+/// When to release an abandoned claim.
 #[derive(Debug, Default)]
 pub(crate) enum ClaimEnd {
-    /// At once.
     #[default]
     Now,
-    /// After this record of its key was written under the hold.
+    /// After writing this record to the key under the hold.
     AfterRecord(Box<Record>),
-    /// At its deadline, without renewals, so that nobody else gets the key before.
+    /// At its deadline, without further renewal, so that no other client gets the key earlier.
     AtDeadline,
 }
 
@@ -215,8 +210,8 @@ impl Shared {
         }
     }
 
-    /// Fails if the store lacks a demanded property for such holds. Some properties are known only
-    /// after a connection was made.
+    /// Fails if the store lacks a required property for this kind of hold. Some properties are only
+    /// known after connecting.
     pub(crate) fn check_demand(&self, attempt: &'static str, detached: bool) -> Result<()> {
         let missing = self.settings.demand - self.store.guarantees().of_holds(detached);
         if missing.is_empty() {
@@ -227,27 +222,27 @@ impl Shared {
         Err(Error::new(ErrorKind::Unsupported, attempt, detail).at(&self.store))
     }
 
-    /// Gives up a claim in the background.
+    /// Releases a claim in the background.
     fn give_up(&self, orders: &UnboundedSender<TaskOrder>, entry: &Arc<Entry>, end: ClaimEnd) {
         let mut state = self.state.lock();
         state.entries.remove(&entry.claim.id);
         if matches!(end, ClaimEnd::AtDeadline) {
             state.lapses_until = state.lapses_until.max(entry.deadline());
         } else if !orders.is_closed() {
-            // If the task of the session ends, nobody waits for the answer any more.
+            // A child token, so that callers stop waiting for the release if the renewal task
+            // exits.
             self.given_up.add(&entry.claim, self.ended.child_token());
         }
         drop(state);
-        // Without the task, the TTL ends the claim.
+        // If the renewal task is gone, the claim expires after its TTL.
         let _ = orders.send(TaskOrder::GiveUp(Arc::clone(entry), end));
     }
 
-    /// Notes that the store told of a loss.
+    /// Records that the store reported a possible loss.
     fn set_disturbed(&self) {
         self.disturbed.store(clock::now().as_nanos(), Ordering::SeqCst);
     }
 
-    /// Whether the store has told of a loss since `moment`.
     fn is_disturbed_since(&self, moment: Moment) -> bool {
         self.disturbed.load(Ordering::SeqCst) >= moment.as_nanos()
     }
@@ -258,9 +253,9 @@ impl Shared {
         Error::new(ErrorKind::Invalid, "use the client", detail).at(&self.store)
     }
 
-    /// Waits for an answer of the store as long as the answer can be of use.
+    /// Awaits a store request with a timeout of one TTL, after which the response is useless.
     ///
-    /// This is no `async fn`, because that would keep a copy of `request`.
+    /// Not an `async fn`, which would store a second copy of `request`.
     pub(crate) fn answered<T>(
         &self,
         attempt: &'static str,
@@ -269,7 +264,7 @@ impl Shared {
         self.answered_within(self.settings.timing.ttl(), attempt, request)
     }
 
-    /// The same for a request that must be repeated in time.
+    /// Like [`Shared::answered`], but times out early enough to retry.
     pub(crate) fn answered_soon<T>(
         &self,
         attempt: &'static str,
@@ -278,7 +273,7 @@ impl Shared {
         let timing = &self.settings.timing;
         let mut limit = timing.patience();
         if self.store.guarantees().answers_slowly {
-            // A repetition would be as slow.
+            // A retry would be just as slow.
             limit = (limit * 2).min(timing.slack()).max(limit);
         }
         self.answered_within(limit, attempt, request)
@@ -298,7 +293,7 @@ impl Shared {
         metrics::request(attempt, answer).await
     }
 
-    /// Tells the log when the requests of a waiter begin to fail, and when the store answers again.
+    /// Logs when a waiter's requests start failing and when they recover.
     pub(crate) fn note_wait<T>(&self, answer: &Result<T>) {
         match answer {
             Err(error) if error.is_transient() => self.waiting.is(error),
@@ -311,21 +306,20 @@ impl Shared {
         Error::new(ErrorKind::Unavailable, attempt, detail).at(&self.store).outcome_unknown()
     }
 
-    /// Whether the holder is a claim of the present task.
+    /// Whether the current task owns the claim that holds the lock.
     fn is_of_this_task(&self, ahead: &Ahead) -> bool {
         let holder = ahead.holder.as_ref().and_then(|holder| holder.claim);
         let task = holder.and_then(|claim| self.state.lock().entries.get(&claim)?.task());
         task.is_some() && task == tokio::task::try_id()
     }
 
-    /// Whether `session` is the open one and is being renewed.
+    /// Whether `session` is still open and being renewed.
     fn goes_on(&self, session: &SessionId) -> bool {
         self.state.lock().open.as_ref().is_some_and(|open| open.id == *session)
     }
 
-    /// When the open session is over if no renewal is acknowledged, whatever the store says then.
-    ///
-    /// With a lease for each claim, each lease ends by itself, and the session is only a name.
+    /// When the client considers the session expired unless a renewal is acknowledged, regardless
+    /// of what the store says. `None` with per-claim leases, which expire individually.
     fn over_at(&self) -> Option<Moment> {
         if self.store.guarantees().lease == LeaseScope::Claim {
             return None;
@@ -334,7 +328,7 @@ impl Shared {
         self.state.lock().open.as_ref().map(|open| open.sent + timing.ttl() + timing.drift())
     }
 
-    /// Forgets a session that the store does not know any more. Its claims are lost.
+    /// Forgets a session that the store no longer knows, and marks its claims as lost.
     fn end(&self, session: &SessionId) {
         let mut state = self.state.lock();
         if state.open.as_ref().is_some_and(|open| open.id == *session) {

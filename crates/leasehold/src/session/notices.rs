@@ -1,5 +1,5 @@
-//! The claims by which a task names the holds around its wait. The session renews them like places
-//! in line. They are no holds of the caller, so metrics and warnings know nothing of them.
+//! Notices: claims that publish which locks a waiting task holds, for deadlock detection. They are
+//! renewed like waiting claims, and are excluded from hold metrics and warnings.
 
 use std::sync::Arc;
 
@@ -14,19 +14,19 @@ use crate::clock;
 
 const ATTEMPT: &str = "request the lock on";
 
-/// How many waits of a client name their holds at the same time. The others take their turns.
+/// How many of a client's waits can publish notices at once. The others take turns.
 const MOST_IN_SCOPES: usize = 256;
 
-/// The same for waits that are only inside a `leasehold run`. Each of them reads all lines with
-/// waiters.
+/// The limit for waits whose only outer hold is a `leasehold run`. Each of them reads every queue
+/// that has waiters.
 const MOST_IN_RUN: usize = 4;
 
-/// The parts of a client that its waits need to watch for deadlocks.
+/// The client state needed for deadlock detection.
 #[derive(Debug)]
 pub(crate) struct WatchSettings {
-    /// The store with all its shards.
+    /// The whole store, including all shards.
     pub(crate) store: Arc<dyn Store>,
-    /// Whether the client has the name of a process inside a `leasehold run`.
+    /// Whether the client's owner name identifies a process inside a `leasehold run`.
     pub(crate) is_inner: bool,
     pub(crate) in_scopes: Semaphore,
     pub(crate) in_run: Semaphore,
@@ -39,7 +39,7 @@ impl WatchSettings {
     }
 }
 
-/// The claims of one notice. Dropping this gives them up.
+/// The claims that make up one notice. They are released on drop.
 #[derive(Debug)]
 pub(crate) struct Notices<'a> {
     handle: &'a Handle,
@@ -47,7 +47,7 @@ pub(crate) struct Notices<'a> {
 }
 
 impl<'a> Notices<'a> {
-    /// Enters the claims that `claims` makes for a new id, and returns this id.
+    /// Submits the claims that `claims` builds for a new ID, and returns that ID.
     pub(crate) async fn post(
         handle: &'a Handle,
         claims: impl FnOnce(ClaimId) -> Vec<Claim>,
@@ -71,7 +71,7 @@ impl<'a> Notices<'a> {
                 Err(error) if error.effect() == Effect::Unknown => return Err(error),
                 Err(error) => error,
             };
-            // The store has nothing of this claim.
+            // The store did not keep this claim, so there is nothing to release.
             notices.entries.pop();
             handle.shared.state.lock().entries.remove(&entry.claim.id);
             if refusal.is_transient() {
@@ -84,7 +84,7 @@ impl<'a> Notices<'a> {
         Ok((id, notices))
     }
 
-    /// Resolves when the store may have forgotten one of the claims.
+    /// Resolves when one of the claims may have been lost.
     pub(crate) async fn lost(&self) {
         if self.entries.is_empty() {
             return std::future::pending().await;

@@ -1,4 +1,4 @@
-//! How a session is opened.
+//! Opens a session at the store and hands it to the renewal task.
 
 use std::sync::Arc;
 
@@ -8,8 +8,8 @@ use tokio::sync::mpsc::WeakUnboundedSender;
 use super::{Open, Shared, TaskOrder, leaving};
 use crate::clock;
 
-/// Opens a session. Callers may give up sooner than a slow store answers, so this is a task that
-/// they share.
+/// Runs as a task shared by all callers, because each of them may time out before a slow store
+/// responds.
 pub(super) async fn open(
     shared: Arc<Shared>,
     orders: WeakUnboundedSender<TaskOrder>,
@@ -20,12 +20,11 @@ pub(super) async fn open(
     let id = shared.answered(ATTEMPT, opening).await?;
     let demanded = shared.check_demand(ATTEMPT, shared.settings.terms.detached);
     let outcome = if demanded.is_ok() {
-        // Without the background task, nobody would renew the session or signal a loss.
+        // Without the renewal task, nothing would renew the session or signal losses.
         let orders = orders.upgrade().filter(|orders| !orders.is_closed());
         let mut state = shared.state.lock();
         match orders.filter(|_| !state.closed) {
-            // Another attempt was faster. If its session were replaced, nobody would renew the
-            // claims that it already has.
+            // Another attempt won. Replacing its session would stop the renewal of its claims.
             Some(_) if state.open.is_some() => Ok(()),
             Some(orders) => {
                 (state.open, state.detached) = (Some(Open::new(id, sent)), false);
@@ -38,7 +37,7 @@ pub(super) async fn open(
     } else {
         demanded
     };
-    // Nobody uses this session. If this fails, the empty session lasts for its TTL.
+    // The new session is unused. If closing it fails, it expires after its TTL.
     let _ = leaving::close(&shared, &id).await;
     outcome
 }

@@ -1,4 +1,4 @@
-//! The claims of a task from their first request to their grant. The session renews them meanwhile.
+//! A task's claims from the first request until the grant. The session renews them while they wait.
 
 use std::pin::pin;
 use std::sync::Arc;
@@ -20,8 +20,8 @@ use super::request::{Request, Wait};
 use super::{Acquired, ClaimEnd, Entry, Handle, Hold, Open, TaskOrder};
 use crate::clock;
 
-/// Reports to the caller and, through its seat, to the tasks that wait behind it. Trouble is also
-/// logged.
+/// Reports progress to the caller and, through its seat, to the tasks queued behind it. Also logs
+/// store errors.
 pub(super) fn report(handle: &Handle, request: &Request<'_>, seat: Option<&Seat>, wait: Wait<'_>) {
     match wait {
         Wait::Behind(ahead) | Wait::BehindItself(ahead) => {
@@ -45,19 +45,18 @@ pub(super) fn report(handle: &Handle, request: &Request<'_>, seat: Option<&Seat>
     }
 }
 
-/// The pending claims of one request. Dropping this passes a claim on to the next task, or gives
-/// the claims up.
+/// A request's pending claims. On drop, they are handed to the next task or released.
 #[derive(Debug)]
 pub(super) struct Pending {
     handle: Arc<Handle>,
     session: SessionId,
     entries: Vec<Arc<Entry>>,
     seat: Option<Seat>,
-    /// Whether the store may know the claims.
+    /// Whether the store may know about the claims.
     asked: bool,
 }
 
-/// Pending claims, with the request of the task that has them now.
+/// Pending claims, paired with their current owner's request.
 struct TaskClaims<'a> {
     pending: &'a mut Pending,
     request: &'a Request<'a>,
@@ -76,12 +75,12 @@ impl Claimant for TaskClaims<'_> {
 
     async fn wait(&mut self, mut waiting: Waiting) -> Result<Event> {
         let Pending { handle, session, entries, .. } = &*self.pending;
-        // Only a single claim waits.
+        // Multi-key requests never wait.
         let [entry] = &entries[..] else { return Ok(Event::Woken) };
         let lost = entry.lost();
         let (shortens, renewed) = (handle.shared.shortens(false), handle.shared.renewed.notified());
         if shortens {
-            // The rare steps are on the heap, so that thousands of claims that wait stay small.
+            // Rare steps are boxed to keep thousands of waiting futures small.
             waiting.recheck = waiting.recheck.min(Box::pin(handle.shared.heartbeat(entry)).await);
         }
         let woken = tokio::select! {
@@ -94,7 +93,7 @@ impl Claimant for TaskClaims<'_> {
         Ok(heard(woken, entry.is_doubtful()))
     }
 
-    /// The loss of a place ends the pause.
+    /// Returns early if a claim is lost.
     async fn pause(&mut self, pause: Duration) -> Result<Event> {
         let mut lost = FuturesUnordered::new();
         for entry in &self.pending.entries {
@@ -115,10 +114,10 @@ impl Claimant for TaskClaims<'_> {
     fn lapsed(&self, error: Error) -> Error {
         let Pending { handle, session, entries, .. } = &*self.pending;
         if handle.store().guarantees().lease == LeaseScope::Claim {
-            // A short lease ends long before the other claims of the session.
+            // A short lease expires long before the session's other claims do.
             entries.iter().filter(|entry| entry.is_doubtful()).for_each(|entry| entry.lose());
         }
-        // If the claim alone was lost, this says nothing about its session.
+        // Losing only this claim does not mean that the session has expired.
         if !self.pending.is_lost() {
             handle.shared.end(session);
         }
@@ -143,13 +142,13 @@ impl Pending {
         Ok(Self { handle, session, entries, seat: None, asked: false })
     }
 
-    /// The claim of a task that gave up. The store may know it.
+    /// Adopts a cancelled task's claim, which the store may already know about.
     pub(super) fn passed(handle: &Arc<Handle>, seat: Option<Seat>, entry: Arc<Entry>) -> Self {
         let (handle, session) = (Arc::clone(handle), entry.session.clone());
         Self { handle, session, entries: vec![entry], seat, asked: true }
     }
 
-    /// Brings the claims to their end. Takes the seat, and puts it back after an error.
+    /// Drives the claims until they are granted or rejected. Takes `seat`, and returns it on error.
     pub(super) async fn settle(
         mut self,
         request: &Request<'_>,
@@ -158,7 +157,7 @@ impl Pending {
     ) -> Result<Acquired> {
         self.seat = seat.take();
         let mut claims = TaskClaims { pending: &mut self, request };
-        // A task gives up by dropping this future.
+        // No timeout here: a task cancels by dropping the future.
         let mut patience = std::future::pending();
         let course = Course::of_task(request.enter);
         let end = pursue(&mut claims, course, backoff, &mut patience).await;
@@ -180,7 +179,7 @@ impl Pending {
         self.still_known()?;
         self.handle.extend_to_session(&self.entries);
         request.traced.asks();
-        // An earlier request may still arrive after a later request was answered.
+        // An earlier request may still reach the store after a later one has completed.
         let suspect = self.entries.iter().any(|entry| entry.is_suspect());
         self.asked = true;
         self.set_suspect(true);
@@ -204,7 +203,7 @@ impl Pending {
             self.handle.shared.waiting.is_over();
         }
         match &answer {
-            // A store without a line keeps nothing of a waiting claim that a renewal could extend.
+            // A store without a queue keeps no waiting claim, so there is nothing to renew.
             Ok(Event::Waiting(_)) if !guarantees.has(Property::Line) => {}
             Ok(Event::Answered(End::Held(_)) | Event::Waiting(_)) => {
                 let extended = (guarantees.lease == LeaseScope::Claim).then_some(sent);
@@ -231,7 +230,7 @@ impl Pending {
         Ok(together.into())
     }
 
-    /// A claim that lapsed is never used again. The caller makes a new claim.
+    /// Fails if a claim has expired. It is never reused, so the caller must create a new one.
     fn still_known(&self) -> Result<()> {
         if !self.is_lost() {
             return Ok(());
@@ -254,17 +253,18 @@ impl Pending {
         }
     }
 
-    /// Accepts the grants of the store if their deadlines allow it.
+    /// Accepts the store's grants if their deadlines have not passed.
     ///
-    /// A hand-over has no send time of its own. It counts from the waiter's last acknowledged
-    /// renewal, so little time may be left.
+    /// A grant that arrives by notification has no request to measure from. Its lease starts at the
+    /// waiter's last acknowledged renewal, so little time may be left.
     async fn accept(&mut self, fences: Vec<Fence>) -> Result<Acquired> {
         let timing = *self.handle.settings().timing;
         let mut now = clock::now();
         let soon = now + timing.renew_every();
-        // A message of a loss may be about this claim. The renewal after it has missed a claim whose
-        // answer was not read yet. And it may still report the loss of a place that the claim has
-        // taken again, which must not end the hold. A short lease ends without a message.
+        // A loss notification may concern this claim. The renewal that it triggered skipped the
+        // claim if its response had not been read yet. That renewal may also still report the loss
+        // of a queue position that the claim has since regained, which must not cancel the hold. A
+        // short lease expires without any notification.
         let needs_renewal = |entry: &Arc<Entry>| {
             entry.lost_at() < soon
                 || self.handle.shared.is_disturbed_since(entry.asked())
@@ -275,10 +275,10 @@ impl Pending {
             now = clock::now();
         }
         if !self.are_good(now) {
-            // The caller does not use the grant. It drops `self`, which releases the claim.
+            // The grant is not used. The caller drops `self`, which releases the claim.
             self.set_suspect(true);
             if self.entries.iter().all(|entry| now < entry.lost_at()) {
-                // The renewal found that the store does not know the claim any more.
+                // The renewal found that the store no longer has the claim.
                 self.still_known()?;
             }
             let detail = "the grant arrived after its deadline and was released. The store is too \
@@ -290,7 +290,7 @@ impl Pending {
                           the store";
             return Err(self.handle.error(ErrorKind::Unsupported, "acquire", detail));
         }
-        // From here on the caller has the holds, so there is nothing to give up.
+        // The holds now belong to the caller, so dropping `self` must not release them.
         let entries = std::mem::take(&mut self.entries);
         for entry in &entries {
             entry.set_held();
@@ -298,10 +298,10 @@ impl Pending {
         self.handle.count_from(now, &entries);
         let is_slow = entries.iter().any(|it| now > it.lease().sent() + timing.renew_every() / 16);
         if is_slow && self.handle.store().guarantees().answers_slowly {
-            // The next renewal of the session may be too late for this lease.
+            // The session's next renewal may be too late for this lease.
             self.handle.order(TaskOrder::Look);
         }
-        // The task looks at all holds when the next renewal begins, and when the present one ends.
+        // The renewal task only checks all holds when a renewal starts or finishes.
         let next_look = now + timing.renew_every().max(timing.patience());
         let loss = entries.iter().map(|entry| entry.lapses_at()).min();
         if let Some(loss) = loss.filter(|loss| *loss < next_look) {
@@ -330,7 +330,7 @@ impl Drop for Pending {
             && let Some(own) = seat.take()
         {
             match own.pass(entry, |seat| Served::Claimed(seat, Arc::clone(entry))) {
-                // The next task is gone. Its claim goes to another task, or is given up.
+                // The next task was cancelled. Dropping its claim hands it on or releases it.
                 Ok(Some(Served::Claimed(seat, entry))) => {
                     return drop(Self::passed(&self.handle, Some(seat), entry));
                 }
@@ -345,7 +345,7 @@ impl Drop for Pending {
                 self.handle.shared.state.lock().entries.remove(&entry.claim.id);
             }
         }
-        // The next task asks only now, after the claims were given up.
+        // Drop the seat last, so that the next task starts after the claims are abandoned.
         drop(seat);
     }
 }

@@ -1,5 +1,5 @@
-//! The one loop that brings a claim to its grant, for tasks and for detached claims.
-//! [`leasehold_core::acquire`] decides on each step, and a [`Claimant`] carries it out.
+//! The acquisition loop shared by tasks and detached claims. [`leasehold_core::acquire`] chooses
+//! each step, and a [`Claimant`] performs its I/O.
 
 use std::ops::ControlFlow;
 use std::time::Duration;
@@ -12,33 +12,32 @@ use leasehold_store::error::{Effect, Error, ErrorKind, Result};
 use super::handle::Handle;
 use super::request::Wait;
 
-/// The owner of pending claims. Claimants differ in who keeps the lease meanwhile.
+/// The owner of pending claims. Implementations differ in how the lease is renewed while waiting.
 pub(crate) trait Claimant: Send {
-    /// The name of the attempt in errors.
+    /// The operation name used in errors.
     const ATTEMPT: &'static str;
 
     fn handle(&self) -> &Handle;
 
-    /// Asks the store for the place of the claims.
+    /// Submits the claims to the store and returns their status.
     fn ask(&mut self, question: Question) -> impl Future<Output = Result<Event>> + Send;
 
-    /// Waits until the place may have changed.
+    /// Waits until the status may have changed.
     fn wait(&mut self, waiting: Waiting) -> impl Future<Output = Result<Event>> + Send;
 
-    /// Waits for this time.
     fn pause(&mut self, pause: Duration) -> impl Future<Output = Result<Event>> + Send;
 
-    /// Hears why the claims do not hold yet.
+    /// Called with the reason why the claims have not been granted yet.
     fn tell(&self, _wait: Wait<'_>) {}
 
-    /// Hears that the store does not know the claims any more. Returns the error for the caller.
+    /// Called when the store no longer has the claims. Returns the error for the caller.
     fn lapsed(&self, error: Error) -> Error;
 
-    /// Gives granted claims their whole TTL again, if they may have a short lease.
+    /// Restores the full TTL of granted claims that may have a short lease.
     fn lengthen(&mut self) -> impl Future<Output = Result<()>> + Send;
 }
 
-/// Takes the steps of `course` until the store has decided, or until `patience` is ready.
+/// Follows `course` until the store grants or rejects the claims, or until `patience` resolves.
 pub(crate) async fn pursue<C: Claimant>(
     claimant: &mut C,
     mut course: Course,
@@ -46,7 +45,7 @@ pub(crate) async fn pursue<C: Claimant>(
     patience: &mut (impl Future<Output = ()> + Unpin),
 ) -> Result<End> {
     let mut step = ClaimStep::Ask;
-    // The result if the patience ends: the place in line, or else the last error.
+    // The result in case of a timeout: the queue position, or else the last error.
     let mut so_far = None;
     let end = loop {
         let (may_stop, question) = (course.may_stop(&step), course.question());
@@ -108,7 +107,7 @@ pub(super) fn setback(error: &Error) -> Setback {
     }
 }
 
-/// The meaning of the result of `Store::woken`.
+/// Converts the result of `Store::woken` to an event.
 pub(crate) fn heard(woken: Result<Option<Fence>>, may_be_old: bool) -> Event {
     match woken {
         Ok(Some(fence)) => Event::Granted { fence, may_be_old },

@@ -1,4 +1,5 @@
-//! A store in quarantine may have forgotten holders. So its line proves no end and no free key.
+//! Guards against misreading a quarantined store. Such a store may have forgotten holders, so a
+//! missing claim does not prove that it was released or that the key is free.
 
 use std::time::Duration;
 
@@ -7,20 +8,20 @@ use leasehold_core::{Key, Line};
 use leasehold_store::error::{Error, ErrorKind, QuarantineLeft, Result};
 use leasehold_store::store::Store;
 
-/// The error of an answer that is unknown for the time `left`.
+/// The error for a query that cannot be answered for another `left`.
 pub(super) fn error(store: &dyn Store, attempt: &'static str, left: Duration) -> Error {
     let detail = "the server restarted or failed over, and may have lost track of holders";
     Error::new(ErrorKind::Unavailable, attempt, detail).at(&store).because(QuarantineLeft(left))
 }
 
-/// The line of a key, for an observer that tells the [`changes`] since the line `before`.
+/// Reads a key's holders and waiters, for a caller that reports the [`changes`] since `before`.
 ///
-/// Cancel safe: it only reads.
+/// This is cancel safe, because it only reads.
 ///
 /// # Errors
 ///
-/// As for [`Store::inspect`]. Also [`ErrorKind::Unavailable`] during a
-/// [quarantine](Line::quarantine), if the line has no holder or lacks a claim of `before`.
+/// Fails like [`Store::inspect`]. During a [quarantine](Line::quarantine), also returns
+/// [`ErrorKind::Unavailable`] if the key has no holder or a claim from `before` is missing.
 pub async fn inspect_after(store: &dyn Store, key: &Key, before: Option<&Line>) -> Result<Line> {
     let line = store.inspect(key).await?;
     let Some(left) = line.quarantine else { return Ok(line) };

@@ -1,6 +1,6 @@
-//! The queues of a client. Tasks that want the same key wait here, and one of them stands in the
-//! store's line for all. The rules are those of [`leasehold_core::queue`]. This file adds the lock,
-//! the wake-ups and the timer.
+//! A client's local wait queues. Tasks that want the same key wait here, while one of them waits at
+//! the store on behalf of all. [`leasehold_core::queue`] has the logic, and this file adds locking,
+//! wake-ups and timers.
 
 mod idle;
 mod long_waits;
@@ -29,7 +29,6 @@ use super::{Entry, Shared, TaskOrder};
 use crate::clock;
 use crate::metrics::{self, HoldMetrics};
 
-/// The queues of one client.
 pub(super) struct Queues {
     quantum: Duration,
     linger: Duration,
@@ -37,10 +36,10 @@ pub(super) struct Queues {
     shared: Arc<Shared>,
     orders: WeakUnboundedSender<TaskOrder>,
     by_key: Mutex<HashMap<Key, Box<KeyTasks>>>,
-    /// The greatest ticket of the queues that were removed. A `Seat` or a `WaitingTask` may outlive
-    /// its queue, so a new queue begins above it. The lock of `by_key` orders all accesses.
+    /// The highest ticket of any removed queue. New queues start above it, because a `Seat` or
+    /// `WaitingTask` may outlive its queue. Only accessed while `by_key` is locked.
     last_ticket: AtomicU64,
-    /// The runtime of the timers. A guard may be dropped outside of a runtime.
+    /// The runtime for timers, since a guard may be dropped outside a runtime.
     runtime: OnceLock<tokio::runtime::Handle>,
     /// Never lock this while `by_key` is locked.
     long_waits: Mutex<LongWaits>,
@@ -57,11 +56,11 @@ impl fmt::Debug for Queues {
 struct KeyTasks {
     queue: Queue<Waiter>,
     news: KeyNews,
-    /// Looks at the queue when a quantum ends.
+    /// Rechecks the queue when a quantum expires.
     timer: Option<AbortOnDropHandle<()>>,
-    /// Asks the store whether other clients wait.
+    /// The in-flight check for waiters from other clients.
     look: Option<AbortOnDropHandle<()>>,
-    /// How often the present hold was passed on, and the one before it.
+    /// Handoff counts for the current hold and the previous one.
     passed: u32,
     passed_before: u32,
     lingering: Option<Box<Lingering>>,
@@ -71,51 +70,49 @@ struct KeyTasks {
 struct Waiter {
     note: Note,
     served: oneshot::Sender<Served>,
-    /// Whether the task may get a hold from another task. Otherwise it needs a claim of its own.
+    /// Whether the task accepts a hold from another task, instead of needing its own claim.
     takes_over: bool,
 }
 
-/// The last news about a key, for the tasks that wait here. They do not ask the store.
+/// A key's last known status, for queued tasks, which do not query the store themselves.
 #[derive(Debug)]
 enum KeyNews {
-    /// The store has not answered yet.
+    /// The store has not responded yet.
     Nothing,
-    /// The store answers, but the holder is not known yet.
+    /// The store is responding, but the holder is not known yet.
     Answer,
-    /// Other claims are ahead in the store's line. They are on the heap, because a client may hold
-    /// 100,000 keys, and has news about each of them.
+    /// Other claims are ahead in the store's queue. Boxed because a client may hold 100,000 keys.
     Behind(Box<Ahead>),
-    /// A task of this client holds.
+    /// A local task holds the key.
     Ours(Ticket, Arc<Entry>),
-    /// The store is in trouble.
     Trouble(Error),
 }
 
-/// The last news of the store for the tasks that want a key.
+/// The store's last known status for a key.
 #[derive(Debug)]
 pub(super) enum StoreNews {
     Nothing,
     Answer,
-    /// Only the quarantine of the store is in the way, for this time.
+    /// Only a quarantine, with this much time left, blocks the key.
     Quarantine(Duration),
     Trouble(Error),
 }
 
-/// The end of a task's wait in the queue. Dropping this does not give a claim up. So the task that
-/// is left with it, the sender or the receiver, has to make a `Pending` or a `Hold` of it.
+/// The outcome of a wait in the local queue. Dropping this does not release a claim, so whichever
+/// task ends up with it (sender or receiver) must convert it to a `Pending` or a `Hold`.
 #[derive(Debug)]
 pub(super) enum Served {
-    /// The task has to ask the store.
+    /// It is the task's turn to submit a claim.
     Ask(Seat),
-    /// The task goes on with the claim of a task that gave up.
+    /// The task inherits a cancelled task's claim.
     Claimed(Seat, Arc<Entry>),
-    /// Another task of this client passed its hold on.
+    /// Another task handed over its hold.
     Held(PassedHold),
-    /// The store refuses this task as well.
+    /// Another task got an error that applies to this one too.
     Refused(Error),
 }
 
-/// A hold on its way to the next task, with the fields of a `Hold`.
+/// The fields of a `Hold` during a handoff.
 #[derive(Debug)]
 pub(super) struct PassedHold {
     pub(super) seat: Seat,
@@ -123,20 +120,20 @@ pub(super) struct PassedHold {
     pub(super) measured: HoldMetrics,
 }
 
-/// A granted claim with its fences: the part of a hold that goes from task to task.
+/// A granted claim and its fencing tokens.
 #[derive(Debug, Clone)]
 pub(super) struct NumberedClaim {
     pub(super) entry: Arc<Entry>,
-    /// The fence of the last task.
+    /// The most recent owner's token.
     pub(super) fence: Fence,
-    /// The fences that are reserved for later tasks.
+    /// Tokens reserved for later tasks.
     pub(super) spare: Option<Fences>,
-    /// How many fences were reserved the last time.
+    /// The size of the last reservation.
     pub(super) reserved: u32,
 }
 
-/// The place of a task in the queue of a key, from the time that it asks the store to the end of
-/// its hold. Dropping it lets the next task ask.
+/// A task's position in a local queue, from its first store request until it releases the hold.
+/// Dropping it lets the next task proceed.
 #[derive(Debug)]
 pub(crate) struct Seat {
     queues: Arc<Queues>,
@@ -144,7 +141,7 @@ pub(crate) struct Seat {
     ticket: Ticket,
 }
 
-/// A task that waits. Dropping it takes the task out of the queue.
+/// A waiting task. Dropping it removes the task from the queue.
 #[derive(Debug)]
 pub(super) struct WaitingTask {
     queues: Arc<Queues>,
@@ -174,28 +171,27 @@ impl Queues {
         })
     }
 
-    /// Records the runtime of the client.
     pub(super) fn run_on(&self, runtime: &tokio::runtime::Handle) {
         self.runtime.get_or_init(|| runtime.clone());
     }
 
-    /// Ends all waits. The tasks then find that the client is closed.
+    /// Wakes all waiting tasks, which then see that the client is closed.
     pub(super) fn close(&self) {
         let mut waiters = Vec::new();
         for tasks in self.by_key.lock().values_mut() {
             waiters.extend(tasks.queue.clear());
         }
-        // Outside of the lock, because this wakes tasks.
+        // This wakes tasks, so do it after unlocking.
         drop(waiters);
     }
 
-    /// Adds a task that asks the store at once. `None` if it has to wait.
+    /// Adds a task that can go to the store immediately. Returns `None` if it would have to wait.
     pub(super) fn start(self: &Arc<Self>, key: &Key, share: Share) -> Option<Seat> {
         let ticket = self.change(key, |tasks, now| tasks.queue.start(share, now))?;
         Some(Seat { queues: Arc::clone(self), key: key.clone(), ticket })
     }
 
-    /// Adds a task that waits. `takes_over` says whether it may get a hold from another task.
+    /// Adds a waiting task.
     pub(super) fn join(
         self: &Arc<Self>,
         key: &Key,
@@ -209,7 +205,7 @@ impl Queues {
         WaitingTask { queues: Arc::clone(self), key: key.clone(), ticket, served }
     }
 
-    /// Adds a hold of a task that did not wait in the queue.
+    /// Adds a task that acquired the key without queuing here.
     pub(super) fn join_holding(self: &Arc<Self>, entry: &Arc<Entry>) -> Seat {
         let (key, share) = (&entry.claim.key, Share::from(&entry.claim));
         let ticket = self.change(key, |tasks, now| {
@@ -220,22 +216,22 @@ impl Queues {
         Seat { queues: Arc::clone(self), key: key.clone(), ticket }
     }
 
-    /// The claims that are ahead of the last task in the queue, as far as the client knows.
+    /// What the last task in the queue is waiting behind, as far as the client knows.
     pub(super) fn ahead(&self, key: &Key) -> Option<Ahead> {
         let by_key = self.by_key.lock();
         let tasks = by_key.get(key)?;
         tasks.ahead(&self.owner, tasks.queue.waiting().saturating_sub(1))
     }
 
-    /// The holder, if a task of this client holds and leaves no room for `share`.
+    /// Returns the holder if a local task holds the key and leaves no room for `share`.
     pub(super) fn refuses(&self, key: &Key, share: Share) -> Option<Ahead> {
         let by_key = self.by_key.lock();
         let tasks = by_key.get(key)?;
         let KeyNews::Ours(_, entry) = &tasks.news else { return None };
         let held = Share::from(&entry.claim);
         let all = |share: Share| share.units == share.limit;
-        // After an amendment, a claim leaves more room than it states. If the limits disagree, the
-        // store must refuse the claim, so that the caller gets its error.
+        // An amended claim may use fewer units than it states. If the limits differ, let the store
+        // reject the claim, so that the caller gets that error.
         let is_certain = (all(held) || all(share))
             && !entry.is_pinned()
             && entry.is_good(clock::now())
@@ -243,14 +239,14 @@ impl Queues {
         if is_certain { tasks.ahead(&self.owner, tasks.queue.waiting()) } else { None }
     }
 
-    /// Whether a task of this client has begun to release its hold on `key`, and has no answer yet.
+    /// Whether a local task's release of `key` is in progress.
     pub(super) fn is_releasing(&self, key: &Key) -> bool {
         let by_key = self.by_key.lock();
         let news = by_key.get(key).map(|tasks| &tasks.news);
         matches!(news, Some(KeyNews::Ours(_, entry)) if entry.is_leaving())
     }
 
-    /// The last news of the store for the tasks that want the key. `None` if no task does.
+    /// Returns `None` if no task wants the key.
     pub(super) fn heard(&self, key: &Key) -> Option<StoreNews> {
         Some(match &self.by_key.lock().get(key)?.news {
             KeyNews::Nothing => StoreNews::Nothing,
@@ -262,22 +258,21 @@ impl Queues {
         })
     }
 
-    /// Asks in the background whether other clients wait for the key.
+    /// Checks in the background whether other clients are waiting for the key.
     fn look_for_others(self: &Arc<Self>, key: &Key, now: Moment) -> Option<AbortOnDropHandle<()>> {
         let (queues, store) = (Arc::downgrade(self), Arc::clone(&self.shared.store));
-        // Without a line, a store knows only some of the clients that want the key. So the others
-        // get a chance after each quantum, unless the user has chosen a linger.
+        // A store without a queue does not know all waiting clients. Give them a chance after every
+        // quantum, unless the user opted into linger.
         if !self.lingers() && !store.guarantees().has(Property::Line) {
             return None;
         }
-        // A later answer is of no use.
+        // A later response would be useless.
         let limit = if self.lingers() { self.quantum.max(LINGER_PATIENCE) } else { self.quantum };
         let looking = look_for_others(queues, store, key.clone(), now, limit);
         Some(AbortOnDropHandle::new(self.runtime.get()?.spawn(looking)))
     }
 
-    /// Changes the queue of a key at the present time, and tells the tasks that now have to ask the
-    /// store.
+    /// Applies `change` to a key's queue, and wakes any tasks whose turn at the store has come.
     fn change<T>(
         self: &Arc<Self>,
         key: &Key,
@@ -312,7 +307,7 @@ impl Queues {
     }
 }
 
-/// Asks the store whether other clients wait for the key. If nobody does, a new quantum begins.
+/// Starts a new quantum if the store reports that no other client is waiting for the key.
 async fn look_for_others(
     queues: Weak<Queues>,
     store: Arc<dyn Store>,
@@ -329,7 +324,7 @@ async fn look_for_others(
     });
 }
 
-/// Looks at a queue when a quantum ends.
+/// Rechecks a queue when its quantum expires.
 async fn look(queues: Weak<Queues>, key: Key, at: Moment) {
     clock::sleep_until(at).await;
     if let Some(queues) = queues.upgrade() {
@@ -338,7 +333,7 @@ async fn look(queues: Weak<Queues>, key: Key, at: Moment) {
 }
 
 impl Waiter {
-    /// If the task was dropped meanwhile, `served` is dropped too, and the next task is served.
+    /// If the task was cancelled, dropping `served` serves the next one.
     fn serve(self, served: Served) {
         drop(self.served.send(served));
     }
@@ -357,14 +352,13 @@ impl KeyTasks {
         }
     }
 
-    /// Records that this task holds no more.
     fn forget_holder(&mut self, ticket: Ticket) {
         if matches!(&self.news, KeyNews::Ours(holder, _) if *holder == ticket) {
             self.news = KeyNews::Answer;
         }
     }
 
-    /// The claims ahead of a task, if `before` other tasks wait here before it.
+    /// What a task is waiting behind, given that `before` local tasks precede it.
     fn ahead(&self, owner: &Note, before: usize) -> Option<Ahead> {
         let before = u32::try_from(before).unwrap_or(u32::MAX);
         match &self.news {
@@ -387,7 +381,7 @@ impl KeyTasks {
 }
 
 impl Seat {
-    /// Records that the store put the task in its line.
+    /// Records that the store queued the task's claim.
     pub(super) fn stands_behind(&self, ahead: &Ahead) {
         self.change(|tasks, ticket| {
             tasks.queue.stands_in_line(ticket);
@@ -395,7 +389,7 @@ impl Seat {
         });
     }
 
-    /// Records that the task asks the store again, after trouble or after it lost its place.
+    /// Records that the task is retrying after an error or a lost queue position.
     pub(super) fn asks_again(&self, trouble: Option<&Error>) {
         self.change(|tasks, ticket| {
             tasks.queue.asks_again(ticket);
@@ -415,21 +409,21 @@ impl Seat {
         });
     }
 
-    /// How many tasks will probably get the present hold: as many as got the one before it.
+    /// Estimates how many tasks will use this hold, based on the previous hold.
     pub(super) fn expected_tasks(&self) -> u32 {
         self.queues.by_key.lock().get(&self.key).map_or(0, |tasks| tasks.passed_before)
     }
 
-    /// Records that the hold stays with its task until it goes back to the store.
+    /// Prevents the hold from being handed to another task.
     pub(super) fn keeps(&self) {
         self.change(|tasks, ticket| tasks.queue.keep(ticket));
     }
 
-    /// Gives the place of a hold, or of a claim in the store's line, to the next task that waits
-    /// here for the same share with the same note. `serve` makes the answer for this task.
+    /// Hands a hold or a queued claim to the next local task with the same share and note. `serve`
+    /// builds the message for that task.
     ///
-    /// If no task does, the place comes back. If the task was dropped meanwhile, its answer comes
-    /// back.
+    /// Returns `Err(self)` if there is no such task, or `Ok(Some(message))` if it was just
+    /// cancelled.
     pub(super) fn pass(
         mut self,
         entry: &Arc<Entry>,
@@ -444,7 +438,7 @@ impl Seat {
                 tasks.look = self.queues.look_for_others(&self.key, now);
             }
             tasks.passed = tasks.passed.saturating_add(1);
-            // The news may be about another hold of this client.
+            // The status may refer to a different local hold.
             if let KeyNews::Ours(holder, _) = &mut tasks.news
                 && *holder == self.ticket
             {
@@ -458,7 +452,7 @@ impl Seat {
         Ok(waiter.served.send(serve(self)).err())
     }
 
-    /// Gives an error to all tasks that wait here. Asking again would not help them.
+    /// Fails all queued tasks with an error that a retry would not fix.
     pub(super) fn refuse(&self, error: &Error) {
         let waiters: Vec<_> = {
             let mut by_key = self.queues.by_key.lock();
@@ -484,12 +478,12 @@ impl Drop for Seat {
 }
 
 impl WaitingTask {
-    /// Waits until the task is served. `None` if the client was closed.
+    /// Returns `None` if the client was closed.
     pub(super) async fn served(&mut self) -> Option<Served> {
         (&mut self.served).await.ok()
     }
 
-    /// The answer that the task has not read. No answer arrives after this call.
+    /// Closes the channel, and returns the message if one was sent but not read.
     pub(super) fn unread(&mut self) -> Option<Served> {
         self.served.close();
         self.served.try_recv().ok()
@@ -498,7 +492,7 @@ impl WaitingTask {
 
 impl Drop for WaitingTask {
     fn drop(&mut self) {
-        // A task that was served is not in the queue any more.
+        // A task that was served has already left the queue.
         let waiter = self.queues.change(&self.key, |tasks, _| tasks.queue.end_waiting(self.ticket));
         drop(waiter);
     }
@@ -538,7 +532,7 @@ mod tests {
     fn a_seat_that_is_dropped_late_removes_no_later_claim() {
         let (queues, key) = queues_and_key();
         let seat = queues.start(&key, Share::MUTEX).unwrap();
-        // A hold that lingers can go back to the store before its seat is dropped.
+        // A lingering hold can be released before its seat is dropped.
         seat.change(|tasks, ticket| tasks.queue.end(ticket));
         assert!(!queues.is_in_use());
 
@@ -547,7 +541,7 @@ mod tests {
         assert!(queues.is_in_use());
     }
 
-    /// A client may hold 100,000 keys, and has a queue for each of them.
+    /// A client may hold 100,000 keys, each with its own queue.
     #[test]
     fn the_queue_of_a_key_is_small() {
         let size = size_of::<KeyTasks>();

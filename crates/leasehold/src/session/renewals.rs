@@ -1,6 +1,5 @@
-//! The one background task of a session. It renews everything at a fraction of the TTL. It signals
-//! a loss by its own timer, whether or not the store answers, and releases the claims of dropped
-//! handles.
+//! A session's background task. It renews all claims at a fraction of the TTL, signals losses on
+//! its own timer whether or not the store responds, and releases abandoned claims.
 
 use std::collections::HashSet;
 use std::sync::Arc;
@@ -29,20 +28,18 @@ use super::{ClaimEnd, Entry, Open, Shared, TaskOrder};
 use crate::clock;
 use crate::metrics;
 
-/// How many batches of a renewal are under way at the same time, while the store answers. Until its
-/// answer, a request takes up to a kilobyte for each of its claims, and a client may have 100,000
-/// holds.
+/// How many renewal batches are in flight while the store is responding. A request uses up to a
+/// kilobyte per claim until it completes, and a client may have 100,000 holds.
 const BATCHES_AT_ONCE: usize = 16;
 
-/// Runs until the last handle is dropped or asks to close.
+/// Runs until the client is closed or its last handle is dropped.
 pub(super) fn run(
     shared: Arc<Shared>,
     orders: UnboundedReceiver<TaskOrder>,
 ) -> impl Future<Output = ()> + Send {
-    // This is made outside of the future, because a runtime may drop the task without polling it
-    // once.
+    // Created outside the future, because a runtime may drop the task without ever polling it.
     let lose_all = LoseAll(Arc::clone(&shared));
-    // The task replaces this error when it ends by itself.
+    // A normal shutdown replaces this error.
     let detail = "the runtime on which the client was first used has already been shut down. The \
                   locks will expire after their TTL";
     let cut_off = Error::new(ErrorKind::Unavailable, "close the client", detail).at(&shared.store);
@@ -58,10 +55,9 @@ async fn work(shared: Arc<Shared>, mut orders: UnboundedReceiver<TaskOrder>) {
     loop {
         let wake = work.next_wake();
         tokio::select! {
-            // An answer comes before the timer, because it may prevent a loss that the timer would
-            // find. A busy client gives orders all the time. So they come last, and no other branch
-            // waits for them. The task hears the next message of the store only after a renewal, so
-            // messages hold up no order.
+            // Responses come before the timer, because they may prevent a loss. Commands come last,
+            // because a busy client sends them constantly. Loss notifications cannot starve them,
+            // since we only listen for the next one after a renewal.
             biased;
             Some((renewal, slow)) = OptionFuture::from(work.renewal.as_mut()) => {
                 work.slow.extend(slow);
@@ -86,8 +82,7 @@ async fn work(shared: Arc<Shared>, mut orders: UnboundedReceiver<TaskOrder>) {
     reporter::flush().await;
 }
 
-/// After the task has ended, nobody renews the claims, so all claims are lost. This is also true if
-/// the task ended with its runtime.
+/// Marks all claims as lost when the renewal task stops, even if its runtime was shut down.
 struct LoseAll(Arc<Shared>);
 
 impl Drop for LoseAll {
@@ -104,7 +99,6 @@ impl Drop for LoseAll {
     }
 }
 
-/// The result of a renewal.
 struct RenewalResult {
     session: SessionId,
     /// When the first batch was sent, or shortly before.
@@ -112,7 +106,7 @@ struct RenewalResult {
     outcomes: Vec<BatchResult>,
 }
 
-/// A renewal that is repeated until it succeeds.
+/// A scheduled renewal, which is retried until it succeeds.
 struct PlannedRenewal {
     at: Moment,
     has_failed: bool,
@@ -122,23 +116,23 @@ struct SessionTask {
     shared: Arc<Shared>,
     random: Random,
     backoff: Backoff,
-    /// The time of the next renewal; `None` if there is nothing to renew.
+    /// When the next renewal starts, or `None` if there is nothing to renew.
     due: Option<Moment>,
-    /// Whether another renewal has to follow the present one at once.
+    /// Whether another renewal must immediately follow the current one.
     again: bool,
-    /// The renewal that was due after the last success, until one succeeds or the holds are lost.
+    /// The first renewal due since the last success. Cleared on success or when the holds are lost.
     planned: Option<PlannedRenewal>,
-    /// The next loss if nothing is renewed, as of the last look.
+    /// The earliest loss if nothing is renewed, as of the last check.
     next_loss: Option<Moment>,
     renewal: Option<BoxFuture<'static, (RenewalResult, Vec<SlowRenewal>)>>,
-    /// The batches of earlier renewals that may still be answered.
+    /// Batches from earlier renewals that may still get a response.
     slow: FuturesUnordered<SlowRenewal>,
-    /// The callers that wait for the present renewal, and for the one after it.
+    /// Callers waiting for the current renewal and for the next one.
     waiting: Vec<oneshot::Sender<()>>,
     waiting_next: Vec<oneshot::Sender<()>>,
     disturbed: Option<(SessionId, BoxFuture<'static, ()>)>,
     leaving: FuturesUnordered<BoxFuture<'static, ()>>,
-    /// The releases that write a record first. The end of the session waits for them.
+    /// Releases that write a record first. Shutdown waits for them.
     writing: JoinSet<()>,
 }
 
@@ -183,7 +177,7 @@ impl SessionTask {
                     ClaimEnd::AfterRecord(record) => {
                         self.writing.spawn(write_and_leave(shared, entry, *record));
                     }
-                    // This task may end before the hold does.
+                    // Spawned because the hold may outlast this task.
                     ClaimEnd::AtDeadline => {
                         tokio::spawn(leave_at_deadline(shared, entry));
                     }
@@ -196,27 +190,26 @@ impl SessionTask {
                 self.waiting_next.push(done);
                 self.renew_now();
             }
-            // The end has begun.
+            // Already shutting down.
             TaskOrder::Close => {}
         }
     }
 
-    /// Renews as soon as possible. The present renewal may have been sent before the reason for
-    /// this call, so its answer is not enough.
+    /// Renews as soon as possible. An in-flight renewal is not enough, because it may predate the
+    /// event that prompted this call.
     fn renew_now(&mut self) {
         let now = clock::now();
-        // An earlier time says how late the renewal is.
+        // Keep an earlier due time, which measures how late the renewal is.
         self.due = Some(self.due.map_or(now, |due| due.min(now)));
         self.again = true;
     }
 
-    /// Plans again after an opening, a grant or a renewal.
+    /// Reschedules after a session opens, a claim is granted or a renewal finishes.
     fn look(&mut self) {
         let open = self.shared.state.lock().open.clone();
         let Some(open) = open else {
             (self.due, self.planned, self.disturbed) = (None, None, None);
-            // There will be no renewal. The waiting callers look again and find that the session
-            // ended.
+            // No renewal will happen. Wake the callers, so that they see the session has expired.
             self.waiting_next.clear();
             self.find_next_loss();
             return;
@@ -228,7 +221,7 @@ impl SessionTask {
         }
         let mut sent = open.sent;
         if self.shared.store.guarantees().answers_slowly {
-            // A claim that was still entering has missed the last renewal.
+            // A claim whose `enter` was in flight missed the last renewal.
             let state = self.shared.state.lock();
             for entry in state.entries.walk() {
                 if entry.is_entered() && !entry.is_lost() && entry.session == open.id {
@@ -250,9 +243,9 @@ impl SessionTask {
             && let Some(due) = self.due.take_if(|due| *due <= now)
         {
             self.planned.get_or_insert(PlannedRenewal { at: due, has_failed: false });
-            // Overdue claims are given up before the renewal. If the process stood still for too
-            // long, its claims are lost, even if the store would still renew them. This includes
-            // claims that were granted since the last renewal, whose loss is not expected yet.
+            // Drop overdue claims before renewing. After a long process pause they are lost, even
+            // if the store would still renew them. This includes claims granted since the last
+            // renewal, which `next_loss` does not cover yet.
             self.lose_overdue(now);
             metrics::renewing(due);
             self.begin_renewal();
@@ -274,8 +267,8 @@ impl SessionTask {
         self.find_next_loss();
     }
 
-    /// Ends a session whose renewals were not acknowledged. Does not ask the store, because the
-    /// store may not answer, or may have lost the session. The next request opens a new session.
+    /// Expires a session whose renewals were not acknowledged. This does not consult the store,
+    /// which may be unresponsive or may have lost the session. The next request opens a new one.
     fn give_up(&mut self, now: Moment) {
         let state = self.shared.state.lock();
         let (open, detached) = (state.open.clone(), state.detached);
@@ -286,9 +279,8 @@ impl SessionTask {
             self.note_loss(now);
         }
         self.end(&open.id, "expired: no renewal was acknowledged within the TTL");
-        // When a server returns after such a long absence, it may extend the session by another
-        // TTL. So the session is closed. A detached grant must live on, so its session is not
-        // closed.
+        // A server that returns after a long outage may extend the session by another TTL, so close
+        // it, unless a detached hold needs it to survive.
         if !detached {
             self.leaving.push(close_later(Arc::clone(&self.shared), open.id, None).boxed());
         }
@@ -301,15 +293,15 @@ impl SessionTask {
         report(move || tracing::info!(%store, "the session {how}"));
     }
 
-    /// Finds the next loss. It is enough to do this when a renewal begins and ends, because nearly
-    /// all holds last longer than the time in between. `TaskOrder::Expect` announces the others.
+    /// Recomputes `next_loss`. Doing so when a renewal starts and finishes is enough for nearly all
+    /// holds, and `TaskOrder::Expect` covers the rest.
     fn find_next_loss(&mut self) {
         let state = self.shared.state.lock();
         let entered = state.entries.walk().filter(|entry| entry.is_entered());
         self.next_loss = entered.map(|entry| entry.lapses_at()).min();
     }
 
-    /// Notes a renewal of holds that succeeded.
+    /// Records a successful renewal in the statistics.
     fn note_success(&mut self) {
         if let Some(PlannedRenewal { at, has_failed }) = self.planned.take() {
             let mut seen = self.shared.renewals.lock();
@@ -318,9 +310,9 @@ impl SessionTask {
         }
     }
 
-    /// Notes that holds were lost because no renewal came in time.
+    /// Records in the statistics that holds expired without a renewal.
     fn note_loss(&mut self, now: Moment) {
-        // If the process stood still, the renewal that was due has not begun.
+        // After a process pause, the renewal that was due has not started yet.
         let due = self.due.filter(|due| *due <= now);
         let planned = self.planned.take().map(|planned| planned.at).or(due);
         let mut seen = self.shared.renewals.lock();
@@ -344,13 +336,13 @@ impl SessionTask {
             && let Some(open) = &state.open
             && !state.entries.walk().any(|entry| entry.session == open.id)
         {
-            // Only detached holds are left. They have to end with their TTL, so the session gets no
-            // renewal. The next claim opens another session.
+            // Only detached holds remain, and they must expire with their TTL, so stop renewing
+            // this session. The next claim opens a new one.
             (state.open, state.detached) = (None, false);
         }
         let Some(Open { id, .. }) = state.open.clone() else {
             drop(state);
-            // The callers that wait for a renewal look again and find that the session ended.
+            // Wake the callers, so that they see the session has expired.
             self.waiting_next.clear();
             self.planned = None;
             return;
@@ -366,22 +358,22 @@ impl SessionTask {
         self.again = false;
         let guarantees = shared.store.guarantees();
         if roll.is_empty() && guarantees.lease == LeaseScope::Claim {
-            // There is nothing to extend, because the session is only a name.
+            // With per-claim leases, an empty session has nothing to extend.
             self.renewed(RenewalResult { session: id, sent: clock::now(), outcomes: Vec::new() });
             return;
         }
         let (most, mut batches) = (guarantees.renew_batch.max(1), Vec::new());
         if guarantees.lease == LeaseScope::Session && roll.len() > most {
-            // The store only looks these claims up, in an index by key. Claims in the order of
-            // their ids would each need another page of the index.
+            // The store only looks these claims up, in an index by key. In ID order, each lookup
+            // would touch a different index page.
             roll.sort_by(|one, other| one.claim.key.cmp(&other.claim.key));
         }
         while roll.len() > most {
             batches.push(roll.split_off(roll.len() - most));
         }
         batches.push(roll);
-        // Claims that are renewed one by one may be at different servers. If a server is away, the
-        // claims at the others must not wait for it.
+        // Claims that are renewed individually may be on different servers, and an unreachable
+        // server must not delay the others.
         let at_once = if most == 1 { usize::MAX } else { BATCHES_AT_ONCE };
         let renewing = async move {
             let sent = clock::now();
@@ -395,7 +387,7 @@ impl SessionTask {
         self.renewal = None;
         let RenewalResult { session, sent, outcomes } = renewal;
         let (mut failed, mut extends_holds, asked) = (false, false, !outcomes.is_empty());
-        // Without a batch, no request was necessary.
+        // With no batches, no request was needed.
         let mut acknowledged = !asked;
         for outcome in outcomes {
             match outcome.renewed {
@@ -407,7 +399,7 @@ impl SessionTask {
                 Ok(Renewed::Ended) => self.end(&session, "lapsed"),
                 Err(error) => {
                     failed = true;
-                    // A claim that waits reports the same trouble itself.
+                    // Waiting claims report store errors themselves.
                     if outcome.batch.iter().any(|entry| entry.is_held()) {
                         let note = if outcome.goes_on { Trouble::is_slow } else { Trouble::is };
                         note(&self.shared.renewing, &error);
@@ -415,7 +407,7 @@ impl SessionTask {
                 }
             }
         }
-        // This comes last, because the callers look at the results of the renewal.
+        // Wake the callers last, because they inspect the renewal's results.
         for done in self.waiting.drain(..) {
             let _ = done.send(());
         }
@@ -427,7 +419,8 @@ impl SessionTask {
             if let Some(planned) = &mut self.planned {
                 planned.has_failed = true;
             }
-            // A request that hung was pause enough. `Timing::outage` relies on this.
+            // Time spent on a hung request counts toward the backoff. `Timing::outage` relies on
+            // this.
             self.due = Some(clock::now().max(sent + self.backoff.next_wait()));
             self.find_next_loss();
         } else {
@@ -444,8 +437,8 @@ impl SessionTask {
         }
     }
 
-    /// Takes the late answer to a batch. Its lease counts from the sending, so this is safe. If no
-    /// claim is due any more, the answer also ends the repetition.
+    /// Applies a late response to a batch, which is safe because leases count from the send time.
+    /// Also stops retrying if no claim is due any more.
     fn renewed_slowly(&mut self, outcome: &BatchResult) {
         let Ok(Renewed::Extended { lost }) = &outcome.renewed else { return };
         self.extended(&outcome.batch, outcome.sent, lost);
@@ -467,15 +460,13 @@ impl SessionTask {
         }
     }
 
-    /// Notes a renewal of the session that was sent at `sent`. `whole` says whether the store
-    /// answered for each batch.
+    /// Records a session renewal sent at `sent`. `whole` is true if every batch succeeded.
     fn session_extended(&self, session: &SessionId, sent: Moment, whole: bool) {
         let mut state = self.shared.state.lock();
-        // The result does not concern a session that was opened meanwhile, perhaps before this
-        // renewal was sent.
+        // Ignore the result if a different session is now open, even one opened before `sent`.
         let Some(open) = state.open.as_mut().filter(|open| open.id == *session) else { return };
         open.sent = open.sent.max(sent);
-        // A claim that entered during the renewal was in no batch. It has the same lease.
+        // Claims that entered during the renewal were in no batch, but share the session's lease.
         if whole && self.shared.store.guarantees().lease == LeaseScope::Session {
             let same = |entry: &&Arc<Entry>| entry.is_entered() && entry.session == *session;
             state.entries.walk().filter(same).for_each(|entry| entry.extend(sent));
@@ -490,24 +481,24 @@ impl SessionTask {
         let mut state = self.shared.state.lock();
         for entry in batch {
             if lost.contains(&entry.claim.id) {
-                // A claim that was released during the renewal is not in the entries any more.
+                // A claim released during the renewal is no longer in the table.
                 if state.entries.remove(&entry.claim.id).is_some() {
                     ended.push(Arc::clone(entry));
                 }
             } else if !entry.is_lost() {
-                // A lost hold is released at its deadline. If a late answer moved the deadline, the
-                // holder could go on beside the next holder.
+                // A lost hold is released at its deadline. If a late response moved that deadline,
+                // the holder could overlap with the next one.
                 entry.extend(sent);
             }
         }
-        // A loss wakes tasks and writes to the log. Others need the lock meanwhile.
+        // Unlock first, because a loss wakes tasks and writes to the log.
         drop(state);
         losses::lose(&self.shared, &ended, UNKNOWN);
         metrics::renewed(*self.shared.settings.timing, first_loss.into_iter());
     }
 
-    /// Releases everything. Closing the session ends all its claims. But a session with a detached
-    /// grant must live on, so there each claim is released by itself.
+    /// Releases everything by closing the session. If the session must survive for a detached hold,
+    /// releases each claim individually instead.
     async fn finish(mut self, mut orders: UnboundedReceiver<TaskOrder>) {
         orders.close();
         while let Some(order) = orders.recv().await {
@@ -519,12 +510,13 @@ impl SessionTask {
             state.closes_by = clock::now() + FINISH + losses::FINISHING;
             (state.open.take(), state.entries.extract(|_| true), state.detached)
         };
-        // From now on nobody watches the deadlines, so this does not wait for the last records.
+        // Nothing watches the deadlines from here on, so signal before waiting for the last
+        // records.
         for entry in &entries {
             entry.recall();
         }
-        // A request that is not polled any more keeps its turn at a connection, and blocks the
-        // requests behind it. So each request either goes on or is dropped.
+        // A request that is no longer polled keeps its turn on a connection and blocks those behind
+        // it, so each one must be either polled or dropped.
         (self.renewal, self.disturbed) = (None, None);
         self.slow.clear();
         let written = async {
@@ -556,7 +548,7 @@ impl SessionTask {
             }
             open => {
                 if let Some(open) = open.filter(|_| !detached) {
-                    // The end of the session would release the hold that has to lapse.
+                    // Closing the session now would release a hold that must be left to expire.
                     let shared = Arc::clone(&self.shared);
                     tokio::spawn(async move {
                         clock::sleep_until(lapses_until).await;
@@ -569,8 +561,8 @@ impl SessionTask {
         self.shared.state.lock().unconfirmed = outcome.err();
     }
 
-    /// Releases these claims, and those that were given up before, for as long as the store makes
-    /// progress. The caller does not wait for a dead server, because the TTL ends the claims.
+    /// Releases these claims and all previously abandoned ones, as long as the store makes
+    /// progress. There is no point in waiting for a dead server, because the claims expire anyway.
     async fn leave_each(&mut self, entries: Vec<Arc<Entry>>) -> Result<(), Error> {
         for entry in entries {
             self.shared.given_up.add(&entry.claim, CancellationToken::new());

@@ -1,4 +1,4 @@
-//! The task's reaction to renewals, step by step.
+//! Step-by-step tests of how the renewal task handles responses.
 
 use std::fmt;
 use std::future::pending;
@@ -31,7 +31,7 @@ fn settings() -> Settings {
     Settings { timing, terms, max_hold: None, quantum, linger, background, demand, groups, watch }
 }
 
-/// A task with one session, which was opened at `sent`.
+/// Creates a renewal task whose session was opened at `sent`.
 fn work(session: &SessionId, sent: Moment) -> SessionTask {
     let shared = Shared::new(Arc::new(Memory::new()), settings());
     shared.state.lock().open = Some(Open::new(session.clone(), sent));
@@ -44,8 +44,8 @@ fn extended(session: &SessionId, sent: Moment) -> RenewalResult {
     RenewalResult { session: session.clone(), sent, outcomes: vec![outcome] }
 }
 
-/// One session ends and another one is opened. Then the renewal of the first session is sent. Its
-/// answer must not extend the second session, whose claims would trust their lease for too long.
+/// A renewal for an old session may be sent after a new one has opened. Its response must not
+/// extend the new session, whose claims would then trust their lease for too long.
 #[test]
 fn a_renewal_of_an_older_session_extends_no_other() {
     let (older, newer) = (SessionId::new("older"), SessionId::new("newer"));
@@ -63,8 +63,8 @@ fn a_renewal_of_an_older_session_extends_no_other() {
     assert_eq!(work.shared.state.lock().open.clone().expect("it goes on").sent, later);
 }
 
-/// The store tells of a lost claim while a renewal is under way. The answer may be older than the
-/// loss, so the session has to ask again at once, and not after a third of the TTL.
+/// If the store reports a loss during a renewal, the response may predate the loss. The session
+/// must renew again immediately, not after a third of the TTL.
 #[test]
 fn a_message_during_a_renewal_causes_another_renewal() {
     let session = SessionId::new("session");
@@ -82,8 +82,8 @@ fn a_message_during_a_renewal_causes_another_renewal() {
     }
 }
 
-/// A client that drops many guards gives orders all the time. It must hear of a broken lock all the
-/// same, and not only at the next renewal.
+/// A client that drops many guards sends commands constantly. It must still detect a broken lock
+/// before the next renewal.
 #[tokio::test]
 async fn a_message_of_the_store_does_not_wait_for_the_orders() {
     let began = clock::now();
@@ -95,15 +95,15 @@ async fn a_message_of_the_store_does_not_wait_for_the_orders() {
     shared.store.enter(&session, &claim, Enter::Try).await.unwrap();
     assert!(shared.store.revoke(&claim.key, &claim.id).await.unwrap());
     let (orders, taken) = unbounded_channel();
-    // The task begins to listen with the first order, and ends with the second one.
+    // The first command makes the task listen, and the second stops it.
     orders.send(TaskOrder::Look).unwrap();
     orders.send(TaskOrder::Close).unwrap();
     run(Arc::clone(&shared), taken).await;
     assert!(shared.is_disturbed_since(began));
 }
 
-/// A loss wakes tasks and writes to the log. Once, the session was locked meanwhile, so a slow log
-/// held up all tasks of the client.
+/// A loss wakes tasks and writes to the log. With the session locked, a slow log would block all of
+/// the client's tasks.
 #[test]
 fn a_loss_is_told_without_the_lock_of_the_session() {
     struct Looks(Arc<Shared>, AtomicBool);
@@ -129,7 +129,7 @@ fn a_loss_is_told_without_the_lock_of_the_session() {
     assert!(looks.1.load(Ordering::Relaxed), "the session was locked, or there was no wake-up");
 }
 
-/// Some stores renew many holds by several requests. If one of them fails, the renewal is repeated.
+/// Some stores renew in several batches. If one fails, the renewal is retried.
 #[test]
 fn a_renewal_that_failed_in_part_is_noted_when_it_succeeds() {
     let session = SessionId::new("session");
@@ -156,8 +156,8 @@ fn a_renewal_that_failed_in_part_is_noted_when_it_succeeds() {
     assert_eq!((seen.delays.count(), seen.recoveries), (1, 1));
 }
 
-/// A claim that enters during a renewal is in none of its batches. The lease belongs to the
-/// session, so the renewal extends it too. Otherwise it could lapse before the next one.
+/// A claim that enters during a renewal is in no batch, but shares the session's lease. It must be
+/// extended too, or it could expire before the next renewal.
 #[test]
 fn a_renewal_extends_a_claim_that_entered_meanwhile() {
     let session = SessionId::new("session");
@@ -170,14 +170,14 @@ fn a_renewal_extends_a_claim_that_entered_meanwhile() {
     entry.set_entered(opened, None);
     work.shared.state.lock().entries.insert(Arc::clone(&entry));
     let sent = opened + TTL / 3;
-    // The last answer is the late answer to an older renewal, and changes nothing.
+    // The second response belongs to an older renewal, and changes nothing.
     for sent in [sent, opened] {
         work.renewed(extended(&session, sent));
     }
     assert_eq!(entry.lapses_at(), Lease::new(sent, *timing).lost_at());
 }
 
-/// The store may have answered for this claim that it is lost.
+/// The missing response might have reported the claim as lost.
 #[test]
 fn a_renewal_extends_no_claim_whose_batch_failed() {
     let (session, opened) = (SessionId::new("session"), clock::now());
@@ -207,8 +207,8 @@ fn a_renewal_extends_no_claim_whose_batch_failed() {
     assert_eq!([done.lapses_at(), failed.lapses_at()], lost_at);
 }
 
-/// The client releases a lost hold at its deadline. Once, the late answer to a renewal moved the
-/// deadline, and its holder could go on beside the next holder.
+/// A lost hold is released at its deadline. If a late response moved that deadline, the holder
+/// could overlap with the next one.
 #[test]
 fn a_late_answer_gives_a_lost_holder_no_more_time() {
     let (session, opened) = (SessionId::new("session"), clock::now());
@@ -221,7 +221,7 @@ fn a_late_answer_gives_a_lost_holder_no_more_time() {
     entry.set_held();
     work.shared.state.lock().entries.insert(Arc::clone(&entry));
     let deadline = entry.deadline();
-    // The renewal is sent in time, and answered after the loss.
+    // The renewal is sent in time, but its response arrives after the loss.
     let sent = opened + TTL / 2;
     work.lose_overdue(entry.lapses_at());
     assert!(entry.is_lost());
@@ -231,8 +231,7 @@ fn a_late_answer_gives_a_lost_holder_no_more_time() {
     assert_eq!(entry.deadline(), deadline);
 }
 
-/// A renewal may succeed for other claims of the session only. It does not prove that the store
-/// still has a claim that stood in line before.
+/// A renewal that succeeds for other claims does not prove that the store still has this one.
 #[test]
 fn a_claim_in_line_asks_again_with_its_own_deadline() {
     let (session, opened) = (SessionId::new("session"), clock::now());
@@ -251,8 +250,8 @@ fn a_claim_in_line_asks_again_with_its_own_deadline() {
     }
 }
 
-/// Two tasks found no session. One of them was so slow that it began to open a session after the
-/// other one had finished. The holds of the first session were then lost after a TTL.
+/// Two tasks find no session, and one starts opening after the other has finished. Replacing the
+/// first session would lose its holds after a TTL.
 #[tokio::test]
 async fn a_late_attempt_replaces_no_open_session() {
     let handle = Handle::new(Arc::new(Memory::new()), settings());
@@ -261,8 +260,7 @@ async fn a_late_attempt_replaces_no_open_session() {
     assert_eq!(handle.open().await.unwrap().id, first.id);
 }
 
-/// A hold was detached, and its session lapsed. The next session was then not closed at the end of
-/// the client, but lasted for its TTL.
+/// After a session with a detached hold expires, the next session must still be closed on shutdown.
 #[tokio::test]
 async fn a_detached_hold_does_not_count_for_the_next_session() {
     let handle = Handle::new(Arc::new(Memory::new()), settings());
@@ -272,15 +270,15 @@ async fn a_detached_hold_does_not_count_for_the_next_session() {
     let newer = handle.open().await.unwrap();
     assert_ne!(newer.id, older.id);
     assert!(!handle.shared.state.lock().detached);
-    // The guard of another hold of the older session is detached only now.
+    // Another guard from the old session is detached late.
     let key = Key::new("k").unwrap();
     let claim = Claim::exclusive(random::claim_id().unwrap(), key, Note::default());
     handle.detach(&handle.register(claim, &older));
     assert!(!handle.shared.state.lock().detached);
 }
 
-/// The last record of a job may take seconds. Once, the holds that were left could come to their
-/// deadlines meanwhile, and nobody signalled their loss.
+/// Writing a job's last record may take seconds, during which other holds could pass their
+/// deadlines without a loss signal.
 #[tokio::test]
 async fn a_session_that_ends_loses_its_holds_at_once() {
     let (session, opened) = (SessionId::new("session"), clock::now());
@@ -296,7 +294,7 @@ async fn a_session_that_ends_loses_its_holds_at_once() {
     assert!(entry.lost().is_cancelled());
 }
 
-/// Once, the error said `5.166666666s`.
+/// The error must not say `5.166666666s`.
 #[tokio::test(start_paused = true)]
 async fn an_error_rounds_the_time_without_an_answer() {
     let shared = work(&SessionId::new("session"), clock::now()).shared;
@@ -305,8 +303,7 @@ async fn an_error_rounds_the_time_without_an_answer() {
     assert!(error.contains("no response within 5.2s"), "{error}");
 }
 
-/// A hundred thousand capped holds must not need a walk through all of them, neither for a grant
-/// nor when a cap is reached.
+/// With 100,000 capped holds, neither a grant nor an expired cap can afford a full scan.
 #[test]
 fn a_capped_hold_costs_no_walk_through_the_others() {
     const HOLDS: u64 = 1000;
@@ -329,7 +326,7 @@ fn a_capped_hold_costs_no_walk_through_the_others() {
         entries.push(entry);
     }
     assert_eq!(work.next_wake(), Some(opened + Duration::from_millis(1)));
-    // One hold is released, so its cap does not matter any more.
+    // A released hold's cap no longer applies.
     work.shared.state.lock().entries.remove(&entries[0].claim.id);
     for hold in 1..=HOLDS {
         let lost = || entries.iter().filter(|entry| entry.lost().is_cancelled()).count() as u64;
@@ -341,7 +338,7 @@ fn a_capped_hold_costs_no_walk_through_the_others() {
     assert_eq!(walks, 0, "each is a walk through all holds");
 }
 
-/// A store that renews two claims at once and never answers. Counts the renewals.
+/// A store with a batch size of two that counts renewals and never responds.
 #[derive(Debug, Default)]
 struct Silent(AtomicUsize);
 
@@ -395,7 +392,7 @@ impl fmt::Display for Silent {
     }
 }
 
-/// A task whose next renewal has twice as many batches as may be under way at the same time.
+/// Creates a task whose next renewal has twice as many batches as may be in flight.
 fn with_many_holds() -> (Arc<Silent>, SessionTask) {
     let (store, session) = (Arc::new(Silent::default()), SessionId::new("session"));
     let shared = Arc::new(Shared::new(store.clone(), settings()));
@@ -411,7 +408,6 @@ fn with_many_holds() -> (Arc<Silent>, SessionTask) {
     (store, SessionTask::new(shared))
 }
 
-/// Once, a client with 100,000 holds made the requests for all of them before the first answer.
 #[tokio::test]
 async fn a_renewal_of_many_holds_has_few_requests_under_way() {
     let (store, mut work) = with_many_holds();
@@ -420,8 +416,8 @@ async fn a_renewal_of_many_holds_has_few_requests_under_way() {
     assert_eq!(store.0.load(Ordering::Relaxed), BATCHES_AT_ONCE);
 }
 
-/// Once, the other batches waited until the first requests were given up, and so on. With 100,000
-/// holds, such a renewal took several TTLs.
+/// If later batches waited for earlier ones to time out, renewing 100,000 holds would take several
+/// TTLs.
 #[tokio::test(start_paused = true)]
 async fn batches_that_hang_hold_up_no_others() {
     let (store, mut work) = with_many_holds();

@@ -1,7 +1,7 @@
-//! Writes the log lines of sessions on another thread.
+//! Writes session logs on a separate thread.
 //!
-//! A subscriber may block, for example if it ships its lines over the network that has just failed.
-//! On the thread of a session, this would hold up the renewals and the signals of losses.
+//! A subscriber may block, for example if it sends logs over the network that has just failed. On
+//! the session's thread, that would delay renewals and loss signals.
 
 use std::collections::VecDeque;
 use std::sync::mpsc;
@@ -14,13 +14,14 @@ use tracing::{Dispatch, Span, dispatcher};
 
 use crate::clock;
 
-/// How long a caller waits for its line. So the lines of a healthy subscriber keep their order.
+/// How long a caller waits for its line to be written, so that a healthy subscriber keeps the
+/// order.
 const PATIENCE: Duration = Duration::from_millis(10);
-/// How long the end of a client waits for the lines.
+/// How long client shutdown waits for pending lines.
 const FLUSH: Duration = Duration::from_secs(1);
-/// The thread ends after this time without a line.
+/// The thread exits after being idle this long.
 const IDLE: Duration = Duration::from_secs(1);
-/// So many reports wait at most. Further ones are dropped.
+/// The maximum backlog. Reports beyond it are dropped.
 const MOST: usize = 10_000;
 
 type Report = Box<dyn FnOnce() + Send>;
@@ -32,7 +33,7 @@ static ADDED: Condvar = Condvar::new();
 struct Backlog {
     reports: VecDeque<Report>,
     is_writing: bool,
-    /// The process that has the thread. A forked child needs another one.
+    /// The process that owns the thread. A forked child needs its own.
     thread_in: Option<u32>,
 }
 
@@ -42,7 +43,7 @@ impl Backlog {
     }
 }
 
-/// Calls `write` with the subscriber and the span of the caller.
+/// Runs `write` with the caller's subscriber and span.
 pub(super) fn report(write: impl FnOnce() + Send + 'static) {
     if clock::is_simulated() {
         return write();
@@ -52,7 +53,7 @@ pub(super) fn report(write: impl FnOnce() + Send + 'static) {
     let report = Box::new(move || {
         let _done = done;
         if dispatch.is::<NoSubscriber>() {
-            // Setting a subscriber would end the forwarding to the crate `log`.
+            // Setting a subscriber would disable forwarding to the `log` crate.
             write();
         } else {
             dispatcher::with_default(&dispatch, || span.in_scope(write));
@@ -63,7 +64,7 @@ pub(super) fn report(write: impl FnOnce() + Send + 'static) {
     }
 }
 
-/// Returns whether the report comes next.
+/// Queues a report, and returns whether it is the next to be written.
 fn add(report: Report) -> bool {
     let mut backlog = BACKLOG.lock();
     let was_busy = backlog.is_busy();
@@ -71,7 +72,7 @@ fn add(report: Report) -> bool {
         backlog.reports.push_back(report);
     }
     if backlog.thread_in != Some(process::id()) {
-        // Without a thread, the next report tries again.
+        // If spawning fails, the next report tries again.
         let thread = thread::Builder::new().name("leasehold-log".to_owned()).spawn(serve);
         backlog.thread_in = thread.ok().map(|_| process::id());
     }
@@ -86,7 +87,7 @@ fn serve() {
         let Some(report) = backlog.reports.pop_front() else { break };
         backlog.is_writing = true;
         drop(backlog);
-        // The hook of the panic has told of it, and later lines may still be written.
+        // The panic hook has already reported a panic, and later lines may still succeed.
         let _ = std::panic::catch_unwind(std::panic::AssertUnwindSafe(report));
         backlog = BACKLOG.lock();
         backlog.is_writing = false;
@@ -94,7 +95,7 @@ fn serve() {
     backlog.thread_in = None;
 }
 
-/// Waits for the lines that were reported, because the program may end next.
+/// Waits for pending lines, because the process may be about to exit.
 pub(super) async fn flush() {
     if clock::is_simulated() {
         return;

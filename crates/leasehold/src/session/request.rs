@@ -1,4 +1,4 @@
-//! A request for locks, and its reports to the task that waits.
+//! A lock request, and the progress reports that its caller receives while waiting.
 
 use std::fmt;
 use std::sync::Arc;
@@ -12,22 +12,22 @@ use crate::metrics::{KeyGroups, WaitMetrics, WaitOutcome};
 use crate::traces;
 use crate::why::Why;
 
-/// A report to a task that waits.
+/// A progress report for a task that is waiting for a lock.
 #[derive(Debug)]
 #[non_exhaustive]
 pub enum Wait<'a> {
-    /// The claim is in line behind these claims.
+    /// The request is queued behind these claims.
     Behind(&'a Ahead),
-    /// The waiting task itself was granted the hold that it waits for. Locks are not re-entrant, so
-    /// it waits for ever, unless it gave the guard to another task. This is reported once.
+    /// The waiting task acquired this lock itself. Locks are not reentrant, so it will wait forever
+    /// unless it passed the guard to another task. This is reported once.
     BehindItself(&'a Ahead),
     /// The wait is part of this [deadlock](crate::guide::deadlock). This is reported once.
     Deadlock(&'a Why),
-    /// The store is in trouble. The task goes on waiting and asks again.
+    /// A store request failed. The task keeps waiting and retries.
     Trouble(&'a Error),
 }
 
-/// The receiver of these reports.
+/// A callback that receives progress reports.
 #[derive(Clone)]
 pub(crate) struct Observer(pub(crate) Arc<dyn Fn(Wait<'_>) + Send + Sync>);
 
@@ -37,7 +37,6 @@ impl fmt::Debug for Observer {
     }
 }
 
-/// A key, and the share that the caller wants.
 #[derive(Debug)]
 pub(crate) struct Wanted<'a> {
     pub(crate) key: &'a Key,
@@ -47,23 +46,21 @@ pub(crate) struct Wanted<'a> {
     pub(crate) unless_recorded: bool,
 }
 
-/// The keys to acquire, and how.
 #[derive(Debug)]
 pub(crate) struct Request<'a> {
-    /// Several keys are tried in one step, without waiting.
+    /// Multiple keys are tried atomically, without waiting.
     pub(crate) wanted: &'a [Wanted<'a>],
     pub(crate) enter: Enter,
     pub(crate) observer: Option<&'a Observer>,
-    /// Whether the task may get a hold from another task of this client.
+    /// Whether the task accepts a hold from another local task.
     pub(crate) takes_over: bool,
-    /// Whether the waiter got a report, so that the state of the store is known.
+    /// Whether the waiter has received any progress report.
     pub(super) told: AtomicBool,
-    /// Whether the waiter was told that it waits for itself.
+    /// Whether `Wait::BehindItself` has been reported.
     pub(super) warned: AtomicBool,
-    /// The index of the key that the store refused last.
+    /// The index of the key that the store last rejected.
     pub(super) refused: AtomicU32,
     pub(super) traced: traces::WaitSpan,
-    /// The wait for each key.
     measured: Vec<WaitMetrics>,
 }
 
@@ -76,12 +73,12 @@ impl<'a> Request<'a> {
         Self { wanted, enter, observer, takes_over, told, warned, refused, traced, measured }
     }
 
-    /// The index of the key that is not free, after a refusal.
+    /// The index of the busy key, after a rejection.
     pub(crate) fn refused(&self) -> usize {
         (self.refused.load(Ordering::Relaxed) as usize).min(self.wanted.len().saturating_sub(1))
     }
 
-    /// Completes the metrics and the span of the request. `hold` is its first hold.
+    /// Finishes the request's metrics and span. `hold` is its first hold.
     pub(super) fn ended(self, outcome: WaitOutcome, hold: Option<(&Claim, Fence)>) {
         self.traced.ended(outcome.label(), hold);
         for measured in self.measured {
@@ -89,7 +86,7 @@ impl<'a> Request<'a> {
         }
     }
 
-    /// With several keys, the store's error already names the right one.
+    /// Adds the key to an error. With multiple keys, the store's error already names the right one.
     pub(super) fn about(&self, error: Error) -> Error {
         match self.wanted {
             [only] => error.about(only.key),

@@ -1,5 +1,5 @@
-//! Trouble with the store appears twice in the log, when it begins and when it ends, for any number
-//! of failed requests in between.
+//! Logs one warning when store requests start failing and one when they recover, however many fail
+//! in between.
 
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
@@ -11,16 +11,16 @@ use parking_lot::Mutex;
 use super::reporter::report;
 use crate::clock;
 
-/// The least time between two warnings of a store that is only slow.
+/// The minimum interval between warnings about a store that is merely slow.
 const QUIET: Duration = Duration::from_mins(10);
 
-/// Whether requests of one kind fail at the moment.
+/// Tracks whether one kind of request is currently failing.
 #[derive(Debug)]
 pub(super) struct Trouble {
     begins: &'static str,
     ends: &'static str,
     lasts: AtomicBool,
-    /// Whether the log has a warning of the present trouble.
+    /// Whether a warning has been logged for the current outage.
     told: AtomicBool,
     quiet_until: Mutex<Moment>,
     last: Mutex<Option<Error>>,
@@ -33,12 +33,12 @@ impl Trouble {
         Self { begins, ends, lasts, told, quiet_until, last: Mutex::new(None) }
     }
 
-    /// A request failed.
+    /// Records a failure.
     pub(super) fn is(&self, error: &Error) {
         self.note(error, true);
     }
 
-    /// The answer to a request is late, and may still come. Each request to a slow store ends so.
+    /// Records a timeout whose response may still arrive. On a slow store, every request does this.
     pub(super) fn is_slow(&self, error: &Error) {
         let (now, mut quiet_until) = (clock::now(), self.quiet_until.lock());
         let may_warn = *quiet_until <= now;
@@ -60,10 +60,9 @@ impl Trouble {
         }
     }
 
-    /// A request succeeded.
+    /// Records a success.
     pub(super) fn is_over(&self) {
-        // The flag is nearly always false. Reading it first does not take the cache line from the
-        // other cores.
+        // The flag is nearly always false, so load it first to avoid cache line contention.
         if self.lasts.load(Ordering::Relaxed) && self.lasts.swap(false, Ordering::Relaxed) {
             *self.last.lock() = None;
             let ends = self.ends;
@@ -73,7 +72,7 @@ impl Trouble {
         }
     }
 
-    /// The last error, if no request succeeded since.
+    /// The last error, unless a request has succeeded since.
     pub(super) fn last(&self) -> Option<Error> {
         self.last.lock().clone()
     }

@@ -1,4 +1,5 @@
-//! The short lease of a waiter with a long TTL. [`leasehold_core::waiter`] has the rules.
+//! Shortens the lease of a waiter with a long TTL, so that it expires quickly if the process
+//! crashes. [`leasehold_core::waiter`] has the logic.
 
 use std::sync::atomic::Ordering;
 use std::time::Duration;
@@ -13,12 +14,12 @@ use leasehold_store::store::LeaseScope;
 use super::{Entry, Shared};
 use crate::clock;
 
-/// A task sends no heartbeat so soon after a grant to its client, unless it has waited for this
-/// time. So a busy key gets no slower.
+/// A task skips its heartbeat if it has waited less than this and the client received a grant
+/// within this time. That avoids slowing down a busy key.
 const BUSY: Duration = Duration::from_millis(100);
 
 impl Shared {
-    /// Whether waiters have a short lease. They need none if the store notices their death.
+    /// Whether waiters use a short lease. This is unnecessary if the store detects crashed clients.
     pub(crate) fn shortens(&self, is_detached: bool) -> bool {
         self.settings.timing.ttl() > LONG_TTL && {
             let guarantees = self.store.guarantees();
@@ -27,8 +28,8 @@ impl Shared {
         }
     }
 
-    /// Sends a heartbeat. Returns the answer, or `None` if the outcome is unknown. A failure costs
-    /// the place at worst, and the wait reports trouble itself.
+    /// Sends a heartbeat, and returns whether it shortened the lease, or `None` if that is unknown.
+    /// At worst a failure costs the queue position, and the wait reports store errors itself.
     pub(crate) async fn shorten(&self, session: &SessionId, claim: &Claim) -> Option<bool> {
         let shortening = self.store.shorten(session, claim);
         match self.answered_within(HEARTBEAT, "wait for", shortening).await {
@@ -40,7 +41,7 @@ impl Shared {
         }
     }
 
-    /// Sends the heartbeat of a task. Returns the time until the next one.
+    /// Sends a task's heartbeat, and returns the delay until the next one.
     pub(super) async fn heartbeat(&self, entry: &Entry) -> Duration {
         let since = entry.asked().as_nanos().min(self.granted.load(Ordering::Relaxed));
         if (clock::now() - BUSY).as_nanos() < since {
@@ -55,7 +56,7 @@ impl Shared {
         HEARTBEAT
     }
 
-    /// Gives the session of a granted claim its whole TTL again, if any waiter may have shortened it.
+    /// Restores the full TTL of a granted claim's session, if any waiter may have shortened it.
     pub(super) async fn lengthen(&self, entry: &Entry) -> Result<()> {
         self.granted.store(clock::now().as_nanos(), Ordering::Relaxed);
         if self.store.guarantees().lease == LeaseScope::Claim {
@@ -73,7 +74,7 @@ impl Shared {
         Ok(())
     }
 
-    /// `None` if the session has ended.
+    /// Returns `None` if the session is no longer open.
     fn short_lease<T>(&self, id: &SessionId, step: impl FnOnce(&mut ShortLease) -> T) -> Option<T> {
         let mut state = self.state.lock();
         state.open.as_mut().filter(|open| open.id == *id).map(|open| step(&mut open.short_lease))

@@ -1,8 +1,8 @@
-//! Signals a loss if the task of its session does not.
+//! A backup thread that signals a loss if the renewal task fails to.
 //!
-//! The task runs on a runtime of the user. It calls a subscriber and a recorder of the user, and so
-//! do the drivers of the stores. If one of them blocks, the work on other threads must still stop
-//! before the deadline. So one thread reads the deadlines, and runs no code of the user.
+//! The renewal task runs on the user's runtime. Both it and the store drivers call the user's
+//! tracing subscriber and metrics recorder. If one of those blocks, work on other threads must
+//! still stop before the deadline, so this thread watches the deadlines and runs no user code.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -20,15 +20,15 @@ static WATCHED: Mutex<Watched> =
 static EARLIER: Condvar = Condvar::new();
 
 struct Watched {
-    /// The holds by their numbers, each with the moment of its next look.
+    /// Each hold's next check time, by alarm number.
     holds: BTreeMap<u64, Moment>,
     looks: BTreeMap<(Moment, u64), (Arc<Entry>, CancellationToken)>,
     last: u64,
-    /// The process that has the thread, and the moment at which the thread wakes.
+    /// The process that owns the thread, and the thread's next wake-up time.
     thread: Option<(u32, Moment)>,
 }
 
-/// The signal of a hold's loss. The thread watches the hold until this is dropped.
+/// A hold's loss signal. The watchdog monitors the hold until this is dropped.
 #[derive(Debug)]
 pub(crate) struct Alarm {
     number: u64,
@@ -52,7 +52,7 @@ impl Alarm {
                 EARLIER.notify_one();
             }
         } else {
-            // Without a thread, the task of the session signals alone.
+            // If spawning fails, only the renewal task signals the loss.
             let thread = thread::Builder::new().name("leasehold-watch".to_owned()).spawn(watch);
             watched.thread = thread.ok().map(|_| (process, at));
         }
@@ -62,20 +62,20 @@ impl Alarm {
 
 impl Drop for Alarm {
     fn drop(&mut self) {
-        // In a forked child, a thread of the parent may have had the lock.
+        // In a forked child, the mutex may have been held by one of the parent's threads.
         if self.process != process::id() {
             return;
         }
         let mut watched = WATCHED.lock();
         let at = watched.holds.remove(&self.number);
         let look = at.and_then(|at| watched.looks.remove(&(at, self.number)));
-        // The end of an entry ends its span, which calls the subscriber.
+        // Unlock first, because dropping an entry closes its span, which calls the subscriber.
         drop(watched);
         drop(look);
     }
 }
 
-/// Ends when no hold is left. It is not woken for that, so short holds share one thread.
+/// Exits when it wakes to find no holds. It is not woken early, so short holds reuse one thread.
 fn watch() {
     let mut watched = WATCHED.lock();
     while let Some(first) = watched.looks.first_entry() {
@@ -91,7 +91,7 @@ fn watch() {
             watched.holds.insert(number, overdue_at);
             watched.looks.insert((overdue_at, number), (entry, lost));
         } else {
-            // The guard still has the entry, so its span does not end on this thread.
+            // The guard still owns the entry, so its span is not closed on this thread.
             drop(entry);
             drop(watched);
             lost.cancel();

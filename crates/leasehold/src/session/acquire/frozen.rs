@@ -1,8 +1,8 @@
-//! A request for a frozen key whose limit differs from that of the freeze.
+//! Handles requests for a frozen key whose limit differs from the freeze's limit.
 //!
-//! A freeze of an idle key cannot know that the key is a semaphore, and claims it as a mutex. The
-//! store then refuses the users of the semaphore. For them the key is taken, and they have no place
-//! in its queue.
+//! Freezing an idle key claims it as a mutex, because nothing shows that it is a semaphore. The
+//! store then rejects the semaphore's users with a limit mismatch. They treat the key as busy, and
+//! have no position in its queue.
 
 use std::time::Duration;
 
@@ -13,17 +13,17 @@ use leasehold_store::error::{Error, Result};
 use crate::session::handle::Handle;
 use crate::session::request::Wanted;
 
-/// The pause between two looks of a caller that waits.
+/// How often a waiter checks whether the freeze is still there.
 const PAUSE: Duration = Duration::from_secs(1);
 
-/// How many holders and waiters are searched for the first claim of leasehold.
+/// How many holders and waiters to search for the first leasehold claim.
 const SEARCHED: usize = 8;
 
-/// How often in a row a request is repeated whose limit was refused without a visible cause.
+/// The maximum number of consecutive retries after a limit mismatch with no visible cause.
 pub(crate) const REPEATS: u32 = 8;
 
-/// The freeze that has caused the `refusal` of a limit. `None` if the cause has gone, so that the
-/// caller asks again. `repeats` counts these answers.
+/// Returns the freeze that caused the limit mismatch `refusal`, or `None` if the cause is gone and
+/// the caller should retry. `repeats` counts those retries.
 pub(crate) async fn cause_of(
     handle: &Handle,
     wanted: &Wanted<'_>,
@@ -44,7 +44,7 @@ pub(crate) async fn cause_of(
     if stands { Err(refusal) } else { Ok(None) }
 }
 
-/// Resolves when the freeze may have ended. The next request reports trouble with the store.
+/// Resolves when the freeze may be over. Store errors are left for the next request to report.
 pub(crate) async fn ended(handle: &Handle, key: &Key) {
     while !handle.shared.ended.is_cancelled() {
         tokio::time::sleep(PAUSE).await;
@@ -54,7 +54,7 @@ pub(crate) async fn ended(handle: &Handle, key: &Key) {
     }
 }
 
-/// The claim that sets the limit of a key. A request of another program sets none.
+/// The claim that determines the key's limit. Other libraries' requests set no limit.
 async fn first_claim(handle: &Handle, key: &Key) -> Result<Option<Party>> {
     let head = handle.shared.answered("inspect", handle.store().head(key, SEARCHED)).await;
     let line = head.map_err(|error| error.about(key))?.line;

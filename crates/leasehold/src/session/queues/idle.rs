@@ -1,4 +1,5 @@
-//! The idle hold of a key, and its timer. The rules are those of [`leasehold_core::queue`].
+//! Manages idle holds, which linger after release so that the next local task can reuse them.
+//! [`leasehold_core::queue`] has the logic.
 
 use std::sync::{Arc, Weak};
 
@@ -11,25 +12,23 @@ use crate::clock;
 use crate::session::ClaimEnd;
 use crate::session::request::Wanted;
 
-/// The part of a key's queue that only a linger needs.
+/// Per-key state that is only needed with linger.
 #[derive(Debug, Default)]
 pub(super) struct Lingering {
     hold: Option<NumberedClaim>,
-    /// Looks at the idle hold at this moment. It stays while tasks take the hold and release it, so
-    /// that a release needs no new timer.
+    /// The next check of the idle hold. Kept across reuse, so that a release needs no new timer.
     timer: Option<(Moment, AbortOnDropHandle<()>)>,
-    /// Asks the store whether other clients wait.
+    /// The in-flight check for waiters from other clients.
     question: Option<AbortOnDropHandle<()>>,
 }
 
 impl Queues {
-    /// Whether a released hold may stay for the next task.
+    /// Whether linger is enabled.
     pub(in crate::session) const fn lingers(&self) -> bool {
         !self.linger.is_zero()
     }
 
-    /// Takes the idle hold of a key for a new task. A hold that the task cannot use, or must not
-    /// take, goes back to the store.
+    /// Takes a key's idle hold for a new task, or releases the hold if the task cannot use it.
     pub(in crate::session) fn take_idle(
         self: &Arc<Self>,
         wanted: &Wanted<'_>,
@@ -51,33 +50,33 @@ impl Queues {
         Some((Seat { queues: Arc::clone(self), key: wanted.key.clone(), ticket }, hold))
     }
 
-    /// Lets the idle hold of a key go back to the store.
+    /// Releases a key's idle hold.
     pub(in crate::session) fn recall_idle(self: &Arc<Self>, key: &Key) {
         self.change(key, |tasks, _| tasks.queue.recall_idle());
     }
 
-    /// The keys that a task wants or holds, and the keys of idle holds.
+    /// All keys that are wanted, held or idle.
     pub(in crate::session) fn keys(&self) -> Vec<Key> {
         let mut keys: Vec<_> = self.by_key.lock().keys().cloned().collect();
-        // A simulation has to repeat the order of the releases.
+        // Keeps the release order deterministic in simulations.
         keys.sort_unstable();
         keys
     }
 
-    /// Whether a task wants or holds any key, or a hold is idle.
+    /// Whether any key is wanted, held or idle.
     pub(in crate::session) fn is_in_use(&self) -> bool {
         !self.by_key.lock().is_empty()
     }
 
-    /// Takes the next step for the idle hold, and plans the step after it.
+    /// Performs the idle hold's next step, and schedules the one after it.
     ///
-    /// The caller has the lock of the queues. So a try that finds no idle hold any more finds its
-    /// claim among those that were given up, and waits for the release.
+    /// The caller has locked the queues, so a try-lock that no longer finds the idle hold finds it
+    /// among the abandoned claims and waits for its release.
     pub(super) fn tend_idle(self: &Arc<Self>, key: &Key, tasks: &mut KeyTasks, now: Moment) {
         let Some(lingering) = &mut tasks.lingering else { return };
         match tasks.queue.idle_step(now) {
             Some(IdleStep::GiveBack) => {
-                // Without the orders, the session ends, and the hold with it.
+                // If the channel is closed, the session is shutting down and releases the hold.
                 if let (Some(hold), Some(orders)) = (lingering.hold.take(), self.orders.upgrade()) {
                     self.shared.give_up(&orders, &hold.entry, ClaimEnd::Now);
                 }
@@ -105,8 +104,8 @@ async fn look(queues: Weak<Queues>, key: Key, at: Moment) {
 }
 
 impl Seat {
-    /// Whether the task may use the idle hold that it has taken. Asks the store if the last answer
-    /// is too old.
+    /// Returns whether the task may use the idle hold that it took. Checks the store for other
+    /// waiters if the last check is too old.
     pub(in crate::session) async fn confirm(&self) -> bool {
         let Self { queues, key, ticket } = self;
         let is_confirmed = || {
@@ -127,8 +126,7 @@ impl Seat {
         by_key.get(&self.key).is_some_and(|tasks| tasks.queue.may_linger(self.ticket, clock::now()))
     }
 
-    /// Keeps the hold of this seat for the next task, and returns whether it did. The seat stands
-    /// for nothing then.
+    /// Caches this seat's hold for the next task. If this returns `true`, the seat is now empty.
     pub(in crate::session) fn linger(&self, hold: NumberedClaim) -> bool {
         self.queues.change(&self.key, |tasks, now| {
             let lingers = tasks.queue.linger(self.ticket, now, now + self.queues.linger);

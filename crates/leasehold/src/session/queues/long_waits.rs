@@ -1,7 +1,8 @@
-//! The tasks that have waited for long, and the one background task that reports their queues.
+//! Publishes the length of local queues with long waits, so that operators can see them.
 //!
-//! Each report has a session of its own, which is never renewed. In the client's session it would
-//! be a hold: a waiter could not shorten its lease, and trouble with a board would reach renewals.
+//! A report is a hold on a reserved key (a *board*), in its own session that is never renewed. In
+//! the client's session, that hold would stop waiters from shortening their lease, and errors on a
+//! board would affect renewals.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Weak};
@@ -19,17 +20,16 @@ use crate::session::Shared;
 use crate::session::leaving::close_later;
 use crate::why::{Backlog, Report};
 
-/// The bounds of the TTL of a report. Between them it has the TTL of the client, which the store is
-/// known to accept. A new report follows after a third of it.
+/// A report uses the client's TTL, which the store is known to accept, clamped to this range. It is
+/// replaced after a third of its TTL.
 const TTLS: (Duration, Duration) = (Duration::from_secs(3), Duration::from_secs(15));
 
-/// How many boards a report tries, if they are full.
+/// How many boards to try if they are full.
 const TRIES: usize = 3;
 
-/// The pause after a refusal. The server may log each request that this user has no right to.
+/// The delay after a permanent error. The server may log every unauthorized request.
 const AFTER_REFUSAL: Duration = Duration::from_mins(10);
 
-/// The long waits of a client.
 #[derive(Default)]
 pub(super) struct LongWaits {
     by_key: BTreeMap<Key, KeyWaits>,
@@ -39,13 +39,14 @@ pub(super) struct LongWaits {
 
 #[derive(Default)]
 struct KeyWaits {
-    /// When each wait began, and its number.
+    /// The start time and sequence number of each wait.
     began: BTreeSet<(Moment, u64)>,
-    /// Whether tasks were seen in the queue. A lone waiter, such as a standby, needs no report.
+    /// Whether the local queue was ever non-empty. A lone waiter, such as a standby, needs no
+    /// report.
     was_queued: bool,
 }
 
-/// A task that has waited for long. Dropping this ends its part in the reports.
+/// Keeps a long wait in the reports until dropped.
 pub(in crate::session) struct LongWait<'a> {
     queues: &'a Queues,
     key: &'a Key,
@@ -64,7 +65,7 @@ impl Drop for LongWait<'_> {
 }
 
 impl Queues {
-    /// Records that a task has waited for `key` since `began`.
+    /// Registers a long wait, and starts the reporting task if needed.
     pub(in crate::session) fn waits_long<'a>(
         self: &'a Arc<Self>,
         key: &'a Key,
@@ -85,7 +86,8 @@ impl Queues {
         LongWait { queues: self, key, id }
     }
 
-    /// The backlogs to report. `None` if no wait is long, and the reporting task then has to end.
+    /// Returns the backlogs to report. `None` means that no long wait is left and the task must
+    /// exit.
     fn backlogs(&self) -> Option<Vec<Backlog>> {
         let (now, has_line) = (clock::now(), self.shared.store.guarantees().has(Property::Line));
         let mut long = self.long_waits.lock();
@@ -94,7 +96,7 @@ impl Queues {
             let by_key = self.by_key.lock();
             let tasks = by_key.get(key)?;
             let polls = match tasks.news {
-                // A store in trouble gets no further requests.
+                // Do not add load to a failing store.
                 KeyNews::Nothing | KeyNews::Trouble(_) => return None,
                 KeyNews::Behind(_) => !has_line,
                 KeyNews::Answer | KeyNews::Ours(..) => false,
@@ -108,7 +110,7 @@ impl Queues {
     }
 }
 
-/// Replaces the report of a client again and again, until no wait is long.
+/// Periodically replaces the client's report until no long wait is left.
 async fn keep_reporting(queues: Weak<Queues>, shared: Arc<Shared>, terms: Terms) {
     let (client, mut posted) = (random::seed(), None);
     while let Some(backlogs) = queues.upgrade().and_then(|queues| queues.backlogs()) {
@@ -127,10 +129,10 @@ async fn keep_reporting(queues: Weak<Queues>, shared: Arc<Shared>, terms: Terms)
     }
 }
 
-/// Returns the session of the report, unless the report is empty or has found no room.
+/// Returns the report's session, or `None` if the report is empty or the boards are full.
 async fn post(shared: &Arc<Shared>, terms: &Terms, report: &Report) -> Result<Option<SessionId>> {
     let store = shared.store.as_ref();
-    // These requests are in no metric, because the refusal of a hint must raise no alert.
+    // These requests bypass the metrics, because a rejected report should not trigger an alert.
     let late = |_| shared.unanswered(terms.ttl, "report the waiting callers");
     for _ in 0..TRIES {
         let Some(claim) = report.claim(store, shared.ids.next()?) else { break };
