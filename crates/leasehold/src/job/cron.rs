@@ -1,11 +1,11 @@
-//! The times of a cron expression, by the clocks of a time zone.
+//! Evaluates a cron expression in a time zone.
 //!
-//! Cron starts most of the programs that ask. So when the clocks change, the times must be those at
-//! which cron starts its jobs. Vixie's cron and Debian's (cron(8)) have two rules:
+//! Most callers are started by cron, so daylight saving changes must follow the same rules as Vixie
+//! cron and Debian's cron(8):
 //!
-//! - A job at fixed times runs once for each time. If the change skips its time, the job runs right
-//!   after the change. If the change repeats its time, the job runs only the first time.
-//! - A job with `*` or `*/N` as its hour or minute follows the clock.
+//! - A job with fixed times runs once for each. A skipped time runs right after the change, and a
+//!   repeated time runs only the first time.
+//! - A job with `*` or `*/N` as its hour or minute follows the wall clock.
 
 use std::time::Duration;
 
@@ -17,7 +17,6 @@ use leasehold_core::schedule::Period;
 
 use super::expression::Expression;
 
-/// The times of a cron expression in a time zone.
 #[derive(Debug, Clone)]
 pub(super) struct Cron {
     text: String,
@@ -25,10 +24,10 @@ pub(super) struct Cron {
     zone: TimeZone,
 }
 
-/// A time that the clocks of a zone show.
+/// A local time, with or without a zone.
 trait ClockTime: CronDateTime + Ord {
     fn day(&self) -> Date;
-    /// Another time of the same day.
+    /// The same day at a different time.
     fn at(&self, time: Time) -> Option<Self>;
 }
 
@@ -53,7 +52,6 @@ impl ClockTime for Zoned {
 }
 
 impl Cron {
-    /// Reads an expression. The error says what is wrong with it.
     pub(super) fn parse(times: &str, zone: TimeZone) -> Result<Self, String> {
         Ok(Self { text: times.to_owned(), expression: Expression::parse(times)?, zone })
     }
@@ -70,7 +68,7 @@ impl Cron {
         self.expression.note.as_deref()
     }
 
-    /// The period at `now`, which counts from 1970. The error says why there is none.
+    /// The period that contains the Unix time `now`.
     pub(super) fn period(&self, now: Duration) -> Result<Period, String> {
         let millis = i64::try_from(now.as_millis()).unwrap_or(i64::MAX);
         let now = Timestamp::from_millisecond(millis)
@@ -91,14 +89,14 @@ impl Cron {
         })
     }
 
-    /// Whether the hour, the minute or the second is `*` or `*/N`. The rule of `croner` itself is
-    /// another one: it lets a list such as `2,14` follow the clock too.
+    /// Whether the hour, minute or second is `*` or `*/N`. `croner`'s own rule differs, because it
+    /// also includes lists such as `2,14`.
     fn follows_the_clock(&self) -> bool {
         let times = &self.expression.times.pattern;
         [&times.hours, &times.minutes, &times.seconds].iter().any(|field| field.from_wildcard)
     }
 
-    /// The last time until `now`.
+    /// The last match at or before `now`.
     fn last<T: ClockTime>(&self, now: &T) -> Option<T> {
         let times = &self.expression.times;
         let mut last = times.find_previous_occurrence(now, true).ok()?;
@@ -108,7 +106,7 @@ impl Cron {
         Some(last)
     }
 
-    /// The first time after `now`.
+    /// The first match after `now`.
     fn next<T: ClockTime>(&self, now: &T) -> Option<T> {
         let (times, end) = (&self.expression.times, Time::constant(23, 59, 59, 0));
         let mut next = times.find_next_occurrence(now, false).ok()?;
@@ -118,30 +116,30 @@ impl Cron {
         Some(next)
     }
 
-    /// Whether a day that `croner` found fits the length of its month.
+    /// Whether a day found by `croner` satisfies `L-N` in its month.
     fn is_on(&self, day: Date) -> bool {
         let left = i32::from(day.days_in_month() - day.day());
         self.expression.before_last.is_none_or(|days| left == i32::from(days))
     }
 
-    /// The latest time that the clocks of the zone have shown until `now`. While the clocks repeat
-    /// an hour, it stays at the end of this hour. So no time comes twice.
+    /// The latest local time reached by `now`. During a repeated hour this stays at the end of that
+    /// hour, so that no time matches twice.
     fn latest_shown(&self, now: Timestamp) -> DateTime {
         let shown = self.zone.to_datetime(now);
-        // `preceding` does not return a change at the very moment that it is given.
+        // `preceding` excludes a transition at exactly the given time.
         let after = now.checked_add(SignedDuration::from_millis(1)).unwrap_or(now);
         let change = self.zone.preceding(after).next();
-        // Cron expressions count in seconds.
+        // Cron expressions have a resolution of one second.
         let before = change
             .and_then(|change| change.timestamp().checked_sub(SignedDuration::from_secs(1)).ok());
         before.map_or(shown, |before| shown.max(self.zone.to_datetime(before)))
     }
 
-    /// The moment at which the clocks of the zone first show `time` or a later time.
+    /// The first instant at which the local time is `time` or later.
     fn first_shown(&self, time: DateTime) -> Result<Timestamp, jiff::Error> {
         let moments = self.zone.to_ambiguous_timestamp(time);
         let is_skipped = matches!(moments.offset(), AmbiguousOffset::Gap { .. });
-        // For a skipped time, this lies shortly before the change.
+        // For a skipped time, this is shortly before the transition.
         let earlier = moments.earlier()?;
         let change = if is_skipped { self.zone.following(earlier).next() } else { None };
         Ok(change.map_or(earlier, |change| change.timestamp()))
@@ -158,8 +156,8 @@ mod tests {
     use proptest::prelude::*;
     use proptest::sample::subsequence;
 
-    /// Zones whose clocks change by an hour at night, by half an hour, by two hours, at midnight,
-    /// and from one day to the next.
+    /// Zones that shift by an hour at night, by half an hour, by two hours, at midnight, and across
+    /// a date boundary.
     const ZONES: [&str; 7] = [
         "Europe/Berlin",
         "America/New_York",
@@ -178,7 +176,7 @@ mod tests {
         since_1970(text.parse().unwrap())
     }
 
-    /// When the periods around a moment begin.
+    /// The start of the current period and of the next one.
     fn around(cron: &Cron, now: Duration) -> (Duration, Duration) {
         let period = cron.period(now).unwrap();
         (period.begins.unwrap(), period.next.unwrap())
@@ -194,7 +192,7 @@ mod tests {
 
     #[test]
     fn a_fixed_time_comes_once_when_the_clocks_change() {
-        // The clocks go from 2:00 to 3:00 at 1:00 UTC, and from 3:00 back to 2:00 at 1:00 UTC.
+        // Both changes (2:00 to 3:00, and 3:00 back to 2:00) happen at 1:00 UTC.
         for times in ["0 2 * * *", "0 2,14 * * *", "0,30 2 * * *", "0-59/10 2 * * *"] {
             let cron = parse(times, "Europe/Berlin").unwrap();
             let spring = at("2026-03-29T01:00:00Z");
@@ -220,10 +218,10 @@ mod tests {
         }
     }
 
-    /// With `*/2` and Monday, a job was due on every second day, and on every Monday.
+    /// `*/2` with Monday must match both fields, not either one.
     #[test]
     fn a_day_matches_one_or_both_of_its_fields_as_in_cron() {
-        // This is a Monday.
+        // A Monday.
         let now = at("2026-12-21T12:00Z");
         for (times, begins, next) in [
             ("0 3 */2 * 1", "2026-12-21T03:00Z", "2027-01-11T03:00Z"),
@@ -241,7 +239,7 @@ mod tests {
 
     #[test]
     fn the_forms_of_spring_and_quartz_have_their_times() {
-        // This is a Wednesday.
+        // A Wednesday.
         let now = at("2026-12-23T12:07Z");
         for (times, begins, next) in [
             ("0 0/5 8-20 * * *", "2026-12-23T12:05Z", "2026-12-23T12:10Z"),
@@ -273,7 +271,7 @@ mod tests {
 
     #[test]
     fn a_note_says_how_to_write_the_other_meaning() {
-        // This is a Wednesday.
+        // A Wednesday.
         let now = at("2026-12-23T12:07Z");
         for (times, says, cure, next) in [
             (
@@ -313,7 +311,8 @@ mod tests {
         }
     }
 
-    /// The first release gave every expression to `croner`. Stores have runs for those times.
+    /// The first release passed every expression to `croner`, and stores contain runs for those
+    /// times.
     #[test]
     fn an_expression_of_the_first_release_keeps_its_times() {
         let days = ["*", "?", "13", "1-7", "*/15", "L", "LW", "15W", "30"];
@@ -326,7 +325,7 @@ mod tests {
                 let old: croner::Cron = times.parse().unwrap();
                 let Ok(last) = old.find_previous_occurrence(&now, true) else { continue };
                 let cron = parse(&times, "Europe/Berlin").unwrap();
-                // The second release read a step in a day as cron does.
+                // Since the second release, a step in a day field is interpreted as in cron.
                 if year.is_empty() && (*day == "*/15" || weekday == "*/2") {
                     continue;
                 }
@@ -338,9 +337,8 @@ mod tests {
         assert!(compared > 300, "{compared}");
     }
 
-    /// The moments from `from` to `to` at which cron starts a job. Like Debian's cron, this counts
-    /// the minutes that the clock shows. It waits while the clock repeats an hour, and catches up
-    /// after the clock skipped an hour. All minutes of this test are multiples of five.
+    /// A model of Debian's cron, which waits during a repeated hour and catches up after a skipped
+    /// one. Returns the start times between `from` and `to`, in five-minute steps.
     fn starts(
         zone: &TimeZone,
         hours: &[i8],

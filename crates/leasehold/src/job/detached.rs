@@ -1,4 +1,4 @@
-//! The run of a process that has a [`Grant`] and no [`Turn`](super::Turn).
+//! Job runs that use a detached [`Grant`] instead of a [`Turn`](super::Turn).
 
 use leasehold_core::job::{Outcome, Tenure, WorkEnd};
 use leasehold_core::{Fence, Provided};
@@ -12,9 +12,11 @@ use crate::lock::Lock;
 use crate::metrics;
 use crate::records;
 
-/// Jobs with a detached hold of [`Job::lock`], as [`Client::claim`](crate::Client::claim) makes it.
+/// Methods for a detached hold on [`Job::lock`], such as one from
+/// [`Client::claim`](crate::Client::claim).
 impl Job {
-    /// Begins a run with the hold if the job is due. Otherwise returns the reason.
+    /// Starts a run under a detached hold. Returns `None` if the run started, or else the reason
+    /// why the job is not due.
     ///
     /// ```
     /// # leasehold::doc_test(async {
@@ -36,16 +38,16 @@ impl Job {
     /// # Ok(()) });
     /// ```
     ///
-    /// Release the hold after a reason and after an error. The request of a failed call may still
-    /// be on its way, and the end of the hold makes sure that it changes nothing later.
+    /// Release the hold if this returns a reason or an error. A failed call's request may still be
+    /// in flight, and releasing ensures that it cannot take effect later.
     ///
     /// # Cancel safety
     ///
-    /// Dropping the future leaves it open whether the run began: release the hold.
+    /// If the future is dropped, the run may or may not have started. Release the hold.
     ///
     /// # Errors
     ///
-    /// As for [`Job::begin`], and [`ErrorKind::Lost`] if the hold was lost meanwhile.
+    /// Same as [`Job::begin`], plus [`ErrorKind::Lost`] if the hold has been lost.
     pub async fn begin_detached(&self, grant: &Grant) -> Result<Option<Begin>> {
         let looked = self.judge(true).await?;
         if let Some(settled) = looked.settled() {
@@ -65,20 +67,19 @@ impl Job {
         Ok(None)
     }
 
-    /// Records the end of a run that [`Job::begin_detached`] began: whether it succeeded, or `None`
-    /// if it was given up and the next client runs the job. Then release the hold. `lock` is that
-    /// of the job's key.
+    /// Records the result of a run started by [`Job::begin_detached`]. Release the hold afterwards.
     ///
-    /// Returns `false` if the hold was lost before the end was recorded. After an error the same
-    /// call may be repeated, also after a release.
+    /// `lock` is the lock on the job's key. `ok` is whether the run succeeded, or `None` to abandon
+    /// it so that the next client runs the job. Returns `false` if the hold was lost before the
+    /// result was recorded. After an error you can repeat the call, even after releasing.
     ///
     /// # Cancel safety
     ///
-    /// Dropping the future leaves it open whether the end was recorded.
+    /// If the future is dropped, the result may or may not have been recorded.
     ///
     /// # Errors
     ///
-    /// As for [`Job::begin`].
+    /// Same as [`Job::begin`].
     pub async fn end_detached(
         lock: &Lock,
         grant: &Grant,
@@ -89,10 +90,10 @@ impl Job {
         Ok(Self::report_detached(lock, grant, fence, ok.into(), code).await?.is_some())
     }
 
-    /// Like [`Job::end_detached`], for a runner that has a `max_hold` of its own. Returns the
-    /// recorded state of the run, or `None` if the hold was lost.
+    /// Records a run's result for a runner that enforces its own `max_hold`.
     ///
-    /// Its cancel safety and its errors are those of [`Job::end_detached`].
+    /// Returns the recorded state, or `None` if the hold was lost. Otherwise this behaves like
+    /// [`Job::end_detached`], including its cancel safety and errors.
     pub async fn report_detached(
         lock: &Lock,
         grant: &Grant,
@@ -103,8 +104,8 @@ impl Job {
         Self::report_detached_with_reason(lock, grant, fence, work, (code, None), "").await
     }
 
-    /// [`Job::report_detached`] with a reason, as in [`Turn::fail_with`](super::Turn::fail_with),
-    /// and with the signal that killed a program.
+    /// Like [`Job::report_detached`], but also records a reason (as in
+    /// [`Turn::fail_with`](super::Turn::fail_with)) and the signal that killed a command.
     #[doc(hidden)]
     pub async fn report_detached_with_reason(
         lock: &Lock,
@@ -114,11 +115,12 @@ impl Job {
         (code, signal): (Option<i32>, Option<i32>),
         reason: &str,
     ) -> Result<Option<RunState>> {
-        // The store refuses the record if the hold is lost.
+        // Assume that the lock is held. If not, the store rejects the write.
         let Some(outcome) = Outcome::of(work, Tenure::Held) else { return Ok(None) };
         let (handle, key, ok) = (lock.handle(), lock.key(), outcome.ok());
         let (mut state, mut reading) = records::read::<JobState>(handle, key, state::KIND).await?;
-        // Another client began the run, and this read may be stale. A read after a renewal is not.
+        // Another client started the run, so this read may be stale. A read after a renewal is
+        // fresh.
         if state.as_ref().and_then(|state| state.run().fence) < Some(fence)
             && let Provided::Held(session, claim) = grant.provided_held()
         {
@@ -139,11 +141,11 @@ impl Job {
         let now = reading.at.unwrap_or_else(clock::wall);
         state.reason = failure::to_store(reason, lock.run_recorder().is_some());
         state.signal = signal.filter(|_| outcome == Outcome::Failure);
-        // A run that was given up only has a code if its program could not start.
+        // An abandoned run only has an exit code if its command could not start.
         let code = code.filter(|code| ok.is_some() || matches!(code, 126 | 127));
         let ended = state.ended(now, outcome, code);
-        // The process that began the run may have stopped before it listed the job. This does not
-        // wait for the list, because the caller still has to release the hold.
+        // The process that started the run may have exited before listing the job. Do not wait for
+        // the list, because the caller still has to release the hold.
         drop(index::enter(handle, key, &ended, false));
         let written = records::write(handle, key, grant.provided_held(), &ended.record()).await?;
         if written {

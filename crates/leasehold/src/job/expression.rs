@@ -1,27 +1,27 @@
-//! Cron expressions in the dialects of cron, Spring and Quartz.
+//! Parses cron expressions in the cron, Spring and Quartz dialects.
 //!
-//! `croner` reads the dialect of cron. An expression that it accepts keeps that meaning, because
-//! stores have runs for its times. Only the forms that it refuses are translated.
+//! Anything that `croner` accepts keeps its meaning, because stores already contain runs for those
+//! times. Only the forms that it rejects are translated.
 
 use std::ops::RangeInclusive;
 
 use croner::parser::CronParser;
 use leasehold_core::text::quoted;
 
-/// The greatest N of `L-N` that leaves a day in every month.
+/// The largest N for which `L-N` exists in every month.
 const MOST_BEFORE_LAST: u16 = 27;
 
 const WEEKDAYS: [&str; 7] = ["SUN", "MON", "TUE", "WED", "THU", "FRI", "SAT"];
 const MONTHS: [&str; 12] =
     ["JAN", "FEB", "MAR", "APR", "MAY", "JUN", "JUL", "AUG", "SEP", "OCT", "NOV", "DEC"];
 
-/// The places of the fields in an expression that has all seven.
+/// Field indexes in a seven-field expression.
 const DAY: usize = 3;
 const MONTH: usize = 4;
 const WEEKDAY: usize = 5;
 const YEAR: usize = 6;
 
-/// The name of each field, its values, and the other forms of a value.
+/// Each field's name, range and alternative syntax.
 const FIELDS: [(&str, RangeInclusive<u16>, &str); 7] = [
     ("second", 0..=59, ""),
     ("minute", 0..=59, ""),
@@ -32,18 +32,18 @@ const FIELDS: [(&str, RangeInclusive<u16>, &str); 7] = [
     ("year", 1970..=5000, ""),
 ];
 
-/// The times of an expression, without a zone.
+/// A parsed expression, without a time zone.
 #[derive(Debug, Clone)]
 pub(super) struct Expression {
     pub(super) times: croner::Cron,
-    /// The N of `L-N`. `times` then has this day for each length of a month.
+    /// The N in `L-N`. `times` then matches that day for every possible month length.
     pub(super) before_last: Option<u16>,
-    /// How the expression was read, if another dialect reads it differently.
+    /// How the expression was interpreted, if another dialect would differ.
     pub(super) note: Option<String>,
 }
 
 impl Expression {
-    /// Reads an expression that has a time. The error says what is wrong with it.
+    /// Parses an expression, and rejects one that never matches.
     pub(super) fn parse(text: &str) -> Result<Self, String> {
         let refuse = |why: String| format!("the cron expression {} {why}", quoted(text));
         let upper = text.trim().to_uppercase();
@@ -76,7 +76,7 @@ impl Expression {
     }
 
     fn named(name: &str) -> Result<Self, String> {
-        // Cron knows this name, and `croner` does not.
+        // Cron supports this name, but `croner` does not.
         let name = if name == "@MIDNIGHT" { "@DAILY" } else { name };
         let times = name.parse().map_err(|_| {
             "is not one of @yearly, @annually, @monthly, @weekly, @daily, @midnight, @hourly and \
@@ -85,7 +85,7 @@ impl Expression {
         Ok(Self { times, before_last: None, note: None })
     }
 
-    /// Reads six or seven fields, of which the user gave `count`.
+    /// Parses six or seven fields, of which the user wrote `count`.
     fn of(fields: &[&str], count: usize) -> Result<Self, String> {
         let (day, weekday) = (fields[DAY], fields[WEEKDAY]);
         let before_last = day.strip_prefix("L-").and_then(|days| days.parse::<u16>().ok());
@@ -97,10 +97,10 @@ impl Expression {
         };
         let translated = fields.iter().enumerate().map(translate).collect::<Result<Vec<_>, _>>()?;
         let translated = translated.join(" ");
-        // Like cron, this looks only at the first character of the fields (`DOM_STAR` in its
-        // `entry.c`). So `*/2` counts like `*`. Cron has no expressions with a year.
+        // Like cron (`DOM_STAR` in `entry.c`), check only the first character, so `*/2` is treated
+        // like `*`. Cron has no year field.
         let needs_both = count < 7 && (day.starts_with('*') || weekday.starts_with('*'));
-        // If no day matches both fields, the expression can only mean the days of either field.
+        // If no day matches both fields, the expression can only mean either field.
         let mut readings = [needs_both, false].into_iter().filter_map(|both| {
             CronParser::builder().dom_and_dow(both).build().parse(&translated).ok()
         });
@@ -108,7 +108,7 @@ impl Expression {
             "never matches, because that day does not exist in any of its months (such as \
              February 30)",
         )?;
-        // Spring and Quartz have no expressions of five fields.
+        // Spring and Quartz have no five-field expressions.
         let note = if count > 5 { note(fields, &times) } else { None };
         Ok(Self { times, before_last, note })
     }
@@ -118,21 +118,21 @@ fn is_any(field: &str) -> bool {
     matches!(field, "*" | "?")
 }
 
-/// Whether the expression has a time at all. By this day there have been leap days.
+/// Whether the expression ever matches. There are leap days before the reference date.
 fn comes(times: &croner::Cron) -> bool {
     let day = jiff::civil::date(2023, 11, 15).at(0, 0, 0, 0);
     times.find_previous_occurrence(&day, true).is_ok()
         || times.find_next_occurrence(&day, false).is_ok()
 }
 
-/// An expression with this field, in which all other fields have every value.
+/// Parses one field, with `*` in all the others.
 fn alone(place: usize, field: &str) -> Option<croner::Cron> {
     let mut fields = ["*"; 7];
     fields[place] = field;
     fields.join(" ").parse().ok()
 }
 
-/// Writes a field as `croner` reads it.
+/// Translates a field to `croner` syntax.
 fn for_croner(place: usize, field: &str) -> Result<String, String> {
     if alone(place, field).is_some() {
         return Ok(field.to_owned());
@@ -145,7 +145,7 @@ fn for_croner(place: usize, field: &str) -> Result<String, String> {
         return Ok(translated);
     }
     let (name, values, others) = &FIELDS[place];
-    // Jenkins has `H`, and the cron of OpenBSD and cronie have `~`.
+    // Jenkins uses `H`, and OpenBSD cron and cronie use `~`.
     if field.contains('~') || field.split(',').any(|item| item.starts_with('H')) {
         return Err(format!(
             "has {} as its {name}, which means a random time that the hosts would not agree on. \
@@ -158,14 +158,14 @@ fn for_croner(place: usize, field: &str) -> Result<String, String> {
     Err(format!("has {field} as its {name}. Expected {first} to {last}{others}"))
 }
 
-/// Translates a step from one value (`5/15`), and a range that passes the end of the field
-/// (`FRI-MON`). `None` for every other form.
+/// Translates a step from a single value (`5/15`) or a range that wraps around (`FRI-MON`). Returns
+/// `None` for anything else.
 fn spelt_out(place: usize, item: &str) -> Result<Option<String>, String> {
     let (first, last) = (*FIELDS[place].1.start(), *FIELDS[place].1.end());
     let (range, step) = item.split_once('/').unwrap_or((item, "1"));
     let Some(step) = step.parse::<u16>().ok().filter(|step| *step > 0) else { return Ok(None) };
     if let Some((from, to)) = range.split_once('-') {
-        // Spring lets a range begin with 7 for Sunday.
+        // Spring allows a range to start with 7 for Sunday.
         if place == WEEKDAY && from == "7" && to != "7" {
             return Ok(Some(format!("0-{to}/{step}")));
         }
@@ -187,12 +187,12 @@ fn spelt_out(place: usize, item: &str) -> Result<Option<String>, String> {
             quoted(item)
         ));
     }
-    // `0/5` is `*/5`, also when the clocks change. In a day, `*` has a second meaning.
+    // `0/5` means `*/5`, even across daylight saving changes. In day fields, `*` means more.
     let is_all = from == first && place < DAY;
     Ok(Some(if is_all { format!("*/{step}") } else { format!("{from}-{last}/{step}") }))
 }
 
-/// The number of a value of a field.
+/// Parses a number or name.
 fn value(place: usize, text: &str) -> Option<u16> {
     let names: &[&str] = match place {
         MONTH => &MONTHS,
@@ -205,7 +205,7 @@ fn value(place: usize, text: &str) -> Option<u16> {
     found.map(|(value, _)| value).or(text.parse().ok()).filter(|value| values.contains(value))
 }
 
-/// Says how the days were read, if Spring or Quartz read them differently.
+/// Explains how the day fields were interpreted, if Spring or Quartz would differ.
 fn note(fields: &[&str], times: &croner::Cron) -> Option<String> {
     let (day, weekday) = (fields[DAY], fields[WEEKDAY]);
     if is_any(weekday) {
@@ -228,7 +228,7 @@ fn note(fields: &[&str], times: &croner::Cron) -> Option<String> {
              names to be unambiguous"
         ));
     }
-    // Quartz wants `?` in one of the two days, and only Quartz has a year.
+    // Quartz requires `?` in one day field, and only Quartz has a year.
     if day != "?" && fields.len() < 7 {
         return None;
     }
@@ -246,8 +246,8 @@ fn note(fields: &[&str], times: &croner::Cron) -> Option<String> {
     })
 }
 
-/// The day of the week with names in place of numbers, in a dialect that has this number for
-/// Sunday. `None` if the dialect lacks one of the numbers.
+/// Replaces weekday numbers with names, given the dialect's number for Sunday. Returns `None` if a
+/// number is invalid in that dialect.
 fn with_names(field: &str, sunday: u32) -> Option<String> {
     let (mut named, mut is_count) = (String::new(), false);
     for character in field.chars() {

@@ -1,4 +1,4 @@
-//! Whether a job needs attention, and whether all jobs of a list are well.
+//! Health checks for a single job and for a list of jobs.
 
 use std::time::Duration;
 
@@ -10,7 +10,7 @@ use super::state::Failure;
 use super::status::JobStatus;
 use crate::key_list::Listing;
 
-/// The worst thing that is true of a job. The worst of them is the smallest.
+/// A job's most serious condition. More serious conditions sort first.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 #[non_exhaustive]
 pub enum JobHealth {
@@ -20,9 +20,10 @@ pub enum JobHealth {
     Overdue,
     /// See [`JobStatus::is_too_long`].
     TooLong,
-    /// The last run was interrupted, or failed with tries left, and the next try is not late yet.
-    /// Also a job that has never run, and a version that was asked for too soon, until they are
-    /// overdue.
+    /// The last run was interrupted or failed with retries left, and the retry is not late yet.
+    ///
+    /// This also covers a job that has never run and a version that was requested too soon, until
+    /// they become overdue.
     Retrying,
     /// An operator has [paused](crate::Client::pause_job) the job.
     Paused,
@@ -31,11 +32,11 @@ pub enum JobHealth {
 }
 
 impl JobHealth {
-    /// Each health, the worst first.
+    /// All variants, from worst to best.
     pub const ALL: &[Self] =
         &[Self::Failed, Self::Overdue, Self::TooLong, Self::Retrying, Self::Paused, Self::Fine];
 
-    /// The name in lower case: `failed`, `overdue`, `too_long`, `retrying`, `paused` or `fine`.
+    /// Returns `failed`, `overdue`, `too_long`, `retrying`, `paused` or `fine`.
     #[must_use]
     pub const fn as_str(self) -> &'static str {
         match self {
@@ -48,7 +49,8 @@ impl JobHealth {
         }
     }
 
-    /// Whether somebody should be told: the job has failed, is overdue or runs too long.
+    /// Returns whether the job needs attention because it has failed, is overdue or is running too
+    /// long.
     #[must_use]
     pub const fn is_alarm(self) -> bool {
         matches!(self, Self::Failed | Self::Overdue | Self::TooLong)
@@ -56,38 +58,45 @@ impl JobHealth {
 }
 
 impl JobStatus {
-    /// Whether the job lacks a success. This is so if its runner died, if it failed with no try
-    /// left, and if no next try began within five minutes and within its period, also after an
-    /// interruption. It is also so after three more tries than the job may repeat.
+    /// Returns whether the job has failed, which means one of the following:
     ///
-    /// Only a success ends this. After a death, a next try in the same period ends it too. With
-    /// [`Job::alarm_after`](super::Job::alarm_after), none of this counts before that time.
+    /// - Its runner died.
+    /// - It failed with no retries left.
+    /// - After a failure or interruption, no retry started within five minutes and in the same
+    ///   period.
+    /// - It started another attempt after more than `retries` + 3 unsuccessful ones.
+    ///
+    /// Only a success clears this state, except that a retry in the same period also clears a
+    /// crash. With [`Job::alarm_after`](super::Job::alarm_after), none of this applies until that
+    /// time has passed.
     #[must_use]
     pub const fn has_failed(&self) -> bool {
         self.failure.is_some() && self.pause.is_none()
     }
 
-    /// Whether the next run should have begun. A job has time for as long as
-    /// [`Job::no_later_than`](super::Job::no_later_than) says, and at most until the end of the
-    /// period. Without this limit, a cron expression has the whole period.
+    /// Returns whether the next run should have started by now.
     ///
-    /// Without a limit, [`Schedule::every`](super::Schedule::every) has until five minutes later in
-    /// the period than the last run began. A period of more than an hour gets an hour more, for the end of
-    /// summer time. No run is expected in a period that [`Job::at_least`](super::Job::at_least) or
-    /// a pause may keep from running.
+    /// A run must start within [`Job::no_later_than`](super::Job::no_later_than), and before the
+    /// period is over. Without that limit, a cron job has the whole period. A
+    /// [`Schedule::every`](super::Schedule::every) job may start five minutes later in its period
+    /// than the last run did, plus an hour for daylight saving changes if the period exceeds an
+    /// hour.
     ///
-    /// A version that was asked for too soon has five minutes from the end of this limit. With
-    /// [`Job::alarm_after`](super::Job::alarm_after), only the time without a success counts.
+    /// No run is expected in a period that [`Job::at_least`](super::Job::at_least) or a pause may
+    /// block. A version that was requested too soon has five minutes after `at_least` has elapsed.
+    /// With [`Job::alarm_after`](super::Job::alarm_after), only the time without a success matters.
     #[must_use]
     pub fn is_overdue(&self) -> bool {
         let has_begun = self.last.state == RunState::Running && self.alarm_after.is_none();
         !has_begun && self.has_passed(self.overdue_at)
     }
 
-    /// Whether the job has been running for longer than
-    /// [`Job::too_long_after`](super::Job::too_long_after) says. Without this limit: for longer
-    /// than its period. Also if it has succeeded three times, and takes twice as long as the
-    /// longest of its successes, and five minutes longer (a version: an hour longer).
+    /// Returns whether the current run has exceeded
+    /// [`Job::too_long_after`](super::Job::too_long_after).
+    ///
+    /// The default limit is the job's period. After three successes, a run is also too long if it
+    /// takes both twice as long as the slowest success and five minutes longer (an hour longer for
+    /// a version).
     #[must_use]
     pub fn is_too_long(&self) -> bool {
         self.last.state == RunState::Running && self.has_passed(self.too_long_at)
@@ -97,7 +106,7 @@ impl JobStatus {
         self.pause.is_none() && limit.is_some_and(|limit| limit < self.now)
     }
 
-    /// The worst thing that is true of the job. Nothing is wrong with a job that is paused.
+    /// Returns the job's most serious condition. A paused job never raises an alarm.
     #[must_use]
     pub fn health(&self) -> JobHealth {
         let reported = self.reported.as_ref().map(|(name, _)| *name);
@@ -114,7 +123,7 @@ impl JobStatus {
         }
     }
 
-    /// One sentence that says why the job has its [health](Self::health).
+    /// Returns a sentence that explains the job's [health](Self::health).
     #[must_use]
     pub fn health_reason(&self) -> String {
         if let Some((_, reason)) = &self.reported {
@@ -174,7 +183,7 @@ impl JobStatus {
         reason + "."
     }
 
-    /// The beginning of a sentence about the last run.
+    /// The first clause of the health reason.
     fn last_run(&self) -> String {
         let ago = rounded(self.now.saturating_sub(self.last.ended.unwrap_or(self.last.started)));
         match self.last.state {
@@ -190,7 +199,7 @@ impl JobStatus {
         }
     }
 
-    /// The end of a sentence about the last run of a job that has failed.
+    /// The last clause of a failed job's health reason.
     fn consequence(&self) -> String {
         let said = match self.failure {
             Some(Failure::RetryIsLate) => {
@@ -215,28 +224,28 @@ impl JobStatus {
     }
 }
 
-/// A time in the greatest unit of which it has at least two.
+/// Rounds down to the largest unit that fits at least twice.
 fn rounded(time: Duration) -> String {
     let unit = [86_400, 3600, 60].into_iter().find(|unit| time.as_secs() >= 2 * unit).unwrap_or(1);
     exact(Duration::from_secs(time.as_secs() / unit * unit))
 }
 
-/// The result of a check of jobs, in the terms of Nagios and Icinga.
+/// The overall result of a job check, as a Nagios or Icinga status.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum JobVerdict {
-    /// There are jobs, all are known, and none raises an alarm.
+    /// There is at least one job, the list is complete, and no job raises an alarm.
     Ok,
-    /// A job runs too long.
+    /// A job is running too long.
     Warning,
     /// A job has failed or is overdue.
     Critical,
-    /// No job has run, or the list is incomplete. No known job has failed or is overdue.
+    /// No job has run or the list is incomplete, and no known job has failed or is overdue.
     Unknown,
 }
 
 impl Listing<JobStatus> {
-    /// Whether all is well with these jobs. A list without jobs is not well, because the store or
-    /// the prefix may be wrong.
+    /// Returns the overall status of these jobs. An empty list is not OK, because the store or
+    /// prefix may be wrong.
     #[must_use]
     pub fn verdict(&self) -> JobVerdict {
         match self.found.iter().map(JobStatus::health).min() {

@@ -1,4 +1,4 @@
-//! The list of jobs.
+//! Maintains and reads the store's list of jobs.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -21,29 +21,29 @@ use crate::session::Handle;
 
 const JOBS: KeyList = KeyList { key: records::JOBS, kind: "jobs/1", has_left: Some(has_left) };
 
-/// The list of the release 2145e984. No job is added to this list, and its key is not reserved.
+/// The legacy list from release 2145e984. Nothing is added to it, and its key is not reserved.
 const FORMER: KeyList = KeyList { key: "leasehold.jobs", ..JOBS };
 
-/// How long a caller waits for the list of jobs.
+/// How long a caller waits for its job to be listed.
 const LISTING: Duration = Duration::from_secs(1);
-/// The same for a job without success. No monitor learns of it unless the job is listed.
+/// The wait for an unsuccessful job, which monitors cannot see until it is listed.
 const LISTING_OF_TROUBLE: Duration = Duration::from_secs(3);
-/// The same before the work of a job's first run.
+/// The wait before a job's first run.
 const LISTING_OF_FIRST_RUN: Duration = Duration::from_millis(500);
-/// The same at the end of a program. A bucket may take only one new job in a second.
+/// The wait at process exit. A bucket may only accept one new job per second.
 const FLUSHING: Duration = Duration::from_secs(10);
 
-/// The task that adds a job to the list. It goes on if this is dropped.
+/// The task that lists a job. It keeps running if this is dropped.
 #[derive(Debug)]
 pub(super) struct Entering(JoinHandle<()>, Key);
 
 impl Entering {
-    /// Waits briefly until a new job is listed. If its work crashed at once, no monitor would know.
+    /// Waits briefly for a new job to be listed, so that monitors notice an immediate crash.
     pub(super) async fn before_first_run(&mut self) {
         let _ = tokio::time::timeout(LISTING_OF_FIRST_RUN, &mut self.0).await;
     }
 
-    /// Waits for a while until the job is listed, because the process may end now.
+    /// Waits briefly for the job to be listed, because the process may be about to exit.
     pub(super) async fn finish(self, is_in_trouble: bool) {
         let Self(task, job) = self;
         let patience = if is_in_trouble { LISTING_OF_TROUBLE } else { LISTING };
@@ -65,7 +65,7 @@ fn arrival(state: &JobState, may_have_left: bool) -> Arrival {
     Arrival { period: period.unwrap_or_default(), may_have_left }
 }
 
-/// Adds a job to the list, in the background. `was_one_off` is of the state before its run.
+/// Lists a job in the background. `was_one_off` describes its state before this run.
 pub(super) fn enter(
     handle: &Arc<Handle>,
     job: &Key,
@@ -75,23 +75,22 @@ pub(super) fn enter(
     Entering(JOBS.enter(handle, job, arrival(state, was_one_off)), job.clone())
 }
 
-/// Adds a job to the list.
 pub(super) async fn add(handle: &Handle, job: &Key, state: &JobState) -> Result<()> {
     JOBS.add(handle, job, arrival(state, state.is_one_off())).await
 }
 
-/// Waits for a while for the tasks of [`enter`].
+/// Waits, with a timeout, for the tasks started by [`enter`].
 pub(crate) async fn flush(handle: &Handle) {
-    // A closed tracker still takes tasks.
+    // A closed tracker still accepts tasks.
     handle.listing.close();
     let _ = tokio::time::timeout(FLUSHING, handle.listing.wait()).await;
 }
 
-/// Removes a job from the list, after its record was deleted.
+/// Unlists a job whose record has been deleted.
 pub(crate) async fn unlist(handle: &Handle, job: &Key) -> Result<()> {
     or_nothing(FORMER.remove_from_first(handle, job).await)?;
     JOBS.remove(handle, job).await?;
-    // A run that began meanwhile has found its key in the list.
+    // A concurrent run may have seen the old entry and skipped adding it.
     match or_nothing(records::read::<JobState>(handle, job, state::KIND).await)? {
         (Some(state), _) => add(handle, job, &state).await,
         (None, _) => Ok(()),
@@ -110,15 +109,14 @@ fn has_left(handle: &Handle, job: Key) -> BoxFuture<'_, bool> {
     })
 }
 
-/// Keys that may be those of jobs, although the list has lost them or never got them: the prefix
-/// itself, and the keys with incidents.
+/// Possible job keys that may be missing from the list: the prefix itself, and keys with incidents.
 async fn unlisted(handle: &Handle, prefix: &str) -> BTreeSet<String> {
     let log = incident_log::read(handle).await.ok().and_then(|found| found.body);
     let incidents = log.into_iter().flat_map(|log| log.incidents);
     incidents.map(|incident| incident.key).chain([prefix.to_owned()]).collect()
 }
 
-/// The jobs whose keys begin with `prefix`.
+/// Lists the jobs whose keys start with `prefix`.
 pub(crate) async fn list(handle: &Handle, prefix: &str) -> Result<Listing<JobStatus>> {
     let (present, gaps) = JOBS.keys(handle).await?;
     let former = or_nothing(FORMER.first_keys(handle).await)?;
@@ -127,7 +125,7 @@ pub(crate) async fn list(handle: &Handle, prefix: &str) -> Result<Listing<JobSta
     let names = names.iter().filter(|name| name.starts_with(prefix));
     let keys: Vec<Key> = names.filter_map(|name| Key::new(name).ok()).collect();
     let reading = stream::iter(keys).map(|key| async move {
-        // An embedded store answers without a wait, and renewals need this thread too.
+        // An embedded store never yields, and renewals need this thread too.
         tokio::task::yield_now().await;
         (read(handle, &key).await, key)
     });
@@ -149,9 +147,9 @@ pub(crate) async fn list(handle: &Handle, prefix: &str) -> Result<Listing<JobSta
                 )
             }
             Ok(ListedJob::Left) => continue,
-            // The list of the release 2145e984 may have jobs that a later release has forgotten.
+            // The legacy list may contain jobs that a later release has deleted.
             Ok(ListedJob::Missing) if !is_present => continue,
-            // Such a key may belong to a lock, an election or another user.
+            // An unlisted key may belong to a lock, an election or another user.
             Err(error) if !is_present && !is_former && !error.is_transient() => continue,
             Ok(ListedJob::Missing) => format!(
                 "the job {key:?} has no record, because the store lost it or an earlier release \
@@ -165,7 +163,7 @@ pub(crate) async fn list(handle: &Handle, prefix: &str) -> Result<Listing<JobSta
     Ok(all)
 }
 
-/// The entry of the store for a key of the list.
+/// What the store contains for a listed key.
 enum ListedJob {
     Status(Box<JobStatus>),
     Left,
@@ -177,7 +175,7 @@ async fn read(handle: &Handle, key: &Key) -> Result<ListedJob> {
     if look.state.is_over(look.now) && look.lasting_pause().is_none() {
         return Ok(ListedJob::Left);
     }
-    // Most jobs of a long list have had a single run, so their history tells nothing.
+    // Most jobs in a long list have run only once, so skip reading their history.
     let status = if look.state.is_one_off() && look.state.past().after == Some(0) {
         Some(status::of(key, look, StoredHistory::default()))
     } else {

@@ -1,4 +1,4 @@
-//! A runner reads the records of its job, and finds out whether the job is due.
+//! Reads a job's records and decides whether it is due.
 
 use std::time::Duration;
 
@@ -13,7 +13,7 @@ use super::state::{self, JobState};
 use super::{Begin, Job, index, next};
 use crate::{clock, records};
 
-/// The state of a job when it was read.
+/// A snapshot of a job.
 pub(super) struct JobLook {
     /// The store's time, if it has a clock.
     pub(super) now: Duration,
@@ -21,23 +21,23 @@ pub(super) struct JobLook {
     pub(super) due: Due,
     state: Option<JobState>,
     version: Option<Version>,
-    /// The last pause. It may have ended.
+    /// The most recent pause, which may be over.
     pause: Option<Pause>,
 }
 
 impl Job {
-    /// Reads the record, and judges it. `holds` says whether the lock is ours. If it is, nobody
-    /// works on a run that has not ended.
+    /// Reads the job and decides whether it is due. If the caller `holds` the lock, an unfinished
+    /// run has no runner.
     pub(super) async fn judge(&self, holds: bool) -> Result<JobLook> {
         let (handle, key) = (self.lock.handle(), self.lock.key());
         let reading = records::read::<JobState>(handle, key, state::KIND);
-        // Each future that awaits this one would have room for both requests.
+        // Boxed, or every calling future would need room for both requests.
         let both = Box::pin(futures::future::try_join(reading, pause::last(handle, key)));
         let ((state, reading), pause) = both.await?;
         let state = if holds { state.map(JobState::without_runner) } else { state };
         let now = reading.at.unwrap_or_else(clock::wall);
         let period = self.schedule.period(now)?;
-        // If the next period begins in a moment, the trigger belongs to it.
+        // A trigger just before the next period belongs to that period.
         let early = period.early(now).map(Due::Soon);
         let due = early.unwrap_or_else(|| self.due(now, &period, state.as_ref()));
         let version = reading.written.map(|written| written.version);
@@ -45,7 +45,7 @@ impl Job {
     }
 
     fn due(&self, now: Duration, period: &Period, state: Option<&JobState>) -> Due {
-        // The last run may be for a later version, whose work this version must not follow.
+        // The last run may be for a later version, and this version must not run after it.
         if state.is_some_and(|it| it.failures_before(&period.name) > self.policy.retries) {
             return Due::Failed;
         }
@@ -63,7 +63,7 @@ impl Job {
 }
 
 impl JobLook {
-    /// The result if there is certainly nothing to do.
+    /// The result if there is definitely nothing to do.
     pub(super) fn settled(&self) -> Option<Begin> {
         let run = || self.state.as_ref().map(JobState::run).unwrap_or_default();
         let pause = self.lasting_pause();
@@ -84,13 +84,13 @@ impl JobLook {
         self.state.as_ref().is_some_and(JobState::is_one_off)
     }
 
-    /// Records what monitors must know of a caller that may get no turn, and repairs the entry of
-    /// the job in the list. The list may have missed the job, or the store may have lost the list.
+    /// Records what monitors need to know about a caller that may get no turn. Also repairs the
+    /// job's list entry, which may never have been written or may have been lost.
     pub(super) async fn tell_monitors(&mut self, job: &Job, is_settled: bool) {
         let (handle, key) = (job.lock.handle(), job.lock.key());
         let was_one_off = self.is_one_off();
-        // This needs no lock: the write changes nothing that decides about a run, and fails if a
-        // runner has written since the look.
+        // No lock is needed: this write does not affect whether the job runs, and it fails if a
+        // runner has written since our read.
         if let Some(state) = self.news(job).filter(|_| is_settled) {
             let (provided, record) = (Provided::Unchanged(self.version), state.record());
             match records::write(handle, key, provided, &record).await {
@@ -104,8 +104,8 @@ impl JobLook {
         let paused = self.lasting_pause().map(JobState::only_paused);
         let is_paused = paused.is_some();
         let Some(state) = self.state.clone().or(paused) else { return };
-        // A turn lists its job. But a process may have died before this, and the next process may
-        // die as quickly.
+        // A turn lists its own job, but the last runner may have died before doing so, and so may
+        // the next.
         let gets_turn = !is_settled && state.run().ended.is_some();
         if !gets_turn && (is_paused || !state.is_over(self.now)) {
             let is_in_trouble = is_settled && !is_paused && state.run().ok != Some(true);
@@ -114,10 +114,10 @@ impl JobLook {
         }
     }
 
-    /// The record with the news of a caller that has nothing to do. `None` if there is none.
+    /// The updated record for a caller with nothing to do, or `None` if it is unchanged.
     fn news(&self, job: &Job) -> Option<JobState> {
         let Some(state) = &self.state else {
-            // With a wrong time zone, the job would be missed each time, and no monitor would know.
+            // Otherwise a wrong time zone would miss every run without any monitor noticing.
             self.period.begins.filter(|_| self.due == Due::Missed)?;
             let (mut plan, owner) = (job.plan(), job.lock.handle().settings().terms.owner.as_str());
             plan.has_had_no_run = true;
@@ -127,14 +127,14 @@ impl JobLook {
             (Due::TooSoon, Some(version)) if job.purpose != Purpose::Periodic => {
                 state.postponing(version, state.run().started.saturating_add(job.policy.at_least))
             }
-            // Hosts with different schedules that all come too late would put off the alarm for ever.
+            // Late hosts with different schedules would otherwise postpone the alarm forever.
             (Due::Missed, _) if state.plan().has_had_no_run => None,
             _ => state.replanned(&job.schedule, job.plan(), &self.period),
         }
     }
 
-    /// The periods without a run before this one: when the first began, and their number. Nobody
-    /// knows when a schedule was changed, so the time until then has no missed periods.
+    /// The start and count of the periods missed before this one. After a schedule change there are
+    /// none, because the time of the change is unknown.
     fn missed(&self, job: &Job) -> Option<(Duration, u64)> {
         let state = self.state.as_ref().filter(|state| state.follows(&job.schedule))?;
         let (schedule, pause) = (&job.schedule, self.pause.as_ref());
@@ -145,7 +145,7 @@ impl JobLook {
         missed.reduce(|(first, before), (_, after)| (first, before.saturating_add(after)))
     }
 
-    /// The state when a run begins under a hold with this fence.
+    /// The state for a run that starts with this fencing token.
     pub(super) fn begun(self, job: &Job, fence: Fence) -> JobState {
         let missed = self.missed(job);
         let (Self { now, period, state, .. }, lock) = (self, &job.lock);
@@ -164,7 +164,7 @@ impl JobLook {
         if let Some((recorder, last)) =
             lock.run_recorder().zip(state.as_ref().filter(|it| it.has_run()))
         {
-            // The last runner may have died, or have kept no history.
+            // The previous runner may have died or had history disabled.
             recorder.ran(lock.key(), last.past());
         }
         state.unwrap_or_default().begun(&period, now, owner, fence).planned(job.plan(), missed)

@@ -1,4 +1,4 @@
-//! A migration: a call that returns only when its version is done.
+//! Migrations: versioned jobs whose callers wait until the version is done.
 
 use std::panic::{AssertUnwindSafe, resume_unwind};
 use std::thread;
@@ -10,7 +10,7 @@ use leasehold_store::error::{Error, ErrorKind, Result};
 use super::{Begin, Job, Turn};
 use crate::lock::within::{self, Polled};
 
-/// Gives its turn back if the caller drops the migration.
+/// Gives up the turn if the migration is cancelled.
 struct Unfinished(Option<Turn>);
 
 impl Drop for Unfinished {
@@ -22,25 +22,26 @@ impl Drop for Unfinished {
 }
 
 impl Job {
-    /// Returns when the version of this job is done: by `work`, or by another client that this call
-    /// has waited for. The result says whether `work` ran.
+    /// Ensures that this job's version is done, by running `work` or waiting for another client to
+    /// finish. Returns whether `work` ran.
     ///
-    /// An error or a panic of `work` is recorded as a failure. The recorded reason is the panic's
-    /// message or the error's type, so call [`Turn::set_failure_reason`] to record an error's
-    /// message. If the hold is lost, the future of `work` is dropped, as in
-    /// [`Lock::run`](crate::Lock::run). For a [retry](Job::retry_failed), call this again.
+    /// If `work` fails or panics, a failure is recorded with the error's type or the panic message.
+    /// Call [`Turn::set_failure_reason`] to record an error's message instead. If the lock is lost,
+    /// the `work` future is dropped, as in [`Lock::run`](crate::Lock::run). To
+    /// [retry](Job::retry_failed), call this again.
     ///
     /// # Cancel safety
     ///
-    /// If the future is dropped, the future of `work` is dropped too, and the next client migrates.
-    /// So `tokio::time::timeout` limits both the wait and the work.
+    /// Dropping the future also drops `work`, and the next client runs the migration.
+    /// `tokio::time::timeout` therefore limits both the wait and the work.
     ///
     /// # Errors
     ///
-    /// The error of `work`. [`ErrorKind::JobFailed`] if the version has failed before.
-    /// [`ErrorKind::JobMissed`] if the job is paused, or [ran a moment ago](Job::at_least).
-    /// [`ErrorKind::Invalid`] if the job has no version. Otherwise as for [`Job::begin`] and
-    /// [`Turn::succeed`].
+    /// - The error from `work`.
+    /// - [`ErrorKind::JobFailed`] if this version has already failed.
+    /// - [`ErrorKind::JobMissed`] if the job is paused or [ran too recently](Job::at_least).
+    /// - [`ErrorKind::Invalid`] if the job has no version.
+    /// - The errors of [`Job::begin`] and [`Turn::succeed`].
     #[expect(clippy::missing_panics_doc, reason = "only a panic of `work` comes out")]
     pub async fn migrate<E: From<Error>>(
         &self,
@@ -56,7 +57,7 @@ impl Job {
             () = turn.guard().lost() => Ok(Err(turn.guard().loss_error().into())),
             ended = work.catch_unwind() => ended,
         };
-        // The work may have seen the loss through the guard.
+        // The work may have noticed the loss through the guard.
         let _ = turn.check();
         let turn = unfinished.0.take().expect("only this call and the drop take the turn");
         let has_returned = turn.note_result(&ended);
@@ -64,7 +65,7 @@ impl Job {
         result_of_migration(ended, recorded)
     }
 
-    /// Waits for the turn. `None` if the version is done.
+    /// Waits for the turn. Returns `None` if the version is already done.
     pub(crate) async fn begin_migration(&self) -> Result<Option<Turn>> {
         let job = self.clone().purpose(Purpose::Migration);
         let error = |kind, detail| job.lock.error(kind, "migrate", detail);
@@ -87,7 +88,7 @@ impl Job {
     }
 }
 
-/// The error or the panic of the work comes before an error of its record.
+/// An error or panic in the work takes precedence over a failure to record it.
 pub(crate) fn result_of_migration<E: From<Error>>(
     ended: thread::Result<Result<(), E>>,
     recorded: Result<()>,

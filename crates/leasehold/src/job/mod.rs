@@ -1,4 +1,4 @@
-//! Jobs: work that one machine of a fleet does, once in each period or for each version.
+//! Jobs: work that one machine in a fleet runs once per period or once per version.
 
 #[cfg(feature = "cron")]
 mod cron;
@@ -48,16 +48,16 @@ pub(crate) use self::status::status_with;
 pub use self::status::{JobStatus, PastRun};
 pub use self::turn::Turn;
 
-/// Work that succeeds at most once in each period, or for each version, on one machine of a fleet.
+/// Work that succeeds at most once per period or version, on one machine in a fleet.
 ///
-/// The runs are in the record of the job's key. A runner writes the record only while it holds the
-/// lock, so a runner that was paused past its lease, and replaced, writes nothing. If a runner dies
-/// before it has recorded the end of its run, the next client runs the job. The store's clock
-/// counts, if it has one, so the clocks of the machines need not agree.
+/// Runs are stored in the record of the job's key. A runner can only write that record while it
+/// holds the lock, so one that was paused past its lease and replaced writes nothing. If a runner
+/// dies before recording its result, the next client runs the job. Times come from the store's
+/// clock if it has one, so the machines' clocks need not agree.
 ///
-/// *At most once* counts successes, and holds while the store keeps the record. A run that failed
-/// or died may have done its work or a part of it. Protect the results with [`Turn::fence`]. The
-/// [guide](crate::guide::job) lists the cases in which work is done twice.
+/// *At most once* applies to successes, and only while the store keeps the record. A run that
+/// failed or died may still have done some or all of its work, so protect the results with
+/// [`Turn::fence`]. The [guide](crate::guide::job) lists the cases in which work runs twice.
 ///
 /// ```
 /// # leasehold::doc_test(async {
@@ -86,36 +86,41 @@ pub struct Job {
     purpose: Purpose,
 }
 
-/// The result of beginning a job. Only [`Begin::Ran`] says that the work is done, and
-/// [`Job::no_turn`] says which of the others are errors.
+/// The result of trying to start a job.
+///
+/// Only [`Begin::Ran`] means that the work is done. [`Job::no_turn`] decides which of the other
+/// variants are errors.
 #[derive(Debug)]
 #[non_exhaustive]
 pub enum Begin<T = Turn> {
-    /// This client runs the job now.
+    /// This client should run the job now.
     Turn(T),
-    /// The job has had its run.
+    /// The job has already run.
     Ran(Run),
-    /// The job failed and is not repeated in this period or for this version. If another version
-    /// ran since, this is the run of that version. Its state is [`RunState::Died`] if the last
-    /// runners died: see [`Turn`].
+    /// The job failed and will not be retried for this period or version.
+    ///
+    /// If another version has run since, this contains that version's run. The state is
+    /// [`RunState::Died`] if the last runners died (see [`Turn`]).
     Failed(Run),
-    /// The last run succeeded, and began too short a time ago ([`Job::at_least`]). **The work is
-    /// not done**, so a program that needs a version must not go on.
-    /// [`Job::take_turn`] and [`Job::begin_detached`] also return this if the job is due in a
-    /// moment. [`Job::look`] waits for that moment.
+    /// The last successful run started too recently ([`Job::at_least`]). **The work is not done**,
+    /// so an application that needs this version must not continue.
+    ///
+    /// [`Job::take_turn`] and [`Job::begin_detached`] also return this if the job is about to
+    /// become due, whereas [`Job::look`] waits for it.
     TooSoon(Run),
-    /// The period began too long ago for a late run ([`Job::no_later_than`]), or the first time of
-    /// a cron expression with a year has not come yet. [`Job::times`] says when the job is due.
+    /// It is too late in the period to start ([`Job::no_later_than`]), or a cron expression with a
+    /// year has not matched yet. [`Job::times`] shows when the job is due.
     Missed,
-    /// Another client runs the job at this moment.
+    /// Another client is running the job.
     Running(Ahead),
-    /// An operator has [paused](crate::Client::pause_job) the job, or has frozen its key. **The
-    /// work is not done**, so a program that needs a version must not go on.
+    /// An operator has [paused](crate::Client::pause_job) the job or frozen its key. **The work is
+    /// not done**, so an application that needs this version must not continue.
     Paused(Pause),
 }
 
 impl Begin {
-    /// The result for a caller whose try of [`Job::lock`] was refused. A freeze does not run the job.
+    /// Converts a failed attempt on [`Job::lock`] to [`Begin::Running`], or to [`Begin::Paused`] if
+    /// the holder is a freeze.
     #[must_use]
     pub fn behind(ahead: Ahead) -> Self {
         match &ahead.holder {
@@ -133,90 +138,97 @@ impl Job {
         Ok(Self { lock, schedule, policy: Policy::default(), alarms: Alarms::default(), purpose })
     }
 
-    /// The lock of the job.
+    /// Returns the job's lock.
     #[must_use]
     pub const fn lock(&self) -> &Lock {
         &self.lock
     }
 
-    /// The same job, with at least this time between the beginning of a run that succeeded and that
-    /// of the next run. Use it if the work takes less time than the clocks of the machines differ.
-    /// A trigger that comes shortly before the end of this time (a tenth of it, at most 30 seconds)
-    /// waits for the end. A run that failed, or whose runner died, may be repeated earlier.
-    /// Default: none.
+    /// Sets the minimum time from the start of a successful run to the start of the next run.
+    ///
+    /// Use this if the work is shorter than the clock skew between your machines. A trigger that
+    /// arrives slightly early (by up to a tenth of this time, and at most 30 seconds) waits. A run
+    /// that failed or died may be retried sooner. By default there is no minimum.
     #[must_use]
     pub const fn at_least(mut self, at_least: Duration) -> Self {
         self.policy.at_least = at_least;
         self
     }
 
-    /// The same job, which is repeated up to `times` times in its period after a failure. The
-    /// client that begins the job next repeats it, so call [`Job::begin`] again after a failure. It
-    /// waits for the end of a pause, which doubles from one second to 30. Default: never. A version
-    /// that did not succeed before a later version did has failed, too.
+    /// Allows up to `times` retries per period after a failure. The default is 0.
+    ///
+    /// The next client to start the job performs the retry, so call [`Job::begin`] again after a
+    /// failure. It waits for a backoff that doubles from 1 to 30 seconds. A version is also treated
+    /// as failed if a later version succeeds first.
     #[must_use]
     pub const fn retry_failed(mut self, times: u32) -> Self {
         self.policy.retries = times;
         self
     }
 
-    /// The same job, which skips a period that began longer ago than `late` and has had no run. A
-    /// run that failed and may be repeated, or whose runner died, is repeated at any time of its
-    /// period. The time that [`Job::begin_or_wait`] spends waiting for another run does not count
-    /// as lateness. Default: no limit, so a first call at noon runs the job of the night.
-    /// `leasehold once --cron` has five minutes as its default.
+    /// Skips a period if no run has started within `late` of its start.
     ///
-    /// The job is [overdue](JobStatus::is_overdue) after this time. With [`Duration::MAX`], and for
-    /// a cron expression without a limit, it is overdue only when its period has ended.
+    /// By default there is no limit, so a first call at noon runs the previous night's job.
+    /// (`leasehold once --cron` defaults to five minutes.) The limit does not apply to retries
+    /// after a failure or crash, or to time that [`Job::begin_or_wait`] spends waiting for another
+    /// run.
+    ///
+    /// The job becomes [overdue](JobStatus::is_overdue) after this time. With [`Duration::MAX`], or
+    /// a cron expression without a limit, it only becomes overdue when the period is over.
     #[must_use]
     pub const fn no_later_than(mut self, late: Duration) -> Self {
         self.policy.late = Some(late);
         self
     }
 
-    /// The same job, which [runs too long](JobStatus::is_too_long) after this time. The run is not
-    /// ended: [`ClientBuilder::max_hold`](crate::ClientBuilder::max_hold) does that. Default: a
-    /// guess from its period and its earlier runs.
+    /// Sets how long a run may take before it is reported as [too long](JobStatus::is_too_long).
+    ///
+    /// This does not stop the run. Use [`ClientBuilder::max_hold`](crate::ClientBuilder::max_hold)
+    /// for that. The default is estimated from the period and earlier runs.
     #[must_use]
     pub const fn too_long_after(mut self, limit: Duration) -> Self {
         self.alarms.too_long = Some(limit);
         self
     }
 
-    /// The same job, which raises an [alarm](JobHealth::is_alarm) only if no run has succeeded for
-    /// this time, or after [`Job::too_long_after`]. Default: each failure and each missed period is
-    /// an alarm.
+    /// Raises an [alarm](JobHealth::is_alarm) only if no run has succeeded for `limit`, or if a run
+    /// exceeds [`Job::too_long_after`].
+    ///
+    /// By default, every failure and missed period raises an alarm.
     #[must_use]
     pub const fn alarm_after(mut self, limit: Duration) -> Self {
         self.alarms.without_success = Some(limit);
         self
     }
 
-    /// The same job for a caller with another purpose, which decides [whether no turn is an
-    /// error](Job::no_turn). Default: [`Purpose::Periodic`] for a period, and [`Purpose::Version`]
-    /// for a version. A version with the purpose `Periodic` stands for one trigger of a scheduler,
-    /// and [`Job::at_least`] then counts after a failure too.
+    /// Sets the caller's purpose, which decides [whether not getting a turn is an
+    /// error](Job::no_turn).
+    ///
+    /// The default is [`Purpose::Periodic`] for a periodic schedule and [`Purpose::Version`] for a
+    /// version. A version with the `Periodic` purpose represents one trigger from a scheduler, and
+    /// [`Job::at_least`] then applies after a failure too.
     #[must_use]
     pub const fn purpose(mut self, purpose: Purpose) -> Self {
         self.purpose = purpose;
         self
     }
 
-    /// Begins the job if it is due and nobody else runs it. If its time comes in a moment, waits
-    /// for it.
+    /// Starts the job if it is due and no other client is running it. If it is about to become due,
+    /// waits until then.
     ///
     /// # Cancel safety
     ///
-    /// If the future is dropped, the turn is given back in the background.
+    /// If the future is dropped, the turn is released in the background.
     ///
     /// # Errors
     ///
-    /// If the store cannot be reached or refuses, and [`ErrorKind::Invalid`] if the record of the
-    /// key belongs to something else. [`ErrorKind::Nested`] if the caller holds the key: in
-    /// [`Lock::run`], [`inside`](crate::inside), [`Job::migrate`], or the command of a `leasehold`.
+    /// - The store's error if it is unreachable or rejects the request.
+    /// - [`ErrorKind::Invalid`] if the key's record is not a job.
+    /// - [`ErrorKind::Nested`] if the caller already holds the key through [`Lock::run`],
+    ///   [`inside`](crate::inside), [`Job::migrate`] or an enclosing `leasehold` command.
     pub async fn begin(&self) -> Result<Begin> {
         loop {
-            // A job that is not due needs no lock.
+            // Skip the lock if the job is not due.
             if let Some(settled) = self.look().await? {
                 return Ok(settled);
             }
@@ -225,17 +237,17 @@ impl Job {
                 Attempt::Refused(ahead) => return Ok(Begin::behind(ahead)),
             };
             match self.take_turn(guard).await? {
-                // Another client ran the job since the look, and its time comes again.
+                // Another client ran the job since our check, so reevaluate when it is due.
                 Begin::TooSoon(_) => {}
                 begun => return Ok(begun),
             }
         }
     }
 
-    /// Waits until nobody else runs the job, and begins it if it is still due. Never returns
-    /// [`Begin::Running`]. For a migration, use [`Job::migrate`].
+    /// Waits until no other client is running the job, and then starts it if it is still due.
     ///
-    /// Its cancel safety and its errors are those of [`Job::begin`].
+    /// Never returns [`Begin::Running`]. For a migration, use [`Job::migrate`]. Cancel safety and
+    /// errors are the same as for [`Job::begin`].
     pub async fn begin_or_wait(&self) -> Result<Begin> {
         let asked = clock::now();
         loop {
@@ -244,35 +256,36 @@ impl Job {
             }
             let guard = self.lock.lock().await?;
             match self.asked_at(asked).take_turn(guard).await {
-                // The hold was lost before the run began. The client goes to the back of the line.
+                // The lock was lost before the run started, so queue again.
                 Err(error) if error.kind() == ErrorKind::Lost => {
                     tracing::info!(%error, "the job did not start, waiting again");
                 }
-                // The client does not hold the lock while it waits for the job's time, because the
-                // longest time of a hold could pass.
+                // Wait for the job's start time without the lock, or `max_hold` could expire.
                 Ok(Begin::TooSoon(_)) => {}
                 begun => return begun,
             }
         }
     }
 
-    /// The same job, for a caller that has waited since `asked` and was in time then.
+    /// Extends the lateness limit by the time spent waiting since `asked`.
     fn asked_at(&self, asked: Moment) -> Self {
         let (mut job, waited) = (self.clone(), clock::now().since(asked));
         job.policy.late = job.policy.late.map(|late| late.saturating_add(waited));
         job
     }
 
-    /// Whether the job is certainly not due, without the lock; `None` if it may be due. If its time
-    /// comes in a moment, waits for it.
+    /// Checks whether the job is due, without taking the lock.
     ///
-    /// If the job is not due and its schedule has changed, this records the new schedule. The job
-    /// would otherwise be overdue by the old one. If the job is missing in the list of jobs, this
-    /// adds it. Cancel safe: no run depends on these writes.
+    /// Returns the reason if it is definitely not due, or `None` if it may be. If it is about to
+    /// become due, waits until then.
+    ///
+    /// If the job is not due and its schedule has changed, this records the new schedule, so that
+    /// the job is not reported as overdue under the old one. It also adds the job to the job list
+    /// if it is missing. This is cancel safe, because no run depends on those writes.
     ///
     /// # Errors
     ///
-    /// As for [`Job::begin`].
+    /// Same as [`Job::begin`].
     pub async fn look(&self) -> Result<Option<Begin>> {
         self.refuse_nesting().await?;
         loop {
@@ -287,7 +300,7 @@ impl Job {
         }
     }
 
-    /// A caller that holds the key would take its own hold for the run of another client.
+    /// A caller that holds the key would mistake its own hold for another client's run.
     async fn refuse_nesting(&self) -> Result<()> {
         let detail = "it is nested inside a hold on the same key, so it would never run. Use a \
                       different key from the enclosing lock or job";
@@ -297,22 +310,22 @@ impl Job {
         Ok(())
     }
 
-    /// Begins the job with a hold of [`Job::lock`], if it is due. This is for callers that wait for
-    /// the lock in their own way; [`Job::begin`] and [`Job::begin_or_wait`] do both. After
-    /// [`Begin::TooSoon`], [`Job::look`] says whether the job is due in a moment.
+    /// Starts the job if it is due, using a guard that you acquired from [`Job::lock`].
     ///
-    /// Cancel safe like [`Job::begin`].
+    /// Use this to control how you wait for the lock, which [`Job::begin`] and
+    /// [`Job::begin_or_wait`] otherwise do for you. After [`Begin::TooSoon`], call [`Job::look`] to
+    /// see whether the job is about to become due. Cancel safety is the same as for [`Job::begin`].
     ///
     /// # Errors
     ///
-    /// As for [`Job::begin`], [`ErrorKind::Lost`] if the hold was lost meanwhile, and
-    /// [`ErrorKind::Invalid`] if the guard is for another key.
+    /// Same as [`Job::begin`], plus [`ErrorKind::Lost`] if the lock has been lost and
+    /// [`ErrorKind::Invalid`] if the guard is for a different key.
     pub async fn take_turn(&self, guard: Guard) -> Result<Begin> {
         self.lock.check_key_of(&guard, "start the job")?;
         let looked = self.judge(true).await?;
         let began = (looked.now, clock::now());
         if let Some(settled) = looked.settled() {
-            // If the release fails, the TTL ends the hold. There was nothing to do.
+            // If the release fails, the hold simply expires.
             guard.release().await.ok();
             return Ok(settled);
         }
@@ -322,25 +335,21 @@ impl Job {
         Turn::begin(guard, state, began, was_one_off, recorder).await.map(Begin::Turn)
     }
 
-    /// The last run, if there was one.
-    ///
-    /// Cancel safe: it only reads.
+    /// Returns the last run, if any. This only reads, so it is cancel safe.
     ///
     /// # Errors
     ///
-    /// As for [`Job::begin`].
+    /// Same as [`Job::begin`].
     pub async fn last(&self) -> Result<Option<Run>> {
         seen::last_of(self.lock.handle(), self.lock.key()).await
     }
 
-    /// The previous and the next time of the job, by the store's clock. They explain why a job is
-    /// not due. `None` for a version.
-    ///
-    /// Cancel safe: it only reads.
+    /// Returns the job's previous and next scheduled times by the store's clock, or `None` for a
+    /// version. This only reads, so it is cancel safe.
     ///
     /// # Errors
     ///
-    /// As for [`Job::begin`].
+    /// Same as [`Job::begin`].
     pub async fn times(&self) -> Result<Option<Times>> {
         if self.schedule.version_name().is_some() {
             return Ok(None);

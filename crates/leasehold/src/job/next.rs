@@ -1,4 +1,4 @@
-//! The period in which the next run of a job is expected.
+//! Works out when a job's next run is expected, and when it becomes overdue.
 
 use std::time::Duration;
 
@@ -7,20 +7,20 @@ use super::schedule::Schedule;
 use super::state::{GRACE, JobState};
 use crate::records::millis;
 
-/// How far a trigger moves against UTC when summer time begins or ends.
+/// How far a daylight saving change moves a trigger relative to UTC.
 const SHIFT: Duration = Duration::from_hours(1);
 
 /// The first period after the last run in which the job may run.
 pub(super) struct NextPeriod {
     pub(super) begins: Duration,
     pub(super) ends: Duration,
-    /// When the job is overdue unless its run begins.
+    /// When the job becomes overdue unless a run has started.
     pub(super) overdue_at: Duration,
 }
 
 impl NextPeriod {
-    /// `None` if no run is expected. `schedule` is that of the last run. A release may not have
-    /// recorded it, and all periods are then as long as the last one.
+    /// Returns `None` if no run is expected. `schedule` is the last run's. If an older release did
+    /// not record it, all periods are assumed to be as long as the last one.
     pub(super) fn after(
         state: &JobState,
         schedule: Option<&Schedule>,
@@ -37,11 +37,11 @@ impl NextPeriod {
         let (last, plan) = (state.run(), state.plan());
         let (before, next) = last.period_begins.zip(last.next)?;
         let is_cron = schedule.is_some_and(|schedule| schedule.zone().is_some());
-        // How late in its period the job is usually asked for.
+        // The usual offset of the trigger within its period.
         let usual = if is_cron { Duration::ZERO } else { last.started.saturating_sub(before) };
         let mut from = next.max(earliest);
         if last.ok == Some(true) {
-            // A period in which the trigger may come too soon need not have a run.
+            // Skip periods in which `at_least` may reject the trigger.
             let allowed = last.started.saturating_add(plan.at_least());
             from = from.max(allowed.saturating_sub(usual.saturating_sub(SHIFT)));
         }
@@ -63,10 +63,10 @@ impl NextPeriod {
         let length = ends.saturating_sub(begins);
         let patience = match plan.late() {
             Some(late) => late.min(length),
-            // Only a release writes such a plan.
+            // Only older releases write this kind of plan.
             None if is_cron => GRACE.min(length),
             None => {
-                // No run has shown yet when a new schedule is triggered.
+                // The offset is unknown until a new schedule has run.
                 let usual = if plan.has_had_no_run { length } else { usual };
                 let shift = if length > SHIFT { SHIFT } else { Duration::ZERO };
                 usual.saturating_add(GRACE).min(length).saturating_add(shift)
@@ -75,7 +75,7 @@ impl NextPeriod {
         Some(Self { begins, ends, overdue_at: begins.saturating_add(patience) })
     }
 
-    /// The end of the present period if it began longer ago than `late`, and otherwise `now`.
+    /// Returns the end of the current period if it started more than `late` ago, or else `now`.
     pub(super) fn too_late(
         &self,
         schedule: Option<&Schedule>,
@@ -89,8 +89,7 @@ impl NextPeriod {
     }
 }
 
-/// The spans of time from the last run to `until` in which runs were expected: before a pause, and
-/// after it.
+/// The intervals between the last run and `until` in which runs were expected, excluding pauses.
 pub(super) fn expected(
     state: &JobState,
     schedule: Option<&Schedule>,

@@ -1,4 +1,4 @@
-//! Why a caller gets no turn, and whether this is an error. All front ends ask here.
+//! Explains why a caller got no turn and decides whether that is an error, for all front ends.
 
 use std::time::Duration;
 
@@ -9,21 +9,21 @@ use leasehold_store::error::ErrorKind;
 
 use super::{Begin, Job, Run, RunState};
 
-/// The meaning of a [`Begin`] without a turn.
+/// Explains a [`Begin`] that has no turn.
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct NoTurn {
     /// Why there is no turn.
     pub reason: Reason,
-    /// The kind of the caller's error. `None` if it may skip the work and go on.
+    /// The error that the caller should return, or `None` if it may skip the work and continue.
     pub error: Option<ErrorKind>,
-    /// The reason and the way out, as a clause about the job: "is paused, …".
+    /// The cause and remedy, as a clause whose subject is the job: "is paused, …".
     pub detail: String,
 }
 
 impl Job {
-    /// Decides whether the caller skips the work or fails, by its [purpose](Job::purpose). `None`
-    /// for a turn.
+    /// Decides whether the caller should skip the work or fail, based on its
+    /// [purpose](Job::purpose). Returns `None` if `begin` is a turn.
     #[must_use]
     pub fn no_turn<T>(&self, begin: &Begin<T>) -> Option<NoTurn> {
         let (reason, detail) = match begin {
@@ -64,7 +64,7 @@ impl Job {
         let (when, owner) = (utc(run.ended.unwrap_or(run.started)), shown(&run.owner));
         let mut retries = format!("set `retries` to at least {}", run.failures);
         let what = if version.is_some_and(|asked| asked != run.period) {
-            // The job's record only has the details of the last run, which was for another version.
+            // The record only has details of the last run, which was for another version.
             "increase `retries`".clone_into(&mut retries);
             format!(
                 "failed for this version before version {} ran (`leasehold history KEY` shows \

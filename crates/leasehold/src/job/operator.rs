@@ -1,4 +1,4 @@
-//! An operator pauses and resumes a job.
+//! Operator commands that pause and resume a job.
 
 use std::time::Duration;
 
@@ -11,7 +11,7 @@ use super::state::{self, JobState};
 use crate::session::Handle;
 use crate::{clock, records};
 
-/// The record of a job. Without it the key may have a typing error, and the real job would go on.
+/// Fails for an unknown job, because a mistyped key would leave the real job running.
 async fn known(handle: &Handle, job: &Key, attempt: &'static str) -> Result<JobState> {
     records::ensure_records(handle.store(), attempt, job)?;
     let (state, reading) = records::read::<JobState>(handle, job, state::KIND).await?;
@@ -54,7 +54,7 @@ pub(crate) async fn pause(
         let detail = "the pause would end in the past, or more than ten years from now";
         return Err(handle.error(ErrorKind::Invalid, ATTEMPT, detail).about(job));
     };
-    // The job may have left the list.
+    // The job may have been dropped from the list.
     index::add(handle, job, &state).await?;
     Ok(pause)
 }
@@ -62,13 +62,13 @@ pub(crate) async fn pause(
 pub(crate) async fn resume(handle: &Handle, job: &Key) -> Result<Option<Pause>> {
     let state = known(handle, job, "resume the job").await?;
     let ended = |last: Option<Pause>, now: Duration| {
-        // The next caller may read an earlier time from a store with a coarse clock.
+        // With a coarse store clock, the next caller may read an earlier time.
         let until = Some(now.saturating_sub(handle.store().guarantees().clock_uncertainty));
         last.filter(|last| last.lasts_at(now)).map(|last| Pause { until, ..last })
     };
     let ended = pause::change(handle, job, ended).await?;
     if ended.is_some() && !state.has_run() {
-        // A job that had only its pause would be a gap in the list.
+        // A listed job with neither a record nor a pause would be reported as a gap.
         index::unlist(handle, job).await?;
     }
     Ok(ended)

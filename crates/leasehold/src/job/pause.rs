@@ -1,5 +1,5 @@
-//! The pause of a job. It has a record of its own, because a runner overwrites the record of the
-//! job when its run ends, and a release drops the fields that it does not know.
+//! Stores a job's pause. It needs a separate record, because runners overwrite the job's record and
+//! older releases drop unknown fields.
 
 use std::time::Duration;
 
@@ -14,7 +14,7 @@ use crate::session::Handle;
 
 const KIND: &str = "pause/1";
 
-/// The pause of a job. Times are durations since 1970, by the store's clock if it has one.
+/// A pause on a job. Times are relative to the Unix epoch, by the store's clock if it has one.
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Pause {
@@ -22,23 +22,23 @@ pub struct Pause {
     pub by: String,
     /// Why the job is paused.
     pub reason: String,
-    /// When the pause began.
+    /// When the pause started.
     pub since: Duration,
-    /// When the pause ends; `None` if it lasts until the job is resumed.
+    /// When the pause expires, or `None` if it lasts until the job is resumed.
     pub until: Option<Duration>,
-    /// When the pause before this one ended; zero if there was none.
+    /// When the previous pause ended, or zero if there was none.
     pub(crate) previous_end: Duration,
 }
 
-/// When a pause ends by itself.
+/// When a pause expires.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum PauseEnd {
     /// The pause lasts until the job is resumed.
     Never,
-    /// The pause lasts so long.
+    /// The pause lasts this long.
     After(Duration),
-    /// The pause ends at this time since 1970, by the store's clock if it has one.
+    /// The pause expires at this Unix time, by the store's clock if it has one.
     At(Duration),
 }
 
@@ -52,7 +52,7 @@ struct StoredPause {
 }
 
 impl Pause {
-    /// A freeze of the job's key. Its times are by the clock of this machine.
+    /// Represents a freeze on the job's key as a pause, using the local clock.
     pub(super) fn of_freeze(freeze: &Party) -> Self {
         let now = clock::wall();
         Self {
@@ -76,24 +76,25 @@ impl From<StoredPause> for Pause {
     }
 }
 
-/// The last pause of a job. It may have ended: the periods in it were not missed.
+/// The most recent pause. It matters even if it is over, because its periods were not missed.
 pub(super) async fn last(handle: &Handle, job: &Key) -> Result<Option<Pause>> {
     let Some(name) = name(job) else { return Ok(None) };
     match records::read::<StoredPause>(handle, &name, KIND).await {
         Ok((stored, _)) => Ok(stored.map(Pause::from)),
-        // A runner of a release needs a right only to the key of its job. It must still run.
+        // Credentials set up for an older release may only cover the job's key, and must keep
+        // working.
         Err(error) if matches!(error.kind(), ErrorKind::Denied | ErrorKind::Invalid) => Ok(None),
         Err(error) => Err(error),
     }
 }
 
-/// The key of the record with the pause of `job`.
+/// The key of the job's pause record.
 pub(crate) fn name(job: &Key) -> Option<Key> {
     name_under(records::PAUSE_OF, job)
 }
 
-/// Replaces the pause by the result of `change`, unless this is `None`. `change` gets the last
-/// pause, and the time of the store.
+/// Calls `change` with the last pause and the store's time, and stores the result unless it is
+/// `None`.
 pub(super) async fn change(
     handle: &Handle,
     job: &Key,

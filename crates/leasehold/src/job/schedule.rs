@@ -1,4 +1,4 @@
-//! When a job runs.
+//! Job schedules, and how they are stored in a job's record.
 
 use std::time::Duration;
 
@@ -13,7 +13,7 @@ use serde::{Deserialize, Serialize};
 use super::cron::Cron;
 use crate::records::millis;
 
-/// When a job runs: once in each period, or once for each version.
+/// When a job runs: once per period or once per version.
 #[derive(Debug, Clone)]
 pub struct Schedule(pub(super) When);
 
@@ -25,36 +25,37 @@ pub(super) enum When {
     Cron(Box<Cron>),
 }
 
-/// The times of a job around the present: see [`Job::times`](super::Job::times). They count from
-/// 1970.
+/// A job's previous and next scheduled times, relative to the Unix epoch. See
+/// [`Job::times`](super::Job::times).
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Times {
-    /// When the present period began. `None` before the first time of an expression with a year.
+    /// The start of the current period. `None` if an expression with a year has not matched yet.
     pub previous: Option<Duration>,
-    /// When the next period begins. `None` after the last time of an expression with a year.
+    /// The start of the next period. `None` if an expression with a year will not match again.
     pub next: Option<Duration>,
-    /// The name of the time zone whose clocks count.
+    /// The name of the schedule's time zone.
     pub zone: String,
-    /// How a cron expression was read, if Spring or Quartz read it differently, and how to write
-    /// the other meaning.
+    /// If Spring or Quartz would interpret the cron expression differently, explains how it was
+    /// interpreted and how to get the other meaning.
     pub note: Option<String>,
 }
 
 impl Schedule {
-    /// The shortest period.
+    /// The minimum period.
     pub const MIN_EVERY: Duration = Duration::from_secs(1);
-    /// The longest name of a version, in bytes.
+    /// The maximum length of a version name, in bytes.
     pub const MAX_VERSION: usize = 128;
 
-    /// Once in each period of `every`, from one second to ten years. Periods begin at multiples of
-    /// `every` since 1970, so a period of an hour begins with the hour, and a period of a day at
-    /// midnight in UTC. For a daily time on a local clock use [`Schedule::cron`], because summer
-    /// time moves it against UTC.
+    /// Creates a schedule that runs once per `every`, which can be one second to ten years.
+    ///
+    /// Periods are aligned to the Unix epoch, so hourly periods start on the hour and daily periods
+    /// at midnight UTC. For a local time of day, use [`Schedule::cron`], which follows daylight
+    /// saving time.
     ///
     /// # Errors
     ///
-    /// [`ErrorKind::Invalid`] if `every` is out of bounds.
+    /// Returns [`ErrorKind::Invalid`] if `every` is out of range.
     pub fn every(every: Duration) -> Result<Self> {
         if (Self::MIN_EVERY..=leasehold_core::Record::MAX_KEEP).contains(&every) {
             return Ok(Self(When::Every(every)));
@@ -63,16 +64,17 @@ impl Schedule {
         Err(invalid(format!("the period must be between {min} and ten years, not {every}")))
     }
 
-    /// Once for each version, which is right for migrations. The name has 1 to 128 bytes.
+    /// Creates a schedule that runs once per version, as for a migration. The name can be 1 to 128
+    /// bytes long.
     ///
-    /// A version that succeeded is not run again, even after a later version, until 64 other
-    /// versions have succeeded. A version that did not succeed before a later version did is run
-    /// again only if [`Job::retry_failed`](super::Job::retry_failed) allows it. A version that was
-    /// never tried is run, even after a later version.
+    /// A successful version does not run again, even after a later version, until 64 other versions
+    /// have succeeded. A version that was attempted but did not succeed before a later one did only
+    /// runs again if [`Job::retry_failed`](super::Job::retry_failed) allows it. A version that was
+    /// never attempted runs even after a later one.
     ///
     /// # Errors
     ///
-    /// [`ErrorKind::Invalid`] if the name is empty or too long.
+    /// Returns [`ErrorKind::Invalid`] if the name is empty or too long.
     pub fn version(name: &str) -> Result<Self> {
         if (1..=Self::MAX_VERSION).contains(&name.len()) {
             return Ok(Self(When::Version(name.to_owned())));
@@ -81,30 +83,29 @@ impl Schedule {
         Err(invalid(format!("a version must be 1 to {max} bytes long, not {}", name.len())))
     }
 
-    /// Once in each period that begins at a time of the cron expression `times`, in the time zone
-    /// `zone`, such as `Europe/Berlin` or `UTC`. The expression has five fields, six with the
-    /// second first, or seven with the year last. The
-    /// [guide](crate::guide::job#cron-expressions) lists the forms of cron, Spring and Quartz.
+    /// Creates a schedule whose periods start whenever the cron expression `times` matches in
+    /// `zone`, such as `Europe/Berlin` or `UTC`.
     ///
-    /// `CRON_TZ=ZONE` before the expression names the zone, if `zone` is `UTC` or the same.
-    /// `@every 5m` is [`Schedule::every`].
+    /// The expression has five fields, six with seconds first, or seven with the year last. The
+    /// [guide](crate::guide::job#cron-expressions) lists the supported cron, Spring and Quartz
+    /// syntax. A `CRON_TZ=ZONE` prefix sets the zone, provided that `zone` is `UTC` or the same
+    /// zone. `@every 5m` is equivalent to [`Schedule::every`].
     ///
-    /// **A job is due for its whole period**, so a first call at noon runs the job of the night.
-    /// [`Job::no_later_than`](super::Job::no_later_than) prevents this.
+    /// **A job is due for its whole period**, so a first call at noon runs the previous night's
+    /// job. Use [`Job::no_later_than`](super::Job::no_later_than) to prevent this.
     ///
-    /// If the expression has both a day of the month and a day of the week, a day has to match only
-    /// one of the two fields, as in cron. In an expression without a year, a day has to match
-    /// both if one of them begins with `*`.
+    /// As in cron, if both the day of the month and the day of the week are set, a day only has to
+    /// match one of them. It must match both if either starts with `*` and there is no year field.
     ///
-    /// When the clocks change, the rule is that of Debian's cron. Each fixed time comes once a day:
-    /// a skipped time comes right after the change, and a repeated time comes only at first. If the
-    /// hour or the minute is `*` or `*/N`, the times follow the clock. Some are then skipped, and
-    /// some come twice.
+    /// Daylight saving changes work as in Debian's cron. A fixed time occurs once a day: right
+    /// after the change if it is skipped, and only the first time if it is repeated. If the hour,
+    /// minute or second is `*` or `*/N`, the schedule follows the wall clock, so some times are
+    /// skipped and some occur twice.
     ///
     /// # Errors
     ///
-    /// [`ErrorKind::Invalid`] if the expression or the name of the zone cannot be read, and if this
-    /// machine does not know the zone.
+    /// Returns [`ErrorKind::Invalid`] if the expression is invalid or this machine does not know
+    /// the zone.
     #[cfg(feature = "cron")]
     pub fn cron(times: &str, zone: &str) -> Result<Self> {
         let find = |zone: &str| {
@@ -133,8 +134,8 @@ impl Schedule {
         Ok(Self(When::Cron(Box::new(Cron::parse(times, found).map_err(invalid)?))))
     }
 
-    /// The name of the time zone of a cron expression. `None` for [`Schedule::every`], also as
-    /// `@every`, and for a version.
+    /// Returns a cron expression's time zone, or `None` for a version or [`Schedule::every`]
+    /// (including `@every`).
     #[must_use]
     pub fn zone(&self) -> Option<&str> {
         match &self.0 {
@@ -144,7 +145,6 @@ impl Schedule {
         }
     }
 
-    /// The name of the version; `None` for a period.
     pub(super) fn version_name(&self) -> Option<&str> {
         if let When::Version(name) = &self.0 { Some(name) } else { None }
     }
@@ -158,10 +158,11 @@ impl Schedule {
         }
     }
 
-    /// The periods of a cron expression are found one by one, so only so many are counted.
+    /// The most cron periods to count, since they have to be enumerated.
     const COUNTED: u64 = 2000;
 
-    /// Whether a result of [`Schedule::periods`] is no lower bound. The release 0.1.0 counted 100.
+    /// Whether a count from [`Schedule::periods`] is exact rather than capped. 0.1.0 capped it at
+    /// 100.
     pub(super) const fn is_exact(count: u64) -> bool {
         count != Self::COUNTED && count != 100
     }
@@ -179,7 +180,7 @@ impl Schedule {
         (count, end)
     }
 
-    /// The period at `now`, which counts from 1970.
+    /// The period that contains the Unix time `now`.
     #[cfg_attr(
         not(feature = "cron"),
         expect(clippy::unnecessary_wraps, reason = "only a cron expression can have none")
@@ -194,13 +195,13 @@ impl Schedule {
     }
 }
 
-/// A schedule and the limits of a job, as its record has them. A reader finds the missed periods
-/// and the health by them.
+/// The stored form of a job's schedule and limits, from which readers compute its health and missed
+/// periods.
 #[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
 pub(super) struct StoredPlan {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     every: Option<u64>,
-    /// The expression and the zone.
+    /// The expression and time zone.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     cron: Option<(String, String)>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -213,12 +214,12 @@ pub(super) struct StoredPlan {
     too_long: Option<u64>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     alarm_after: Option<u64>,
-    /// The last run had another schedule.
+    /// The last run used a different schedule.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub(super) has_had_no_run: bool,
 }
 
-/// The limits of a job that only its health depends on.
+/// Limits that only affect a job's health.
 #[derive(Debug, Clone, Copy, Default)]
 pub(super) struct Alarms {
     pub(super) too_long: Option<Duration>,
@@ -233,7 +234,7 @@ impl StoredPlan {
             #[cfg(feature = "cron")]
             When::Cron(cron) => (None, Some((cron.text().to_owned(), cron.zone().to_owned()))),
         };
-        // Without a limit, a cron job may begin at any time of its period.
+        // Without a limit, a cron job may start at any time in its period.
         let late = policy.late.or(cron.is_some().then_some(Duration::MAX));
         Self {
             every,
@@ -264,7 +265,7 @@ impl StoredPlan {
         self.alarm_after.map(Duration::from_millis)
     }
 
-    /// `None` if this build or this machine cannot read it.
+    /// Returns `None` if this build or machine cannot parse the schedule.
     pub(super) fn schedule(&self) -> Option<Schedule> {
         #[cfg(feature = "cron")]
         if let Some((times, zone)) = &self.cron {

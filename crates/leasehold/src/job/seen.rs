@@ -1,4 +1,4 @@
-//! A job, as a client finds it that does not hold its lock.
+//! Reads a job's state without holding its lock, and detects runners that have died.
 
 use std::time::Duration;
 
@@ -14,11 +14,11 @@ use crate::{clock, records};
 pub(super) struct SeenJob {
     pub(super) state: JobState,
     pub(super) last: Run,
-    /// Whether the last run counts as running only because a quarantine may hide its hold.
+    /// Whether the last run is only treated as running because a quarantine may hide its hold.
     pub(super) is_in_doubt: bool,
-    /// The last pause. It may have ended.
+    /// The most recent pause, which may be over.
     pub(super) pause: Option<Pause>,
-    /// The time of the store.
+    /// The store's time.
     pub(super) now: Duration,
 }
 
@@ -28,13 +28,12 @@ impl SeenJob {
     }
 }
 
-/// The last run in the record of a job; `None` if there is none.
 pub(super) async fn last_of(handle: &Handle, key: &Key) -> Result<Option<Run>> {
     let (seen, _) = without_pause(handle, key).await?;
     Ok(seen.filter(|seen| seen.state.has_run()).map(|seen| seen.last))
 }
 
-/// Reads a job; `None` if it has no record and is not paused.
+/// Returns `None` if the job has no record and is not paused.
 pub(super) async fn look_at(handle: &Handle, key: &Key) -> Result<Option<SeenJob>> {
     let ((seen, now), pause) =
         futures::try_join!(without_pause(handle, key), pause::last(handle, key))?;
@@ -45,7 +44,7 @@ pub(super) async fn look_at(handle: &Handle, key: &Key) -> Result<Option<SeenJob
     Ok(seen.map(|seen| SeenJob { pause, ..seen }))
 }
 
-/// The job, and the time of the store.
+/// Reads the job and the store's time.
 async fn without_pause(handle: &Handle, key: &Key) -> Result<(Option<SeenJob>, Duration)> {
     let mut without_lock = None;
     loop {
@@ -59,7 +58,7 @@ async fn without_pause(handle: &Handle, key: &Key) -> Result<(Option<SeenJob>, D
             match is_under_way(handle, key, last.fence).await {
                 Ok(true) => {}
                 Ok(false) => {
-                    // The run may have ended since its record was read.
+                    // Read again, in case the run has just finished.
                     without_lock = Some(last.fence);
                     continue;
                 }
@@ -71,10 +70,10 @@ async fn without_pause(handle: &Handle, key: &Key) -> Result<(Option<SeenJob>, D
     }
 }
 
-/// Whether the run with this fence still holds its lock.
+/// Whether the run with this fencing token still holds the lock.
 async fn is_under_way(handle: &Handle, key: &Key, fence: Option<Fence>) -> Result<bool> {
     let holder = handle.holder(key).await?.filter(|holder| !holder.is_freeze());
-    // Some stores do not show fences.
+    // Some stores do not expose fencing tokens.
     Ok(holder.is_some_and(|holder| {
         holder.fence.is_none() || holder.fences().any(|it| Some(it) == fence)
     }))

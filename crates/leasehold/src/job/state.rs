@@ -1,4 +1,4 @@
-//! The record of a job.
+//! A job's stored record and its state transitions.
 
 use std::time::Duration;
 
@@ -14,36 +14,34 @@ use super::schedule::{Schedule, StoredPlan};
 use crate::recorder::stored::StoredRun;
 use crate::records::{self, millis};
 
-/// The kind of record that a job writes.
 pub(super) const KIND: &str = "job/1";
 
-/// The number of versions in the record that succeeded.
+/// How many successful versions the record keeps.
 const REMEMBERED: usize = 64;
 
-/// The number of versions in the record that were tried in vain.
+/// How many unsuccessful versions the record keeps.
 const REMEMBERED_FAILURES: usize = 32;
 
-/// The number of runs in a row that may die before a death counts as a failure.
+/// How many consecutive crashes are tolerated before a crash is treated as a failure.
 const DEATHS: u32 = 3;
 
-/// How much later than usual a run may begin, unless the job has a limit of its own.
+/// How much later than usual a run may start, unless the job sets a limit.
 pub(super) const GRACE: Duration = Duration::from_mins(5);
 
-/// How long a one-off job is listed after its success.
+/// How long a one-off job stays listed after it succeeds.
 const LISTED: Duration = Duration::from_hours(24 * 7);
 
-/// Why a job counts as failed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Failure {
     Died,
     NoRetryLeft,
     RetryIsLate,
     TooManyTries,
-    /// The job had failed before its last run, and has not succeeded since.
+    /// The job had already failed before its last run, and has not succeeded since.
     Earlier,
 }
 
-/// The record, as JSON. Times are milliseconds since 1970.
+/// The record, stored as JSON. Times are Unix milliseconds.
 #[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
 pub(super) struct JobState {
     period: String,
@@ -63,41 +61,41 @@ pub(super) struct JobState {
     interrupted: bool,
     #[serde(default)]
     pub(super) failures: u32,
-    /// How many runs in a row have died, of any period.
+    /// Consecutive crashes, across periods.
     #[serde(default)]
     deaths: u32,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     next: Option<u64>,
-    /// The versions that have had their run, the latest last.
+    /// Successful versions, oldest first.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     done: Vec<String>,
-    /// The versions that began and did not succeed before another version began, each with the
-    /// number of its failures. The latest is last.
+    /// Versions that had not succeeded when another one started, with their failure counts, oldest
+    /// first.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     tried: Vec<(String, u32)>,
-    // A release drops the fields below when it writes the record. No rule of a job depends on them.
-    /// Which try of its period this run is, from 1.
+    // Older releases drop the fields below when they write, so no scheduling rule depends on them.
+    /// The attempt number within the period, starting at 1.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     tries: Option<u32>,
-    /// The periods without a run before this one: when the first began, and their number.
+    /// The start and count of the periods missed before this one.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     missed: Option<(u64, u64)>,
-    /// When the last success before this run ended.
+    /// When the previous successful run ended.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     succeeded: Option<u64>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     plan: Option<StoredPlan>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(super) signal: Option<i32>,
-    /// The job had failed when this run began.
+    /// The job was already failing when this run started.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     failing: bool,
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     reached_max_hold: bool,
-    /// When the first run began, until one has succeeded.
+    /// When the first run started. Cleared once a run has succeeded.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     first: Option<u64>,
-    /// A version that was refused as too soon after this run, and when it may run.
+    /// A version that was rejected as too soon after this run, and when it may run.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     postponed: Option<(String, u64)>,
     /// Why the run failed, from [`failure::sanitized`].
@@ -109,10 +107,10 @@ pub(super) struct JobState {
 }
 
 impl JobState {
-    /// The state of a job that has never run, and that `owner` has asked for too late in `period`.
+    /// The state of a job that has never run, and that `owner` requested too late in `period`.
     ///
-    /// A release takes it for an interrupted run. No period has its empty name, so it decides
-    /// nothing about a run.
+    /// Older releases read this as an interrupted run. Its empty name matches no period, so it does
+    /// not affect scheduling.
     pub(super) fn unbegun(period: &Period, now: Duration, owner: &str, plan: StoredPlan) -> Self {
         Self {
             period_begins: period.begins.map(millis),
@@ -124,19 +122,19 @@ impl JobState {
         }
     }
 
-    /// Stands for the record of a paused job that has none. The store may have lost it, or the
-    /// release 0.1.0 has forgotten the job and left its pause.
+    /// A placeholder for a paused job without a record, which the store may have lost or 0.1.0 may
+    /// have deleted.
     pub(super) fn only_paused(pause: &Pause) -> Self {
         let period = Period::from(pause.since, None);
         Self::unbegun(&period, pause.since, &pause.by, StoredPlan::default())
     }
 
-    /// Whether a run has begun: see [`JobState::unbegun`].
+    /// False for a [`JobState::unbegun`] placeholder.
     pub(super) const fn has_run(&self) -> bool {
         !(self.period.is_empty() && self.fence == 0 && self.period_begins.is_some())
     }
 
-    /// The state as the next holder of the lock finds it. Nobody works on a run that has not ended.
+    /// The state as seen by the next lock holder, for whom an unfinished run means a crash.
     pub(super) fn without_runner(mut self) -> Self {
         if self.ended.is_none() {
             self.deaths = self.deaths.saturating_add(1);
@@ -147,7 +145,7 @@ impl JobState {
         self
     }
 
-    /// The state when a run begins.
+    /// The state after a run starts.
     pub(super) fn begun(self, period: &Period, now: Duration, owner: &str, fence: Fence) -> Self {
         let is_repeated = self.period == period.name;
         let failures = if is_repeated { self.failures } else { self.failures_before(&period.name) };
@@ -196,14 +194,14 @@ impl JobState {
         }
     }
 
-    /// The same beginning of a run with its plan. `missed` has the periods without a run before it.
+    /// Adds the plan and the preceding `missed` periods to a run that has just started.
     pub(super) fn planned(mut self, plan: StoredPlan, missed: Option<(Duration, u64)>) -> Self {
         (self.plan, self.missed) =
             (Some(plan), missed.map(|(first, count)| (millis(first), count)));
         self
     }
 
-    /// Whether the periods in the record are those of `schedule`.
+    /// Whether the record's periods come from `schedule`.
     pub(super) fn follows(&self, schedule: &Schedule) -> bool {
         if let Some(plan) = &self.plan {
             return plan.is_of(schedule);
@@ -214,8 +212,8 @@ impl JobState {
         })
     }
 
-    /// The state with the plan of a caller whose schedule has changed, and that finds nothing to
-    /// do in `period`. `None` if nothing has changed, and while a runner may write the record.
+    /// Applies the changed schedule of a caller that has nothing to do in `period`. Returns `None`
+    /// if nothing changed or a runner may still write the record.
     pub(super) fn replanned(
         &self,
         schedule: &Schedule,
@@ -228,7 +226,7 @@ impl JobState {
         }
         let mut state = self.clone();
         if self.follows(schedule) {
-            // The limit of lateness is not compared, because it grows while a caller waits.
+            // Ignore the lateness limit, which grows while a caller waits.
             let stored = self.plan.as_ref().filter(|it| it.at_least() != plan.at_least())?;
             plan.has_had_no_run = stored.has_had_no_run;
         } else {
@@ -237,20 +235,19 @@ impl JobState {
         Some(Self { plan: Some(plan), ..state })
     }
 
-    /// The state with a version that may run from `from` on. `None` if nothing has changed, and
-    /// while a runner may write the record.
+    /// Records that `version` may run after `from`. Returns `None` if nothing changed or a runner
+    /// may still write the record.
     pub(super) fn postponing(&self, version: &str, from: Duration) -> Option<Self> {
         let postponed = Some((version.to_owned(), millis(from)));
         let is_new = self.ended.is_some() && self.postponed != postponed;
         is_new.then(|| Self { postponed, ..self.clone() })
     }
 
-    /// The version that was asked for too soon and has not run since, and when it may run.
     pub(super) fn postponed(&self) -> Option<(String, Duration)> {
         self.postponed.clone().map(|(version, from)| (version, Duration::from_millis(from)))
     }
 
-    /// See [`JobStatus::has_failed`](super::JobStatus::has_failed). `state` is that of the run.
+    /// See [`JobStatus::has_failed`](super::JobStatus::has_failed).
     pub(super) fn failure(&self, state: RunState, now: Duration) -> Option<Failure> {
         let retries = self.plan().retries;
         match state {
@@ -268,20 +265,19 @@ impl JobState {
         }
     }
 
-    /// When the last success ended, or else when the first run began.
     pub(super) fn without_success_since(&self) -> Duration {
         self.last_success().unwrap_or(Duration::from_millis(self.first.unwrap_or(self.started)))
     }
 
-    /// Whether the job has had a single version, which succeeded. The jobs of a release do not
-    /// count, because their users expect them in the list.
+    /// Whether the job has had only one version, and it succeeded. Jobs written by older releases
+    /// are excluded, because their users expect them to stay listed.
     pub(super) const fn is_one_off(&self) -> bool {
         let is_done = self.period_begins.is_none() && matches!(self.ok, Some(true));
         let is_alone = self.done.len() == 1 && self.tried.is_empty() && self.postponed.is_none();
         is_done && is_alone && self.plan.is_some()
     }
 
-    /// Whether this is a one-off job that need not be listed any more.
+    /// Whether this is a one-off job that can be unlisted.
     pub(super) fn is_over(&self, now: Duration) -> bool {
         let is_old = |ended: Duration| ended.saturating_add(LISTED) < now;
         self.is_one_off() && self.last_success().is_some_and(is_old)
@@ -299,7 +295,7 @@ impl JobState {
         self.ended.filter(|_| self.ok == Some(true)).or(self.succeeded).map(Duration::from_millis)
     }
 
-    /// The run for the history.
+    /// Converts the run to a history entry.
     pub(super) fn past(&self) -> StoredRun {
         let is_only_run = self.is_one_off()
             && self.tries() == 1
@@ -326,7 +322,7 @@ impl JobState {
         if self.reached_max_hold { failure::MAX_HOLD } else { self.reason.as_deref().unwrap_or("") }
     }
 
-    /// The state when the run ended.
+    /// The state after the run finishes.
     pub(super) fn ended(mut self, now: Duration, outcome: Outcome, code: Option<i32>) -> Self {
         (self.ended, self.ok, self.code, self.deaths) = (Some(millis(now)), outcome.ok(), code, 0);
         self.interrupted = outcome == Outcome::Interruption;
@@ -339,8 +335,8 @@ impl JobState {
             self.done.push(self.period.clone());
             let forgotten = self.done.len().saturating_sub(REMEMBERED);
             self.done.drain(..forgotten);
-            // The work of an earlier version must not follow that of a later one. So a run of an
-            // earlier version that died or was given up counts as a failure from now on.
+            // An earlier version must not run after a later one, so earlier versions that crashed
+            // or were abandoned are now treated as failed.
             for (_, failures) in &mut self.tried {
                 *failures = (*failures).max(1);
             }
@@ -352,24 +348,23 @@ impl JobState {
         self.done.iter().any(|done| done == name)
     }
 
-    /// How many runs of a version failed before the last run, which was for another version.
+    /// The failure count of a version other than the last run's.
     pub(super) fn failures_before(&self, name: &str) -> u32 {
         let tried = self.tried.iter().find(|(version, _)| version == name);
         tried.map_or(0, |(_, failures)| *failures)
     }
 
-    /// Whether both states are of the same run.
+    /// Whether both states describe the same run.
     pub(super) const fn is_of(&self, run: &Self) -> bool {
         self.fence == run.fence
     }
 
-    /// Whether this state contains the end of a run, or follows from it.
+    /// Whether this state includes the result in `ended`, or is a successor of it.
     pub(super) fn remembers(&self, ended: &Self) -> bool {
         if self.is_of(ended) {
             return self.ok == ended.ok;
         }
-        // After a failure the job may be repeated or another period may begin. A version stays
-        // done.
+        // A failure may be followed by a retry or a new period, but a version stays done.
         ended.ok != Some(true)
             || self.is_done(&ended.period)
             || (ended.period_begins.is_some() && self.period != ended.period)
@@ -386,12 +381,12 @@ impl JobState {
         }
     }
 
-    /// The run, as it was recorded. The runner of an unfinished run may have died.
+    /// The run as recorded. If it is unfinished, its runner may have died.
     pub(super) fn run(&self) -> Run {
         let state = match (self.ok, self.interrupted) {
             _ if !self.has_run() => RunState::Missed,
             (Some(true), _) => RunState::Succeeded,
-            // The death of the runner counts as a failure.
+            // A crash that was counted as a failure.
             (Some(false), _) if self.ended.is_none() => RunState::Died,
             (Some(false), _) => RunState::Failed,
             (None, true) => RunState::Interrupted,
@@ -419,9 +414,8 @@ impl JobState {
     }
 
     pub(super) fn record(&self) -> Record {
-        // 96 versions of 128 bytes and an owner of 1024 fit into a record. Only control characters
-        // may not fit, because JSON makes them six times as long. The oldest versions are then
-        // forgotten earlier.
+        // 96 versions of 128 bytes and a 1024-byte owner always fit, unless they contain control
+        // characters, which JSON expands sixfold. In that case, drop the oldest versions early.
         let mut state = self.clone();
         loop {
             if let Some(record) = records::record(KIND, &state, Record::MAX_KEEP) {
@@ -435,7 +429,7 @@ impl JobState {
                 continue;
             }
             if done + tried == 0 {
-                // The rest is much smaller than the bound, unless another program wrote it.
+                // The rest is far below the limit, unless other software wrote it.
                 state.owner.clear();
                 state.period.clear();
             }
@@ -476,7 +470,7 @@ mod tests {
         assert_eq!(fail(twice, &two).failures, 1);
     }
 
-    /// A job that used up the memory of each host went from host to host.
+    /// Otherwise a job that exhausts memory would crash one host after another.
     #[test]
     fn deaths_in_a_row_become_failures() {
         let begin = |state: JobState, name: &str| {
@@ -494,7 +488,7 @@ mod tests {
             (Some(false), 1, RunState::Died)
         );
         assert_eq!(state.run().state, RunState::Running, "it may still run");
-        // Another version does not begin anew, because two versions may die in turns.
+        // A new version does not reset the count, because two versions may crash alternately.
         let other = begin(state, "v2");
         assert_eq!((other.failures, other.clone().without_runner().failures), (0, 1));
         let ended = other.ended(MINUTE, Outcome::Interruption, None);
@@ -516,7 +510,7 @@ mod tests {
         assert_eq!((again.failures, again.failures_before("v1")), (1, 0));
         let done = begin(again.ended(MINUTE, Outcome::Success, None), "v4");
         assert_eq!((done.failures_before("v1"), done.failures_before("v2")), (0, 1));
-        // The period of a time is not a version.
+        // A time-based period is not a version.
         let hour = Period::from(MINUTE, None);
         let failed =
             done.begun(&hour, MINUTE, "o", Fence::new(1)).ended(MINUTE, Outcome::Failure, None);
@@ -541,8 +535,7 @@ mod tests {
         }
     }
 
-    /// Another program can write such a record. Once, the end of its run was never written, and the
-    /// task went on for ever.
+    /// Other software can write such a record, and serializing it must still terminate.
     #[test]
     fn a_period_as_long_as_a_record_is_forgotten() {
         let period = "v".repeat(Record::MAX_BYTES);

@@ -1,4 +1,4 @@
-//! How a job is doing: its last runs, and when the next one is expected.
+//! Builds a job's status from its record and history.
 
 use std::time::Duration;
 
@@ -15,42 +15,42 @@ use super::state::{Failure, GRACE};
 use crate::recorder::stored::{self, StoredHistory, StoredRun};
 use crate::session::Handle;
 
-/// The durations of a job count after so many successes.
+/// How many successes are needed to estimate a job's duration.
 const ENOUGH_RUNS: usize = 3;
-/// Each version is other work. So it is too long only if it takes so much longer than those.
+/// Versions do different work, so one must take this much longer than the others to be too long.
 const SLACK_OF_A_VERSION: Duration = Duration::from_hours(1);
 
-/// A job with its last runs. Times are durations since 1970, by the store's clock if it has one.
+/// A job's status and recent runs. Times are relative to the Unix epoch, by the store's clock if it
+/// has one.
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct JobStatus {
-    /// The key.
+    /// The job's key.
     pub key: Key,
     /// The last run. Its state is [`RunState::Missed`] if the job has never run.
     pub last: Run,
-    /// The last 50 runs and the missed periods between and after them, the oldest first. Runs may be
-    /// missing if their clients turned the [history](crate::ClientBuilder::history) off.
+    /// The last 50 runs and any missed periods between or after them, oldest first. Runs may be
+    /// missing if their clients disabled [history](crate::ClientBuilder::history).
     pub runs: Vec<PastRun>,
-    /// When the job was read.
+    /// When the status was read.
     pub now: Duration,
-    /// When the last run ended that succeeded.
+    /// When the last successful run ended.
     pub last_success: Option<Duration>,
-    /// When the period begins in which the next run is expected. `None` during a pause without an
-    /// end, and for a version, unless one was asked for [too soon](super::Begin::TooSoon).
+    /// The start of the period in which the next run is expected. `None` during an indefinite
+    /// pause, and for a version unless one was requested [too soon](super::Begin::TooSoon).
     pub due_at: Option<Duration>,
-    /// When the job is overdue unless its next run begins; `None` as for `due_at`. With
-    /// [`Job::alarm_after`](super::Job::alarm_after): unless a run succeeds.
+    /// When the job becomes overdue unless a run starts (or succeeds, with
+    /// [`Job::alarm_after`](super::Job::alarm_after)). `None` in the same cases as `due_at`.
     pub overdue_at: Option<Duration>,
-    /// When the last run is too long if it still runs; `None` if nothing says how long it takes.
+    /// When the last run becomes too long if it is still running, or `None` if there is no limit.
     pub too_long_at: Option<Duration>,
-    /// The pause, while it lasts.
+    /// The current pause, if any.
     pub pause: Option<Pause>,
     pub(crate) failure: Option<Failure>,
-    /// The name of the health and its reason, if a gateway has determined them.
+    /// The health and its reason, if a gateway computed them.
     pub(crate) reported: Option<(&'static str, String)>,
-    /// The time of [`Job::alarm_after`](super::Job::alarm_after).
     pub(crate) alarm_after: Option<Duration>,
-    /// The version that was asked for too soon, and has not run since.
+    /// A version that was requested too soon and has not run since.
     pub(crate) postponed: Option<String>,
     /// See [`SeenJob::is_in_doubt`].
     pub(crate) is_in_doubt: bool,
@@ -58,41 +58,42 @@ pub struct JobStatus {
     pub(crate) unrecorded_until: Option<Duration>,
 }
 
-/// A run in the history of a job, or periods in a row that nobody ran.
+/// A run in a job's history, or a series of consecutive missed periods.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 #[non_exhaustive]
 pub struct PastRun {
-    /// The state of the run, or [`RunState::Missed`].
+    /// The run's state, or [`RunState::Missed`].
     pub state: RunState,
-    /// The period: a version, or the milliseconds since 1970 at which the period began.
+    /// The version, or the period's start in Unix milliseconds.
     pub period: String,
-    /// When the period began; `None` for a version.
+    /// When the period started, or `None` for a version.
     pub period_begins: Option<Duration>,
     /// The client that ran the job.
     pub owner: String,
-    /// The fence of the run.
+    /// The run's fencing token.
     pub fence: Option<Fence>,
-    /// When the run began, or the first missed period.
+    /// When the run or the first missed period started.
     pub started: Duration,
-    /// When the run ended, or the last missed period; `None` while it runs, and if its runner died.
+    /// When the run or the last missed period ended. `None` if it is still running or its runner
+    /// died.
     pub ended: Option<Duration>,
-    /// The exit code, if a program exited or could not start.
+    /// The exit code, if a command exited or could not start.
     pub code: Option<i32>,
-    /// The number of the signal, if the run failed because a signal killed its program.
+    /// The signal number, if the run failed because a signal killed its command.
     pub signal: Option<i32>,
     /// See [`Run::failure_reason`].
     pub failure_reason: Option<String>,
-    /// Which try of its period or version this was, from 1. Zero for missed periods.
+    /// The attempt number within the period or version, starting at 1. Zero for missed periods.
     pub tries: u32,
-    /// The number of missed periods; zero for a run.
+    /// The number of missed periods, or zero for a run.
     pub missed: u64,
-    /// If `false`, more periods may have been missed: those of a cron expression count up to 2000.
+    /// If `false`, `missed` is a lower bound. At most 2000 cron periods are counted.
     pub missed_is_exact: bool,
 }
 
 impl PastRun {
-    /// How long the run took, or has taken until `now`. `None` if its runner died, and for missed
-    /// periods.
+    /// Returns how long the run took, or has taken by `now`. Returns `None` for missed periods, or
+    /// if the runner died.
     #[must_use]
     pub fn duration(&self, now: Duration) -> Option<Duration> {
         let end = match self.state {
@@ -104,19 +105,19 @@ impl PastRun {
     }
 }
 
-/// The status of a job; `None` if it has no record.
+/// Returns `None` if the job has no record.
 pub(super) async fn status(handle: &Handle, key: &Key) -> Result<Option<JobStatus>> {
     let history = match stored::read(handle, key).await {
         Ok((history, _)) => history,
-        // The job has a status without its history.
+        // The history is optional.
         Err(error) if !error.is_transient() => StoredHistory::default(),
         Err(error) => return Err(error),
     };
     status_with(handle, key, history).await
 }
 
-/// The same for a caller that has read the history. The last run is that of the job's own record,
-/// which every runner writes.
+/// Like [`status`], with a history that was already read. The last run comes from the job's own
+/// record, which every runner writes.
 pub(crate) async fn status_with(
     handle: &Handle,
     key: &Key,
@@ -125,7 +126,6 @@ pub(crate) async fn status_with(
     Ok(seen::look_at(handle, key).await?.map(|seen| of(key, seen, stored)))
 }
 
-/// The status of a job with these earlier runs.
 pub(super) fn of(key: &Key, seen: SeenJob, mut stored: StoredHistory) -> JobStatus {
     let lasting = seen.lasting_pause().cloned();
     let SeenJob { state, last, is_in_doubt, pause, now } = seen;
@@ -143,7 +143,7 @@ pub(super) fn of(key: &Key, seen: SeenJob, mut stored: StoredHistory) -> JobStat
     let plan = state.plan();
     let (schedule, late) = (plan.schedule(), plan.late());
     let next = NextPeriod::after(&state, schedule.as_ref(), pause.as_ref());
-    // A period is missed when no run can begin in it any more.
+    // A period is only missed once no run can start in it.
     let until = late.zip(next.as_ref());
     let until = until.map_or(now, |(late, next)| next.too_late(schedule.as_ref(), now, late));
     for (from, until) in next::expected(&state, schedule.as_ref(), pause.as_ref(), until) {
@@ -159,7 +159,7 @@ pub(super) fn of(key: &Key, seen: SeenJob, mut stored: StoredHistory) -> JobStat
     let longest =
         plan.too_long().or_else(|| longest(&last, &runs).filter(|_| alarm_after.is_none()));
     let (postponed, from) = state.postponed().unzip();
-    // Neither a version nor a success is expected during a pause.
+    // No run is expected during a pause.
     let resumed = pause.as_ref().map_or(Some(Duration::ZERO), |pause| pause.until);
     let after = |since: Duration, limit| Some(since.max(resumed?).saturating_add(limit));
     let overdue_at = match (alarm_after, from) {
@@ -187,7 +187,7 @@ pub(super) fn of(key: &Key, seen: SeenJob, mut stored: StoredHistory) -> JobStat
     }
 }
 
-/// How long a run may take, if its owner has not said it.
+/// The default limit on a run's duration.
 fn longest(last: &Run, runs: &[PastRun]) -> Option<Duration> {
     let period =
         last.period_begins.zip(last.next).map(|(begins, next)| next.saturating_sub(begins));
@@ -212,7 +212,7 @@ fn missed(first: Duration, end: Duration, count: u64) -> PastRun {
     }
 }
 
-/// A run of the history. Only the `last` run of the job can still be under way.
+/// Converts a stored run. Only the `last` run can still be in progress.
 fn past(run: &StoredRun, last: &Run) -> PastRun {
     let (fence, started) =
         ((run.fence > 0).then(|| Fence::new(run.fence)), Duration::from_millis(run.began));
