@@ -1,5 +1,5 @@
-//! The callers of one process that want permits of a key: the permits in stock, and the queue for
-//! more. Nothing here waits or talks to the store.
+//! A client's local state for one rate limit: its cached permits and its queue of callers. This
+//! file does no I/O.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -18,87 +18,82 @@ use tokio::sync::{Notify, oneshot};
 
 use crate::clock;
 
-/// How long the limiter does not ask a store that is away.
+/// The backoff range during a store outage.
 const LEFT_ALONE: (Duration, Duration) = (Duration::from_millis(50), Duration::from_secs(1));
 
-/// How long a process relies on the reservation of another, which may give it back.
+/// How long to trust another process's reservation, which may be refunded.
 const REFUND_POLL: Duration = Duration::from_secs(1);
 
-/// The behaviour of a limiter while the store is away: it cannot be reached, does not answer within
-/// [`ANSWER`](super::ANSWER), or has no space left. Other trouble (credentials, a record of
-/// something else) is an error in both cases.
+/// What a limiter does during a store outage.
+///
+/// An outage means that the store is unreachable, does not respond within
+/// [`ANSWER`](super::ANSWER), or is out of space. Other failures, such as bad credentials or an
+/// incompatible record, are always errors.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub enum Away {
-    /// Each process keeps to the rate and the burst alone. The fleet can then use the rate as many
-    /// times as it has processes. [`Decision::alone`] is true for such permits.
+    /// Fail open: each process enforces the rate and burst by itself, so N processes can use N
+    /// times the rate. [`Decision::alone`] is true for these permits.
     Open,
-    /// Nothing is allowed. A try fails, and a wait goes on until the store is back.
+    /// Fail closed: non-waiting calls fail, and waiting calls wait until the store is back.
     Closed,
 }
 
-/// One client's part of the rate of a key.
 pub(super) struct Callers {
     pub(super) store: Arc<dyn Store>,
     pub(super) key: Key,
     pub(super) quota: Quota,
     pub(super) state: Mutex<LimiterState>,
-    /// Notified when the task may have to do something earlier than planned. A caller gave up, and
-    /// the next caller may need fewer permits. Or a call came that does not wait.
+    /// Wakes the task early when a non-waiting call arrives, or when a call is cancelled and the
+    /// next may need fewer permits.
     pub(super) changed: Notify,
 }
 
-/// Changed under the lock, in steps without an await.
 pub(super) struct LimiterState {
     pub(super) batch: Batch,
-    /// The callers that need the store, in the order of their calls.
+    /// Calls that need the store, in FIFO order.
     pub(super) queue: VecDeque<PermitCall>,
-    /// Whether a task serves the queue. Only this task talks to the store.
+    /// Whether a task is serving the queue. Only that task takes permits from the store.
     pub(super) served: bool,
-    /// The error of the last exchange, if it failed.
+    /// The error from the last exchange, if it failed.
     pub(super) failed: Option<Error>,
-    /// The reason why the store is away, and the time of the next question.
+    /// During an outage: its cause, and when to retry.
     pub(super) away: Option<(Error, Moment)>,
-    /// How long a store that is away is not asked.
     backoff: Backoff,
-    /// The permits that this process allows itself while the store is away.
+    /// The local rate limit used during an outage.
     pub(super) alone: Meter,
-    /// How this process waits when many others want the same permits.
+    /// The backoff under contention with other processes.
     crowd: Crowd,
-    /// The wait of the first call, and its reservation.
+    /// The first call's wait and reservation.
     pub(super) turn: Turn,
-    /// When to ask again whether others still have their reservations.
+    /// When to recheck other processes' reservations.
     recheck_at: Option<Moment>,
-    /// Each sender is dropped as soon as this process has no reservation.
+    /// These senders are dropped once this process has no reservation.
     closings: Vec<oneshot::Sender<()>>,
-    /// Whether the present exchange began because the last known state promised permits.
+    /// Whether the last known state predicted that the current exchange would get permits.
     pub(super) hopeful: bool,
-    /// The other rate and burst that was reported.
+    /// The conflicting rate and burst that was last logged.
     pub(super) told: Option<(Rate, u32)>,
-    /// Whether the log says that the store is away.
+    /// Whether the current outage has been logged.
     warned: bool,
 }
 
-/// A call that needs the store.
 pub(super) struct PermitCall {
     pub(super) permits: u32,
     pub(super) waits: bool,
-    /// When the caller gives up its wait.
+    /// The caller's deadline.
     pub(super) until: Option<Moment>,
     pub(super) away: Away,
-    /// Whether the present exchange also asks for the permits of this call.
+    /// Whether the current exchange includes this call's permits.
     pub(super) planned: bool,
     pub(super) answer: oneshot::Sender<Result<Decision>>,
 }
 
-/// The next step of the task.
 pub(super) enum NextStep {
-    /// Ask the store.
     Ask,
-    /// Ask the store, but not before this time.
     WaitUntil(Moment),
-    /// Give back the permits of a caller that has given up.
+    /// Return a cancelled caller's reserved permits.
     Refund(Reservation),
-    /// No caller needs the store. The task no longer serves the queue.
+    /// The queue is empty, so the task exits.
     End,
 }
 
@@ -123,17 +118,16 @@ impl Callers {
         Self { store, key, quota, state: Mutex::new(state), changed: Notify::new() }
     }
 
-    /// The same error, with the names of the store and the key.
+    /// Adds the store and key to an error.
     pub(super) fn named(&self, error: Error) -> Error {
         error.at(&self.store).about(&self.key)
     }
 
-    /// The error of the last exchange, if the store was in trouble.
     pub(super) fn trouble(&self) -> Option<Error> {
         self.state.lock().failed.clone()
     }
 
-    /// The next order: permits for the calls in the queue, and some ahead of demand.
+    /// Plans the next order: permits for the queued calls, plus some to prefetch.
     pub(super) fn plan(&self) -> Order {
         let now = clock::now();
         let mut state = self.state.lock();
@@ -151,13 +145,13 @@ impl Callers {
         order
     }
 
-    /// Reports once that other clients use the key with another rate or burst.
+    /// Warns once if other clients use a different rate or burst for this key.
     pub(super) fn compare(&self, rate: Rate, burst: u32) {
         let ours = self.quota;
         let theirs = (rate, burst);
         let mut state = self.state.lock();
         if ours.rate() != rate {
-            // The time of a reservation is right only for one rate.
+            // A reservation's time is only valid for one rate.
             state.turn.end();
         }
         if (ours.rate(), ours.burst()) != theirs && state.told != Some(theirs) {
@@ -172,7 +166,7 @@ impl Callers {
         }
     }
 
-    /// Lets the task give its reservation back. The channel is closed afterwards.
+    /// Tells the task to refund its reservation. The returned channel closes when it is done.
     pub(super) fn request_refund(&self) -> Option<oneshot::Receiver<()>> {
         let mut state = self.state.lock();
         state.served.then(|| {
@@ -183,7 +177,7 @@ impl Callers {
         })
     }
 
-    /// The next step of the task that serves the queue.
+    /// Decides what the serving task does next.
     pub(super) fn next(&self) -> NextStep {
         let now = clock::now();
         let mut state = self.state.lock();
@@ -218,7 +212,7 @@ impl Callers {
         if due > now { NextStep::WaitUntil(due) } else { NextStep::Ask }
     }
 
-    /// The task ends early, because its runtime is shut down. The waiting callers get an error.
+    /// Fails all queued calls because the task's runtime has shut down.
     pub(super) fn abandon(&self) {
         let mut state = self.state.lock();
         state.served = false;
@@ -226,7 +220,7 @@ impl Callers {
         state.closings.clear();
     }
 
-    /// Distributes the permits of an exchange that `began` then.
+    /// Distributes the permits from an exchange that started at `began`.
     pub(super) fn settle(&self, began: Moment, drawn: Drawn) {
         let now = clock::now();
         let mut state = self.state.lock();
@@ -250,7 +244,7 @@ impl Callers {
             }
             let spare = left.checked_sub(caller.permits).filter(|_| !blocked);
             if let Some(spare) = spare {
-                // If the caller gave up, its permits stay here for the others.
+                // A cancelled caller's permits remain available to the others.
                 let decision = state.batch.granted(now, spare);
                 left = if caller.answer.send(Ok(decision)).is_ok() { spare } else { left };
                 continue;
@@ -258,7 +252,7 @@ impl Callers {
             let decision = if caller.waits {
                 None
             } else if caller.planned && (blocked || !missed) {
-                // The exchange asked for these permits, and the store did not have them.
+                // The exchange requested these permits, but the store did not have them.
                 missed = true;
                 Some(behind(queued, state.batch.refused(now, left, caller.permits)))
             } else {
@@ -273,14 +267,13 @@ impl Callers {
             }
         }
         state.queue = stays;
-        // Reserved permits may be late already, so their rest does not go into the stock.
+        // Reserved permits may already be late, so leftovers are not cached.
         if earned == taken {
             state.batch.keep(began, left, taken);
         }
     }
 
-    /// Other clients were faster for the whole time. Calls that do not wait are refused, because
-    /// the permits went to others.
+    /// Denies all non-waiting calls after other clients won every attempt in an exchange.
     pub(super) fn yield_to_others(&self) {
         let now = clock::now();
         let mut state = self.state.lock();
@@ -300,13 +293,13 @@ impl Callers {
         state.queue = stays;
     }
 
-    /// Gives the error of the store to the callers that cannot wait any longer.
+    /// Handles a failed exchange, completing the calls that cannot keep waiting.
     pub(super) fn fail(&self, error: &Error) {
         let now = clock::now();
         let mut warns = false;
         let mut state = self.state.lock();
         if is_away(error) {
-            // The others get the error itself.
+            // Only warn if some caller will not see the error itself.
             let goes_on = |caller: &PermitCall| caller.waits || caller.away == Away::Open;
             warns = !state.warned && state.queue.iter().any(goes_on);
             state.warned |= warns;
@@ -322,13 +315,13 @@ impl Callers {
 }
 
 impl LimiterState {
-    /// The reservation that the next exchange asks for.
+    /// The reservation to request in the next exchange.
     pub(super) fn booking(&self, now: Moment) -> Option<Booking> {
         let waiters = self.queue.iter().take_while(|it| it.waits && !it.answer.is_closed());
         self.turn.booking(now, waiters.map(|caller| caller.permits), self.queue.front()?.until)
     }
 
-    /// When to ask the store, if the first call waits for `permits`.
+    /// When to contact the store, given that the first call is waiting for `permits`.
     fn next_question(&mut self, now: Moment, permits: u32) -> Moment {
         self.turn.waits(now);
         let look = self.turn.next_look(now, permits);
@@ -345,43 +338,42 @@ impl LimiterState {
         look.into_iter().chain(self.recheck_at).fold(now + wait.min(RECHECK), Moment::min)
     }
 
-    /// The sum of the permits that the queue needs.
+    /// The total permits that queued calls need.
     pub(super) fn queued(&self) -> u32 {
         self.needed_by(|_| true)
     }
 
-    /// The sum of the permits that some calls in the queue need. A call whose caller gave up needs
-    /// none, and leaves the queue soon.
+    /// The total permits needed by matching calls, ignoring cancelled ones.
     fn needed_by(&self, which: impl Fn(&PermitCall) -> bool) -> u32 {
         let calls = self.queue.iter().filter(|caller| !caller.answer.is_closed() && which(caller));
         calls.fold(0, |sum, caller| sum.saturating_add(caller.permits))
     }
 
-    /// The store answered.
+    /// Clears the outage state after a response.
     fn is_there(&mut self) {
         (self.failed, self.away, self.warned) = (None, None, false);
         self.backoff.reset();
     }
 
-    /// Whether the last known state of the store promises permits for the first call in the queue.
+    /// Whether the store's last known state has enough permits for the first call.
     pub(super) fn has_seen_enough(&self, now: Moment) -> bool {
         let first = self.queue.front().map_or(1, |caller| caller.permits);
         self.batch.wait_for(now, first, 0).is_some_and(|wait| wait.is_zero())
     }
 
-    /// Refuses a call if this process must not ask the store now, or if the store would certainly
-    /// refuse it. Earlier calls need `queued` permits.
+    /// Denies a call locally if this process is backing off or the store would certainly deny it.
+    /// Earlier calls need `queued` permits.
     pub(super) fn refuse(&self, now: Moment, permits: u32, queued: u32) -> Option<Decision> {
         let refusal = match self.crowd.until(now) {
             Some(until) => Some(self.batch.held_back(now, permits, until)),
             None if self.recheck_at.is_some_and(|at| at <= now) => None,
-            // The debt of the meter has the reserved permits already.
+            // The meter's debt already includes the reserved permits.
             None => self.batch.refuse(now, permits, queued.saturating_sub(self.turn.reserved())),
         };
         refusal.map(|refusal| behind(queued, refusal))
     }
 
-    /// Answers the calls in the queue without the store, as far as possible.
+    /// Completes as many queued calls as possible without the store.
     fn serve_alone(&mut self, now: Moment, error: &Error) {
         let (mut stays, mut before) = (VecDeque::new(), 0_u32);
         while let Some(caller) = self.queue.pop_front() {
@@ -397,13 +389,13 @@ impl LimiterState {
         self.queue = stays;
     }
 
-    /// How many permits the calls in the queue wait for that this process may allow alone.
+    /// The total permits that waiting fail-open calls need.
     pub(super) fn waiting_alone(&self) -> u32 {
         self.needed_by(|caller| caller.waits && caller.away == Away::Open)
     }
 
-    /// The answer to a call that does not need the store; `None` if the caller goes on waiting.
-    /// Earlier calls wait for `before` permits of this process.
+    /// Decides a call without the store, or returns `None` if it must keep waiting. Earlier calls
+    /// are waiting for `before` local permits.
     pub(super) fn decide_alone(
         &mut self,
         now: Moment,
@@ -434,13 +426,13 @@ impl LimiterState {
     }
 }
 
-/// The same refusal without the `queued` permits, which belong to earlier calls.
+/// Subtracts the `queued` permits, which belong to earlier calls, from a denial.
 const fn behind(queued: u32, mut refusal: Decision) -> Decision {
     refusal.remaining = refusal.remaining.saturating_sub(queued);
     refusal
 }
 
-/// Whether an error means that the store is away: see [`Away`].
+/// Whether an error is an outage as defined by [`Away`].
 pub(super) fn is_away(error: &Error) -> bool {
     error.is_transient()
 }

@@ -15,7 +15,7 @@ fn callers() -> Callers {
     Callers::new(store, Key::new("k").unwrap(), Quota::new(rate, 10).unwrap())
 }
 
-/// Adds a caller to the queue and plans an exchange for it.
+/// Queues a call as part of the current exchange.
 fn queue(callers: &Callers, permits: u32, waits: bool) -> Outcome {
     let (answer, outcome) = oneshot::channel();
     let caller =
@@ -93,7 +93,7 @@ fn a_lost_race_is_no_trouble_and_delays_later_tries() {
     assert_eq!(allowed(tries), Some(false));
     assert_eq!(allowed(waits), None, "the call goes on waiting");
     assert!(callers.state.lock().away.is_none() && callers.trouble().is_none());
-    // Until the end of the pause, only the other clients ask the store.
+    // During the backoff, this client does not contact the store.
     for away in [Away::Open, Away::Closed] {
         callers.state.lock().crowd.lost(clock::now() + std::time::Duration::from_mins(1));
         let (caller, _) = caller(1, away);
@@ -137,7 +137,7 @@ fn a_store_that_is_away_is_not_asked_for_a_while() {
     assert!(callers.state.lock().away.is_none() && callers.trouble().is_none());
 }
 
-/// Once, a slow log held up all callers.
+/// Otherwise a slow log would block all callers.
 #[test]
 fn a_store_that_is_away_is_logged_without_the_lock() {
     let callers = Arc::new(callers());
@@ -148,8 +148,8 @@ fn a_store_that_is_away_is_logged_without_the_lock() {
         result.store(looking.state.try_lock().is_some(), Ordering::Relaxed);
         std::io::sink()
     });
-    // With one subscriber, `tracing` asks only the thread that first logs a message whether anybody
-    // wants it. This may be the thread of another test, which has no subscriber.
+    // With a single subscriber, `tracing` only asks the first thread that logs a message whether it
+    // is enabled. That may be another test's thread, which has no subscriber.
     let _second = tracing::Dispatch::new(tracing::subscriber::NoSubscriber::new());
     let fail = || callers.fail(&away(ErrorKind::Unavailable));
     tracing::subscriber::with_default(log.finish(), fail);
@@ -186,7 +186,7 @@ fn without_the_store_the_calls_keep_their_order_too() {
     callers.state.lock().served = true;
     let decision = enqueue(&callers, tries).unwrap().expect("at once").unwrap();
     assert!(!decision.allowed, "six permits are left, but another call waits for eight");
-    // The meter of this process has the permits before the store is asked again.
+    // The local meter refills before the next store retry.
     let NextStep::WaitUntil(next) = callers.next() else { panic!("the call waits") };
     assert!(next < until, "{next:?} is not before {until:?}");
     callers.state.lock().alone = full();

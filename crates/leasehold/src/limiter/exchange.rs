@@ -1,5 +1,5 @@
-//! The exchanges of a limiter with the store. An exchange reads the debt of the fleet and writes
-//! the new one, in one step if the store can.
+//! A limiter's store requests. An *exchange* reads the shared debt and writes the new one,
+//! atomically if the store supports it.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -17,17 +17,16 @@ use crate::records;
 
 const ATTEMPT: &str = "limit";
 
-/// How often an exchange is repeated after trouble.
+/// The maximum number of failed attempts per exchange.
 const TRIES: u32 = 3;
-/// How long an exchange is repeated. The rest of [`ANSWER`] is for the last answer.
+/// How long to keep retrying. The rest of [`ANSWER`] is left for the last response.
 const REPEATED: Duration = Duration::from_millis(500);
-/// The waits between exchanges in which other clients were faster. This happens only if the store
-/// cannot take permits in one step.
+/// The backoff after a write conflict, on stores that cannot take permits atomically.
 const CONFLICT: (Duration, Duration) = (Duration::from_millis(1), Duration::from_millis(250));
-/// The waits between exchanges that failed.
+/// The backoff after an error.
 const TROUBLE: (Duration, Duration) = (Duration::from_millis(10), Duration::from_millis(40));
 
-/// Takes `permits` from the stock, or from the store when the call's turn comes.
+/// Takes `permits` from the local cache, or queues for the store.
 pub(super) async fn ask(
     callers: &Arc<Callers>,
     permits: u32,
@@ -49,8 +48,8 @@ pub(super) async fn ask(
     })
 }
 
-/// Answers at once if the store is not needed. Otherwise puts the call into the queue and makes
-/// sure that a task serves it.
+/// Returns the decision if the store is not needed. Otherwise queues the call, and starts the
+/// serving task if necessary.
 pub(super) fn enqueue(
     callers: &Arc<Callers>,
     caller: PermitCall,
@@ -81,13 +80,13 @@ pub(super) fn enqueue(
         drop(state);
         runtime.spawn(serve(ServiceTurn::new(callers)));
     } else if !waits {
-        // The task may sleep for seconds, until the first call can have its permits.
+        // The task may be sleeping for seconds until the first call's permits accrue.
         callers.changed.notify_one();
     }
     Ok(None)
 }
 
-/// The runtime of the caller. Without one, a timer panics.
+/// Returns an error outside a runtime, where a timer would panic.
 pub(super) fn runtime(callers: &Callers) -> Result<tokio::runtime::Handle> {
     tokio::runtime::Handle::try_current().map_err(|error| {
         let detail = "no tokio runtime is running. Use leasehold::blocking outside a runtime";
@@ -95,7 +94,7 @@ pub(super) fn runtime(callers: &Callers) -> Result<tokio::runtime::Handle> {
     })
 }
 
-/// Reads the state of the store. If the store is away, returns the state of this process.
+/// Reads the store's meter, or the local one when failing open.
 pub(super) async fn peek(callers: &Arc<Callers>, away: Away) -> Result<Decision> {
     runtime(callers)?;
     let seen = look(callers).await;
@@ -114,7 +113,7 @@ pub(super) async fn peek(callers: &Arc<Callers>, away: Away) -> Result<Decision>
     Ok(decision)
 }
 
-/// A call in the queue. Dropping it removes the call.
+/// Cancels a queued call on drop.
 struct QueuedCall<'a> {
     callers: &'a Callers,
     outcome: oneshot::Receiver<Result<Decision>>,
@@ -127,10 +126,8 @@ impl Drop for QueuedCall<'_> {
     }
 }
 
-/// Talks to the store as long as a caller needs it, with one exchange at a time.
-///
-/// This is a task of its own, so that a caller that gives up does not take the permits of the
-/// others with it.
+/// Serves the queue, one exchange at a time. This is a separate task so that cancelling one caller
+/// cannot lose the others' permits.
 async fn serve(mut turn: ServiceTurn) {
     let callers = Arc::clone(&turn.callers);
     loop {
@@ -145,7 +142,7 @@ async fn serve(mut turn: ServiceTurn) {
                 () = callers.changed.notified() => {}
             },
             NextStep::Refund(reservation) => {
-                // If this fails, the permits are lost like those of a dead waiter.
+                // If this fails, the permits are lost, as if the waiter had crashed.
                 let _ = within(ANSWER, refund(Arc::clone(&callers), reservation)).await;
                 callers.state.lock().batch.forget();
             }
@@ -158,8 +155,8 @@ async fn serve(mut turn: ServiceTurn) {
     }
 }
 
-/// The task's right to the queue. It exists before the task is spawned. A caller must not wait for
-/// a task that never ran, or that ended with its runtime.
+/// A drop guard created before the task is spawned, so that callers never wait for a task that did
+/// not start or was dropped with its runtime.
 struct ServiceTurn {
     callers: Arc<Callers>,
     over: bool,
@@ -179,12 +176,11 @@ impl Drop for ServiceTurn {
     }
 }
 
-/// One exchange, within [`ANSWER`], and the time at which it began. It is repeated if another
-/// client was faster, and a few times after trouble. `None` means that others were faster all the
-/// time, so the store is there.
+/// Performs one exchange within [`ANSWER`], retrying after conflicts and a few times after errors.
+/// Returns its start time and result, or `None` if the store is up but other clients always won.
 ///
-/// After a failure the permits count as taken, even if the write was not carried out. At worst they
-/// are lost. The next exchange reads the true state.
+/// After a failure, the permits are treated as taken even if the write never happened. At worst
+/// they are lost, and the next exchange reads the true state.
 async fn bring(callers: &Arc<Callers>) -> Result<Option<(Moment, Drawn)>> {
     let start = clock::now();
     let (mut conflict, mut trouble) = (random::backoff(CONFLICT), random::backoff(TROUBLE));
@@ -200,12 +196,11 @@ async fn bring(callers: &Arc<Callers>) -> Result<Option<(Moment, Drawn)>> {
             }
         };
         let answer = within(patience, metrics::request(ATTEMPT, taking)).await;
-        // If this process was paused, an answer may be here and still be too late. Its permits
-        // belong to a time that has passed.
+        // After a process pause, a response may be ready but too old for its permits to be valid.
         let answer = answer.filter(|_| clock::now() <= start + ANSWER);
         if booking.is_some() && !matches!(answer, Some(Ok(_))) {
-            // The store may have made a reservation that nobody will use. Like a new waiter, this
-            // one has to wait before it reserves again.
+            // The store may have made a reservation that will go unused. Wait like a new caller
+            // before reserving again.
             callers.state.lock().turn.end();
         }
         let pause = match answer {
@@ -241,9 +236,8 @@ async fn bring(callers: &Arc<Callers>) -> Result<Option<(Moment, Drawn)>> {
     }
 }
 
-/// Waits for `patience` at most. The request goes on after that, because it may have to connect
-/// first. If each attempt were cut off, a store that takes longer to connect to would be away for
-/// ever.
+/// Waits up to `patience`, but lets the request keep running. Otherwise a store that takes longer
+/// than that to connect would never become available.
 async fn within<T: Send + 'static>(
     patience: Duration,
     request: impl Future<Output = Result<T>> + Send + 'static,
@@ -256,8 +250,7 @@ fn late() -> Error {
     Error::new(ErrorKind::Unavailable, ATTEMPT, format!("no response within {ANSWER:?}"))
 }
 
-/// Takes the planned permits: in one step of the store, or by a read and a write. `None` means that
-/// another client wrote in between.
+/// Takes the planned permits atomically or by compare-and-set. Returns `None` on a conflict.
 async fn take(callers: &Callers, order: Order) -> Result<Option<Drawn>> {
     if let Taken::Drawn(drawn) = callers.store.take(&callers.key, &order).await? {
         if let Some(burst) = drawn.burst {
@@ -270,11 +263,11 @@ async fn take(callers: &Callers, order: Order) -> Result<Option<Drawn>> {
     Ok(write(callers, version, record).await?.then_some(drawn))
 }
 
-/// Reserves permits if the backlog allows it. `None` means that another client wrote in between.
+/// Reserves permits if the backlog allows it. Returns `None` on a conflict.
 async fn reserve(callers: &Callers, booking: Booking, contended: bool) -> Result<Option<Drawn>> {
     let (version, written, now) = read(callers).await?;
     if written.is_some_and(|meter| meter.quota().rate() != callers.quota.rate()) {
-        // The read has ended the turn, so the repetition is a plain order.
+        // `read` has cleared the turn, so the retry is a plain order.
         return Ok(None);
     }
     let (meter, _) = Meter::opened(callers.quota, written, now);
@@ -294,7 +287,7 @@ async fn refund(callers: Arc<Callers>, reservation: Reservation) -> Result<bool>
     write(&callers, version, written.and_then(|meter| reservation.refund(meter))).await
 }
 
-/// Writes the record, if there is one. `false` if another client has replaced this version.
+/// Writes the record, if any. Returns `false` on a conflict.
 async fn write(
     callers: &Callers,
     version: Option<Version>,
@@ -304,7 +297,7 @@ async fn write(
     callers.store.write(&callers.key, Provided::Unchanged(version), &record).await
 }
 
-/// The record's version and meter, and the time by the clock that the fleet uses.
+/// Returns the record's version and meter, and the shared clock's time.
 async fn read(callers: &Callers) -> Result<(Option<Version>, Option<Meter>, Now)> {
     let reading = callers.store.read(&callers.key).await?;
     let now = reading.at.map_or_else(|| Now::Own(clock::wall()), Now::Store);
@@ -324,19 +317,18 @@ async fn read(callers: &Callers) -> Result<(Option<Version>, Option<Meter>, Now)
     Ok((version, Some(meter), now))
 }
 
-/// The same meter in terms of `ours`, if both rates are equally fast, like `600/min` and `10/s`.
+/// Converts the meter to `ours` if the rates are equivalent, like `600/min` and `10/s`.
 fn respelled(meter: Meter, ours: Rate) -> Meter {
     let theirs = meter.quota().rate();
     let is_equal = u128::from(ours.permits()) * theirs.period().as_nanos()
         == u128::from(theirs.permits()) * ours.period().as_nanos();
     match Quota::new(ours, meter.quota().burst()) {
-        // An earlier time leaves the meter at its own.
+        // Passing an earlier time keeps the meter's own.
         Ok(quota) if is_equal => Meter::opened(quota, Some(meter), Now::Own(Duration::ZERO)).0,
         _ => meter,
     }
 }
 
-/// The meter of the store. Takes no permits.
 async fn look(callers: &Arc<Callers>) -> Result<Meter> {
     let reading = Arc::clone(callers);
     let looked = within(ANSWER, async move { read(&reading).await }).await;

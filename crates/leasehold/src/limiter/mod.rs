@@ -26,9 +26,9 @@ use crate::records;
 pub use callers::Away;
 use callers::Callers;
 
-/// A rate that all processes with the same store and key keep together.
+/// A rate limit shared by all processes that use the same store and key.
 ///
-/// Cloning is cheap. The limiters of one client and its clones share their permits if they have the
+/// Cloning is cheap. Limiters from one client or its clones share their permits if they have the
 /// same key, rate and burst.
 #[derive(Clone)]
 pub struct Limiter {
@@ -37,7 +37,7 @@ pub struct Limiter {
     away: Away,
 }
 
-/// The state that the limiters of a client share.
+/// State shared by a client's limiters.
 pub(crate) struct Limiters {
     groups: KeyGroups,
     known: Mutex<HashMap<(Key, Quota), Weak<Callers>>>,
@@ -57,87 +57,88 @@ impl Limiter {
         Ok(Self { shared, limiters: Arc::clone(limiters), away })
     }
 
-    /// The same limiter with another burst: how many permits can be taken at once after an idle
-    /// time. Default: the permits of one period of the rate.
+    /// Sets how many permits can be taken at once after an idle period. The default is one period's
+    /// worth.
     ///
     /// # Errors
     ///
-    /// [`ErrorKind::Invalid`] if the burst is not 1 to [`Quota::MAX_BURST`], or takes longer than
-    /// [`Quota::MAX_REFILL`] to earn.
+    /// Returns [`ErrorKind::Invalid`] if the burst is not between 1 and [`Quota::MAX_BURST`], or
+    /// takes longer than [`Quota::MAX_REFILL`] to refill.
     pub fn burst(self, burst: u32) -> Result<Self> {
         let Callers { store, key, quota, .. } = &*self.shared;
         let shared = self.limiters.share(store, key.clone(), quota.rate(), burst)?;
         Ok(Self { shared, ..self })
     }
 
-    /// The key.
+    /// Returns the key.
     #[must_use]
     pub fn key(&self) -> &Key {
         &self.shared.key
     }
 
-    /// The rate and the burst.
+    /// Returns the rate and burst.
     #[must_use]
     pub fn quota(&self) -> Quota {
         self.shared.quota
     }
 
-    /// The behaviour while the store is away.
+    /// Returns the policy for store outages.
     #[must_use]
     pub const fn away(&self) -> Away {
         self.away
     }
 
-    /// Takes `permits` if they are there, all of them or none, without waiting.
+    /// Takes `permits` if all of them are available, without waiting for a refill.
     ///
-    /// Many calls share one exchange with the store, and a call that would certainly be refused is
-    /// refused at once. A call never overtakes an [`acquire`](Self::acquire) of the same client.
+    /// Concurrent calls share a store request, and a call that would certainly be denied returns
+    /// immediately. This never overtakes the same client's [`acquire`](Self::acquire).
     ///
     /// # Cancel safety
     ///
-    /// If the future is dropped after the permits were granted, other callers in this process can
-    /// use them for the rest of their [`WINDOW`]. At worst they are lost. They are never given
-    /// twice.
+    /// If the future is dropped after the permits are granted, other callers in this process can
+    /// use them for the rest of their [`WINDOW`]. They may be lost, but are never granted twice.
     ///
     /// # Errors
     ///
-    /// [`ErrorKind::Invalid`] for zero permits or more than the burst. Otherwise the error of the
-    /// store, unless it is away and the limiter stays [open](Away::Open). If the outcome is
-    /// unknown, the permits count as taken.
+    /// Returns [`ErrorKind::Invalid`] if `permits` is zero or exceeds the burst. Returns store
+    /// errors, except during an outage if the limiter [fails open](Away::Open). If the outcome is
+    /// unknown, the permits are treated as taken.
     pub async fn try_acquire(&self, permits: u32) -> Result<Decision> {
         self.ask(permits, false, None).await
     }
 
-    /// Waits until `permits` are there, and takes them. The calls of one client are served in their
-    /// order. A call that other processes overtake reserves its permits, so that cheap calls cannot
-    /// starve it. It first waits as long as these permits take to accrue, so it can take twice that time.
+    /// Waits until `permits` are available, and takes them.
     ///
-    /// Cancel safe like [`Limiter::try_acquire`]. The call leaves the queue. Its reserved permits
-    /// go back, unless another process has reserved permits after them. Before the program ends,
-    /// [`Client::close`](crate::Client::close) waits for this.
+    /// A client's calls are served in order. If other processes keep overtaking a call, it reserves
+    /// its permits so that smaller requests cannot starve it. It first waits as long as those
+    /// permits take to accrue, so it can take twice that time.
+    ///
+    /// # Cancel safety
+    ///
+    /// Same as [`Limiter::try_acquire`]. A cancelled call leaves the queue, and its reservation is
+    /// refunded unless another process has reserved permits since. Call
+    /// [`Client::close`](crate::Client::close) before exiting to wait for the refund.
     ///
     /// # Errors
     ///
-    /// [`ErrorKind::Invalid`] for zero permits or more than the burst, and errors that do not go
-    /// away by waiting. While the store is away, the call goes on waiting or decides alone: see
-    /// [`Away`].
+    /// Returns [`ErrorKind::Invalid`] if `permits` is zero or exceeds the burst, and any permanent
+    /// store error. During an outage, the call keeps waiting or decides locally (see [`Away`]).
     pub async fn acquire(&self, permits: u32) -> Result<Decision> {
         self.ask(permits, true, None).await
     }
 
-    /// Like [`Limiter::acquire`], but waits at most for `wait`, and at least for one answer of the
-    /// store.
+    /// Waits up to `wait` for `permits`, but always long enough for one response from the store.
     ///
-    /// Cancel safe like [`Limiter::acquire`].
+    /// Cancel safety is the same as for [`Limiter::acquire`].
     ///
     /// # Errors
     ///
-    /// [`ErrorKind::TimedOut`] if the permits were not there in time; otherwise as for
-    /// [`Limiter::acquire`]. If the store was away at the end, the error has the kind of this
-    /// trouble, with its error as the source.
+    /// Returns [`ErrorKind::TimedOut`] if the permits are not available in time. If the store is
+    /// failing at that point, the error has the kind of the store's error instead, and that error
+    /// as its source. Otherwise fails like [`Limiter::acquire`].
     pub async fn acquire_within(&self, permits: u32, wait: Duration) -> Result<Decision> {
         let begun = clock::now();
-        // An exchange with the store takes its time. A short wait would take permits and lose them.
+        // No timeout for the first request, or a short wait would take permits and lose them.
         match self.try_acquire(permits).await {
             Ok(decision) if decision.allowed => return Ok(decision),
             Err(error) if !error.is_transient() => return Err(error),
@@ -167,13 +168,13 @@ impl Limiter {
         Err(self.shared.named(error))
     }
 
-    /// Reads how many permits the store has, and takes none. This is always one read.
+    /// Returns how many permits are available, without taking any.
     ///
-    /// Cancel safe: it only reads.
+    /// This always makes one read from the store, and is cancel safe.
     ///
     /// # Errors
     ///
-    /// The error of the store, unless it is away and the limiter stays [open](Away::Open).
+    /// Returns store errors, except during an outage if the limiter [fails open](Away::Open).
     pub async fn peek(&self) -> Result<Decision> {
         exchange::peek(&self.shared, self.away).await
     }
@@ -218,7 +219,7 @@ impl Limiters {
         Self { groups, known: Mutex::default() }
     }
 
-    /// Gives all reservations back. The time suffices for the present exchange and the refund.
+    /// Refunds all reservations. The timeout covers the current exchange and the refund.
     pub(crate) async fn refund(&self) {
         let refunds: Vec<_> =
             self.known.lock().values().filter_map(|it| it.upgrade()?.request_refund()).collect();
@@ -227,7 +228,7 @@ impl Limiters {
         }
     }
 
-    /// The state for this key and quota, which all its limiters share.
+    /// Returns the shared state for this key and quota.
     fn share(
         &self,
         store: &Arc<dyn Store>,
@@ -242,7 +243,7 @@ impl Limiters {
         if let Some(shared) = known.get(&(key.clone(), quota)).and_then(Weak::upgrade) {
             return Ok(shared);
         }
-        // A look at all keys for each new key would cost too much with many keys.
+        // Only prune when the map is full, because a scan per new key would be too slow.
         if known.len() == known.capacity() {
             known.retain(|_, shared| shared.strong_count() > 0);
         }
