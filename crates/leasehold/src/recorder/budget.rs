@@ -1,10 +1,10 @@
-//! The room that all histories of a store may take together.
+//! Limits the total size of a store's histories.
 //!
-//! A store cannot list its records, and a shared counter would cost a contended write for each new
-//! key. So the ledger has a sample of the records. A record is in the sample with a probability in
-//! proportion to its size, and then stands for a 128th of the budget. The hash of its name decides,
-//! so all clients agree, and a repeated write changes nothing. The estimate has a standard error of
-//! about 9 %. Times are milliseconds since 1970.
+//! Listing all records is not an option, and a shared counter would need a contended write for each
+//! new key, so a ledger keeps a sample instead. A record is sampled with a probability proportional
+//! to its size, and then represents 1/128 of the budget. Sampling uses a hash of the name, so all
+//! clients agree and repeated writes change nothing. The standard error is about 9%. Times are Unix
+//! milliseconds.
 
 use std::time::Duration;
 
@@ -22,45 +22,45 @@ use crate::session::Handle;
 pub(crate) const NAME: &str = "leasehold:budget";
 const KIND: &str = "budget/1";
 
-/// The budget in bytes, unless an operator has set another one.
+/// The default budget in bytes.
 const DEFAULT: u64 = 32 << 20;
-/// The number of samples of a budget that is used up.
+/// The number of samples in a full budget.
 const SAMPLES: u64 = 128;
-/// The bytes that a store needs for a record, beside its name and its value.
+/// The store's overhead per record, in bytes.
 const OVERHEAD: usize = 256;
 
 const HOUR: u64 = 60 * 60 * 1000;
-/// A shortage is noted for this time ahead, so that a store without room gets few writes.
+/// A shortage is recorded this far ahead, so that a full store gets few writes.
 const SHORTAGE: u64 = HOUR / 6;
-/// How long a client trusts its reading of the ledger, and a refusal of the store.
+/// How long a client caches the ledger, or the fact that the store is full.
 const FRESH: Duration = Duration::from_secs(5);
 const TRIES: usize = 8;
 
-/// How much the history may write.
+/// How much of the budget is left.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Room {
     Free,
-    /// Three quarters of the budget are used. A key with one hold that ended well keeps no history.
+    /// Three quarters are used. Keys with a single, normally released hold keep no history.
     Tight,
-    /// No record is created, and no record grows.
+    /// No records are created, and existing ones only grow enough to complete a hold.
     Full,
 }
 
-/// The id of a record, the bytes that it stands for, and the hour in which it expires.
+/// A record's ID, the bytes that it represents, and its expiry hour.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 struct Sample(u64, u64, u64);
 
 #[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
 pub(crate) struct Ledger {
-    /// When the first client wrote a history. Nothing is known about the incidents before.
+    /// When the first history was written. Earlier incidents are unknown.
     #[serde(default)]
     pub(crate) since: Option<u64>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     limit: Option<u64>,
-    /// Until this time, holds that ended well may have been left out.
+    /// Until this time, normally released holds may have been omitted.
     #[serde(default)]
     pub(crate) tight_until: u64,
-    /// Until this time, any hold of a new key may have been left out.
+    /// Until this time, any hold on a new key may have been omitted.
     #[serde(default)]
     pub(crate) full_until: u64,
     samples: Vec<Sample>,
@@ -76,8 +76,8 @@ impl Ledger {
         living.fold(0, |sum, sample| sum.saturating_add(sample.1))
     }
 
-    /// The room for the record `name`. Its own sample does not count. Otherwise a record in the
-    /// sample would be the first to yield, and the sample would stop growing while the others grow.
+    /// The room for `name`, ignoring its own sample. Otherwise sampled records would be limited
+    /// first, and the sample would stop growing while the other records grew.
     fn room(&self, name: &Key, now: u64) -> Room {
         let id = id_of(name);
         let own = self.samples.iter().find(|sample| sample.0 == id && sample.2 >= now / HOUR);
@@ -88,8 +88,7 @@ impl Ledger {
         }
     }
 
-    /// Notes that the record `name` has `bytes`, and is kept for `keep`. Small differences to its
-    /// sample change nothing.
+    /// Accounts for a record's size and retention, ignoring small changes.
     pub(super) fn charge(&mut self, name: &Key, bytes: usize, keep: Duration, now: u64) {
         let (id, share) = (id_of(name), (self.limit() / SAMPLES).max(1));
         let size = (bytes + name.as_str().len() + OVERHEAD) as u64;
@@ -105,7 +104,7 @@ impl Ledger {
         self.samples.extend(is_sampled.then_some(new));
     }
 
-    /// Notes that a hold was left out, because the history had only this room.
+    /// Records that a hold was omitted for lack of room.
     pub(super) const fn note_shortage(&mut self, room: Room, now: u64) {
         let until = match room {
             Room::Free => return,
@@ -118,7 +117,7 @@ impl Ledger {
     }
 }
 
-/// A number of 32 bits that is the same in all clients.
+/// A 32-bit ID that all clients agree on.
 fn id_of(name: &Key) -> u64 {
     hash(name.as_str()) >> 32
 }
@@ -127,12 +126,12 @@ pub(crate) async fn read(handle: &Handle) -> Result<Found<Ledger>> {
     store_wide::read(handle, NAME, KIND).await
 }
 
-/// Sets the budget of a shard. Returns `false` if other clients were faster each time.
+/// Sets a shard's budget. Returns `false` if every attempt hit a write conflict.
 pub(crate) async fn set_limit(handle: &Handle, bytes: u64) -> Result<bool> {
     Budget::default().write(handle, |ledger| ledger.limit = Some(bytes)).await
 }
 
-/// Gives back the room of deleted records.
+/// Removes deleted records from the ledger.
 pub(crate) async fn refund(handle: &Handle, names: &[Key]) -> Result<()> {
     let refund = |ledger: &mut Ledger| {
         for name in names {
@@ -142,11 +141,11 @@ pub(crate) async fn refund(handle: &Handle, names: &[Key]) -> Result<()> {
     Budget::default().write(handle, refund).await.map(drop)
 }
 
-/// The knowledge of a client about the ledger of one shard.
+/// A client's cached copy of one shard's ledger.
 #[derive(Debug, Default)]
 pub(super) struct Budget {
     state: Mutex<BudgetState>,
-    /// One task reads or writes at a time.
+    /// Serializes reads and writes.
     turn: tokio::sync::Mutex<()>,
 }
 
@@ -154,15 +153,15 @@ pub(super) struct Budget {
 struct BudgetState {
     /// `None` if this user cannot read the ledger.
     found: Option<Found<Ledger>>,
-    /// Whether the version in `found` is known to be old.
+    /// Whether the version in `found` is known to be stale.
     is_outdated: bool,
     fresh_until: Moment,
-    /// Until then the store is taken to have no room, whatever the ledger says.
+    /// Until this time, treat the store as full regardless of the ledger.
     refused_until: Moment,
 }
 
 impl Budget {
-    /// Reads the ledger, unless this was done a moment ago.
+    /// Reads the ledger unless the cache is fresh.
     pub(super) async fn refresh(&self, handle: &Handle) {
         let is_fresh = || {
             let state = self.state.lock();
@@ -189,7 +188,7 @@ impl Budget {
         found
     }
 
-    /// The room for the record `name` according to the last reading; `None` without a reading.
+    /// The room for `name` according to the cache, or `None` if nothing is cached.
     pub(super) fn room(&self, name: &Key, now: u64) -> Option<Room> {
         let state = self.state.lock();
         if clock::now() < state.refused_until {
@@ -200,13 +199,13 @@ impl Budget {
         )
     }
 
-    /// Notes that the store has refused a history for lack of room.
+    /// Records that the store rejected a write because it is full.
     pub(super) fn note_refusal(&self) {
         self.state.lock().refused_until = clock::now() + FRESH;
     }
 
-    /// Changes the ledger for a client that writes a history at `now`. Most changes have no effect
-    /// on the last reading, and then cost no request.
+    /// Updates the ledger for a history write. Most changes leave the cached copy unchanged, and
+    /// need no request.
     pub(super) async fn account(&self, handle: &Handle, now: u64, change: impl Fn(&mut Ledger)) {
         let change = |ledger: &mut Ledger| {
             ledger.since.get_or_insert(now);
@@ -243,7 +242,7 @@ impl Budget {
     }
 }
 
-/// The ledger after a change; `None` if it is the same.
+/// Returns the changed ledger, or `None` if `change` had no effect.
 fn changed(found: &Found<Ledger>, change: impl Fn(&mut Ledger)) -> Option<Ledger> {
     let old = found.body.clone().unwrap_or_default();
     let mut new = old.clone();

@@ -1,8 +1,8 @@
-//! The record with the incidents of all keys. Times are milliseconds since 1970.
+//! The record that lists incidents for all keys. Times are Unix milliseconds.
 //!
-//! An incident follows from a change of the history of its key. So the history has merged the
-//! reports of all processes, and a repeated release is no loss. Several processes may still report
-//! one incident, so each has an id.
+//! Incidents are derived from changes to a key's history, which has already merged all processes'
+//! reports, so a repeated release is not mistaken for a loss. Several processes may still report
+//! the same incident, so each has an ID.
 
 use std::collections::HashMap;
 use std::time::Duration;
@@ -21,36 +21,36 @@ use crate::session::Handle;
 const NAME: &str = "leasehold:incidents";
 const KIND: &str = "incidents/1";
 
-/// The bytes of an owner, a reason or a version, and the holds of a circle, that an incident keeps.
+/// The most bytes kept of an owner, reason or version, and the most holds kept of a cycle.
 const LONGEST_TEXT: usize = 160;
 const LONGEST_CIRCLE: usize = 8;
-/// No more incidents than these fit into a record.
+/// At most this many incidents fit in a record.
 const MOST: usize = 400;
-/// If a release is written so late, somebody may have taken its holder for dead.
+/// If a release is written this late, its holder may already have been reported dead.
 const LATE: u64 = 10_000;
 
-/// The way in which something ended badly.
-// Of two reports about a hold, the greater one counts.
+/// The kind of an incident.
+// If two reports about a hold differ, the later variant wins.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 #[non_exhaustive]
 pub enum IncidentKind {
-    /// A hold is gone without a word of its holder, which died or could not reach the store.
+    /// A hold disappeared without a release, because its holder died or could not reach the store.
     Died,
-    /// A holder noticed that it had lost its hold.
+    /// A holder noticed that it had lost its lock.
     Lost,
-    /// An operator ended a hold.
+    /// An operator broke a lock.
     Broken,
-    /// A run of a job failed.
+    /// A job run failed.
     Failed,
-    /// A run of a job was given up, for example after a signal.
+    /// A job run was abandoned, for example after a signal.
     Interrupted,
-    /// Holders waited for each other in a circle.
+    /// Holders were waiting for each other in a cycle.
     Deadlock,
 }
 
 impl IncidentKind {
-    /// The name in lower case: `died`, `lost`, `broken`, `failed`, `interrupted` or `deadlock`.
+    /// Returns `died`, `lost`, `broken`, `failed`, `interrupted` or `deadlock`.
     #[must_use]
     pub const fn as_str(self) -> &'static str {
         match self {
@@ -69,9 +69,9 @@ pub(crate) struct StoredIncident {
     id: u64,
     pub(crate) kind: IncidentKind,
     pub(crate) key: String,
-    /// When it happened, at the latest.
+    /// The latest time at which it can have happened.
     pub(crate) at: u64,
-    /// When the holder was last known to hold, if nobody saw the end.
+    /// When the holder was last seen, if its end was not observed.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) seen: Option<u64>,
     #[serde(default, skip_serializing_if = "String::is_empty")]
@@ -85,11 +85,10 @@ pub(crate) struct StoredIncident {
     /// The operator's reason for a break, or why a run failed.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub(crate) reason: String,
-    /// The keys of a deadlock, each with its holder.
+    /// A deadlock's keys and their holders.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(crate) circle: Vec<(String, String)>,
-    /// The earlier incidents of the same key and kind that had no room: their number, and the time
-    /// of the first.
+    /// The count and first time of earlier incidents with the same key and kind that did not fit.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) earlier: Option<(u64, u64)>,
 }
@@ -112,7 +111,7 @@ impl StoredIncident {
         }
     }
 
-    /// A hold without an end that the store does not have any more. It had ended by `at`.
+    /// An unfinished hold that the store no longer has. It had ended by `at`.
     pub(crate) fn death(key: &Key, hold: &StoredHold, at: u64) -> Self {
         let death = Self::new(id_of_hold(hold), IncidentKind::Died, key, at, &hold.owner);
         Self { seen: Some(hold.until), ..death }
@@ -141,7 +140,7 @@ impl StoredIncident {
         Some(Self { code: run.code, signal: run.signal, reason: run.reason.clone(), ..incident })
     }
 
-    /// All waiters of a circle give it the same id. The log gives it its time.
+    /// All waiters in a cycle compute the same ID. The time is set when it is logged.
     pub(super) fn deadlock(key: &Key, owner: &str, circle: &[(&Key, &Party)]) -> Self {
         let claims = circle.iter().filter_map(|(_, holder)| holder.claim.as_ref());
         let id = claims.map(id_of).fold(1, u64::wrapping_add);
@@ -164,7 +163,7 @@ impl StoredIncident {
     }
 }
 
-/// The tasks that pass a hold on have one claim, and each has its own fence.
+/// Tasks that hand off a hold share a claim, but have different fencing tokens.
 fn id_of_hold(hold: &StoredHold) -> u64 {
     hold.id ^ hold.fence.unwrap_or_default()
 }
@@ -172,9 +171,9 @@ fn id_of_hold(hold: &StoredHold) -> u64 {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum LogChange {
     Add(Box<StoredIncident>),
-    /// The hold with this id was released after all.
+    /// The hold with this ID turned out to have been released.
     Retract(u64),
-    /// The incidents of this key are deleted.
+    /// Deletes this key's incidents.
     Forget(Key),
     /// A client had to drop incidents.
     Gap,
@@ -186,12 +185,12 @@ impl From<StoredIncident> for LogChange {
     }
 }
 
-/// The bad ends that a history has.
+/// All incidents in a history.
 pub(crate) fn all_of(key: &Key, history: &StoredHistory) -> Vec<LogChange> {
     between(key, &StoredHistory::default(), history, 0)
 }
 
-/// The changes of the log that follow if the history `old` becomes `new` at `now`.
+/// The log changes that result when history `old` becomes `new`.
 pub(super) fn between(
     key: &Key,
     old: &StoredHistory,
@@ -220,7 +219,7 @@ pub(super) fn between(
     of_holds.chain(of_runs.map(LogChange::from)).collect()
 }
 
-/// The dead holders that the history `whole` has, and that its part `kept` has no room for.
+/// Dead holders that were dropped when `whole` was trimmed to `kept`.
 pub(super) fn dropped_deaths(
     key: &Key,
     whole: &StoredHistory,
@@ -238,9 +237,9 @@ pub(super) fn dropped_deaths(
 
 #[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
 pub(crate) struct IncidentLog {
-    /// The oldest first.
+    /// Oldest first.
     pub(crate) incidents: Vec<StoredIncident>,
-    /// Incidents until this time may have been dropped.
+    /// Incidents up to this time may have been dropped.
     #[serde(default)]
     pub(crate) cut: u64,
 }
@@ -278,7 +277,7 @@ impl IncidentLog {
         }
     }
 
-    /// The record of as much as fits.
+    /// Serializes as much as fits.
     fn record(&mut self, now: u64) -> Option<Record> {
         self.incidents.retain(|known| now.saturating_sub(known.at) <= HOLD_AGE);
         loop {
@@ -291,7 +290,8 @@ impl IncidentLog {
         }
     }
 
-    /// Repetitions go first and are counted. So a job that fails each minute hides no other key.
+    /// Collapses repeats into a count first, so that a job that fails every minute cannot hide
+    /// other keys.
     fn make_room(&mut self) {
         let mut places: HashMap<_, Vec<usize>> = HashMap::new();
         for (at, known) in self.incidents.iter().enumerate() {
@@ -312,7 +312,7 @@ pub(crate) async fn read(handle: &Handle) -> Result<Found<IncidentLog>> {
     store_wide::read(handle, NAME, KIND).await
 }
 
-/// Changes the log. Returns `false` if other clients were faster each time.
+/// Applies `changes`. Returns `false` if every attempt hit a write conflict.
 pub(crate) async fn write(handle: &Handle, changes: &[LogChange]) -> Result<bool> {
     if changes.is_empty() {
         return Ok(true);

@@ -1,6 +1,5 @@
-//! Collects the holds and the runs of a client, and writes them in the background: the history of
-//! each key, the incidents of the store, and the statistics for advice. A caller only waits for it
-//! at the end of a run and at its own end.
+//! Records a client's holds and job runs in the background: each key's history, the store's
+//! incidents, and statistics for TTL advice. Callers only wait for it after a run and at shutdown.
 
 pub(crate) mod budget;
 pub(crate) mod incident_log;
@@ -29,21 +28,21 @@ use crate::clock;
 use crate::records::millis;
 use crate::session::{Entry, Handle, Hold};
 
-/// The beginning of a hold is written after this time, so a short hold costs one write.
+/// Delay before writing a hold's start, so that a short hold needs only one write.
 const BEGUN: Duration = Duration::from_millis(50);
-/// From this length on, a hold counts for advice. A shorter one was hardly renewed.
+/// The minimum hold length for TTL statistics. Shorter holds have too few renewals.
 const LONG: Duration = Duration::from_secs(10);
-/// How many of the first keys of a client are read while it claims them. A program that takes one
-/// lock and ends then needs only a write, beside its release.
+/// A client prefetches the history of its first few keys while claiming them, so a process that
+/// takes one lock and exits only needs a write, concurrent with its release.
 const READ_AHEAD: usize = 8;
-/// How long anybody waits for news to be written.
+/// The timeout when waiting for a write.
 const PATIENCE: Duration = Duration::from_secs(2);
-/// The same after the end of a run. It is shorter, because runs are recorded by default.
+/// The timeout after a job run. It is shorter because runs are recorded by default.
 const RUN_PATIENCE: Duration = Duration::from_secs(1);
-/// The end of a hold is in the record at most so long after its beginning, if it came in between.
+/// If a hold ends soon after it starts, its end is written within this time of its start.
 pub(crate) const LAG: Duration = Duration::from_millis(1250);
 
-/// The recorder of one or more clients. When it is dropped, its tasks write their news and end.
+/// A recorder shared by one or more clients. On drop, its tasks flush and exit.
 pub(crate) struct Recorder(Arc<Writer>, Scope);
 
 impl fmt::Debug for Recorder {
@@ -52,12 +51,11 @@ impl fmt::Debug for Recorder {
     }
 }
 
-/// What a recorder records.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Scope {
     /// Only job runs, which is the default.
     Runs,
-    /// Also holds, deadlocks and the statistics for advice.
+    /// Also holds, deadlocks and TTL statistics.
     Everything,
 }
 
@@ -70,14 +68,14 @@ impl Recorder {
         self.1 == Scope::Everything
     }
 
-    /// Notes that a claim begins.
+    /// Called when a claim starts.
     pub(crate) fn expect(&self, key: &Key) {
         if !self.needs_a_session() {
             self.read_ahead(key);
         }
     }
 
-    /// Whether the store makes a connection for each request that comes without a session.
+    /// Whether the store opens a connection for every request made without a session.
     pub(crate) fn needs_a_session(&self) -> bool {
         self.0.store.guarantees().connects_sessions
     }
@@ -92,7 +90,7 @@ impl Recorder {
         }
     }
 
-    /// Notes the grant of a task that asked at `asked`.
+    /// Records a grant that was requested at `asked`.
     pub(crate) fn granted(self: &Arc<Self>, hold: &Hold, asked: Moment) -> RecordedHold {
         let (handle, entry) = (Arc::clone(hold.handle()), Arc::clone(hold.entry()));
         if self.needs_a_session() {
@@ -103,7 +101,7 @@ impl Recorder {
         RecordedHold { recorder: Arc::clone(self), handle, entry, hold: hold.into() }
     }
 
-    /// Notes the grant of a detached claim.
+    /// Records a detached grant.
     pub(crate) fn claimed(
         &self,
         claim: &Claim,
@@ -114,10 +112,10 @@ impl Recorder {
         self.report(&claim.key, beginning(claim, fence, terms, asked), None);
     }
 
-    /// Notes that a detached hold goes on. Its renewals of one minute are one write.
+    /// Records a detached hold's renewal. A minute's renewals share one write.
     pub(crate) fn renewed(&self, claim: &Claim, ttl: Duration) {
         let state = self.0.state.lock();
-        // The other half is for beginnings.
+        // Reserve the other half for new holds.
         let has_room = state.keys.len() < MOST_KEYS / 2 || state.keys.contains_key(&claim.key);
         drop(state);
         let (id, now) = (id_of(&claim.id), clock::now());
@@ -129,28 +127,28 @@ impl Recorder {
         }
     }
 
-    /// Notes that the wait of `owner` for `key` is part of a circle of these holds.
+    /// Records that `owner`'s wait for `key` is part of this deadlock cycle.
     pub(crate) fn deadlocked(&self, key: &Key, owner: &str, circle: &[(&Key, &Party)]) {
         let incident = StoredIncident::deadlock(key, owner, circle);
         self.0.shard_of(key).reporter.report(vec![incident.into()]);
     }
 
-    /// Notes the end of a detached hold, which another process may have got.
+    /// Records the end of a detached hold, which another process may have acquired.
     pub(crate) fn ended(&self, key: &Key, claim: &ClaimId, state: HoldState) {
         let (id, until) = (id_of(claim), local(clock::now()));
         self.report(key, StoredHold { id, until, state, ..StoredHold::default() }, None);
     }
 
-    /// Notes that an operator has ended the hold of `holder`.
+    /// Records that an operator broke a hold.
     pub(crate) fn broken(&self, key: &Key, holder: &Party, by: &str, reason: &str) {
         let (state, by, reason) = (HoldState::Broken, by.to_owned(), reason.to_owned());
         let hold = of_party(holder, local(clock::now()));
         self.report(key, StoredHold { state, by, reason, ..hold }, None);
     }
 
-    /// Notes the beginning or the end of a run.
+    /// Records a run's start or end.
     pub(crate) fn ran(&self, key: &Key, run: StoredRun) {
-        // The release that follows an end is written with it.
+        // Delay slightly, so that the release that follows shares the write.
         let due = clock::now() + BEGUN;
         self.0.note(key, true, |backlog| backlog.news.add_run(run, due));
         self.0.state.lock().last_run = clock::now();
@@ -179,7 +177,7 @@ impl Recorder {
             let due = match (is_end, now < backlog.paid) {
                 (true, _) => now,
                 (false, false) => now + BEGUN,
-                // On a busy key, most holds end before the next write.
+                // On a busy key, most holds are over before the next write.
                 (false, true) => now + PACE,
             };
             let entry = entry.cloned();
@@ -187,19 +185,18 @@ impl Recorder {
         });
     }
 
-    /// Drops the news of a key.
+    /// Discards a key's pending updates.
     pub(crate) fn forget(&self, key: &Key) {
         if let Some(backlog) = self.0.state.lock().keys.get_mut(key) {
             backlog.news = News::default();
         }
     }
 
-    /// Whether a guard of this process has a hold.
     pub(crate) fn has_guards(&self) -> bool {
         self.0.state.lock().keys.values().any(|backlog| backlog.news.has_a_guard())
     }
 
-    /// Waits until the record of `key` has the holds that have ended so far.
+    /// Waits until the holds on `key` that have ended so far are written.
     pub(crate) async fn written(&self, key: &Key) {
         let writes = self.0.state.lock().keys.get(key).map(|backlog| {
             backlog.writes + u64::from(backlog.is_writing) + u64::from(backlog.news.has_an_end())
@@ -210,7 +207,7 @@ impl Recorder {
         self.until(clock::now() + PATIENCE, is_done).await;
     }
 
-    /// Writes all news at once.
+    /// Writes all pending updates now.
     pub(crate) async fn flush(&self) {
         hurry(&mut self.0.state.lock());
         let reporters = || self.0.shards.iter().map(|shard| &shard.reporter);
@@ -222,7 +219,7 @@ impl Recorder {
             state.keys.values().all(|backlog| !backlog.is_urgent() || is_given_up(backlog))
                 && reporters().all(|reporter| reporter.is_done())
         };
-        // A program that did not ask for a history waits only once for a write that hangs.
+        // Unless the user enabled history, wait only once for a hung write.
         let end = match self.1 {
             Scope::Runs => self.0.state.lock().last_run + RUN_PATIENCE,
             Scope::Everything => clock::now() + PATIENCE,
@@ -265,7 +262,7 @@ fn hurry(state: &mut WriterState) {
     }
 }
 
-/// A hold that begins now.
+/// A hold that starts now.
 fn beginning(claim: &Claim, fence: Option<Fence>, terms: &Terms, asked: Moment) -> StoredHold {
     let now = clock::now();
     StoredHold {
@@ -282,7 +279,7 @@ fn beginning(claim: &Claim, fence: Option<Fence>, terms: &Terms, asked: Moment) 
     }
 }
 
-/// The hold of a party that the store shows at `now`.
+/// Converts a holder that the store reports at `now`.
 pub(crate) fn of_party(holder: &Party, now: u64) -> StoredHold {
     StoredHold {
         id: holder.claim.as_ref().map(id_of).unwrap_or_default(),
@@ -296,7 +293,7 @@ pub(crate) fn of_party(holder: &Party, now: u64) -> StoredHold {
     }
 }
 
-/// The hold of a guard. Dropping it notes the end.
+/// Tracks a guard's hold, and records its end on drop.
 #[derive(Debug)]
 pub(crate) struct RecordedHold {
     recorder: Arc<Recorder>,
@@ -312,7 +309,7 @@ impl RecordedHold {
         self.report(&hold);
     }
 
-    /// Notes the end of the work. The write then goes beside the release.
+    /// Records the end of the hold. The write runs concurrently with the release.
     pub(crate) fn end(&self) {
         let (mut hold, now) = (self.hold.lock(), clock::now());
         if !hold.goes_on() {
@@ -330,7 +327,7 @@ impl RecordedHold {
         self.report(&hold);
     }
 
-    /// Notes that the store did not have the hold any more when it was released.
+    /// Records that the release found the hold already lost.
     pub(crate) fn was_lost(&self) {
         let mut hold = self.hold.lock();
         if std::mem::replace(&mut hold.state, HoldState::Lost) != HoldState::Lost {
@@ -338,13 +335,13 @@ impl RecordedHold {
         }
     }
 
-    /// Notes that the hold goes on without its guard.
+    /// Records that the hold continues without its guard.
     pub(crate) fn detach(&self) {
         let mut hold = self.hold.lock();
         self.recorder
             .0
             .note(&self.entry.claim.key, false, |backlog| backlog.news.detach(&hold, clock::now()));
-        // The drop then reports nothing.
+        // Makes the drop a no-op.
         hold.state = HoldState::Ended;
     }
 

@@ -1,4 +1,4 @@
-//! The news about one key that this process has not written yet.
+//! The updates to one key's history that this process has not written yet.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -11,37 +11,34 @@ use super::stored::{
 };
 use crate::session::Entry;
 
-/// The greatest number of reports with a beginning, and of those without one.
+/// The limit on reports with a start time, and separately on those without.
 const MOST: usize = KEPT + 14;
 
-/// The time between two writes of a key. A key that was quiet has two writes at once, so that the
-/// end of a hold does not wait for its beginning.
+/// The interval between writes for a key. An idle key may write twice in a row, so that a hold's
+/// end is not delayed by its start.
 pub(super) const PACE: Duration = Duration::from_secs(1);
-/// After so many failures in a row, about ten minutes, the news are dropped.
+/// Updates are dropped after this many consecutive failures (about ten minutes).
 pub(super) const FAILURES: u32 = 25;
 
-/// The pause after so many failures in a row.
 pub(super) fn pause_after(failures: u32) -> Duration {
     (PACE * (1 << failures.min(6)) / 2).min(Duration::from_secs(30))
 }
 
-/// The times of news count from here. A hold may be older than the clock of this machine.
+/// An offset for local times, because a hold may predate this machine's monotonic clock.
 const ORIGIN: u64 = 1 << 44;
 
-/// A moment as a time of news. They get the times of the store when they are written.
+/// Converts a moment to a local time, which is translated to the store's time when written.
 pub(super) const fn local(moment: Moment) -> u64 {
     ORIGIN + moment.as_nanos() / 1_000_000
 }
 
-/// A report about a hold.
 #[derive(Debug, Clone)]
 pub(super) struct HoldReport {
     pub(super) hold: StoredHold,
-    /// The claim, if the report is from its guard.
+    /// The claim, if the report comes from its guard.
     pub(super) entry: Option<Arc<Entry>>,
-    /// When it should be written.
     pub(super) due: Moment,
-    /// Whether the record has had the hold.
+    /// Whether the hold has been written before.
     pub(super) is_written: bool,
 }
 
@@ -50,18 +47,17 @@ impl HoldReport {
         self.entry.is_some()
     }
 
-    /// Whether the hold is known to have ended badly.
     fn is_bad(&self) -> bool {
         use HoldState::{Broken, Died, Lost};
         self.hold.began.is_some() && matches!(self.hold.state, Died | Lost | Broken)
     }
 
-    /// Whether a guard of this process will report the end.
+    /// Whether a local guard will report the end.
     fn is_guarded(&self) -> bool {
         self.is_own() && self.hold.goes_on()
     }
 
-    /// Ends the hold of a guard that is lost, and that its owner has not dropped.
+    /// Marks the hold as lost if its guard has lost the lock but has not been dropped.
     fn notice_loss(&mut self, now: Moment) {
         let Some(entry) = self.entry.as_ref().filter(|_| self.hold.goes_on()) else { return };
         if !entry.is_good(now) {
@@ -71,16 +67,15 @@ impl HoldReport {
     }
 }
 
-/// The news of a key.
+/// A key's pending updates.
 #[derive(Debug, Default)]
 pub(super) struct News {
     holds: Vec<HoldReport>,
-    /// The number of holds that had no room in `holds`.
+    /// How many holds did not fit in `holds`.
     pub(super) left_out: u64,
     runs: Vec<StoredRun>,
-    /// When the runs should be written.
     runs_due: Option<Moment>,
-    /// The statistics for advice.
+    /// Statistics for TTL advice.
     pub(super) experience: Option<Box<Experience>>,
 }
 
@@ -107,7 +102,7 @@ impl News {
         };
         let at = self.holds.iter().position(may_go).unwrap_or(self.holds.len() - 1);
         let dropped = self.holds.remove(at);
-        // The process that saw the beginning counts a hold. A guard reports it again at its end.
+        // Only the process that saw the start counts a hold. A guard reports it again when it ends.
         self.left_out += u64::from(has_begun && !dropped.is_guarded() && !dropped.is_written);
     }
 
@@ -120,22 +115,22 @@ impl News {
         self.experience.get_or_insert_default().merge(seen);
     }
 
-    /// Notes that the guard of this hold will report no end.
+    /// Records that this hold's guard will not report its end.
     pub(super) fn detach(&mut self, hold: &StoredHold, now: Moment) {
         if let Some(at) = hold.find(true, self.holds.iter().map(|it| &it.hold)) {
-            // The next write lists the key, also if the process ends now.
+            // Due now, so that the key is added to the watch list even if the process exits.
             (self.holds[at].entry, self.holds[at].due) = (None, now);
             self.holds[at].hold.until = local(now);
         }
     }
 
-    /// When the next write should begin.
+    /// When the next write is due.
     pub(super) fn due(&self) -> Option<Moment> {
         let counts = (self.left_out > 0 || self.experience.is_some()).then_some(Moment::ORIGIN);
         self.holds.iter().map(|report| report.due).chain(self.runs_due).chain(counts).min()
     }
 
-    /// Makes all due that the record lacks, and returns whether there is such a thing.
+    /// Makes everything unwritten due now, and returns whether anything is due.
     pub(super) fn hurry(&mut self, now: Moment) -> bool {
         for report in &mut self.holds {
             report.notice_loss(now);
@@ -147,7 +142,7 @@ impl News {
         self.due().is_some_and(|due| due <= now)
     }
 
-    /// Whether a hold has ended that the record lacks.
+    /// Whether a run or the end of a hold is unwritten.
     pub(super) fn has_an_end(&self) -> bool {
         self.holds.iter().any(|report| !report.hold.goes_on()) || !self.runs.is_empty()
     }
@@ -156,12 +151,12 @@ impl News {
         self.holds.iter().any(HoldReport::is_guarded)
     }
 
-    /// Whether a hold goes on, and if so, whether such a hold outlives this process.
+    /// `None` if no hold is active. Otherwise, whether an active hold outlives this process.
     pub(super) fn going_on(&self) -> Option<bool> {
         self.holds.iter().filter(|report| report.hold.goes_on()).map(|it| !it.is_own()).max()
     }
 
-    /// Takes out the news for a write. The holds of guards stay until their ends.
+    /// Takes the updates for a write. Guarded holds stay until they end.
     pub(super) fn take(&mut self, now: Moment) -> Self {
         let mut taken = std::mem::take(self);
         for mut report in std::mem::take(&mut taken.holds) {
@@ -181,11 +176,11 @@ impl News {
         taken
     }
 
-    /// Takes back the news of a write that did not happen.
+    /// Restores the updates from a write that did not happen.
     pub(super) fn put_back(&mut self, older: Self) {
         let newer = std::mem::replace(self, older);
         for mut report in newer.holds {
-            // `take` has counted on the write.
+            // `take` assumed that the write would succeed.
             let known = report.hold.find(true, self.holds.iter().map(|it| &it.hold));
             report.is_written &= known.is_none();
             self.add_hold(report);
@@ -203,11 +198,11 @@ impl News {
         !self.runs.is_empty()
     }
 
-    /// Whether the news are rare or the record is misleading without them. They are then written
-    /// whatever other clients have written.
+    /// Whether to bypass the shared write rate, because the updates are rare or the record would be
+    /// misleading without them.
     pub(super) fn cannot_wait(&self, history: &StoredHistory) -> bool {
         let counts = |report: &HoldReport| {
-            // Without its refresh, a hold would seem to have lapsed.
+            // Without its refresh, a hold would appear to have expired.
             (report.is_written && report.is_guarded())
                 || report.is_bad()
                 || history.is_ended_by(&report.hold, report.is_own())
@@ -215,7 +210,7 @@ impl News {
         self.has_runs() || self.holds.iter().any(counts)
     }
 
-    /// Adds the news to a history. `time` turns a time of news into one of the store.
+    /// Applies the updates to a history. `time` converts local times to the store's.
     pub(super) fn tell(&self, history: &mut StoredHistory, time: impl Fn(u64) -> u64) {
         for report in &self.holds {
             let (began, until) = (report.hold.began.map(&time), time(report.hold.until));

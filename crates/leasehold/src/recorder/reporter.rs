@@ -1,5 +1,5 @@
-//! The task that writes the incidents and the watched keys of a client, for one shard. It collects
-//! those of all keys, and writes at most once a second.
+//! The task that writes a client's incidents and watched keys to one shard. It batches all keys,
+//! and writes at most once a second.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -15,9 +15,9 @@ use super::watch_list;
 use crate::clock;
 use crate::session::Handle;
 
-/// A key is watched when its hold has lasted so long. Most holds are shorter, and cost nothing.
+/// A key is watched once its hold has lasted this long, so most holds cost nothing.
 const WATCHED_AFTER: Duration = Duration::from_secs(1);
-/// The greatest number of changes that wait. The log has no room for more.
+/// The limit on pending changes, which matches the log's capacity.
 const MOST_CHANGES: usize = 400;
 
 #[derive(Debug)]
@@ -25,7 +25,7 @@ pub(super) struct Reporter {
     handle: Arc<Handle>,
     outbox: Mutex<Outbox>,
     wake: Notify,
-    /// Tells that a write has ended.
+    /// Notified after each write.
     progress: Arc<Notify>,
 }
 
@@ -35,19 +35,19 @@ struct Outbox {
     changes: Vec<LogChange>,
     /// Whether changes were dropped since the last write.
     has_a_gap: bool,
-    /// When each key should be listed, and whether its hold outlives this process.
+    /// When to list each key, and whether its hold outlives this process.
     keys: BTreeMap<Key, (Moment, bool)>,
     has_a_task: bool,
-    /// Whether a write is under way that the end of the process waits for.
+    /// Whether a write that shutdown must wait for is in progress.
     is_writing: bool,
-    /// Until then no write has a pause before it, because the process may end.
+    /// Until this time, writes are not delayed, because the process may be exiting.
     urgent_until: Moment,
     /// Whether all clients are gone.
     has_ended: bool,
 }
 
 impl Outbox {
-    /// Whether something would be lost if the process ended now.
+    /// Whether exiting now would lose something.
     fn owes(&self) -> bool {
         !self.changes.is_empty() || self.keys.values().any(|(_, is_detached)| *is_detached)
     }
@@ -60,7 +60,6 @@ impl Outbox {
     }
 }
 
-/// The work of one write.
 struct Batch {
     changes: Vec<LogChange>,
     keys: Vec<Key>,
@@ -84,7 +83,7 @@ impl Reporter {
         }
     }
 
-    /// Notes that the history of `key` has a hold without an end.
+    /// Called when the history of `key` has an unfinished hold.
     pub(super) fn watch(self: &Arc<Self>, key: &Key, is_detached: bool) {
         let due = clock::now() + WATCHED_AFTER;
         self.change(|outbox| {
@@ -92,12 +91,12 @@ impl Reporter {
         });
     }
 
-    /// Notes that all holds in the history of `key` have ended.
+    /// Called when all holds in the history of `key` have ended.
     pub(super) fn unwatch(&self, key: &Key) {
         self.outbox.lock().keys.remove(key);
     }
 
-    /// Lets the writes until `until` begin at once.
+    /// Disables write delays until `until`.
     pub(super) fn hurry(&self, until: Moment) {
         self.outbox.lock().urgent_until = until;
         self.wake.notify_one();
@@ -108,7 +107,7 @@ impl Reporter {
         self.wake.notify_one();
     }
 
-    /// Whether the process may end.
+    /// Whether the process can exit.
     pub(super) fn is_done(&self) -> bool {
         let outbox = self.outbox.lock();
         !outbox.has_a_task || !(outbox.is_writing || outbox.owes())
@@ -119,7 +118,7 @@ impl Reporter {
         change(&mut outbox);
         let runtime = tokio::runtime::Handle::try_current().ok().filter(|_| !outbox.has_a_task);
         outbox.has_a_task |= runtime.is_some();
-        // A runtime that was shut down drops the task at once.
+        // Unlock first, because a runtime that has shut down drops the task immediately.
         drop(outbox);
         match runtime {
             Some(runtime) => drop(runtime.spawn(ReporterTask(Some(Arc::clone(self))).run())),
@@ -127,7 +126,7 @@ impl Reporter {
         }
     }
 
-    /// `rests` is the end of the pause after the last write.
+    /// `rests` is when the delay after the last write is over.
     fn next_step(&self, rests: Moment) -> ReporterStep {
         let (mut outbox, now) = (self.outbox.lock(), clock::now());
         let is_urgent = (outbox.has_ended || now < outbox.urgent_until) && outbox.owes();
@@ -152,7 +151,7 @@ impl Reporter {
         ReporterStep::Write(Batch { changes, keys, is_urgent })
     }
 
-    /// Returns the number of failures in a row.
+    /// Returns the new number of consecutive failures.
     async fn write(&self, Batch { changes, keys, is_urgent }: Batch, failures: u32) -> u32 {
         let (logged, listed) = futures::join!(
             incident_log::write(&self.handle, &changes),
@@ -183,7 +182,7 @@ impl Reporter {
     }
 }
 
-/// Lets another task begin if the runtime drops this one.
+/// Lets a new task start if the runtime drops this one.
 struct ReporterTask(Option<Arc<Reporter>>);
 
 impl ReporterTask {

@@ -1,5 +1,5 @@
-//! The records with the statistics for advice. They are apart from the history, because a release
-//! rewrites them and drops the fields that it does not know.
+//! Stores statistics for TTL advice. They are separate from the history, because older releases
+//! drop unknown fields when they rewrite it.
 
 use std::time::Duration;
 
@@ -14,16 +14,16 @@ use crate::session::Handle;
 pub(crate) const KIND: &str = "experience/1";
 pub(crate) const LIST_KIND: &str = "experiences/1";
 
-/// How long they are kept after the last hold.
+/// The retention after the last hold.
 pub(super) const KEEP: Duration = Duration::from_hours(24 * 90);
 
-/// The usual size of a record, for the budget.
+/// A record's typical size, for the budget.
 pub(super) const BYTES: usize = 300;
 
-/// The list of the locks with statistics, because a store cannot list its records.
+/// An index of the keys that have statistics, which avoids listing the store's records.
 #[derive(Default, Serialize, Deserialize)]
 pub(crate) struct ExperiencedKeys {
-    /// The key that came first is the first one.
+    /// Oldest first.
     pub(crate) keys: Vec<String>,
 }
 
@@ -40,12 +40,12 @@ pub(crate) struct StoredExperience {
     ttl_ms: Option<u64>,
 }
 
-/// The key of the record. `None` if `key` is too long for it.
+/// The record's key, or `None` if it would be too long.
 pub(crate) fn name(key: &Key) -> Option<Key> {
     Key::new(&format!("{}{key}", records::EXPERIENCE_OF)).ok()
 }
 
-/// A hold of this length, with all renewals of its session since the last call.
+/// Statistics for one hold, including all of the session's renewals since the last call.
 pub(crate) fn of_a_hold(handle: &Handle, held: Duration) -> Experience {
     let ttl = Some(handle.settings().timing.ttl());
     let mut lengths = Durations::default();
@@ -53,8 +53,8 @@ pub(crate) fn of_a_hold(handle: &Handle, held: Duration) -> Experience {
     Experience { holds: 1, held, lengths, ttl, ..handle.take_renewals() }
 }
 
-/// Adds `new` to the statistics of `key`, and `key` to the list. `handle_of` finds the shard.
-/// Without `may_create`, a key without statistics gets none.
+/// Merges `new` into the statistics of `key`, and indexes the key. Only creates a record if
+/// `may_create` is set. `handle_of` selects the shard.
 pub(crate) async fn add<'a>(
     handle_of: impl Fn(&Key) -> &'a Handle,
     key: &Key,

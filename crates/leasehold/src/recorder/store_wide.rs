@@ -1,6 +1,5 @@
-//! The records that belong to no key: the budget, the log of incidents and the watch list. Each
-//! shard has its own. A writer replaces such a record if it is damaged, because no user would know
-//! that the record needs a repair.
+//! Access to each shard's store-wide records: the budget, the incident log and the watch list.
+//! Writers replace a corrupt record, because no user would know that it needs repair.
 
 use std::time::Duration;
 
@@ -15,24 +14,22 @@ use crate::session::Handle;
 
 const ATTEMPT: &str = "read the record of";
 
-/// How often a write is repeated when another client was faster, and the bounds of the pauses.
-/// Many readers of a key may end at the same moment.
+/// The attempts and backoff range for write conflicts. Many shared holds may end simultaneously.
 pub(super) const RACES: usize = 64;
 pub(super) const RACE_PAUSES: (Duration, Duration) =
     (Duration::from_millis(2), Duration::from_millis(100));
 
-/// A record as it was read.
 #[derive(Debug, Clone)]
 pub(crate) struct Found<T> {
-    /// `None` if there is no record, or if it is damaged.
+    /// `None` if the record is missing or corrupt.
     pub(crate) body: Option<T>,
     pub(crate) is_damaged: bool,
     pub(super) version: Option<Version>,
-    /// The time of the store, in milliseconds since 1970.
+    /// The store's time, in Unix milliseconds.
     pub(crate) now: u64,
 }
 
-/// The body of any record.
+/// Matches the body of any record.
 #[derive(Deserialize)]
 struct AnyBody {}
 
@@ -40,7 +37,7 @@ fn key(handle: &Handle, name: &str) -> Result<Key> {
     Key::new(name).map_err(|error| handle.error(ErrorKind::Invalid, ATTEMPT, error.to_string()))
 }
 
-/// Fails for a record of another kind, such as the record of a newer version.
+/// Fails if the record has a different kind, such as a newer format.
 pub(super) async fn read<T: DeserializeOwned>(
     handle: &Handle,
     name: &str,
@@ -59,7 +56,7 @@ pub(super) async fn read<T: DeserializeOwned>(
     Ok(Found { body, is_damaged, version: reading.written.map(|written| written.version), now })
 }
 
-/// Returns `false` if the record does not have this version any more.
+/// Returns `false` if the record's version has changed.
 pub(super) async fn write(
     handle: &Handle,
     name: &str,

@@ -1,4 +1,5 @@
-//! The record of a history, and how news change it. Times are milliseconds since 1970.
+//! The stored form of a key's history, and how reports are merged into it. Times are Unix
+//! milliseconds.
 
 use std::time::Duration;
 
@@ -14,53 +15,51 @@ use crate::session::Handle;
 
 pub(crate) const KIND: &str = "history/1";
 
-/// The number of holds, and of runs, that a record keeps.
+/// A record keeps this many holds and this many runs.
 pub(crate) const KEPT: usize = 50;
-/// The number of holds that stay if the runs of a job need the room.
+/// How many holds are kept when a job's runs need the space.
 const KEPT_BESIDE_RUNS: usize = 10;
 
 const DAY: u64 = 24 * 60 * 60 * 1000;
-/// How long holds are kept.
 pub(crate) const HOLD_AGE: u64 = 30 * DAY;
-/// How long a record with a single hold is kept. Many keys, such as those of orders, are held once.
+/// The retention for a record with a single hold. Many keys, such as order IDs, are held only once.
 const SINGLE_AGE: u64 = 8 * DAY;
-/// How long runs are kept. A job may run once a year.
+/// The retention for runs. A job may run only once a year.
 const RUN_AGE: u64 = 400 * DAY;
-/// How long the end of a hold waits for its beginning, which another process has to write.
+/// How long a hold's end is kept while waiting for another process to write its start.
 const END_AGE: u64 = 60_000;
 
-/// The shortest and the longest time after which a hold that goes on is written again. If its
-/// holder dies, the history knows the time of the death so exactly.
+/// The range of intervals at which an active hold is rewritten. This determines how precisely a
+/// holder's death is dated.
 pub(super) const REFRESH: (Duration, Duration) = (Duration::from_mins(1), Duration::from_mins(5));
-/// How much later than planned such a write may be.
+/// How late a refresh may be.
 const REFRESH_DELAY: u64 = 10_000;
 
-/// The time after which a hold of this age is written again.
 pub(super) fn refresh_after(age: u64) -> Duration {
     Duration::from_millis(age / 4).clamp(REFRESH.0, REFRESH.1)
 }
 
-/// A key is cut to this length in the name of its record, so that a prefix of the store has room.
+/// Keys are truncated to this length in record names, to leave room for the store's prefix.
 pub(crate) const LONGEST_NAME: usize = 200;
 
-/// The key of the record with the history of `key`.
+/// The key of the history record for `key`.
 pub(crate) fn name(key: &Key) -> Option<Key> {
     name_under(records::HISTORY_OF, key)
 }
 
-/// The key of a record that belongs to `key`.
+/// The key of a record associated with `key`.
 pub(crate) fn name_under(prefix: &str, key: &Key) -> Option<Key> {
     let whole = key.as_str();
     let name = if whole.len() <= LONGEST_NAME {
         format!("{prefix}{whole}")
     } else {
-        // This is longer than each name without a hash, so no short key has it.
+        // Longer than any name without a hash, so it cannot collide with a short key.
         format!("{prefix}{}#{:016x}", cut(whole, LONGEST_NAME), hash(whole))
     };
     Key::new(&name).ok()
 }
 
-/// The history of `key` without the entries that are too old, and the time of the store.
+/// Returns the history without expired entries, and the store's time.
 pub(crate) async fn read(handle: &Handle, key: &Key) -> Result<(StoredHistory, u64)> {
     let Some(name) = name(key) else { return Ok((StoredHistory::default(), 0)) };
     let (history, reading) = records::read::<StoredHistory>(handle, &name, KIND).await?;
@@ -70,13 +69,12 @@ pub(crate) async fn read(handle: &Handle, key: &Key) -> Result<(StoredHistory, u
     Ok((history, now))
 }
 
-/// The beginning of a text, with at most `most` bytes.
 fn cut(text: &str, most: usize) -> &str {
     let end = (0..=most).rfind(|end| text.is_char_boundary(*end));
     &text[..end.unwrap_or_default()]
 }
 
-/// A text with at most `most` bytes. It ends with `…` if it was cut.
+/// Truncates to at most `most` bytes, ending with `…` if anything was removed.
 pub(crate) fn shortened(text: &str, most: usize) -> String {
     if text.len() <= most {
         text.to_owned()
@@ -85,34 +83,35 @@ pub(crate) fn shortened(text: &str, most: usize) -> String {
     }
 }
 
-/// The name of a claim in a history. The claim itself is enough to end its hold.
+/// Identifies a claim in a history. It is hashed because the real ID is enough to release the hold.
 pub(crate) fn id_of(claim: &ClaimId) -> u64 {
     hash(&claim.to_hex()) >> 16
 }
 
-/// Whether a hold goes on, or how it ended.
-// The order is that of certainty: of two reports about a hold, the greater one counts.
+/// Whether a hold is still active, or how it ended.
+// Ordered by certainty: if two reports about a hold differ, the later variant wins.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Default, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 #[non_exhaustive]
 pub enum HoldState {
-    /// The hold goes on.
+    /// The hold is still active.
     #[default]
     Held,
-    /// The hold has ended, and nobody has said how.
+    /// The hold has ended, but how is unknown.
     Ended,
-    /// The hold is gone without a word of its holder, which died or could not reach the store.
+    /// The hold disappeared without a release, because its holder died or could not reach the
+    /// store.
     Died,
-    /// The holder noticed that it had lost the hold.
+    /// The holder noticed that it had lost the lock.
     Lost,
-    /// The holder released the hold.
+    /// The holder released the lock.
     Released,
-    /// An operator ended the hold.
+    /// An operator broke the lock.
     Broken,
 }
 
 impl HoldState {
-    /// The name in lower case: `held`, `ended`, `died`, `lost`, `released` or `broken`.
+    /// Returns `held`, `ended`, `died`, `lost`, `released` or `broken`.
     #[must_use]
     pub const fn as_str(self) -> &'static str {
         match self {
@@ -126,10 +125,10 @@ impl HoldState {
     }
 }
 
-/// All that one process, or the record, knows about a hold.
+/// What one process, or the record, knows about a hold.
 #[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
 pub(crate) struct StoredHold {
-    /// See [`id_of`]. The tasks that pass a hold on have one claim, and each has its own fence.
+    /// See [`id_of`]. Tasks that hand off a hold share this, but have different fencing tokens.
     pub(crate) id: u64,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) fence: Option<u64>,
@@ -137,7 +136,7 @@ pub(crate) struct StoredHold {
     pub(crate) owner: String,
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub(crate) note: String,
-    /// The units and the limit; `None` for a mutex.
+    /// The units and limit, or `None` for a mutex.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) share: Option<(u32, u32)>,
     /// `None` if only the end is known.
@@ -145,12 +144,12 @@ pub(crate) struct StoredHold {
     pub(crate) began: Option<u64>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) waited: Option<u64>,
-    /// When the hold ended. While it goes on: when it was last written.
+    /// When the hold ended, or when it was last written if it is active.
     pub(crate) until: u64,
-    /// When the hold was last known to go on, if its end was only noticed later.
+    /// When the hold was last seen active, if its end was noticed later.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) seen: Option<u64>,
-    /// The TTL of a hold that goes on. The release 0.1.0 drops it, and the field before it.
+    /// An active hold's TTL. 0.1.0 drops this field and the previous one.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) ttl: Option<u64>,
     pub(crate) state: HoldState,
@@ -165,23 +164,23 @@ impl StoredHold {
         self.state == HoldState::Held
     }
 
-    /// The time by which a hold without an end has lapsed, unless it is written again. A renewal
-    /// may come one TTL after the last write, and wait for the next write.
+    /// When an unfinished hold must have expired unless it is rewritten. A renewal may come one TTL
+    /// after the last write, and then wait for the next write.
     pub(crate) fn lapsed_by(&self) -> Option<u64> {
         let age = self.until.saturating_sub(self.began.unwrap_or(self.until));
         let unwritten = millis(refresh_after(age)) + REFRESH_DELAY;
         Some(self.until.saturating_add(unwritten).saturating_add(self.ttl?.saturating_mul(2)))
     }
 
-    /// Whether the two holds cannot have been granted at the same time.
+    /// Whether the two holds cannot have overlapped.
     pub(crate) fn excludes(&self, other: &Self) -> bool {
         let is_alone = |hold: &Self| hold.share.is_none_or(|(units, limit)| units == limit);
-        // A writer may have become a reader.
+        // A writer may have downgraded to a reader.
         let is_writer = self.share.is_some() && is_alone(self);
         self.id == other.id || is_alone(other) || (is_alone(self) && !is_writer)
     }
 
-    /// The place of this hold in a list. Only a guard (`is_own`) knows the fence of its task.
+    /// Finds this hold in a list. Only a guard (`is_own`) knows its task's fencing token.
     pub(super) fn find<'a>(
         &self,
         is_own: bool,
@@ -192,9 +191,9 @@ impl StoredHold {
         })
     }
 
-    /// Adds another report about the same hold. `is_own` says whether it is from its guard.
+    /// Merges another report about the same hold. `is_own` means that it comes from the guard.
     pub(super) fn merge(&mut self, new: Self, is_own: bool) {
-        // Only the process that claimed knows the wait. An operator has to trust the age.
+        // Only the claiming process knows the wait time. An operator only has the hold's age.
         let knows_more = self.began.is_none() || (self.waited.is_none() && new.waited.is_some());
         if new.began.is_some() && knows_more {
             (self.began, self.waited, self.share) = (new.began, new.waited, new.share);
@@ -203,7 +202,7 @@ impl StoredHold {
         if is_own || (new.began.is_some() && knows_more) {
             self.note = new.note;
         }
-        // A report of only such an end comes from somebody who found the hold gone.
+        // Such a report comes from a client that found the hold already gone.
         let is_noticed = new.began.is_none() && new.state < HoldState::Released;
         self.until = match (self.goes_on(), new.state == HoldState::Held) {
             (true, true) => self.until.max(new.until),
@@ -215,7 +214,7 @@ impl StoredHold {
             (false, true) => self.until,
             (false, false) => self.until.min(new.until),
         };
-        // A guard reports its release before the store has answered.
+        // A guard reports its release before the store has responded.
         let is_corrected =
             is_own && (self.state, new.state) == (HoldState::Released, HoldState::Lost);
         if new.state > self.state || is_corrected {
@@ -226,13 +225,11 @@ impl StoredHold {
     }
 }
 
-/// A run of a job.
 #[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
 pub(crate) struct StoredRun {
-    /// Empty for a period of time.
+    /// Empty for a time-based period.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub(crate) version: String,
-    /// When the period began.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) period: Option<u64>,
     pub(crate) owner: String,
@@ -247,18 +244,18 @@ pub(crate) struct StoredRun {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) signal: Option<i32>,
     pub(crate) tries: u32,
-    /// The periods without a run before this one: when the first began, and their number.
+    /// The start and count of the periods missed before this one.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) missed: Option<(u64, u64)>,
     /// Why the run failed. Releases up to 0.2.2 drop this field and the next.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub(crate) reason: String,
-    /// The fence of the job's previous run, or zero for its first run. It reveals missing runs.
+    /// The previous run's fencing token, or zero for the first run. Used to detect missing runs.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) after: Option<u64>,
 }
 
-/// Adds a run to the last runs, or its end to its beginning.
+/// Adds a run, or merges its end into an existing entry.
 pub(super) fn add_run(runs: &mut Vec<StoredRun>, mut new: StoredRun) {
     if let Some(run) = runs.iter_mut().rfind(|it| (it.fence, it.began) == (new.fence, new.began)) {
         if run.ended.is_none() {
@@ -270,7 +267,7 @@ pub(super) fn add_run(runs: &mut Vec<StoredRun>, mut new: StoredRun) {
         }
         return;
     }
-    // A release does not count the tries.
+    // Older releases do not count attempts.
     let before = runs.last().filter(|it| it.period == new.period && it.version == new.version);
     if let Some(before) = before.filter(|before| before.began < new.began) {
         new.tries = new.tries.max(before.tries.saturating_add(1));
@@ -279,25 +276,25 @@ pub(super) fn add_run(runs: &mut Vec<StoredRun>, mut new: StoredRun) {
     runs.drain(..runs.len().saturating_sub(KEPT));
 }
 
-/// The history of a key. The lists begin with the oldest entry.
+/// A key's history. All lists are oldest first.
 #[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
 pub(crate) struct StoredHistory {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(crate) holds: Vec<StoredHold>,
-    /// The releases of holds whose beginnings have not been written.
+    /// Releases of holds whose start has not been written yet.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     ends: Vec<StoredHold>,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(crate) runs: Vec<StoredRun>,
-    /// The number of holds that are not in `holds`.
+    /// How many holds were omitted from `holds`.
     #[serde(default)]
     pub(crate) left_out: u64,
-    /// Whether the burst was ever used up. A process that ended then has not counted its holds.
+    /// Whether the write burst was ever exhausted. Processes that exited then left holds uncounted.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub(crate) was_hot: bool,
     #[serde(default)]
     paid: Pace,
-    /// The holds that are left out had ended by this time. The release 0.1.0 drops this field.
+    /// All omitted holds had ended by this time. 0.1.0 drops this field.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     cut: Option<u64>,
     /// Whether runs were dropped for lack of room.
@@ -309,7 +306,6 @@ pub(crate) struct StoredHistory {
 }
 
 impl StoredHistory {
-    /// Adds a run, or its end to its beginning.
     pub(crate) fn add_run(&mut self, run: StoredRun) {
         if self.runs.len() + 1 >= KEPT {
             self.remember_oldest_gap();
@@ -317,8 +313,8 @@ impl StoredHistory {
         add_run(&mut self.runs, run);
     }
 
-    /// The time before which runs may never have been recorded: their clients had the history
-    /// turned off, or could not write it. This ignores runs that were dropped to make room.
+    /// The time before which runs may never have been recorded, because their clients had history
+    /// disabled or could not write it. This ignores runs that were dropped to make room.
     pub(crate) fn unrecorded_until(&self) -> Option<u64> {
         self.gap_among(self.runs.len())
     }
@@ -328,7 +324,7 @@ impl StoredHistory {
         self.unrecorded = self.gap_among(2);
     }
 
-    /// When the last of the oldest `count` runs began whose predecessor may be missing.
+    /// Among the oldest `count` runs, the start of the last one whose predecessor may be missing.
     fn gap_among(&self, count: usize) -> Option<u64> {
         let follows_gap = |(at, run): &(usize, &StoredRun)| match run.after {
             _ if *at == 0 && self.may_lack_runs() => false,
@@ -341,7 +337,7 @@ impl StoredHistory {
         gaps.map(|(_, run)| run.began).max().max(self.unrecorded)
     }
 
-    /// Adds a report about a hold. `is_counted` says whether the hold was in the record before.
+    /// Adds a report about a hold. `is_counted` means that the hold was written before.
     pub(super) fn add(&mut self, mut new: StoredHold, is_own: bool, is_counted: bool) {
         if let Some(at) = new.find(is_own, self.holds.iter()) {
             return self.holds[at].merge(new, is_own);
@@ -357,24 +353,24 @@ impl StoredHistory {
         }
     }
 
-    /// Whether the record would show a dead holder without this report.
+    /// Whether the holder would appear dead without this report.
     pub(super) fn is_ended_by(&self, new: &StoredHold, is_own: bool) -> bool {
         let known = new.find(is_own, self.holds.iter());
         !new.goes_on() && known.is_some_and(|at| self.holds[at].goes_on())
     }
 
-    /// The first later hold that proves the end of the hold at this place.
+    /// The first later hold that proves that the hold at index `at` has ended.
     pub(crate) fn successor(&self, at: usize) -> Option<&StoredHold> {
         self.holds[at + 1..].iter().find(|later| self.holds[at].excludes(later))
     }
 
-    /// The time by which the hold at this place had ended, if the store lacks it at `now`.
+    /// The latest possible end of the hold at index `at`, given that it is gone at `now`.
     pub(crate) fn ended_by(&self, at: usize, now: u64) -> u64 {
         let next = self.successor(at).and_then(|next| next.began);
         next.into_iter().chain(self.holds[at].lapsed_by()).fold(now, u64::min)
     }
 
-    /// The time from which no hold is missing because of the limits of the record.
+    /// The time since which the record's limits have not dropped any hold.
     pub(crate) fn holds_since(&self, now: u64) -> u64 {
         let first = self.holds.first().and_then(|hold| hold.began).unwrap_or(now);
         let cut = match self.cut {
@@ -391,15 +387,15 @@ impl StoredHistory {
         self.lacks_runs || self.runs.len() >= KEPT
     }
 
-    /// The time from which no run is missing; `None` if the record has no run.
+    /// The time since which no run is missing, or `None` if there are no runs.
     pub(crate) fn runs_since(&self, now: u64) -> Option<u64> {
         let first = self.runs.first()?.began;
-        // A reader adds the last run of the job, which may take the place of the first one.
+        // A reader adds the job's last run, which may displace the first one.
         let second = self.runs.get(1).filter(|_| self.runs.len() >= KEPT).map(|run| run.began);
         Some(second.unwrap_or(if self.lacks_runs { first } else { now.saturating_sub(RUN_AGE) }))
     }
 
-    /// Whether the key was held once, and all went well. The key of an order has such a history.
+    /// Whether the key was held just once, without incident, as is typical for an order ID.
     pub(super) fn is_unremarkable(&self) -> bool {
         let is_only_a_run = self.holds.is_empty() && !self.runs.is_empty();
         (is_only_a_run || matches!(&self.holds[..], [only] if only.state == HoldState::Released))
@@ -407,22 +403,20 @@ impl StoredHistory {
             && self.left_out == 0
     }
 
-    /// How long the next write has to wait for the writes of all clients.
     pub(super) fn pause(&self, now: u64) -> Duration {
         self.paid.pause(now)
     }
 
-    /// Counts a write.
     pub(super) fn pay(&mut self, now: u64) {
         self.paid.pay(now);
         let pause = millis(self.pause(now));
         if pause > 0 {
-            // A process that ends during the pause writes nothing.
+            // A process that exits during the delay writes nothing.
             (self.was_hot, self.cut) = (true, self.cut.max(Some(now.saturating_add(pause))));
         }
     }
 
-    /// Removes the entries that are too old or too many.
+    /// Applies the age and count limits.
     pub(super) fn expire(&mut self, now: u64) {
         let is_young = |time: u64, age: u64| now.saturating_sub(time) <= age;
         self.runs.retain(|run| is_young(run.ended.unwrap_or(run.began), RUN_AGE));
@@ -436,7 +430,7 @@ impl StoredHistory {
         }
     }
 
-    /// Removes the oldest hold. A hold stays while it may go on, or while its end may still come.
+    /// Drops the oldest hold, preferring one that is finished and expects no further report.
     fn drop_a_hold(&mut self, now: u64) {
         let is_over = |at: &usize| {
             let has_lapsed = self.holds[*at].lapsed_by().is_none_or(|lapsed| lapsed < now);
@@ -454,8 +448,8 @@ impl StoredHistory {
         self.left_out = self.left_out.saturating_add(1);
     }
 
-    /// The record of as much as fits into `most` bytes. The longest texts are cut first, so that
-    /// one long note takes no hold out of the history.
+    /// Serializes as much as fits in `most` bytes. Long strings are truncated first, so that one
+    /// long note does not displace any holds.
     pub(super) fn record(&mut self, most: usize, now: u64) -> Option<Record> {
         let mut longest = 1024;
         loop {
@@ -464,7 +458,7 @@ impl StoredHistory {
             if let Some(record) = record.filter(|record| record.value().len() <= most) {
                 return Some(record);
             }
-            // A record that may not grow makes room by its oldest entries.
+            // A record that may not grow drops its oldest entries instead.
             let rolls = is_small && self.holds.len().max(self.runs.len()) > 1;
             if longest > 64 {
                 longest /= 2;
@@ -504,7 +498,7 @@ impl StoredHistory {
     fn keep(&self) -> Duration {
         Duration::from_millis(match &self.holds[..] {
             _ if self.runs.len() > 1 => RUN_AGE,
-            // The record of the job has its last run, and the next runner adds it again.
+            // The job's own record has its last run, which the next runner adds again.
             _ if !self.runs.is_empty() => HOLD_AGE,
             [] => END_AGE,
             [only] if self.left_out == 0 && !only.goes_on() => SINGLE_AGE,

@@ -1,4 +1,4 @@
-//! The rules of the record of a history.
+//! Tests for merging and trimming a history record.
 
 use super::super::pace::BURST;
 use super::*;

@@ -1,9 +1,9 @@
-//! The keys whose histories may have a hold without an end. Times are milliseconds since 1970.
+//! The list of keys whose histories may have an unfinished hold. Times are Unix milliseconds.
 //!
-//! A holder that dies writes nothing, and nobody may take its key again. So a holder lists its key
-//! in advance, and the reader of incidents looks at each listed key. A release does not touch the
-//! list, so it costs no request. Instead, a client that adds keys checks some of the oldest
-//! entries. It moves their dead holders into the log, and removes the keys without a living holder.
+//! A holder that dies writes nothing, and its key may never be used again. Holders therefore list
+//! their keys in advance, and the incident reader checks each one. To avoid a request, releasing
+//! does not update the list. Instead, a client that adds keys also checks some of the oldest
+//! entries, logs their dead holders, and removes keys that have no live holder.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -24,19 +24,19 @@ use crate::session::Handle;
 
 const KIND: &str = "watched/1";
 
-/// The number of records of the list. The hash of a key chooses its page.
+/// The list is split across this many records, by key hash.
 const PAGES: u64 = 4;
-/// A page with so few keys is not worth the requests of a check.
+/// A page with this few keys is not worth checking.
 const FEW: usize = 8;
-/// The greatest number of keys that one write checks.
+/// The most keys that one write checks.
 const MOST_CHECKS: usize = 64;
 const HOUR: u64 = 60 * 60 * 1000;
 
 #[derive(Debug, Default, Serialize, Deserialize)]
 pub(crate) struct WatchPage {
-    /// Each key with the time at which it was listed. The first key is checked next.
+    /// Keys and when they were listed. The first is checked next.
     pub(crate) keys: Vec<(String, u64)>,
-    /// Holders that died until this time may be missing, because the page was full or too busy.
+    /// Holders that died before this time may be missing, because the page was full or too busy.
     #[serde(default)]
     pub(crate) crowded_until: u64,
     #[serde(default)]
@@ -44,7 +44,7 @@ pub(crate) struct WatchPage {
 }
 
 impl WatchPage {
-    /// Gives each key the time `now`. Returns `false` if some keys have no room.
+    /// Adds or refreshes the keys. Returns `false` if some do not fit.
     fn list(&mut self, keys: &BTreeSet<&str>, now: u64) -> bool {
         let size = |key: &str| serde_json::to_string(key).map_or(0, |text| text.len()) + 20;
         let (mut new, mut used) = (keys.clone(), 200);
@@ -67,14 +67,13 @@ fn name(page: u64) -> String {
     format!("leasehold:incidents:watched:{page}")
 }
 
-/// All pages of a shard.
 pub(crate) async fn read(handle: &Handle) -> Result<Vec<Found<WatchPage>>> {
     let page = |page| async move { store_wide::read(handle, &name(page), KIND).await };
     try_join_all((0..PAGES).map(page)).await
 }
 
-/// Lists keys. With `insists`, a listed key is written again, so that no check that is under way
-/// removes it. This is for a process that ends, and will not list the key again.
+/// Adds keys to the list. An exiting process sets `insists` to rewrite keys that are already
+/// listed, so that a concurrent check cannot remove them.
 pub(super) async fn add(handle: &Handle, keys: &[Key], insists: bool) -> Result<()> {
     let page = |page| async move {
         let keys: BTreeSet<&str> =
@@ -99,7 +98,7 @@ async fn add_to(handle: &Handle, name: &str, keys: &BTreeSet<&str>, insists: boo
             checked = Some(check(handle, &page.keys[..count]).await?);
         }
         for (entry, stays) in checked.iter().flatten() {
-            // An entry with another time was listed again after its check.
+            // An entry with a different time was relisted after the check.
             if let Some(at) = page.keys.iter().position(|listed| listed == entry) {
                 let entry = page.keys.remove(at);
                 page.keys.extend(stays.then_some(entry));
@@ -120,12 +119,12 @@ async fn add_to(handle: &Handle, name: &str, keys: &BTreeSet<&str>, insists: boo
     Ok(())
 }
 
-/// Logs the incidents of these keys, and says of each entry whether it must stay in the list.
+/// Logs these keys' incidents, and returns whether each entry must stay listed.
 async fn check(handle: &Handle, entries: &[(String, u64)]) -> Result<Vec<((String, u64), bool)>> {
     let looks = join_all(entries.iter().map(|(key, _)| look_at(handle, key))).await;
     let (mut changes, mut checked) = (Vec::new(), Vec::new());
     for (entry, look) in entries.iter().zip(looks) {
-        // This user may have no right to the key.
+        // This user may lack permission for the key.
         let (found, stays) = look.unwrap_or((Vec::new(), true));
         changes.extend(found);
         checked.push((entry.clone(), stays));
@@ -133,13 +132,13 @@ async fn check(handle: &Handle, entries: &[(String, u64)]) -> Result<Vec<((Strin
     Ok(if incident_log::write(handle, &changes).await? { checked } else { Vec::new() })
 }
 
-/// The incidents in the history of a key, and whether one of its holders may still live.
+/// Returns a key's incidents, and whether one of its holders may still be alive.
 async fn look_at(handle: &Handle, key: &str) -> Result<(Vec<LogChange>, bool)> {
     let Ok(key) = Key::new(key) else { return Ok((Vec::new(), false)) };
     let (history, now) = stored::read(handle, &key).await?;
     let (mut found, mut stays, mut line) = (incident_log::all_of(&key, &history), false, None);
     for (at, hold) in history.holds.iter().enumerate().filter(|(_, hold)| hold.goes_on()) {
-        // Before this time, the end of the hold may be on its way.
+        // Until this time, the hold's end may still be written.
         let lapsed = hold.lapsed_by().unwrap_or(hold.until.saturating_add(HOUR));
         if lapsed < now && line.is_none() {
             let inspecting = handle.store().inspect(&key);

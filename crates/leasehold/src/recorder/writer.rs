@@ -1,4 +1,5 @@
-//! A task for each key with news, which writes them at most once a second.
+//! Writes key histories. Each key with pending updates has a task that writes at most once a
+//! second.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -23,33 +24,32 @@ use crate::clock;
 use crate::records::{self, millis};
 use crate::session::Handle;
 
-/// The greatest number of keys with news. The news of further keys are dropped.
+/// The limit on keys with pending updates. Updates for other keys are dropped.
 pub(super) const MOST_KEYS: usize = 20_000;
-/// How many records a client creates in a day if it has no right to the ledger of the budget.
+/// How many records a client may create per day if it cannot read the budget ledger.
 const NEW_KEYS: u32 = 20_000;
 const DAY: Duration = Duration::from_hours(24);
-/// How many keys use the store at the same time. The rest of its time is for locks.
+/// The limit on concurrent writes, which leaves the store's capacity for locks.
 const AT_ONCE: usize = 16;
-/// A record without room may grow by so many bytes, for the end of a hold. The script `write.lua`
-/// of Redis allows as much.
+/// When the budget is full, a record may still grow by this many bytes to complete a hold. The
+/// Redis script `write.lua` allows the same amount.
 const FOR_AN_END: usize = 64;
 
-/// The state of a key with a task.
 #[derive(Debug, Default)]
 pub(super) struct Backlog {
     pub(super) news: News,
-    /// When the writes so far are paid for.
+    /// When past writes are paid off.
     pub(super) paid: Moment,
-    /// The number of writes that have ended.
+    /// The number of finished writes.
     pub(super) writes: u64,
     pub(super) is_writing: bool,
     write_began: Moment,
-    /// Until there are so many, a write has no pause before it, because the process ends.
+    /// Writes are not delayed until `writes` reaches this, because the process is exiting.
     pub(super) urgent_writes: u64,
-    /// Whether the record is read before there are news, so that their write is one request.
+    /// Whether to prefetch the record, so that the first write takes one request.
     pub(super) reads_ahead: bool,
     pub(super) wake: Arc<Notify>,
-    /// When the task wakes by itself.
+    /// The task's next scheduled wake-up.
     wakes_at: Moment,
     failures: u32,
 }
@@ -59,13 +59,12 @@ impl Backlog {
         self.writes < self.urgent_writes
     }
 
-    /// Whether the write in progress has taken longer than `patience`.
     pub(super) fn hangs(&self, patience: Duration) -> bool {
         self.is_writing && self.write_began + patience <= clock::now()
     }
 
-    /// Skips the pause before the next write. Returns the value of `writes` after it, or `None`
-    /// if nobody should wait, because the last write failed or has taken longer than `patience`.
+    /// Skips the delay before the next write, and returns the value of `writes` to wait for.
+    /// Returns `None` if the last write failed or has taken longer than `patience`.
     pub(super) fn write_now(&mut self, patience: Duration) -> Option<u64> {
         let now = clock::now();
         if self.failures > 0 || self.hangs(patience) {
@@ -77,7 +76,7 @@ impl Backlog {
         Some(self.writes + writes)
     }
 
-    /// When the next write may begin. `None` without news.
+    /// When the next write may start, or `None` if nothing is pending.
     fn next_write(&self) -> Option<Moment> {
         let due = self.news.due()?;
         Some(if self.is_urgent() { due } else { due.max(self.paid - PACE) })
@@ -87,28 +86,28 @@ impl Backlog {
 #[derive(Debug, Default)]
 pub(super) struct WriterState {
     pub(super) keys: BTreeMap<Key, Backlog>,
-    /// Whether all clients are gone. No task waits for more news then.
+    /// Whether all clients are gone, so that tasks stop waiting for updates.
     pub(super) has_ended: bool,
-    /// The number of keys that have read ahead.
+    /// How many keys have been prefetched.
     pub(super) read_ahead: usize,
-    /// When the last report about a run came.
+    /// When a run was last reported.
     pub(super) last_run: Moment,
-    /// The number of new records, and when their day ends.
+    /// The count of new records, and when it resets.
     created: (u32, Moment),
 }
 
-/// The part of a recorder that its tasks use.
+/// State that a recorder shares with its tasks.
 #[derive(Debug)]
 pub(super) struct Writer {
     pub(super) store: Arc<dyn Store>,
     pub(super) shards: Vec<WrittenShard>,
     pub(super) state: Mutex<WriterState>,
-    /// Tells that a write or a task has ended.
+    /// Notified when a write or task finishes.
     pub(super) progress: Arc<Notify>,
     permits: Semaphore,
 }
 
-/// A shard, or the store if it is not divided.
+/// A shard, or the whole store if it is unsharded.
 #[derive(Debug)]
 pub(super) struct WrittenShard {
     handle: Arc<Handle>,
@@ -116,30 +115,29 @@ pub(super) struct WrittenShard {
     pub(super) reporter: Arc<Reporter>,
 }
 
-/// A record as it was read, and the time of the store at a moment.
+/// A record as read, with a pair of matching store and local times.
 struct Snapshot {
     history: StoredHistory,
     version: Option<Version>,
-    /// The size of the record; zero if there is none.
+    /// The record's size, or zero if there is none.
     bytes: usize,
     clock: (u64, Moment),
 }
 
 impl Snapshot {
-    /// Turns a time of news into one of the store.
+    /// Converts a local time to the store's.
     const fn time(&self, of_news: u64) -> u64 {
         self.clock.0.saturating_add(of_news).saturating_sub(local(self.clock.1))
     }
 }
 
-/// The next thing that the task of a key does.
 enum WriterStep {
     Write(News),
     Sleep(Moment),
     End,
 }
 
-/// Removes the key of a task that its runtime drops.
+/// Removes the key's backlog if the runtime drops the task.
 struct KeyTask {
     writer: Arc<Writer>,
     key: Key,
@@ -173,8 +171,8 @@ impl Writer {
         self.shards.get(self.store.shard_of(key)).unwrap_or(&self.shards[0])
     }
 
-    /// Changes the backlog of a key, and starts its task. This does no IO. `is_end` gives the
-    /// news more room, because a hold without its end looks like that of a dead holder.
+    /// Updates a key's backlog and starts its task, without I/O. `is_end` raises the key limit,
+    /// because a hold whose end is dropped looks like a dead holder.
     pub(super) fn note(
         self: &Arc<Self>,
         key: &Key,
@@ -196,7 +194,7 @@ impl Writer {
         change(&mut backlog);
         let wake = Arc::clone(&backlog.wake);
         state.keys.insert(key.clone(), backlog);
-        // A runtime that was shut down drops the task at once.
+        // Unlock first, because a runtime that has shut down drops the task immediately.
         drop(state);
         runtime.spawn(KeyTask { writer: Arc::clone(self), key: key.clone(), wake }.run());
     }
@@ -207,7 +205,7 @@ impl Writer {
             futures::join!(records::read(handle, name, stored::KIND), budget.refresh(handle));
         let (history, reading) = read?;
         let (now, wall) = (clock::now(), clock::wall());
-        // The store has read its clock at some time during the request.
+        // The store read its clock at some point during the request.
         let time =
             reading.at.map_or(wall, |at| wall.clamp(at, at.saturating_add(now.since(asked))));
         let bytes = reading.written.as_ref().map_or(0, |written| written.value.len());
@@ -216,7 +214,7 @@ impl Writer {
         Ok(Snapshot { history, version, bytes, clock })
     }
 
-    /// Adds the news to the record. Returns a pause if other clients write too often.
+    /// Merges `news` into the record. Returns a delay if other clients are writing too often.
     async fn write(
         &self,
         key: &Key,
@@ -226,7 +224,7 @@ impl Writer {
     ) -> Result<Option<Duration>> {
         let mut backoff = random::backoff(RACE_PAUSES);
         for race in 0..RACES {
-            // The first write may be based on an old reading.
+            // The first conflict may just be a stale prefetch.
             if race > 1 {
                 tokio::time::sleep(backoff.next_wait()).await;
             }
@@ -250,7 +248,7 @@ impl Writer {
         Ok(Some(PACE))
     }
 
-    /// Adds the news to the record as it was `read`. Returns `false` if this must be tried again.
+    /// Makes one compare-and-set attempt. Returns `false` if it must be retried.
     async fn replace(
         &self,
         key: &Key,
@@ -300,7 +298,8 @@ impl Writer {
                 budget.note_refusal();
                 return Ok(false);
             }
-            // After a lost answer, the next try may find no difference.
+            // Report incidents even on error, because after a lost response the retry may see no
+            // change.
             Ok(true) | Err(_) => {}
         }
         let mut changes = incident_log::between(key, &read.history, &whole, now);
@@ -314,7 +313,7 @@ impl Writer {
         written
     }
 
-    /// Reports the incidents of a key whose history is damaged or out of reach.
+    /// Reports incidents for a key whose history is corrupt or inaccessible.
     fn report_without_a_history(&self, key: &Key, news: &News) {
         let (now, wall) = (local(clock::now()), millis(clock::wall()));
         let mut history = StoredHistory::default();
@@ -322,7 +321,7 @@ impl Writer {
         self.shard_of(key).reporter.report(incident_log::all_of(key, &history));
     }
 
-    /// Adds to the statistics of a key. They share the budget of the history.
+    /// Updates a key's statistics, which share the history budget.
     async fn count(&self, key: &Key, seen: &Experience) {
         let (WrittenShard { handle, budget, .. }, now) =
             (self.shard_of(key), millis(clock::wall()));
@@ -339,7 +338,7 @@ impl Writer {
         }
     }
 
-    /// Counts a new record, if the day has room for it.
+    /// Counts a new record, and returns whether it is within the daily limit.
     fn may_create(&self) -> bool {
         let (mut state, now) = (self.state.lock(), clock::now());
         if state.created.1 <= now {
@@ -365,7 +364,7 @@ impl KeyTask {
         if reads_ahead {
             known = self.writer.read(&self.key, &name).await.ok();
         }
-        // The claim that made the record be read may still wait.
+        // The claim that triggered the prefetch may still be waiting.
         let stays = clock::now() + if reads_ahead { PACE } else { Duration::ZERO };
         loop {
             match self.next_step(stays) {
@@ -375,7 +374,7 @@ impl KeyTask {
                         tokio::time::timeout(until.since(clock::now()), self.wake.notified()).await;
                 }
                 WriterStep::Write(news) => {
-                    // This is on the heap, because most tasks sleep.
+                    // Boxed, because most tasks are sleeping.
                     Box::pin(self.write(&name, news, known.take())).await;
                     let goes_on = self.with_backlog(|backlog| backlog.news.has_a_guard());
                     if reads_ahead && goes_on == Some(true) {
@@ -394,7 +393,7 @@ impl KeyTask {
         let (mut state, now) = (self.writer.state.lock(), clock::now());
         let has_ended = state.has_ended;
         let Some(backlog) = state.keys.get_mut(&self.key) else { return WriterStep::End };
-        // Without news, the task stays for as long as its last write counts.
+        // An idle task stays until its last write is paid off.
         let rests = Some(backlog.paid.max(stays)).filter(|until| now < *until);
         match backlog.next_write() {
             Some(next) if next <= now => {
@@ -414,7 +413,7 @@ impl KeyTask {
         }
     }
 
-    /// Writes news, and puts them back if a later write can succeed.
+    /// Writes `news`, and restores it if a later write could succeed.
     async fn write(&self, name: &Key, mut news: News, known: Option<Snapshot>) {
         let (writer, key, experience) = (&*self.writer, &self.key, news.experience.take());
         let permit = writer.permits.acquire().await;
@@ -436,7 +435,7 @@ impl KeyTask {
                 Ok(pause) => pause.filter(|_| !backlog.is_urgent()),
                 Err(error) if error.is_transient() && backlog.failures < most => {
                     if error.effect() == Effect::Unknown {
-                        // A hold that is written twice stays one hold. A number would not.
+                        // Writing a hold twice is harmless, but this count would be added twice.
                         news.left_out = 0;
                     }
                     Some(pause_after(backlog.failures))
